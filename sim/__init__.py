@@ -10,8 +10,11 @@ The names below are imported when they are first used, so that `import sim` cost
 
 from __future__ import annotations
 
+import sys
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
+
+from sim.moved import OldNames
 
 if TYPE_CHECKING:
     from sim import network, report
@@ -29,6 +32,8 @@ if TYPE_CHECKING:
     from sim.fitting.fit import fit_traces as fit
     from sim.page.structure import structure_of as structure
     from sim.scenario import load, load_text
+
+sys.meta_path.append(OldNames())
 
 __version__ = "0.1.0"
 __all__ = [

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from sim.distributions.parameters import NEVER, SIZE, Settings, setting
 from sim.errors import Mistake
+from sim.parameters import NEVER, SIZE, Settings, setting
 from sim.units import format_duration
 
 

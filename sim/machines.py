@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from sim.distributions import Distribution
-from sim.distributions.parameters import SIZE, Settings, needed, setting
 from sim.errors import Mistake
+from sim.parameters import SIZE, Settings, needed, setting
 from sim.units import format_size
 
 METRICS_EVERY_S = 15.0

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
-from sim.distributions.parameters import NEVER, Settings, choice, setting
+from sim.parameters import NEVER, Settings, choice, setting
 
 MOST_PREFETCH = 2000
 """To which quorum queues limit consumers that ask for more, or for no limit."""

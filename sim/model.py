@@ -19,7 +19,6 @@ from sim.clients import Tcp as Tcp
 from sim.clients import Transport as Transport
 from sim.clients import Udp as Udp
 from sim.distributions import Distribution
-from sim.distributions.parameters import Settings, choice, needed, setting, words
 from sim.machines import Clock as Clock
 from sim.machines import Concurrency as Concurrency
 from sim.machines import Disk as Disk
@@ -31,6 +30,7 @@ from sim.machines import Threads as Threads
 from sim.machines import WarmUp as WarmUp
 from sim.messaging import Broker as Broker
 from sim.messaging import Consumption as Consumption
+from sim.parameters import Settings, choice, needed, setting, words
 from sim.traffic import Arrivals, Keys
 
 Outcome = Literal["ok", "error", "timeout", "refused", "reset", "shed", "unavailable", "too_deep", "cancelled"]

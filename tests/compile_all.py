@@ -5,11 +5,11 @@ from __future__ import annotations
 import sys
 
 from sim.balancing.policy import POLICIES
+from sim.compiled.jit import KERNEL
 from sim.engine import loop
 from sim.filters import FILTERS
 from sim.filters.eviction import EVICTIONS
 from sim.kernel import hooked, log, pipes, queues, reports, wal, wire
-from sim.kernel.jit import KERNEL
 from sim.limits import LIMITS
 from sim.steps.hooked import STEPS
 from sim.stores import STORES

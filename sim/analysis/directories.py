@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from sim.analysis import words
-from sim.forms import listed
 from sim.model import Directory, Model
 from sim.numbers import declared_time
 from sim.registries.health import HealthChecks, Watch
+from sim.words import listed
 
 
 def directories(model: Model) -> Iterator[str]:

@@ -10,11 +10,11 @@ from sim.analysis.explanation import Explanation, SourceLoad, StationLoad
 from sim.analysis.handlers import Handler
 from sim.analysis.spread import is_known
 from sim.filters import FILTERS
-from sim.forms import listed
 from sim.model import Model, Tcp
 from sim.numbers import declared_time
 from sim.steps.step import EndpointName, calls_in
 from sim.traffic import Renewal
+from sim.words import listed
 
 MOST_OF_A_KIND = 4
 """Sentences of one kind; more of them help nobody."""

@@ -6,9 +6,9 @@ import math
 from collections.abc import Sequence
 from itertools import groupby
 
-from sim.forms import listed
 from sim.model import Renewal, When
 from sim.units import format_duration
+from sim.words import listed
 
 MOST_NAMES, MOST_PARTS = 3, 4
 LEAST_SHARE = 1e-6

@@ -13,9 +13,9 @@ from sim.answer.queues import read_queues
 from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.windows import ARROW, Windows, windows_of
-from sim.forms import listed
 from sim.forms.base import first_few
 from sim.numbers import write
+from sim.words import listed
 
 PARTS = 4
 """The measured time is looked at in so many parts."""

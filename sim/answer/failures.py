@@ -12,9 +12,9 @@ from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck
 from sim.experiment.outline import FaultOutline, Outline
 from sim.experiment.windows import ARROW, CALLS, callee, windows_of
-from sim.forms import listed
 from sim.forms.base import first_few
 from sim.numbers import write
+from sim.words import listed
 
 WORDS = {
     "timeout": "timed out waiting for {}",

@@ -9,9 +9,9 @@ from dataclasses import dataclass, replace
 from sim.experiment import Results
 from sim.experiment.measures import samples_of, stop_caveat, with_caveats
 from sim.experiment.together import taken_together
-from sim.forms import listed
 from sim.numbers import declared_time, measured
 from sim.statistics import Estimate
+from sim.words import listed
 
 ALL = "all traffic"
 

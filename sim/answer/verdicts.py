@@ -8,8 +8,8 @@ from dataclasses import dataclass
 
 from sim.answer.metrics import Meaning, kind_of, meaning_of, name_of
 from sim.experiment.comparison import Comparison, Difference
-from sim.forms import listed
 from sim.numbers import LEAST_SHARE, MISSING, measured, span, write
+from sim.words import listed
 
 CHEAPER = 0.05
 """Instance-hours that differ by less than this share have no verdict."""

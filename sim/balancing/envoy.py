@@ -8,9 +8,9 @@ from typing import ClassVar
 
 from sim.balancing.policy import register
 from sim.balancing.shared import WEIGHTS, Counting, fewest_outstanding, is_new
-from sim.distributions.parameters import Parameter
-from sim.kernel.draws import uniform
-from sim.kernel.jit import kernel
+from sim.compiled.draws import uniform
+from sim.compiled.jit import kernel
+from sim.parameters import Parameter
 
 LEAST_SHARE = 0.1
 """Of its weight, for a new server (`min_weight_percent`)."""

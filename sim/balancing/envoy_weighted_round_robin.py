@@ -5,7 +5,7 @@ from __future__ import annotations
 from sim.balancing.envoy import BY_TURNS, TURN, EnvoyRoundRobin, by_turns, plan_anew
 from sim.balancing.grpc_weighted_round_robin import REPORTED, TIMES, counts, hear
 from sim.balancing.policy import register
-from sim.distributions.parameters import Parameter
+from sim.parameters import Parameter
 
 
 @register

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from sim.balancing.policy import Policy, register
 from sim.balancing.shared import is_new
-from sim.distributions.parameters import Parameter
+from sim.compiled.draws import uniform
 from sim.kernel.codes import REFUSED, RESET
-from sim.kernel.draws import uniform
+from sim.parameters import Parameter
 
 HEAVIEST = 65_535
 TIMES = {

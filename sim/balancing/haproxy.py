@@ -21,8 +21,8 @@ from sim.balancing.haproxy_weights import (
 )
 from sim.balancing.policy import Policy, register
 from sim.balancing.shared import WEIGHTS, Counting, draw_by_weight
-from sim.distributions.parameters import Parameter
-from sim.kernel.jit import kernel
+from sim.compiled.jit import kernel
+from sim.parameters import Parameter
 
 FAR = 1000
 """So many random numbers are kept for each draw."""

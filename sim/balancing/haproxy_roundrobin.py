@@ -14,7 +14,7 @@ from sim.balancing.haproxy_weights import (
 )
 from sim.balancing.policy import NOBODY, Policy, register
 from sim.balancing.shared import WEIGHTS
-from sim.kernel.jit import kernel
+from sim.compiled.jit import kernel
 
 
 @kernel()

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from sim.balancing.shared import is_new
-from sim.distributions.parameters import Parameter
-from sim.kernel.jit import kernel
+from sim.compiled.jit import kernel
+from sim.parameters import Parameter
 
 POINTS = 16
 """What a weight of 1 counts (`BE_WEIGHT_SCALE`)."""

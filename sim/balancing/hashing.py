@@ -8,9 +8,9 @@ import numpy as np
 
 from sim.balancing.policy import Policy
 from sim.balancing.shared import WEIGHTS
-from sim.distributions.parameters import Parameter
-from sim.kernel.draws import word
-from sim.kernel.jit import kernel
+from sim.compiled.draws import word
+from sim.compiled.jit import kernel
+from sim.parameters import Parameter
 
 _ONE, _TWO = np.uint64(1), np.uint64(2)
 

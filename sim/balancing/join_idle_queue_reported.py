@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sim.balancing.policy import Policy, register
 from sim.balancing.shared import is_among
-from sim.kernel.draws import uniform
+from sim.compiled.draws import uniform
 
 
 @register

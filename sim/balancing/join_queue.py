@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from sim.balancing.policy import Policy, register
 from sim.balancing.shared import fewest
-from sim.kernel.draws import uniform
+from sim.compiled.draws import uniform
 
 fewest_present = fewest("in_system")
 

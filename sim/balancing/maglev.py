@@ -10,9 +10,9 @@ import numpy as np
 
 from sim.balancing.hashing import HashPolicy, first_with_room
 from sim.balancing.policy import register
-from sim.distributions.parameters import Parameter
-from sim.kernel.draws import derive, word
-from sim.kernel.jit import i8, kernel, u8
+from sim.compiled.draws import derive, word
+from sim.compiled.jit import i8, kernel, u8
+from sim.parameters import Parameter
 
 _ZERO, _ONE = np.uint64(0), np.uint64(1)
 

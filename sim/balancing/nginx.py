@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from sim.balancing.policy import NOBODY, register
 from sim.balancing.shared import WEIGHTS, Counting
-from sim.distributions.parameters import Parameter
-from sim.kernel.jit import kernel
+from sim.compiled.jit import kernel
+from sim.parameters import Parameter
 
 
 @kernel()

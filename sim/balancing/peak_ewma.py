@@ -7,9 +7,9 @@ import math
 
 from sim.balancing.policy import register
 from sim.balancing.shared import Counting, is_new
-from sim.distributions.parameters import Parameter
-from sim.kernel.draws import uniform
-from sim.kernel.jit import kernel
+from sim.compiled.draws import uniform
+from sim.compiled.jit import kernel
+from sim.parameters import Parameter
 
 PENALTY = (2**47 - 1) * 1e-9
 """Load of a server that has not answered yet, s (`Long.MaxValue >> 16` ns)."""

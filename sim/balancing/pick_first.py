@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 
 from sim.balancing.policy import Policy, register
-from sim.distributions.parameters import Parameter
+from sim.compiled.draws import uniform
+from sim.compiled.jit import kernel
 from sim.kernel.codes import CANCELLED, REFUSED, RESET, TIMEOUT
-from sim.kernel.draws import uniform
-from sim.kernel.jit import kernel
+from sim.parameters import Parameter
 
 
 @kernel()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sim.balancing.policy import register
 from sim.balancing.shared import Counting, drawn
-from sim.distributions.parameters import Parameter
+from sim.parameters import Parameter
 
 
 @register

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from sim.balancing.policy import Policy, register
 from sim.balancing.shared import drawn, is_among
-from sim.distributions.parameters import Parameter
-from sim.kernel.draws import uniform
+from sim.compiled.draws import uniform
+from sim.parameters import Parameter
 
 RECENT, MOST_USES = 64, 16.0
 

@@ -9,7 +9,7 @@ import numpy as np
 
 from sim.balancing.policy import Policy, register
 from sim.balancing.shared import WEIGHTS, draw_by_weight
-from sim.kernel.draws import uniform
+from sim.compiled.draws import uniform
 
 
 @register

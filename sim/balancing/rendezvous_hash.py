@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from sim.balancing.policy import Policy, register
-from sim.kernel.draws import uniform
+from sim.compiled.draws import uniform
 
 
 @register

@@ -10,10 +10,10 @@ import numpy as np
 
 from sim.balancing.hashing import HashPolicy, first_with_room
 from sim.balancing.policy import register
-from sim.distributions.parameters import Parameter
-from sim.kernel.draws import derive, word
-from sim.kernel.jit import i8, kernel, u8
+from sim.compiled.draws import derive, word
+from sim.compiled.jit import i8, kernel, u8
 from sim.kernel.lookups import sort
+from sim.parameters import Parameter
 
 MOST = 1 << 23
 """Hashes on a ring."""

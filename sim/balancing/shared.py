@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any, ClassVar
 
 from sim.balancing.policy import Policy
-from sim.distributions.parameters import Parameter
-from sim.kernel.draws import uniform
-from sim.kernel.jit import kernel
+from sim.compiled.draws import uniform
+from sim.compiled.jit import kernel
+from sim.parameters import Parameter
 
 WEIGHTS = Parameter(
     "list[ratio]", "weight of each instance, in order", 1.0, above=0, example="[3, 1]", words={"equal": 1.0}

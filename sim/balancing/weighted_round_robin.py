@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from sim.balancing.policy import Policy, register
-from sim.distributions.parameters import Parameter
+from sim.parameters import Parameter
 
 
 @register

@@ -68,8 +68,8 @@ def explain(
 def _print(scenario: Scenario, name: str, others: bool, console: Console) -> None:
     from sim.analysis import explain_scenario
     from sim.analysis.text import print_explanation
-    from sim.forms import listed
     from sim.notes import notes
+    from sim.words import listed
 
     print_explanation(explain_scenario(scenario, name), console)
     if found := notes(scenario, () if others else [name]):

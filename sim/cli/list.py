@@ -22,9 +22,9 @@ if TYPE_CHECKING:
     from rich.console import Console
 
     from sim.distributions import Declared, Parameter
-    from sim.distributions.parameters import Settings
     from sim.forms import Form
     from sim.kernel.hooked import Hooked
+    from sim.parameters import Settings
     from sim.registries import Registry
 
 SUFFIXES = (".yaml", ".yml")

@@ -19,7 +19,7 @@ SHOWN_AFTER_S = 1.0
 
 def announce_compilation(enabled: bool) -> None:
     """From now on, say why nothing happens for a while when the kernel has to be compiled first."""
-    from sim.kernel.jit import KERNEL
+    from sim.compiled.jit import KERNEL
 
     text = "Compiling the kernel (once; about 10 s) …"
     KERNEL.before_compiling = lambda: print(text, file=sys.stderr, flush=True) if enabled else None

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any
 from sim.distributions.base import DISTRIBUTIONS, Distribution
 from sim.distributions.composed import Hyperexponential, Mixture, Scaled, Shifted
 from sim.distributions.files import load_column
-from sim.distributions.parameters import Declared, Form, Parameter
 from sim.distributions.percentiles import Buckets, Percentiles
 from sim.distributions.plain import Bimodal, Constant, Exponential, Pareto, Uniform, Weibull
 from sim.distributions.recorded import Empirical, Replay
 from sim.distributions.rows import DISTRIBUTION, DistributionTable, lower_distributions
 from sim.distributions.shaped import Erlang, Gamma, Lognormal, Normal
+from sim.parameters import Declared, Form, Parameter
 
 if TYPE_CHECKING:
     from sim.distributions.sampling import draw_many, sample

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from sim.distributions.codes import CONSTANT, EXPONENTIAL
-from sim.distributions.parameters import Declared
+from sim.parameters import Declared
 
 
 def cumulative(shares: list[float]) -> np.ndarray:

@@ -10,8 +10,8 @@ import numpy as np
 
 from sim.distributions.base import Distribution, Law, cumulative
 from sim.distributions.codes import HYPEREXPONENTIAL, MIXTURE
-from sim.distributions.parameters import Form, Parameter, Parameters, needed
 from sim.errors import DsimError
+from sim.parameters import Form, Parameter, Parameters, needed
 
 SHARES_SUM_TOLERANCE = 1e-9
 

@@ -12,8 +12,8 @@ import numpy as np
 
 from sim.distributions.base import Distribution, Law
 from sim.distributions.codes import CURVE, LOGNORMAL
-from sim.distributions.parameters import Form, Parameter, Parameters
 from sim.errors import DsimError
+from sim.parameters import Form, Parameter, Parameters
 from sim.units import format_duration
 
 SHARES = (1, 2, *range(5, 95, 5), 95, 96, 97, 97.5, 98, 99, 99.5, 99.9, 99.95, 99.99, 99.999)

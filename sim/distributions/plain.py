@@ -8,8 +8,8 @@ from typing import Any, ClassVar
 
 from sim.distributions.base import Distribution, Law
 from sim.distributions.codes import BIMODAL, EXPONENTIAL, PARETO, UNIFORM, WEIBULL
-from sim.distributions.parameters import Form, Parameter, Parameters, needed
 from sim.errors import DsimError
+from sim.parameters import Form, Parameter, Parameters, needed
 
 SHAPE_MIN = 0.1
 """Smallest shape of a power law: the largest draw stays below minimum · 2^530."""

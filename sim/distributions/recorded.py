@@ -11,8 +11,8 @@ import numpy as np
 from sim.distributions.base import Distribution, Law
 from sim.distributions.codes import EMPIRICAL, REPLAY
 from sim.distributions.files import load_column
-from sim.distributions.parameters import Form, Parameter, Parameters
 from sim.errors import DsimError
+from sim.parameters import Form, Parameter, Parameters
 
 
 @dataclass(frozen=True)

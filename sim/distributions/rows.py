@@ -7,9 +7,9 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from sim.compiled.row_types import row
 from sim.distributions.base import Distribution, Law, cumulative
 from sim.distributions.codes import MIXTURE
-from sim.kernel.row_types import row
 
 DISTRIBUTION = row(
     ("code", "i8"),  # the standard law: codes.CONSTANT …

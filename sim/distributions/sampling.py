@@ -12,6 +12,9 @@ import math
 
 import numpy as np
 
+from sim.compiled.addresses import addresses_of, floats_at, record_at
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import KERNEL, f8, f8s, i8, kernel, u8, void
 from sim.distributions.base import Distribution
 from sim.distributions.codes import (
     BIMODAL,
@@ -30,9 +33,6 @@ from sim.distributions.codes import (
     WEIBULL,
 )
 from sim.distributions.rows import DISTRIBUTION, PART_WIDTH, lower_distributions
-from sim.kernel.addresses import addresses_of, floats_at, record_at
-from sim.kernel.draws import derive, uniform
-from sim.kernel.jit import KERNEL, f8, f8s, i8, kernel, u8, void
 
 PART_SALT = np.uint64(0x50415254)
 """Salt by which a mixture's key is derived into its component's."""

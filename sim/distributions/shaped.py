@@ -8,9 +8,9 @@ from typing import ClassVar
 
 from sim.distributions.base import Law
 from sim.distributions.codes import ERLANG, GAMMA, LOGNORMAL, NORMAL
-from sim.distributions.parameters import needed
 from sim.distributions.plain import WithMean
 from sim.errors import DsimError
+from sim.parameters import needed
 
 STANDARD_DEVIATION = ("std", "stddev", "sigma", "standard deviation")
 NORMAL_CV_MAX = 0.999

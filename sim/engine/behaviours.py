@@ -22,6 +22,8 @@ from typing import Any
 
 import simpy
 
+from sim.compiled.draws import draw
+from sim.compiled.keys import USER_WORDS
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
@@ -29,8 +31,6 @@ from sim.engine.lowered import Lowered
 from sim.engine.node_clocks import NodeClock
 from sim.errors import DsimError, PluginError
 from sim.kernel import codes
-from sim.kernel.draws import draw
-from sim.kernel.keys import USER_WORDS
 from sim.kernel.requests import key_of, priority_of
 
 Handler = Callable[["Request"], Generator[simpy.Event, Any, Any]]

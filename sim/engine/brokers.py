@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from sim.compiled.draws import stream_key
 from sim.engine.devices import add_device, add_node, check_room
 from sim.kernel.codes import GOROUTINES, NONE
 from sim.kernel.deliveries import append_idle
-from sim.kernel.draws import stream_key
 from sim.kernel.pipes import PIPES, pipes
 from sim.kernel.queues import QUEUES, queues
 from sim.messaging import Broker, MessageQueue

@@ -12,11 +12,11 @@ from typing import Any
 import simpy
 from simpy.core import EmptySchedule, Infinity, StopSimulation
 
+from sim.compiled.jit import KERNEL, raised
 from sim.engine import loop
 from sim.engine.lowered import Lowered
 from sim.errors import DsimError, PluginError
 from sim.kernel.codes import DUE, OUTBOX, RECALLED, SLICE, SPOOL
-from sim.kernel.jit import KERNEL, raised
 
 SLICE_EVENTS = 1 << 20
 """Events between two looks at the world outside at most."""

@@ -12,6 +12,7 @@ import numpy as np
 
 from sim.checks import CHECKS
 from sim.checks.events import Event, View
+from sim.compiled.draws import stream_key
 from sim.distributions import Distribution
 from sim.engine import devices, loop
 from sim.engine.calm import Calm
@@ -29,7 +30,6 @@ from sim.engine.views import Views, service_of
 from sim.engine.wires import Change, Interference
 from sim.errors import DsimError
 from sim.kernel.codes import NONE
-from sim.kernel.draws import stream_key
 from sim.model import TargetKind, Undo
 
 

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any, Literal
 
+from sim.compiled.draws import draw, stream_key
 from sim.engine import loop
 from sim.engine.beats import Beat, Exchange, Timer
 from sim.errors import DsimError
 from sim.kernel.codes import NONE
-from sim.kernel.draws import draw, stream_key
 
 if TYPE_CHECKING:
     import numpy as np

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple, Protocol, get_args
 
+from sim.compiled.draws import stream_key
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.commands import Command, Commands
@@ -26,7 +27,6 @@ from sim.kernel.codes import (
     SIGNAL_HANGS,
     SIGNAL_TERM,
 )
-from sim.kernel.draws import stream_key
 from sim.kernel.log import LOG, log
 from sim.kernel.tables import CAPACITY
 from sim.kernel.wal import WAL, wal

@@ -8,15 +8,15 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.addresses import address_of, invoke
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import KERNEL, b1, f8, i8, kernel, u8, void
+from sim.compiled.keys import CROWD_WORD, MIX_WORD
 from sim.kernel import calls, codes
-from sim.kernel.addresses import address_of, invoke
 from sim.kernel.codes import DATA, NONE, OK
-from sim.kernel.draws import derive, uniform
 from sim.kernel.errands import disk_time, occupy
 from sim.kernel.events import KIND_MASK, READY_MASK, pop_heap, schedule, wake
 from sim.kernel.hooks import ask, ask_log, data_of, state_at
-from sim.kernel.jit import KERNEL, b1, f8, i8, kernel, u8, void
-from sim.kernel.keys import CROWD_WORD, MIX_WORD
 from sim.kernel.measure import count_pending
 from sim.kernel.memory import weigh
 from sim.kernel.pauses import change_cap, hold, is_paused, must_wait, pause_instance, pause_node, release

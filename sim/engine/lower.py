@@ -9,6 +9,8 @@ from typing import Any
 import numpy as np
 
 from sim.balancing.policy import POLICIES
+from sim.compiled.addresses import address_in_python
+from sim.compiled.draws import stream_key
 from sim.distributions import Distribution, DistributionTable
 from sim.engine import devices
 from sim.engine.brokers import add_brokers, add_pipes, add_places, pipes_of
@@ -23,9 +25,7 @@ from sim.engine.lowered import Edge, Lowered
 from sim.engine.references import check_references
 from sim.engine.wires import add_transport, needs_wire
 from sim.errors import DsimError
-from sim.kernel.addresses import address_in_python
 from sim.kernel.codes import EVENT_LOOP, GOROUTINES, NONE, TCP, THREADS
-from sim.kernel.draws import stream_key
 from sim.kernel.filters import HIDES
 from sim.kernel.hooked import Hooked, addresses
 from sim.kernel.hooks import set_array, set_arrays

@@ -8,10 +8,10 @@ from typing import Any
 
 import numpy as np
 
+from sim.compiled.addresses import forget
 from sim.distributions import Distribution, DistributionTable
 from sim.engine.devices import check_room
 from sim.engine.wires import Wires
-from sim.kernel.addresses import forget
 from sim.kernel.codes import NONE
 from sim.kernel.hooks import set_array
 from sim.kernel.tables import NODES, SIGNAL

@@ -19,12 +19,12 @@ from typing import Any
 
 import numpy as np
 
+from sim.compiled.addresses import addresses_of
+from sim.compiled.draws import derive, stream_key
+from sim.compiled.jit import KERNEL
 from sim.engine.clock import Environment
 from sim.engine.hosts import Host
 from sim.engine.wires import Interference
-from sim.kernel.addresses import addresses_of
-from sim.kernel.draws import derive, stream_key
-from sim.kernel.jit import KERNEL
 from sim.kernel.mail import MOMENTS, first_odd_turn, longest_time, time_of_message
 from sim.model import Ideal
 

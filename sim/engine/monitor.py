@@ -11,8 +11,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from sim.compiled.draws import draw, stream_key
 from sim.engine.clock import Process
-from sim.kernel.draws import draw, stream_key
 from sim.machines import METRICS_EVERY_S
 
 if TYPE_CHECKING:

@@ -9,15 +9,15 @@ from typing import Any
 
 import numpy as np
 
+from sim.compiled.addresses import address_in_python, forget
+from sim.compiled.histogram import BINS, bin_middles
+from sim.compiled.jit import KERNEL
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.scopes import Grouping, place_groupings, stat_groupings
 from sim.engine.series import Block, Series
 from sim.engine.unanswered import unanswered
-from sim.kernel.addresses import address_in_python, forget
 from sim.kernel.codes import ALL
-from sim.kernel.histogram import BINS, bin_middles
-from sim.kernel.jit import KERNEL
 from sim.kernel.windows import AREAS, BOOK, COUNTS, QUANTILES, end_last_window
 
 FLOW_KINDS = ("source", "request", "call", "service", "done")

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Literal
 
 import numpy as np
 
+from sim.compiled.histogram import BINS, quantile
 from sim.engine.series import Series
-from sim.kernel.histogram import BINS, quantile
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -59,13 +59,13 @@ class Latency:
     min_s: float
     max_s: float
     bins: np.ndarray
-    """Numbers of the occupied bins of `sim.kernel.histogram`, ascending, int32."""
+    """Numbers of the occupied bins of `sim.compiled.histogram`, ascending, int32."""
     bin_counts: np.ndarray
     """Latencies in each of them, int64."""
 
     @property
     def histogram(self) -> np.ndarray:
-        """Counts of all bins, shape (sim.kernel.histogram.BINS,), int64."""
+        """Counts of all bins, shape (sim.compiled.histogram.BINS,), int64."""
         counts = np.zeros(BINS, np.int64)
         counts[self.bins] = self.bin_counts
         return counts

@@ -11,6 +11,7 @@ from typing import Any, Self
 
 import numpy as np
 
+from sim.compiled.jit import KERNEL
 from sim.engine import collect, loop
 from sim.engine.behaviours import Behaviours
 from sim.engine.clock import SLICE_EVENTS, Environment, Process
@@ -28,7 +29,6 @@ from sim.engine.traces import Tracer, Tracing
 from sim.engine.unanswered import never_answered, stuck_pools, unasked
 from sim.errors import DsimError, PluginError
 from sim.kernel.codes import BROKEN, FREE, FULL, LIMIT, NONE
-from sim.kernel.jit import KERNEL
 from sim.model import Fault, Model
 
 GARBAGE = 5_000, 5, 3

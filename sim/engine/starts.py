@@ -8,10 +8,10 @@ et al., Don't Get Caught in the Cold, Warm Up Your JVM, OSDI 2016).
 
 from __future__ import annotations
 
+from sim.compiled.draws import stream_key
 from sim.distributions import Distribution, draw_many
 from sim.engine import loop
 from sim.engine.clock import Environment, Process
-from sim.kernel.draws import stream_key
 from sim.model import Start
 
 

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sim.compiled.addresses import address_in_python, forget
+from sim.compiled.draws import GOLDEN, MASK
+from sim.compiled.jit import KERNEL
 from sim.kernel import traces
-from sim.kernel.addresses import address_in_python, forget
 from sim.kernel.codes import CANCELLED, LOST, NONE, OK, OUTCOMES, REFUSED, SHED
-from sim.kernel.draws import GOLDEN, MASK
-from sim.kernel.jit import KERNEL
 
 if TYPE_CHECKING:
     import pandas as pd

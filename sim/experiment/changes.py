@@ -11,7 +11,7 @@ from sim.experiment.comparison import Comparison, compare
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.experiment.store import is_results, load_results
-from sim.forms import listed
+from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

@@ -17,10 +17,11 @@ from sim.errors import DsimError
 from sim.experiment.measures import QUANTILES, done_scope, not_ok
 from sim.experiment.together import taken_together
 from sim.experiment.windows import windows_of
-from sim.forms import MistakeError, listed, unknown
+from sim.forms import MistakeError, unknown
 from sim.numbers import declared_time
 from sim.scenario.expectations import parse_claims
 from sim.statistics.quantiles import count_below
+from sim.words import listed
 
 STOPPED = 100.0
 """The excess of a run that stopped at a limit: it would have gone on to grow."""

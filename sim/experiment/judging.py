@@ -15,12 +15,12 @@ from typing import TYPE_CHECKING, Literal
 import numpy as np
 
 from sim.claims import Claim, Expectation, Op
+from sim.compiled.histogram import quantile
 from sim.engine.run import Run, Scope, span_name
 from sim.experiment.costs import hours_samples
 from sim.experiment.losses import loss_samples
 from sim.experiment.measures import done_scope, samples_of
 from sim.experiment.together import taken_together
-from sim.kernel.histogram import quantile
 from sim.statistics import Averages, Estimate, Latencies, Samples, slower_share
 from sim.statistics.means import CONFIDENCE
 

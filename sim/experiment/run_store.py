@@ -13,10 +13,10 @@ import warnings
 from contextlib import suppress
 from pathlib import Path
 
+from sim.compiled.jit import CHECKED, INTERPRETED, cache_root
 from sim.engine.run import Run
 from sim.experiment.packed import packed, unpacked
 from sim.experiment.unfinished import ABANDONED_S
-from sim.kernel.jit import CHECKED, INTERPRETED, cache_root
 
 VARIABLE = "DSIM_STORE"
 OFF = "off"

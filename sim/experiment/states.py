@@ -17,11 +17,11 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sim.compiled.draws import stream_key
 from sim.engine.episodes import random_episodes
 from sim.errors import DsimError
 from sim.experiment.runner import check_plan
 from sim.experiment.tables import frame, row_of
-from sim.kernel.draws import stream_key
 from sim.model import Fault, Model, Renewal
 from sim.statistics import Estimate, exact_rate, mean_estimate, ratio_estimate
 from sim.statistics.availability import FEW

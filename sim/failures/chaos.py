@@ -165,8 +165,8 @@ def _nodes(group: Group, system: System) -> frozenset[str]:
 
 
 def _times(law: Distribution, seed: int, which: str) -> Iterator[float]:
+    from sim.compiled.draws import stream_key
     from sim.distributions import draw_many
-    from sim.kernel.draws import stream_key
 
     key, first, many = stream_key(seed, 0, f"chaos:{which}"), 0, 64
     while True:

@@ -20,8 +20,8 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from sim.distributions import Distribution, Scaled
-from sim.forms import listed
 from sim.model import Fault, Renewal, TargetKind, Undo, all_of
+from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

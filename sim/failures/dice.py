@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from functools import cached_property
 from typing import Any, TypeVar
 
+from sim.compiled.draws import stream_key
 from sim.distributions import Uniform, draw_many
 from sim.failures.system import System
-from sim.kernel.draws import stream_key
 from sim.model import Node
 
 NUMBERS = 128

@@ -15,11 +15,12 @@ from pydantic import Field, PlainValidator, WithJsonSchema
 from sim.failures.form import TargetsForm
 from sim.failures.system import System
 from sim.failures.targets import list_of
-from sim.forms import MistakeError, listed
+from sim.forms import MistakeError
 from sim.forms.base import unknown
 from sim.forms.fields import read_identifier
 from sim.forms.parameters import IDENTIFIER_SCHEMA
 from sim.model import Fault, Undo
+from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

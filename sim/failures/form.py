@@ -15,10 +15,11 @@ from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 
 from sim.failures.common_cause import split
 from sim.failures.system import System
-from sim.forms import DistributionField, Form, MistakeError, MistakesError, inside, listed, show, suggestion
+from sim.forms import DistributionField, Form, MistakeError, MistakesError, inside, show, suggestion
 from sim.forms.base import Location, Mistake, read_as, rename_keys, schema_of
 from sim.forms.fields import Duration, DurationOrZero, Probability
 from sim.model import Fault, Once, Renewal, When
+from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.failures.dice import Dice, Places

@@ -16,9 +16,10 @@ from pydantic import Field
 from sim.failures.form import RandomFaultForm, Strike
 from sim.failures.system import Group, System
 from sim.failures.targets import GroupField, GroupsField
-from sim.forms import MistakeError, inside, listed
+from sim.forms import MistakeError, inside
 from sim.forms.base import Location, Mistake
 from sim.model import Fault, Undo, all_of
+from sim.words import listed
 
 MOST_GROUPS_NAMED = 4
 

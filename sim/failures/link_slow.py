@@ -15,10 +15,10 @@ from pydantic import Field
 
 from sim.failures.links import LinkFault, LinkNameForm, LinksField, LinksForm
 from sim.failures.system import System
-from sim.forms import listed
 from sim.forms.base import Mistake, read_as
 from sim.forms.fields import PositiveNumber
 from sim.model import Fault, Link
+from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.failures.dice import Dice, Places

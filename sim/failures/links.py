@@ -12,10 +12,11 @@ from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 
 from sim.failures.form import TargetsForm
 from sim.failures.system import System
-from sim.forms import Form, MistakeError, inside, listed, show
+from sim.forms import Form, MistakeError, inside, show
 from sim.forms.base import Mistake, read_as, read_each, schema_of, unknown
 from sim.forms.names import Vertex, directions
 from sim.model import Fault, Undo, all_of
+from sim.words import listed
 
 MOST_LINKS_NAMED = 6
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Literal, NamedTuple
 
-from sim.forms import MistakeError, inside, listed
+from sim.forms import MistakeError, inside
 from sim.forms.base import unknown
 from sim.model import Instance, Network, Node, Service, Source, TargetKind
+from sim.words import listed
 
 GroupKind = Literal["zone", "rack", "region", "vertex", "node", "nodes", "source"]
 GROUP_KINDS: tuple[GroupKind, ...] = ("zone", "rack", "region", "vertex", "node", "nodes", "source")

@@ -11,11 +11,12 @@ from pydantic import PlainValidator, WithJsonSchema
 from sim.failures.form import TargetsForm
 from sim.failures.leader import AtLeader
 from sim.failures.system import AREAS, GROUP_KINDS, Group, GroupName, LeaderName, System, TargetName
-from sim.forms import MistakeError, inside, listed, show
+from sim.forms import MistakeError, inside, show
 from sim.forms.base import not_one, read_each, schema_of
 from sim.forms.fields import read_identifier
 from sim.forms.names import read_vertex
 from sim.model import Fault, TargetKind
+from sim.words import listed
 
 MOST_GROUPS = 32
 

@@ -9,7 +9,7 @@ import math
 
 import numpy as np
 
-from sim.kernel.jit import kernel
+from sim.compiled.jit import kernel
 
 WINDOWS, WINDOW_S = 3, 10.0
 BINS = 512

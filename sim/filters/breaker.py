@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from sim.compiled.jit import kernel
 from sim.distributions import Parameter
 from sim.filters.breaking import CLOSED, HALF_OPEN, OPEN, Breaks, was_stopped
 from sim.filters.filter import SEND, refuse, register
 from sim.kernel.codes import CANCELLED, OK, SHED
-from sim.kernel.jit import kernel
 
 SLOTS = 1000
 """The largest window."""

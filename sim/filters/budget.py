@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from sim.compiled.jit import kernel
 from sim.distributions import Parameter
 from sim.filters.filter import NO_OTHER, SEND, UNDER_WAY, Filter, register
-from sim.kernel.jit import kernel
 
 
 @kernel()

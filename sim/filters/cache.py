@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from sim.distributions import Parameter
-from sim.distributions.parameters import SIZE, words
 from sim.filters.eviction import EVICTIONS
 from sim.filters.filter import Filter, register
+from sim.parameters import SIZE, words
 
 
 @register

@@ -6,10 +6,10 @@ import math
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, ClassVar, NamedTuple
 
+from sim.compiled.jit import f8, i8, kernel
 from sim.kernel.codes import UNDER_WAY
 from sim.kernel.filters import AS_PLANNED, CANCEL_OTHERS, NO_OTHER
 from sim.kernel.hooked import CARRIED, FOUND, Hook, Hooked, enter
-from sim.kernel.jit import f8, i8, kernel
 from sim.model import CallPolicy
 from sim.units import format_duration
 

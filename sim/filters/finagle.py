@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import math
 
+from sim.compiled.draws import uniform
 from sim.distributions import Parameter
 from sim.filters.ejection import IN, OUT, Ejects, leave_out, renew
 from sim.filters.filter import register
 from sim.kernel.codes import CANCELLED, OK
-from sim.kernel.draws import uniform
 
 TRIED = 2
 SLICES = 5

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from sim.compiled.draws import uniform
+from sim.compiled.jit import kernel
+from sim.compiled.keys import BACKOFF_WORD
 from sim.distributions import Parameter
 from sim.filters.filter import AS_PLANNED, CANCEL_OTHERS, NO_OTHER, UNDER_WAY, Filter, register
-from sim.kernel.draws import uniform
-from sim.kernel.jit import kernel
-from sim.kernel.keys import BACKOFF_WORD
 
 BACKOFF_S, LONGEST_S = 0.025, 0.25
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import math
 
+from sim.compiled.jit import kernel
 from sim.filters.filter import Filter, register
-from sim.kernel.jit import kernel
 
 ZONES = 32
 """The most that a cluster may have; with more, there are no hints."""

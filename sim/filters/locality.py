@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from sim.compiled.draws import uniform
+from sim.compiled.jit import kernel
 from sim.distributions import Parameter
 from sim.filters.filter import Filter, register
-from sim.kernel.draws import uniform
-from sim.kernel.jit import kernel
 
 LEVELS = 4
 """The client's zone, the rest of its region, everything else, and what is in reserve."""

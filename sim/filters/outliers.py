@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import math
 
+from sim.compiled.draws import uniform
 from sim.distributions import Parameter
 from sim.filters.ejection import OUT, Ejects
-from sim.kernel.draws import uniform
 
 TINY = 1e-9
 """Sweeps are equally far apart, but their times are rounded."""

@@ -6,12 +6,12 @@ import math
 from collections.abc import Mapping
 from typing import Any
 
+from sim.compiled.draws import uniform
 from sim.distributions import Parameter
 from sim.filters.ejection import IN, OUT, leave_out, renew
 from sim.filters.filter import register
 from sim.filters.outliers import SWEPT, TINY, Sweeps, begin, count_busy, least_success, time_out
 from sim.kernel.codes import CANCELLED, OK
-from sim.kernel.draws import uniform
 from sim.model import CallPolicy
 
 

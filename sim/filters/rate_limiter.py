@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from sim.compiled.draws import uniform
 from sim.distributions import Parameter
 from sim.filters.filter import SEND, Bound, Filter, refuse, register
 from sim.kernel.codes import SHED
-from sim.kernel.draws import uniform
 
 TINY = 1e-6
 """Of a period. Calls wait until a period begins, and that time is rounded."""

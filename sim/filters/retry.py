@@ -6,10 +6,10 @@ from typing import Any
 
 import numpy as np
 
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import kernel
+from sim.compiled.keys import BACKOFF_WORD
 from sim.filters.filter import NO_OTHER, Filter, register
-from sim.kernel.draws import derive, uniform
-from sim.kernel.jit import kernel
-from sim.kernel.keys import BACKOFF_WORD
 from sim.model import Retry as Policy
 
 

@@ -8,10 +8,10 @@ from typing import Any
 
 import numpy as np
 
+from sim.compiled.draws import word
+from sim.compiled.jit import i8, kernel, u8
 from sim.distributions import Parameter
 from sim.filters.filter import Filter, register
-from sim.kernel.draws import word
-from sim.kernel.jit import i8, kernel, u8
 
 HIGHEST = 1 << 62
 

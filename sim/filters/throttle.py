@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from sim.compiled.draws import uniform
+from sim.compiled.jit import kernel
+from sim.compiled.keys import THROTTLE_WORD
 from sim.distributions import Parameter
 from sim.filters.filter import SEND, Filter, refuse, register
 from sim.kernel.codes import CANCELLED, SHED
-from sim.kernel.draws import uniform
-from sim.kernel.jit import kernel
-from sim.kernel.keys import THROTTLE_WORD
 
 SLOTS = 120
 """Parts of the window. The oldest is forgotten as a whole."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from sim.compiled.draws import uniform
 from sim.distributions import Parameter
 from sim.filters.filter import Filter, register
 from sim.filters.kubernetes import ZONES
-from sim.kernel.draws import uniform
 
 
 @register

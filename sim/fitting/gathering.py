@@ -14,9 +14,10 @@ from sim.fitting import clocks, names
 from sim.fitting.recording import Attempts, Endpoint, Recording, Role, Visits, groups
 from sim.fitting.roles import roles_of
 from sim.fitting.writing import so_many
-from sim.forms.base import first_few, listed
+from sim.forms.base import first_few
 from sim.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, Label
 from sim.telemetry.spans import NONE, Spans
+from sim.words import listed
 
 PROBE = re.compile(r"(^|/|\.)_?(health\w*|ready[z]?|readiness|live[z]?|liveness|ping|metrics|prometheus)(/|$)", re.I)
 FROM_OUTSIDE = 0.2

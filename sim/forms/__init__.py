@@ -1,6 +1,6 @@
 """The human forms of the language: what each kind of value looks like in a file, and what is said when it is wrong."""
 
-from sim.forms.base import Form, MistakeError, MistakesError, inside, listed, mistakes_in, show, suggestion, unknown
+from sim.forms.base import Form, MistakeError, MistakesError, inside, mistakes_in, show, suggestion, unknown
 from sim.forms.declared import ArrivalsField, DistributionField, KeysField
 from sim.forms.fields import Reference
 from sim.forms.names import Names
@@ -25,7 +25,6 @@ __all__ = [
     "Steps",
     "WeightField",
     "inside",
-    "listed",
     "merge_policies",
     "mistakes_in",
     "shares",

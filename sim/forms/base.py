@@ -28,6 +28,7 @@ from sim.errors import Location as Location
 from sim.errors import Mistake as Mistake
 from sim.forms.spellings import note
 from sim.readings import meant
+from sim.words import listed
 
 ADVICE = ("write ", "did you mean ", "remove ", "put ", "keep ", "give ", "lower ", "add ")
 """How the last part of a sentence begins when it says what to do."""
@@ -162,12 +163,6 @@ def show(value: Any) -> str:
         case _:
             text = str(value)
             return text if len(text) <= 60 else text[:57] + "…"
-
-
-def listed(names: Iterable[str], last: str = "and") -> str:
-    """`a, b and c`."""
-    items = list(names)
-    return f" {last} ".join([", ".join(items[:-1]), items[-1]]) if len(items) > 1 else "".join(items)
 
 
 def suggestion(given: str, known: Iterable[str]) -> str:

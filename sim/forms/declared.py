@@ -24,7 +24,6 @@ from sim.forms.base import (
     MistakeError,
     MistakesError,
     inside,
-    listed,
     not_one,
     read_each,
     schema_of,
@@ -38,6 +37,7 @@ from sim.forms.spellings import note, usual_of
 from sim.readings import plain
 from sim.traffic import ARRIVALS, KEYS, Arrivals, Keys
 from sim.units import UnitError, format_duration, format_rate, parse_duration, parse_rate
+from sim.words import listed
 
 _CALL = re.compile(r"\s*([A-Za-z_][A-Za-z0-9_-]*)\s*(?:\((.*)\)\s*)?", re.DOTALL)
 

@@ -10,9 +10,9 @@ from typing import Annotated, Any, Literal
 from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 
 from sim.distributions import Parameter
-from sim.distributions.parameters import Settings, words
 from sim.forms.base import MistakeError, show
 from sim.forms.parameters import IDENTIFIER, LARGEST_NUMBER, LONGEST_TIME_S, read_value, value_schema
+from sim.parameters import Settings, words
 
 LARGEST_SEED = 2**63 - 1
 MOST_LOAD = 1000.0

@@ -14,7 +14,6 @@ from sim.forms.base import (
     MistakeError,
     MistakesError,
     inside,
-    listed,
     other_names,
     read_each,
     read_named,
@@ -31,6 +30,7 @@ from sim.limits import LIMITS
 from sim.model import Use
 from sim.plugins import PLUGIN_OPTION
 from sim.readings import meant
+from sim.words import listed
 
 
 def read_use(

@@ -10,13 +10,11 @@ from pathlib import Path
 from typing import Any, Literal, NamedTuple, TypeVar
 
 from sim.distributions import Parameter
-from sim.distributions.parameters import Settings, plain_limit, words
 from sim.errors import DsimError
 from sim.forms.base import (
     Mistake,
     MistakeError,
     MistakesError,
-    listed,
     other_names,
     read_each,
     rename_keys,
@@ -27,8 +25,10 @@ from sim.forms.base import (
 from sim.forms.named_files import named_file
 from sim.forms.spellings import is_none, is_noting, note
 from sim.model import CONNECT_TIMEOUT, RETRIED
+from sim.parameters import Settings, plain_limit, words
 from sim.readings import tidy, times
 from sim.units import CORES, COUNT, DURATIONS, MEASURES, NUMBER, PREFIXES, QuestionError, UnitError, parse_count
+from sim.words import listed
 
 _LETTER = "A-Za-z_À-ÖØ-öø-\u1fff\u3040-\ud7ff"
 IDENTIFIER = re.compile(f"(?:[0-9][0-9_-]*)?[{_LETTER}][{_LETTER}0-9-]*")

@@ -21,7 +21,6 @@ from sim.forms.base import (
     MistakeError,
     MistakesError,
     inside,
-    listed,
     read_as,
     read_each,
     read_named,
@@ -48,6 +47,7 @@ from sim.forms.spellings import is_none
 from sim.forms.transport import TransportField
 from sim.model import Balance, CallPolicy, Retry, Transport, Use
 from sim.units import format_duration
+from sim.words import listed
 
 DEFAULT_BALANCE = "round_robin"
 BACKOFF = {key: Retry.parameters[key] for key in ("initial", "factor", "max", "jitter")}

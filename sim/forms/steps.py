@@ -11,9 +11,10 @@ from typing import Annotated, Any, ClassVar, Protocol
 
 from pydantic import PlainValidator, ValidationInfo, WithJsonSchema
 
-from sim.forms.base import Form, MistakeError, listed, read_as, read_each, rename_keys, schema_of, show, unknown
+from sim.forms.base import Form, MistakeError, read_as, read_each, rename_keys, schema_of, show, unknown
 from sim.forms.policy import CallPolicyForm
 from sim.model import CallPolicy
+from sim.words import listed
 
 STEP_FORMS: dict[str, type[StepForm]] = {}
 """By the key that names the kind."""

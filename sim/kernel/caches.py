@@ -11,12 +11,12 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.kernel.addresses import address_of, invoke
+from sim.compiled.addresses import address_of, invoke
+from sim.compiled.draws import GOLDEN, derive
+from sim.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.codes import DATA, LATE, NONE, OK, RETRY
-from sim.kernel.draws import GOLDEN, derive
 from sim.kernel.events import schedule
 from sim.kernel.hooks import buckets_of, entries_of
-from sim.kernel.jit import f8, i8, kernel, u8, void
 from sim.kernel.lists import chain, linked
 from sim.kernel.requests import key_of, size_of
 from sim.kernel.tables import CAPACITY, STATE

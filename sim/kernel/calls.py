@@ -9,15 +9,15 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.addresses import address_of, invoke
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import f8, i8, kernel, u8, void
+from sim.compiled.keys import BALANCE, CANDIDATES, MIRROR, RECORD_WORD, THINK_SALT, step_key
 from sim.distributions import sample
 from sim.kernel import caches, codes, filters, ties, traces
-from sim.kernel.addresses import address_of, invoke
 from sim.kernel.codes import DATA, NONE, OK
-from sim.kernel.draws import derive, uniform
 from sim.kernel.events import schedule, wake
 from sim.kernel.hooks import ask, data_of
-from sim.kernel.jit import f8, i8, kernel, u8, void
-from sim.kernel.keys import BALANCE, CANDIDATES, MIRROR, RECORD_WORD, THINK_SALT, step_key
 from sim.kernel.lines import count_ended, count_sent, leave_line, plan_attempt, wait_in_line
 from sim.kernel.lists import chain
 from sim.kernel.measure import count_offered, count_outcome

@@ -14,11 +14,11 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import b1, i8, kernel, void
 from sim.kernel import codes, packets
 from sim.kernel.codes import DATA, NONE, OK
-from sim.kernel.draws import derive
 from sim.kernel.events import schedule
-from sim.kernel.jit import b1, i8, kernel, void
 from sim.kernel.lists import linked
 from sim.kernel.rows import deaths_of, take
 from sim.kernel.streams import BACK, OUT, bind, close, cut_off, enlist, is_server_gone, measure, unbind

@@ -10,13 +10,13 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel import codes
 from sim.kernel.calls import drop_call
 from sim.kernel.codes import DATA, NONE
 from sim.kernel.deliveries import check_out, line_up_consumer, unhand
-from sim.kernel.draws import derive, uniform
 from sim.kernel.events import schedule
-from sim.kernel.jit import b1, f8, i8, kernel, void
 from sim.kernel.network import instance_latency
 from sim.kernel.packets import has_way
 from sim.kernel.pauses import is_paused

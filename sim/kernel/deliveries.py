@@ -5,11 +5,11 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import i8, kernel, void
 from sim.kernel.calls import start_call
 from sim.kernel.codes import NONE
-from sim.kernel.draws import derive
 from sim.kernel.hooks import ask
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.lists import first_in_first_out, linked
 from sim.kernel.pauses import is_paused
 from sim.kernel.processors import settle

@@ -6,8 +6,8 @@ the base of e and the entries of e up to i (log matching, Ongaro & Ousterhout, s
 
 from __future__ import annotations
 
+from sim.compiled.jit import b1, i8, kernel, void
 from sim.kernel.codes import NONE
-from sim.kernel.jit import b1, i8, kernel, void
 from sim.kernel.log_tables import POSITION
 from sim.kernel.tables import STATE
 

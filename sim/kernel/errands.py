@@ -9,12 +9,12 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import f8, i8, kernel, u8, void
 from sim.distributions import sample
 from sim.kernel.codes import FLUSHED, LOG_PC, NONE, OK, QUEUE_PC, REPORT_PC, TRANSMITTED, WRITTEN
-from sim.kernel.draws import derive
 from sim.kernel.events import wake
 from sim.kernel.hooks import ask, ask_log, data_of
-from sim.kernel.jit import f8, i8, kernel, u8, void
 from sim.kernel.processors import settle, start_burst
 from sim.kernel.rows import free_task, move_in, move_out, new_task, report
 from sim.kernel.tables import STATE

@@ -12,8 +12,8 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.codes import DATA, READY, STEP
-from sim.kernel.jit import b1, f8, i8, kernel, void
 from sim.kernel.tables import CAPACITY, STATE
 
 READY_MASK = CAPACITY["ready"] - 1

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.kernel.addresses import address_of, invoke
+from sim.compiled.addresses import address_of, invoke
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import b1, f8, i8, kernel, u8, void
+from sim.compiled.keys import VERSION_WORD
 from sim.kernel.codes import NONE
-from sim.kernel.draws import derive, uniform
-from sim.kernel.jit import b1, f8, i8, kernel, u8, void
-from sim.kernel.keys import VERSION_WORD
 from sim.kernel.tables import CAPACITY, STATE
 
 ADMITS, HIDES, REPEATS, FOLLOWS, HEDGES, COPIES, TIES, PLACES = 1, 2, 4, 8, 16, 32, 64, 128

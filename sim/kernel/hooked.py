@@ -13,17 +13,17 @@ from typing import Any, ClassVar, NamedTuple, TypeVar
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import Unit, kernel
+from sim.compiled.keys import LIMIT
+from sim.compiled.row_types import row
 from sim.errors import PluginError
 from sim.kernel.codes import CONNECT_TIMEOUT, ERROR, NONE, OUTCOMES, TIMEOUT
-from sim.kernel.draws import derive
 from sim.kernel.filters import PEERS_START, SCRATCH, choose_version, endpoint_of
 from sim.kernel.hooks import HOOK, entries_of, records, reported_of, state_at
-from sim.kernel.jit import Unit, kernel
-from sim.kernel.keys import LIMIT
 from sim.kernel.lines import count_before, count_others, count_out, waited_s
 from sim.kernel.lookups import find_table, lookups_of, servers_in
 from sim.kernel.requests import key_of, labels_of, priority_of
-from sim.kernel.row_types import row
 from sim.kernel.tables import ATTEMPTS
 from sim.plugins import source_of
 
@@ -154,7 +154,7 @@ class Hooked:
     also: ClassVar[tuple[str, ...]] = ()
     """What other systems call it; subclasses have names of their own."""
     parameters: ClassVar[dict[str, Any]] = {}
-    """Human parameters by name (`sim.distributions.parameters.Parameter`). Each is a field of the client's record; a
+    """Human parameters by name (`sim.parameters.Parameter`). Each is a field of the client's record; a
     list only where `client_state` has it as an array, or `server_state` has a field for each endpoint."""
     one_of: ClassVar[tuple[str, ...]] = ()
     """Parameters of which a scenario gives exactly one."""

@@ -10,9 +10,9 @@ from typing import Any
 
 import numpy as np
 
-from sim.kernel import addresses
+from sim.compiled import addresses
+from sim.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.codes import NOTE, PROPOSE, READ_INDEX
-from sim.kernel.jit import f8, i8, kernel, u8, void
 from sim.kernel.tables import ENTRY, REPORT, STATE, VITALS
 
 HOOK = i8, u8, i8, u8, i8, f8, i8

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.jit import f8, i8, kernel, void
 from sim.kernel import codes
 from sim.kernel.codes import DATA, NONE
 from sim.kernel.events import schedule
 from sim.kernel.filters import cells_of
-from sim.kernel.jit import f8, i8, kernel, void
 from sim.kernel.lists import linked
 from sim.kernel.tables import STATE
 from sim.kernel.timers import on_clock

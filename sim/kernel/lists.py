@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from sim.compiled.jit import kernel
 from sim.kernel.codes import NONE
-from sim.kernel.jit import kernel
 
 
 def first_in_first_out(head: str, tail: str, following: str) -> Any:

@@ -18,12 +18,12 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.jit import Unit, f8, i8, kernel, void
 from sim.kernel import codes, notes, replicas
 from sim.kernel.codes import DATA, NONE
 from sim.kernel.epochs import is_same, meet, put
 from sim.kernel.events import schedule
 from sim.kernel.hooks import HOOK, state_at
-from sim.kernel.jit import Unit, f8, i8, kernel, void
 from sim.kernel.rows import is_up, tell_control
 from sim.kernel.tables import STATE
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sim.kernel.row_types import row
+from sim.compiled.row_types import row
 
 POSITION = row(
     ("epoch", "i4"),  # in which the entry was appended; -1: before the first

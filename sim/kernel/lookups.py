@@ -9,10 +9,10 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.kernel.addresses import address_of, integers_at, invoke
+from sim.compiled.addresses import address_of, integers_at, invoke
+from sim.compiled.draws import derive, word
+from sim.compiled.jit import i8, kernel, u8
 from sim.kernel.codes import NONE
-from sim.kernel.draws import derive, word
-from sim.kernel.jit import i8, kernel, u8
 from sim.kernel.tables import STATE
 
 WAYS = 8

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.kernel.addresses import floats_at, integers_at
-from sim.kernel.draws import derive
+from sim.compiled.addresses import floats_at, integers_at
+from sim.compiled.draws import derive
+from sim.compiled.jit import KERNEL, f8, i8, kernel, u8
 from sim.kernel.hooks import state_at
-from sim.kernel.jit import KERNEL, f8, i8, kernel, u8
 from sim.kernel.packets import transit
 from sim.kernel.tables import STATE
 

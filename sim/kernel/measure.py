@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.kernel.addresses import prefetch
+from sim.compiled.addresses import prefetch
+from sim.compiled.histogram import BINS, bin_of
+from sim.compiled.jit import f8, i8, kernel, void
 from sim.kernel.codes import ALL, COHORT, OK, PENDING
-from sim.kernel.histogram import BINS, bin_of
 from sim.kernel.hooks import bins_of
-from sim.kernel.jit import f8, i8, kernel, void
 from sim.kernel.tables import STATE
 
 _ONE = np.uint32(1)

@@ -7,8 +7,8 @@ signal names the victim, and the kernel returns before the next event.
 
 from __future__ import annotations
 
+from sim.compiled.jit import f8, i8, kernel, void
 from sim.kernel.codes import NONE, SIGNAL_FULL
-from sim.kernel.jit import f8, i8, kernel, void
 from sim.kernel.rows import tell_control
 from sim.kernel.tables import STATE
 

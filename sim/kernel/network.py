@@ -3,12 +3,12 @@ message can ask again."""
 
 from __future__ import annotations
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import b1, f8, i8, kernel, u8
+from sim.compiled.keys import NETWORK_BACK, NETWORK_OUT
 from sim.distributions import sample
 from sim.kernel.codes import NONE
-from sim.kernel.draws import derive
 from sim.kernel.hooks import data_of
-from sim.kernel.jit import b1, f8, i8, kernel, u8
-from sim.kernel.keys import NETWORK_BACK, NETWORK_OUT
 from sim.kernel.tables import NODES, STATE
 
 

@@ -10,11 +10,11 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.codes import DATA, NONE, NOTE, SEND_NOTE, SIGNAL_COMMAND
-from sim.kernel.draws import derive
 from sim.kernel.events import schedule
 from sim.kernel.hooks import ask
-from sim.kernel.jit import f8, i8, kernel, u8, void
 from sim.kernel.lists import first_in_first_out, linked
 from sim.kernel.network import instance_latency
 from sim.kernel.rows import give_back, note_for_control, take

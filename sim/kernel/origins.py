@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.jit import i8, kernel, void
 from sim.kernel.codes import ERROR, NONE, OK
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.lists import chain
 from sim.kernel.measure import count_offered, count_outcome
 from sim.kernel.rows import give_back, take

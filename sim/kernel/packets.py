@@ -12,14 +12,14 @@ import math
 
 import numpy as np
 
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.distributions import sample
 from sim.kernel import codes
 from sim.kernel.codes import DATA, NONE
-from sim.kernel.draws import derive, uniform
 from sim.kernel.errands import occupy
 from sim.kernel.events import schedule
 from sim.kernel.hooks import data_of
-from sim.kernel.jit import b1, f8, i8, kernel, u8, void
 from sim.kernel.network import plain_latency, site_of
 from sim.kernel.rows import give_back, take
 from sim.kernel.servers import fall_silent

@@ -6,11 +6,11 @@ whom it is. What a paused process computes stands still because it asks its node
 
 from __future__ import annotations
 
+from sim.compiled.jit import b1, i8, kernel, void
 from sim.kernel import codes
 from sim.kernel.codes import ARRIVE, DATA, DELIVER, EXPIRE, HOP, LATE, NONE, NOTE, OVERDUE, REPLY, RETRY, SEVERED, THINK
 from sim.kernel.events import schedule
 from sim.kernel.hooks import ask
-from sim.kernel.jit import b1, i8, kernel, void
 from sim.kernel.processors import ask_anew, demand, settle
 from sim.kernel.tables import STATE
 from sim.kernel.traces import STALLED

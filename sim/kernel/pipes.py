@@ -13,14 +13,14 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import Unit, b1, f8, i8, kernel, u8, void
+from sim.compiled.keys import step_key
 from sim.kernel import codes
 from sim.kernel.calls import resume
 from sim.kernel.codes import AT_PIPE, IN_IO, IN_WORK, LATE, NONE, STEP
-from sim.kernel.draws import derive, uniform
 from sim.kernel.events import schedule, wake
 from sim.kernel.hooks import HOOK, state_at
-from sim.kernel.jit import Unit, b1, f8, i8, kernel, u8, void
-from sim.kernel.keys import step_key
 from sim.kernel.lists import linked
 from sim.kernel.processors import settle
 from sim.kernel.rows import free_task, move_out, new_part

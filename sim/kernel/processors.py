@@ -11,10 +11,10 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.codes import CPU_WAIT, EVENT_LOOP, NONE, ON_CPU
 from sim.kernel.events import before, earliest_child, next_order
 from sim.kernel.hooks import ask, data_of
-from sim.kernel.jit import b1, f8, i8, kernel, void
 from sim.kernel.lists import linked
 from sim.kernel.tables import STATE
 from sim.kernel.traces import GOES_ON, WAITS

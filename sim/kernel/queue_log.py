@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import i8, kernel, void
 from sim.kernel import codes
 from sim.kernel.codes import NONE, OK
 from sim.kernel.deliveries import append_ready, append_returned, check_out, count_waiting, line_up_consumer, unhand
-from sim.kernel.draws import derive
 from sim.kernel.errands import disk_time, occupy
 from sim.kernel.events import wake
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.lists import first_in_first_out
 from sim.kernel.measure import count_offered, count_outcome
 from sim.kernel.origins import release_origin

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sim.kernel.row_types import row
+from sim.compiled.row_types import row
 
 BROKER = row(
     ("instance", "i4"),

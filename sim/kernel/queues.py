@@ -16,13 +16,13 @@ Departures: one member a queue, so no quorum; a consumer's deliveries travel as 
 
 from __future__ import annotations
 
+from sim.compiled.jit import Unit, i8, kernel, void
 from sim.kernel import codes
 from sim.kernel.calls import call_of_step, start_call
 from sim.kernel.codes import NONE, OK
 from sim.kernel.consumers import give_up, look, lose_consumer, sign_off, subscribe, subscribe_later
 from sim.kernel.deliveries import add_up_age
 from sim.kernel.hooks import HOOK, ask, state_at
-from sim.kernel.jit import Unit, i8, kernel, void
 from sim.kernel.origins import answer_origin, end_part, find_origin, free_message, open_origin
 from sim.kernel.queue_log import end_write, log_command
 from sim.kernel.rows import take

@@ -11,14 +11,14 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import b1, i8, kernel, void
 from sim.kernel import codes
 from sim.kernel.calls import resume
 from sim.kernel.codes import DATA, NONE
-from sim.kernel.draws import derive
 from sim.kernel.epochs import holds, meet, put
 from sim.kernel.errands import disk_time, occupy
 from sim.kernel.events import schedule
-from sim.kernel.jit import b1, i8, kernel, void
 from sim.kernel.lists import first_in_first_out
 from sim.kernel.notes import forget_proposal, free_note, mark_appended, unlist, unlist_all
 from sim.kernel.rows import deaths_of, note_for_control, tell_control

@@ -17,15 +17,15 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.addresses import address_of, invoke
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import Unit, f8, i8, kernel, u8, void
+from sim.compiled.keys import NETWORK_BACK, NETWORK_OUT, PROBES
 from sim.kernel import codes, packets, pauses
-from sim.kernel.addresses import address_of, invoke
 from sim.kernel.calls import reset_channel
 from sim.kernel.codes import DATA, NONE, OK
-from sim.kernel.draws import derive, uniform
 from sim.kernel.events import schedule
 from sim.kernel.hooks import HOOK, reported_of, state_at, vitals_of
-from sim.kernel.jit import Unit, f8, i8, kernel, u8, void
-from sim.kernel.keys import NETWORK_BACK, NETWORK_OUT, PROBES
 from sim.kernel.rows import deaths_of, free_task, is_up, new_task
 from sim.kernel.tables import RANGES, RECENT, STATE
 

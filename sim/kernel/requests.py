@@ -10,11 +10,11 @@ import math
 
 import numpy as np
 
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import f8, i8, kernel, u8
+from sim.compiled.keys import KEY_WORD, PRIORITY_WORD
 from sim.kernel.codes import NONE
-from sim.kernel.draws import derive, uniform
 from sim.kernel.hooks import data_of
-from sim.kernel.jit import f8, i8, kernel, u8
-from sim.kernel.keys import KEY_WORD, PRIORITY_WORD
 from sim.kernel.tables import STATE
 
 

@@ -3,12 +3,12 @@ the control plane is told."""
 
 from __future__ import annotations
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import i8, kernel, void
+from sim.compiled.keys import BRANCH
 from sim.kernel.codes import DATA, FREE, GONE, NONE, SEVERED, SIGNAL_ENDED, UNTIMED
-from sim.kernel.draws import derive
 from sim.kernel.events import schedule
 from sim.kernel.hooks import ask
-from sim.kernel.jit import i8, kernel, void
-from sim.kernel.keys import BRANCH
 from sim.kernel.lists import linked
 from sim.kernel.tables import STATE
 from sim.kernel.traces import PART

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.addresses import address_of, invoke
+from sim.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel import codes, ties, traces
-from sim.kernel.addresses import address_of, invoke
 from sim.kernel.caches import empty_caches
 from sim.kernel.calls import drop_call, drop_copies, reset_channel, resume
 from sim.kernel.codes import DATA, NONE, OK
 from sim.kernel.events import schedule, wake
 from sim.kernel.filters import reset_cell
 from sim.kernel.hooks import ask
-from sim.kernel.jit import b1, f8, i8, kernel, void
 from sim.kernel.measure import count_offered, count_outcome
 from sim.kernel.memory import weigh
 from sim.kernel.network import attempt_latency

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from sim.compiled.jit import i8, kernel, u8, void
 from sim.kernel.caches import drop, find, keep, link, unlink
 from sim.kernel.codes import NONE
 from sim.kernel.hooks import entries_of
-from sim.kernel.jit import i8, kernel, u8, void
 from sim.kernel.tables import STATE
 
 

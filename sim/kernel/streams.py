@@ -11,12 +11,12 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import b1, f8, i8, kernel, void
+from sim.compiled.keys import NETWORK_BACK, NETWORK_OUT
 from sim.kernel import codes, packets
 from sim.kernel.codes import DATA, NONE, OK
-from sim.kernel.draws import derive
 from sim.kernel.events import schedule
-from sim.kernel.jit import b1, f8, i8, kernel, void
-from sim.kernel.keys import NETWORK_BACK, NETWORK_OUT
 from sim.kernel.lists import first_in_first_out, linked
 from sim.kernel.rows import sever_later
 from sim.kernel.servers import fall_silent

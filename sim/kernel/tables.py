@@ -13,11 +13,11 @@ from typing import Any
 
 import numpy as np
 
+from sim.compiled.row_types import keyed_row, record_type, row
 from sim.distributions import DISTRIBUTION
 from sim.kernel.codes import LOOP_DEPTH, OUTCOMES, PENDING
 from sim.kernel.log_tables import EPOCH, GROUP, NOTE, PEER, PROPOSAL, REPLICA
 from sim.kernel.queue_tables import BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
-from sim.kernel.row_types import keyed_row, record_type, row
 from sim.kernel.wire_tables import CONNECTION, IMPAIRMENT, LINK, PACKET, POOL, TRANSPORT
 from sim.traffic import ARRIVAL
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import b1, i8, kernel, void
 from sim.kernel.codes import CANCEL, DATA, FLYING, NONE
-from sim.kernel.draws import derive
 from sim.kernel.events import schedule
 from sim.kernel.filters import TIES
-from sim.kernel.jit import b1, i8, kernel, void
 from sim.kernel.network import instance_latency
 from sim.kernel.tables import STATE
 

@@ -13,9 +13,9 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.jit import f8, i8, kernel, void
 from sim.kernel.codes import BOUND, EXPIRE, LATE, NONE, TIMED, UNTIMED
 from sim.kernel.events import order_word, schedule_in_order
-from sim.kernel.jit import f8, i8, kernel, void
 from sim.kernel.lists import linked
 from sim.kernel.processors import disarm, sift
 from sim.kernel.tables import ATTEMPTS, STATE

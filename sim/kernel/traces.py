@@ -10,12 +10,12 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.kernel.addresses import record_at
+from sim.compiled.addresses import record_at
+from sim.compiled.draws import GOLDEN
+from sim.compiled.jit import KERNEL, b1, i8, kernel, void
+from sim.compiled.row_types import row
 from sim.kernel.codes import NONE
-from sim.kernel.draws import GOLDEN
 from sim.kernel.hooks import HOOK, state_at
-from sim.kernel.jit import KERNEL, b1, i8, kernel, void
-from sim.kernel.row_types import row
 from sim.kernel.tables import CAPACITY, STATE
 
 CALLED, SENT, UNSENT, STALLED, ARRIVED, WAITS, GOES_ON, ENDED, BACK, OVER = range(10)

@@ -21,13 +21,13 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import Unit, b1, i8, kernel, void
 from sim.kernel import codes, notes, replicas
 from sim.kernel.codes import DATA, NONE
-from sim.kernel.draws import derive, uniform
 from sim.kernel.epochs import holds, is_same, meet, put
 from sim.kernel.events import schedule
 from sim.kernel.hooks import HOOK, state_at
-from sim.kernel.jit import Unit, b1, i8, kernel, void
 from sim.kernel.rows import is_up
 from sim.kernel.tables import STATE
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.kernel.addresses import counts_at, floats_at, integers_at, record_at
+from sim.compiled.addresses import counts_at, floats_at, integers_at, record_at
+from sim.compiled.histogram import BINS, BINS_PER_OCTAVE
+from sim.compiled.jit import KERNEL, f8, i8, kernel, u4s, u8, void
+from sim.compiled.row_types import row
 from sim.kernel.codes import ADD_UP, ALL, CANCELLED, OK
-from sim.kernel.histogram import BINS, BINS_PER_OCTAVE
 from sim.kernel.hooks import ask, bins_of, state_at
-from sim.kernel.jit import KERNEL, f8, i8, kernel, u4s, u8, void
 from sim.kernel.measure import count_pending
-from sim.kernel.row_types import row
 from sim.kernel.tables import OUTCOME_COUNT, STATE
 
 COUNTS = ("offered", "ok", "good", "failed", "cancelled")

@@ -12,14 +12,14 @@ from __future__ import annotations
 
 import numpy as np
 
+from sim.compiled.draws import derive
+from sim.compiled.jit import Unit, i8, kernel, void
+from sim.compiled.keys import NETWORK_OUT
 from sim.kernel import codes, connections, packets, streams
 from sim.kernel.codes import DATA, NONE, OK
-from sim.kernel.draws import derive
 from sim.kernel.events import schedule
 from sim.kernel.filters import endpoint_of
 from sim.kernel.hooks import HOOK, state_at
-from sim.kernel.jit import Unit, i8, kernel, void
-from sim.kernel.keys import NETWORK_OUT
 from sim.kernel.rows import deaths_of, sever_later
 from sim.kernel.tables import STATE
 

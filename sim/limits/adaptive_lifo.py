@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from sim.distributions.parameters import Parameter
 from sim.limits.limit import TAKE, TAKE_NEWEST, Limit, register
+from sim.parameters import Parameter
 
 
 @register

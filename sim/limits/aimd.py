@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from sim.distributions.parameters import Parameter
 from sim.limits.limit import REFUSE, TAKE, Limit, register
 from sim.limits.samples import LIMIT, SAMPLES, WINDOW, learns
+from sim.parameters import Parameter
 
 
 @register

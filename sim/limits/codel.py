@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 
-from sim.distributions.parameters import Parameter
 from sim.limits.limit import DROP_OLDEST, TAKE, Limit, register
+from sim.parameters import Parameter
 
 
 @register

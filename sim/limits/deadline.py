@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from sim.distributions.parameters import Parameter
 from sim.limits.limit import DROP_OLDEST, REFUSE, TAKE, Limit, register
+from sim.parameters import Parameter
 
 
 @register

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import math
 
-from sim.distributions.parameters import Parameter
+from sim.compiled.draws import uniform
+from sim.compiled.jit import kernel
 from sim.kernel.codes import CANCELLED
-from sim.kernel.draws import uniform
-from sim.kernel.jit import kernel
 from sim.limits.limit import REFUSE, TAKE, Limit, register
+from sim.parameters import Parameter
 
 DECADES = 9
 BINS = 90 * DECADES

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from sim.distributions.parameters import Parameter
+from sim.compiled.draws import uniform
+from sim.compiled.jit import kernel
 from sim.kernel.codes import CANCELLED, OK
-from sim.kernel.draws import uniform
-from sim.kernel.jit import kernel
 from sim.limits.limit import REFUSE, TAKE, Limit, register
+from sim.parameters import Parameter
 
 SLOTS = 300
 """Seconds of the largest window."""

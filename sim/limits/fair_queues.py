@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.distributions.parameters import Parameter
-from sim.kernel.draws import derive, uniform
-from sim.kernel.jit import kernel
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import kernel
 from sim.limits.limit import REFUSE, TAKE, Limit, register
+from sim.parameters import Parameter
 
 MOST_QUEUES, MOST_HAND = 512, 16
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sim.distributions.parameters import Parameter
 from sim.limits.limit import Limit, register
 from sim.machines import Concurrency, EventLoop, LimitedLoop, Threads
+from sim.parameters import Parameter
 
 
 @register

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from sim.distributions.parameters import Parameter
-from sim.kernel.jit import kernel
+from sim.compiled.jit import kernel
 from sim.limits.limit import DROP_OLDEST, TAKE, Limit, register
+from sim.parameters import Parameter
 
 
 @kernel()

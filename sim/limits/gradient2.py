@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from sim.distributions.parameters import Parameter
 from sim.limits.limit import REFUSE, TAKE, Limit, register
 from sim.limits.samples import LIMIT, SAMPLES, WINDOW, learns
+from sim.parameters import Parameter
 
 FIRST, LONG = 10, 600
 """Samples whose plain mean begins the long average, and those that it then has."""

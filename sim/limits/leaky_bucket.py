@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sim.distributions.parameters import Parameter
 from sim.limits.limit import REFUSE, TAKE, Limit, register
+from sim.parameters import Parameter
 
 REQUEST = 1000
 """nginx counts in thousandths of a request, and in whole milliseconds."""

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from sim.distributions.parameters import Parameter
+from sim.compiled.jit import kernel
 from sim.kernel.codes import CANCELLED
-from sim.kernel.jit import kernel
+from sim.parameters import Parameter
 
 SHORTEST_S = 1e-4
 FEWEST = 10

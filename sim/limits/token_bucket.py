@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from sim.distributions.parameters import Parameter
 from sim.limits.limit import REFUSE, TAKE, Limit, register
+from sim.parameters import Parameter
 
 ROUNDING = 1e-9
 """So that requests that come exactly at the rate find their token."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import math
 
-from sim.distributions.parameters import Parameter
-from sim.kernel.draws import uniform
+from sim.compiled.draws import uniform
 from sim.limits.limit import REFUSE, TAKE, Limit, register
 from sim.limits.samples import LIMIT, SAMPLES, WINDOW, learns
+from sim.parameters import Parameter
 
 PROBES = 30
 

@@ -12,12 +12,12 @@ from sim.answer.verdicts import CHEAPER
 from sim.experiment.comparison import margin_of
 from sim.experiment.costs import hours_samples
 from sim.experiment.measures import good_share
-from sim.forms import listed
 from sim.numbers import Kind, in_percent, span, write
 from sim.page.headline import Look
 from sim.statistics import Estimate, consistent, decide, holm, simultaneous_confidence
 from sim.statistics import Verdict as Judgement
 from sim.statistics.means import CONFIDENCE
+from sim.words import listed
 
 Verdict = Literal["better", "worse", "no difference", "not sure yet", "first look"]
 METRICS: dict[str, tuple[str, Kind]] = {

@@ -15,9 +15,9 @@ from queue import SimpleQueue
 from threading import Thread
 from typing import Any, BinaryIO, Literal, NamedTuple
 
+from sim.compiled.jit import Unit
 from sim.experiment.live import follow
 from sim.experiment.pool import Cancelled
-from sim.kernel.jit import Unit
 from sim.plugins import Plugin, load_plugin
 
 

@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple, Protocol
 
 from pydantic import PlainValidator, ValidationInfo, WithJsonSchema
 
-from sim.distributions.parameters import Settings
 from sim.forms import MistakeError, MistakesError, unknown
 from sim.forms.base import Mistake, read_named, schema_of, with_version
 from sim.forms.parameters import read_settings
 from sim.model import Balance, CallPolicy, Component, Endpoint, Probe, Service
+from sim.parameters import Settings
 from sim.units import format_duration
 
 if TYPE_CHECKING:

@@ -10,11 +10,11 @@ import numpy as np
 from matplotlib.axes import Axes
 
 from sim.answer.ranking import MOST_IN_ORDER, in_order
+from sim.compiled.histogram import quantile
 from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.fates import Fates
 from sim.experiment.measures import QUANTILES, done_samples, done_scope, not_ok
-from sim.kernel.histogram import quantile
 from sim.numbers import in_percent, measured
 from sim.report import style
 from sim.report.against_load import against_load, load_alone

@@ -9,10 +9,10 @@ from sim.experiment import Results
 from sim.experiment.availability import Account, accounts
 from sim.experiment.blast import OVERLAPPED, Blast, blasts, impacts
 from sim.experiment.downtime import DOWN_BELOW
-from sim.forms import listed
 from sim.grid import Grid
 from sim.numbers import MISSING, measured, write
 from sim.units import format_duration
+from sim.words import listed
 
 SERVICES_SHOWN = 8
 """Services that were down; more are counted in the caption."""

@@ -14,10 +14,10 @@ from sim.analysis.sentences import name_stations
 from sim.experiment.capacity import Capacities, Capacity, Point
 from sim.experiment.goals import KeepsUp
 from sim.experiment.load_search import PRECISION
-from sim.forms import listed
 from sim.grid import Grid, paragraph, to_html
 from sim.report import style
 from sim.statistics import Estimate
+from sim.words import listed
 
 CLOSE = 0.05
 """Relative to the answer."""

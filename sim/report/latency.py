@@ -13,10 +13,10 @@ from typing import Any
 import numpy as np
 from matplotlib.axes import Axes
 
+from sim.compiled.histogram import bin_edges
 from sim.engine.run import Scope
 from sim.experiment import Results
 from sim.experiment.measures import not_ok
-from sim.kernel.histogram import bin_edges
 from sim.numbers import write
 from sim.report import style
 from sim.report.groups import chosen_sources, groups_of

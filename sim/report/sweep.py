@@ -12,11 +12,11 @@ from typing import Any
 from sim.analysis import words
 from sim.answer.metrics import kind_of, name_of
 from sim.experiment.sweep import Objective, Point, Sweep
-from sim.forms import listed
 from sim.grid import Grid, paragraph, to_html
 from sim.numbers import measured, write
 from sim.scenario.ranges import Range
 from sim.statistics import Estimate
+from sim.words import listed
 
 PRIMARY = ("latency_p99_s", "availability", "throughput_per_s")
 ROWS_SHOWN = 60

@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sim.compiled.draws import draw, stream_key
+from sim.compiled.histogram import BINS, bin_edges
 from sim.kernel.codes import CANCELLED, COHORT, ERROR, KILLED, OK, REFUSED, SHED
-from sim.kernel.draws import draw, stream_key
-from sim.kernel.histogram import BINS, bin_edges
 
 if TYPE_CHECKING:
     from sim.engine.clock import Process

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from sim.compiled.draws import draw, stream_key
 from sim.errors import PluginError
-from sim.kernel.draws import draw, stream_key
 from sim.kernel.hooked import Hooked, enter
 from sim.model import Component, Use
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from sim.balancing import POLICIES
-from sim.forms import STEP_FORMS, CallPolicyForm, MistakeError, MistakesError, StepForm, listed, merge_policies
+from sim.forms import STEP_FORMS, CallPolicyForm, MistakeError, MistakesError, StepForm, merge_policies
 from sim.forms.base import Location, Mistake, suggestion, unknown
 from sim.forms.policy import DEFAULT_BALANCE, Lost
 from sim.model import Balance, CallPolicy, HealthCheck, Ideal, Mirror, Service, Source, Transport, Use
@@ -19,6 +19,7 @@ from sim.scenario.services import EVERY_CALLEE, INLINE, EndpointParts, ServiceFo
 from sim.steps.cached import Cached
 from sim.steps.call import Call
 from sim.steps.step import EndpointName, Step, calls_in
+from sim.words import listed
 
 MAIN = "main"
 

@@ -7,12 +7,13 @@ from typing import TYPE_CHECKING, Any
 
 from pydantic import Field
 
-from sim.forms import Form, MistakesError, Names, Steps, listed, unknown
+from sim.forms import Form, MistakesError, Names, Steps, unknown
 from sim.forms.base import Mistake
 from sim.forms.fields import Count, Whole
 from sim.model import Service, Workers
 from sim.steps.send import name_of
 from sim.steps.step import EndpointName
+from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.scenario.calls import CallerScope

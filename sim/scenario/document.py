@@ -9,10 +9,9 @@ from pydantic import BeforeValidator, Field, PlainValidator, ValidationInfo, Wit
 
 import sim.stores  # noqa: F401 — registers the kinds of stores
 from sim.distributions import Parameter
-from sim.distributions.parameters import words
 from sim.failures import Faults
 from sim.failures.chaos import ChaosForm
-from sim.forms import CallPolicyForm, Form, MistakeError, inside, listed, show, suggestion
+from sim.forms import CallPolicyForm, Form, MistakeError, inside, show, suggestion
 from sim.forms.base import Mistake, read_as, read_each, schema_of
 from sim.forms.fields import (
     Duration,
@@ -29,11 +28,13 @@ from sim.forms.fields import (
     field_of,
 )
 from sim.forms.parameters import choices_schema
+from sim.parameters import words
 from sim.registries import RegistryField, StoreField
 from sim.scenario.expectations import ExpectForm
 from sim.scenario.machines import NetworkForm, PoolForm
 from sim.scenario.rollouts import RolloutForm
 from sim.scenario.services import EVERY_CALLEE, ServiceForm, TrafficForm
+from sim.words import listed
 
 DEFAULT_RECORD_SHARE = 0.01
 MOST_REPLICATIONS = 10_000

@@ -7,13 +7,14 @@ from typing import TYPE_CHECKING, Any
 
 from pydantic import Field
 
-from sim.forms import Form, MistakeError, MistakesError, listed
+from sim.forms import Form, MistakeError, MistakesError
 from sim.forms.fields import Duration, Identifier
 from sim.forms.parameters import IDENTIFIER_SCHEMA
 from sim.model import Service
 from sim.registries.store import Election
 from sim.steps.leads import Leads
 from sim.steps.lock import LEASE_S, Lock, locks_in
+from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.scenario.calls import CallerScope

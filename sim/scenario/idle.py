@@ -9,7 +9,7 @@ from typing import Any
 from sim.failures import Restart
 from sim.failures.system import System
 from sim.filters.clients import CLIENTS
-from sim.forms import CallPolicyForm, listed
+from sim.forms import CallPolicyForm
 from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Service, Source, Tcp
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -21,6 +21,7 @@ from sim.steps.step import calls_in, walk
 from sim.traffic import Ramp, Spike, Steps, Trace
 from sim.traffic.varying import Piecewise
 from sim.units import format_duration
+from sim.words import listed
 
 AUTOSCALED = "autoscale: {kubernetes: {min: 2, max: 8, cpu: 60%}}"
 

@@ -13,7 +13,7 @@ from typing import Any
 
 from pydantic import Field, ValidationError
 
-from sim.forms import listed, mistakes_in
+from sim.forms import mistakes_in
 from sim.forms.base import Location, Mistake
 from sim.model import Model
 from sim.plugins import PLUGIN_OPTION
@@ -26,6 +26,7 @@ from sim.scenario.resolver import resolve
 from sim.scenario.services import ServiceForm, TrafficForm
 from sim.scenario.tree import Map, Mark, copy_tree, edit, existing, locate, value_at
 from sim.traffic.labels import bits_of_labels
+from sim.words import listed
 
 MOST_ROUNDS = 20
 

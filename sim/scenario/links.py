@@ -7,13 +7,14 @@ from typing import Annotated, Any, ClassVar, Literal
 
 from pydantic import Field, PlainValidator, WithJsonSchema
 
-from sim.forms import DistributionField, Form, MistakeError, listed
+from sim.forms import DistributionField, Form, MistakeError
 from sim.forms.base import Location, Mistake
 from sim.forms.fields import PROBABILITY, BitRate, Identifier, choice_field
 from sim.forms.names import Names, Vertex, Vertices, directions
 from sim.forms.parameters import read_value, value_schema
 from sim.model import Link
 from sim.network import EDGE_KEYS
+from sim.words import listed
 
 Rules = Sequence[Mapping[str, Any]]
 Sharing = Annotated[Literal["first_come", "fair"], *choice_field("first_come", "fair")]

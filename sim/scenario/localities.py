@@ -6,12 +6,13 @@ from collections.abc import Sequence
 
 from sim.filters.locality_weights import EnvoyWeighted
 from sim.filters.zone_aware import ZoneAware
-from sim.forms import CallPolicyForm, listed
+from sim.forms import CallPolicyForm
 from sim.model import Node, Service, Source, StreamedLog, Use, zones_of
 from sim.scenario.calls import Policies, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
+from sim.words import listed
 
 
 def weigh_localities(

@@ -10,8 +10,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from sim.errors import ScenarioErrors
-from sim.forms import listed
 from sim.scenario.tree import Path, path_text
+from sim.words import listed
 
 MOST_TOLD = 3
 """Notes below an answer."""

@@ -6,7 +6,7 @@ import heapq
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from sim.forms import MistakeError, inside, listed
+from sim.forms import MistakeError, inside
 from sim.forms.base import read_each, unknown
 from sim.model import EventLoop, Instance, Node, Threads
 from sim.scenario.document import ScenarioForm
@@ -14,6 +14,7 @@ from sim.scenario.findings import Findings
 from sim.scenario.machines import DEFAULT_ZONE, PoolForm
 from sim.scenario.services import ServiceForm
 from sim.scenario.sites import Sites
+from sim.words import listed
 
 NOWHERE = Node("nowhere", DEFAULT_ZONE, 1e9)
 """Stands in for nodes that do not exist, so that the rest can be judged."""

@@ -26,7 +26,7 @@ from ruamel.yaml.events import (
 )
 
 from sim.errors import ScenarioErrors
-from sim.forms import listed, show
+from sim.forms import show
 from sim.forms.scalar import PlacedText, resolve_scalar
 from sim.scenario.pasted import (
     FREE_TEXTS,
@@ -41,6 +41,7 @@ from sim.scenario.pasted import (
 )
 from sim.scenario.quick_yaml import quick_events
 from sim.scenario.tree import Map, Mark, Path, Seq, copy_tree, depth, size
+from sim.words import listed
 
 DEEPEST = 40
 MOST_VALUES = 100_000

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from sim.forms import MistakeError, MistakesError, listed
+from sim.forms import MistakeError, MistakesError
 from sim.forms.base import Location
 from sim.model import Component, Directory, Goroutines, HealthCheck, Instance, Probe, Service, Source
 from sim.registries import REGISTRIES, Registry
@@ -21,6 +21,7 @@ from sim.steps.leads import Leads
 from sim.steps.lock import Lock, locks_in
 from sim.steps.step import calls_in, walk
 from sim.units import format_duration, format_size
+from sim.words import listed
 
 STATIC = "static"
 CHECKED = HealthCheck.made("route53@2024", {}, system="route53@2024")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from sim.forms import MistakeError, MistakesError, listed, shares
+from sim.forms import MistakeError, MistakesError, shares
 from sim.kernel.codes import LOOP_DEPTH
 from sim.limits import bounded
 from sim.model import Endpoint, Instance, Model, Service, Source, Target
@@ -41,6 +41,7 @@ from sim.scenario.vertices import Vertices
 from sim.steps.step import loops_in
 from sim.traffic import Trace
 from sim.traffic.labels import MOST_LABELS
+from sim.words import listed
 
 DEFAULT_BYTES = 1000.0
 """Of a message whose size the scenario does not give."""

@@ -11,7 +11,7 @@ from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 
 from sim.claims import Claim
 from sim.distributions import Parameter
-from sim.forms import Form, MistakeError, MistakesError, listed, show, suggestion, unknown
+from sim.forms import Form, MistakeError, MistakesError, show, suggestion, unknown
 from sim.forms.base import read_as, schema_of
 from sim.forms.fields import DurationOrZero, Identifier
 from sim.forms.hooked import read_use
@@ -30,6 +30,7 @@ from sim.scenario.services import INLINE, EndpointParts, ServiceForm
 from sim.scenario.tree import Map, Mark, Seq, copy_tree, edit, existing
 from sim.steps.step import calls_in
 from sim.units import format_duration
+from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.scenario.document import ScenarioForm

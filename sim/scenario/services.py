@@ -23,7 +23,6 @@ from sim.forms import (
     StepForm,
     Steps,
     inside,
-    listed,
     shares,
     show,
     suggestion,
@@ -55,6 +54,7 @@ from sim.scaling import SCALERS
 from sim.scenario.channels import ChannelForm, WorkersForm
 from sim.scenario.elections import ElectedForm
 from sim.scenario.machines import MOST_NODES
+from sim.words import listed
 
 _CONCURRENCY = "goroutines | event_loop | {threads: {workers: 64, queue: 128}}"
 UNBOUNDED: Mapping[Any, Concurrency] = {"goroutines": Goroutines(), "event_loop": EventLoop()}

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 
 from sim.errors import ScenarioErrors
-from sim.forms import Form, MistakeError, MistakesError, inside, listed, show, suggestion, unknown
+from sim.forms import Form, MistakeError, MistakesError, inside, show, suggestion, unknown
 from sim.forms.base import Mistake, not_one, read_as, schema_of
 from sim.forms.fields import Identifier, count_field
 from sim.forms.named_files import named_file
@@ -19,6 +19,7 @@ from sim.network import EDGE_KEYS, VERTEX_KEYS, GraphError, fat_tree, leaf_spine
 from sim.network.graphs import check_simple, edges_of
 from sim.scenario.links import EdgeForm, LinkForm, LinkKeys, Rules, link_of
 from sim.scenario.reader import parse
+from sim.words import listed
 
 if TYPE_CHECKING:
     import networkx as nx

@@ -7,7 +7,7 @@ from itertools import cycle, islice
 
 import numpy as np
 
-from sim.forms import MistakeError, MistakesError, inside, listed, unknown
+from sim.forms import MistakeError, MistakesError, inside, unknown
 from sim.model import Network, Node, Service, Source
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -16,6 +16,7 @@ from sim.scenario.services import FromForm
 from sim.scenario.sites import Seat, Sites, dealt
 from sim.scenario.topologies import Topology
 from sim.steps.step import calls_in
+from sim.words import listed
 
 PLACE = ("network", "topology")
 

@@ -21,7 +21,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from sim.kernel.histogram import BINS, BINS_PER_OCTAVE, bin_edges, quantile
+from sim.compiled.histogram import BINS, BINS_PER_OCTAVE, bin_edges, quantile
 from sim.statistics.availability import exact_share
 from sim.statistics.estimate import Estimate, withheld
 from sim.statistics.means import CONFIDENCE, ONE_REPLICATION, student_factor
@@ -42,7 +42,7 @@ def pooled_quantile(
     """The q-quantile of latency over all replications.
 
     Args:
-        histograms: of the successes, one a replication, each of shape (sim.kernel.histogram.BINS,).
+        histograms: of the successes, one a replication, each of shape (sim.compiled.histogram.BINS,).
         failures: requests that rank as +∞, one number a replication (zeros: the quantile of the successes alone).
     Returns: seconds. Withheld where a replication has fewer than 10 observations beyond its own q-quantile;
         inf, without an interval, where the quantile falls among the failures.
@@ -111,7 +111,7 @@ def deleted_quantiles(histograms: Sequence[np.ndarray], failures: Sequence[int],
 
 
 def interpolated_quantile(counts: np.ndarray, q: float, failures: int) -> float:
-    """As `sim.kernel.histogram.quantile`, but linear within the bin: a smooth function of the counts, which moves by
+    """As `sim.compiled.histogram.quantile`, but linear within the bin: a smooth function of the counts, which moves by
     less than a bin when one replication is left out."""
     cumulative = np.cumsum(counts)
     rank = q * (int(cumulative[-1]) + failures)

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from sim.compiled.jit import i8, kernel, void
 from sim.forms import STEP_FORMS
 from sim.kernel.errands import come_back
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.servers import end_task
 from sim.kernel.tables import STATE
 from sim.steps import (

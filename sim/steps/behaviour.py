@@ -6,16 +6,17 @@ from dataclasses import dataclass
 
 from pydantic import Field
 
-from sim.forms import StepForm, StepScope, inside, listed
+from sim.compiled.jit import i8, kernel, void
+from sim.forms import StepForm, StepScope, inside
 from sim.forms.base import read_each
 from sim.forms.fields import FunctionName, Size
 from sim.kernel.codes import IN_BEHAVIOUR, OK, SIGNAL_START
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.servers import signal
 from sim.kernel.tables import STATE
 from sim.steps.call import Call, CallForm
 from sim.steps.program import Program
 from sim.steps.step import Demand, Step
+from sim.words import listed
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from math import inf
 from typing import Any
 
+from sim.compiled.jit import i8, kernel, void
 from sim.kernel.codes import OK
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
 from sim.steps import call
 from sim.steps.call import Call

@@ -7,11 +7,11 @@ from typing import Any, NamedTuple
 
 from pydantic import Field
 
+from sim.compiled.jit import i8, kernel, void
 from sim.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
 from sim.forms.fields import REFERENCE_SCHEMA, Flag
 from sim.kernel.calls import call_of_step, start_call
 from sim.kernel.codes import IN_CALL
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
 from sim.model import CallPolicy
 from sim.steps.program import Program

@@ -9,9 +9,9 @@ from typing import Annotated, Any
 
 from pydantic import Field
 
+from sim.compiled.jit import i8, kernel, void
 from sim.forms import Form, StepForm, Steps, StepScope, WeightField, inside, shares
 from sim.forms.fields import Draw, NonEmpty
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
 from sim.steps.draws import draw_branch
 from sim.steps.program import Program

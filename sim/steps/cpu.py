@@ -7,10 +7,10 @@ from typing import Any
 
 from pydantic import Field
 
+from sim.compiled.jit import i8, kernel, void
 from sim.distributions import Distribution
 from sim.forms import DistributionField, StepForm, StepScope
 from sim.forms.fields import Draw
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.processors import start_burst
 from sim.kernel.servers import interrupt
 from sim.kernel.tables import STATE

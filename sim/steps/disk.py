@@ -14,16 +14,16 @@ from typing import Any, ClassVar
 
 from pydantic import Field
 
+from sim.compiled.jit import i8, kernel, void
 from sim.distributions import Parameter
-from sim.distributions.parameters import words
 from sim.forms import Form, StepForm, StepScope
 from sim.forms.base import Mistake
 from sim.forms.fields import Draw, Flag, Size
 from sim.forms.parameters import value_schema
 from sim.kernel.codes import ERRAND_PC, IN_IO
 from sim.kernel.errands import disk_time, occupy
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
+from sim.parameters import words
 from sim.steps.draws import draw_key
 from sim.steps.program import Program
 from sim.steps.step import Demand, Place, Step

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from sim.compiled.draws import uniform
+from sim.compiled.jit import f8, i8, kernel, u8
+from sim.compiled.keys import step_key
 from sim.distributions import sample
-from sim.kernel.draws import uniform
 from sim.kernel.hooks import data_of
-from sim.kernel.jit import f8, i8, kernel, u8
-from sim.kernel.keys import step_key
 from sim.kernel.tables import STATE
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from sim.compiled.jit import i8, kernel, void
 from sim.kernel.codes import IN_IO, PUBLISH
 from sim.kernel.hooks import ask
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
 from sim.steps.call import Call, attempts
 from sim.steps.program import Program

@@ -6,11 +6,11 @@ from dataclasses import dataclass
 
 from pydantic import Field
 
+from sim.compiled.draws import uniform
+from sim.compiled.jit import i8, kernel, void
 from sim.forms import StepForm, StepScope
 from sim.forms.fields import Draw, Probability
 from sim.kernel.codes import FAILED_PC
-from sim.kernel.draws import uniform
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
 from sim.steps.draws import draw_key
 from sim.steps.program import Program

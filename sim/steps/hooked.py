@@ -9,13 +9,13 @@ from typing import Annotated, Any, ClassVar
 import numpy as np
 from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 
+from sim.compiled.addresses import address_of, invoke
+from sim.compiled.jit import i8, kernel
 from sim.forms import StepForm, StepScope
 from sim.forms.hooked import canonical, read_use
 from sim.kernel import hooked
-from sim.kernel.addresses import address_of, invoke
 from sim.kernel.codes import DATA, FAILED_PC, IN_IO, NONE, STEP
 from sim.kernel.events import schedule
-from sim.kernel.jit import i8, kernel
 from sim.kernel.tables import STATE
 from sim.steps.draws import draw_key
 from sim.steps.program import Program

@@ -7,12 +7,12 @@ from typing import Any
 
 from pydantic import Field
 
+from sim.compiled.jit import i8, kernel, void
 from sim.distributions import Distribution
 from sim.forms import DistributionField, StepForm, StepScope
 from sim.forms.fields import Draw
 from sim.kernel.codes import DATA, IN_IO, STEP
 from sim.kernel.events import schedule
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
 from sim.steps.draws import draw_step
 from sim.steps.program import Program

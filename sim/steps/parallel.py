@@ -8,13 +8,13 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import Field
 
+from sim.compiled.jit import i8, kernel, void
 from sim.forms import Branches, Form, StepForm, StepScope
 from sim.forms.base import Mistake
 from sim.forms.fields import Count, Flag, Rest, count_field
 from sim.forms.steps import BRANCHES_SCHEMA
 from sim.kernel.codes import IN_JOIN
 from sim.kernel.events import wake
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.rows import new_branch
 from sim.kernel.tables import STATE
 from sim.steps.program import Program

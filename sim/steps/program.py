@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Protocol
 
+from sim.compiled.draws import name_hash
 from sim.distributions import Distribution
-from sim.kernel.draws import name_hash
 from sim.kernel.hooked import Hooked
 
 JUMP_CODE, END_CODE = 0, 1

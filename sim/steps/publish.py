@@ -11,12 +11,12 @@ from dataclasses import dataclass
 
 from pydantic import Field
 
+from sim.compiled.jit import i8, kernel, void
 from sim.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
 from sim.forms.base import Mistake
 from sim.forms.fields import REFERENCE_SCHEMA, Flag
 from sim.kernel.codes import SEND_OFF
 from sim.kernel.hooks import ask
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
 from sim.model import CallPolicy
 from sim.steps.call import Call

@@ -10,6 +10,7 @@ from typing import Annotated, Any, ClassVar
 import numpy as np
 from pydantic import Field, PlainValidator, WithJsonSchema
 
+from sim.compiled.jit import i8, kernel, void
 from sim.distributions import Parameter
 from sim.errors import DsimError
 from sim.forms import Form, StepForm, Steps, StepScope, shares
@@ -17,7 +18,6 @@ from sim.forms.base import Mistake, MistakeError, read_each, show
 from sim.forms.parameters import read_value, value_schema
 from sim.forms.weights import WEIGHT_SCHEMA, read_weight
 from sim.kernel.codes import LOOP_DEPTH
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
 from sim.steps.draws import draw_branch
 from sim.steps.program import Program

@@ -12,9 +12,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from sim.compiled.jit import i8, kernel, void
 from sim.kernel.codes import IN_IO, PROPOSE, READ_INDEX
 from sim.kernel.hooks import ask_log
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.tables import STATE
 from sim.steps.program import Program
 from sim.steps.step import Demand, Step

@@ -12,11 +12,11 @@ from typing import Any
 
 from pydantic import Field
 
+from sim.compiled.jit import i8, kernel, void
 from sim.forms import StepForm, StepScope, inside
 from sim.forms.fields import Flag, Identifier
 from sim.kernel.codes import SEND
 from sim.kernel.hooks import ask
-from sim.kernel.jit import i8, kernel, void
 from sim.kernel.pipes import RUN_DOWN
 from sim.kernel.tables import STATE
 from sim.steps.choose import Choose

@@ -19,10 +19,10 @@ from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
 from sim.distributions import Constant
-from sim.distributions.parameters import needed, setting
 from sim.forms.base import Mistake
 from sim.messaging import Broker, MessageQueue
 from sim.model import Endpoint, Service
+from sim.parameters import needed, setting
 from sim.registries.form import Registry, RegistryScope
 
 

@@ -8,8 +8,8 @@ from typing import ClassVar, Self
 
 import numpy as np
 
+from sim.compiled.row_types import row
 from sim.distributions import Declared, Distribution, DistributionTable
-from sim.kernel.row_types import row
 
 POISSON, CONSTANT, RENEWAL, SEGMENTS, MMPP, DIURNAL, TRACE, CLOSED = range(8)
 """Codes of the processes in the kernel; steps, ramps and spikes are all SEGMENTS."""

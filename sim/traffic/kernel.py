@@ -10,10 +10,10 @@ import math
 
 import numpy as np
 
+from sim.compiled.draws import derive, name_hash, uniform
+from sim.compiled.jit import f8, f8s, kernel
 from sim.distributions.rows import DISTRIBUTION
 from sim.distributions.sampling import sample
-from sim.kernel.draws import derive, name_hash, uniform
-from sim.kernel.jit import f8, f8s, kernel
 from sim.traffic.base import ARRIVAL, CONSTANT, DIURNAL, MMPP, POISSON, RENEWAL, SEGMENTS, TRACE
 
 GAP_SALT, SOJOURN_SALT, STATE_SALT = (name_hash(name) for name in ("gap", "sojourn", "state"))

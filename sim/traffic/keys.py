@@ -8,8 +8,8 @@ from dataclasses import dataclass
 import numpy as np
 
 from sim.distributions import Declared
-from sim.distributions.parameters import needed, setting
 from sim.errors import DsimError
+from sim.parameters import needed, setting
 
 SINGLE, STEP = 1000, 0.002
 """Ranks of `zipf` that have a range of their own, and by how much the ends of later ranges differ."""

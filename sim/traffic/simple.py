@@ -9,8 +9,8 @@ from typing import Any, ClassVar
 import numpy as np
 
 from sim.distributions import Distribution, Parameter, Scaled
-from sim.distributions.parameters import Parameters, needed
 from sim.errors import DsimError
+from sim.parameters import Parameters, needed
 from sim.traffic.base import CLOSED, CONSTANT, MMPP, POISSON, RENEWAL, Arrivals, Process
 
 

@@ -11,8 +11,8 @@ import numpy as np
 
 from sim.distributions import Form, Parameter
 from sim.distributions.files import load_table, pick_column, place_of, quantities, refusal
-from sim.distributions.parameters import Parameters
 from sim.errors import DsimError
+from sim.parameters import Parameters
 from sim.traffic.base import TRACE, Arrivals, Process
 from sim.traffic.clocks import times_of
 
@@ -120,7 +120,7 @@ def _keys(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | N
     """Whole numbers as they are, text by its hash. Requests without a key share one of their own."""
     import pandas as pd
 
-    from sim.kernel.draws import name_hash
+    from sim.compiled.draws import name_hash
 
     if column is None:
         return None

@@ -17,8 +17,8 @@ from typing import Any, ClassVar
 import numpy as np
 
 from sim.distributions import Parameter
-from sim.distributions.parameters import Parameters, needed, setting
 from sim.errors import DsimError
+from sim.parameters import Parameters, needed, setting
 from sim.traffic.base import DIURNAL, SEGMENTS, Arrivals, Process
 
 Segment = tuple[float, float, float]

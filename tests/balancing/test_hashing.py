@@ -15,8 +15,8 @@ from sim.balancing import ring_hash
 from sim.balancing.hashing import HashPolicy
 from sim.balancing.maglev import Maglev, hash_below
 from sim.balancing.ring_hash import SERVER_BITS, RingHash
+from sim.compiled.draws import derive
 from sim.engine import Simulation
-from sim.kernel.draws import derive
 from sim.scenario import load_text
 from tests.reference.kernel_mutants import Mutant, planted
 

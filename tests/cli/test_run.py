@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 
 import sim.experiment
+from sim.compiled.jit import KERNEL
 from sim.experiment import load_results
-from sim.kernel.jit import KERNEL
 from tests.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[2]

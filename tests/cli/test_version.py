@@ -61,7 +61,7 @@ def test_pictures_of_results_need_no_graphs() -> None:
 
 
 def test_the_check_sees_what_is_loaded() -> None:
-    assert "numba" in loaded_by("import sim.kernel.compiler")[1]
+    assert "numba" in loaded_by("import sim.compiled.compiler")[1]
 
 
 def test_a_wrong_name_says_what_there_is() -> None:

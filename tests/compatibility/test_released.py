@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from importlib import import_module
 from pathlib import Path
 
 import pytest
 
+from sim.moved import MOVED
 from sim.plugins import load_plugin
 from sim.scenario import load_text
 from tests.compatibility.surface import surface
@@ -28,6 +30,12 @@ def test_every_public_name_is_still_there() -> None:
     assert sorted(line for line in released - today if NEEDS not in line) == []
     more = {line for line in today - released if NEEDS in line}
     assert sorted(line for line in more if line.partition(NEEDS)[0] in released) == []
+
+
+@pytest.mark.parametrize("old", MOVED)
+def test_modules_that_moved_are_found_by_their_old_names(old: str) -> None:
+    with pytest.warns(DeprecationWarning, match=f"is now {MOVED[old]}"):
+        assert import_module(old) is import_module(MOVED[old])
 
 
 def test_plugins() -> None:

@@ -11,8 +11,8 @@ import numpy as np
 import pytest
 from numba.core import codegen
 
-from sim.kernel import compiler, jit
-from sim.kernel.jit import Declared, i8, kernel
+from sim.compiled import compiler, jit
+from sim.compiled.jit import Declared, i8, kernel
 
 pytestmark = pytest.mark.skipif(jit.INTERPRETED, reason="nothing is compiled")
 

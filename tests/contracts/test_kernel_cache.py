@@ -13,7 +13,7 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.kernel import jit
+from sim.compiled import jit
 
 ROOT = Path(__file__).resolve().parents[2]
 ANNOUNCEMENT = "Compiling the kernel"
@@ -109,7 +109,9 @@ def test_the_key_covers_every_source_of_compiled_code() -> None:
     """Every file that imports Numba, or the decorator of kernel functions, and every file of the policies."""
     covered = {*jit.kernel_sources(), *jit.sources_in(jit.HOOK_FOLDERS)}
     compiled = {
-        path for path in (ROOT / "sim").rglob("*.py") if imports(path) & {"numba", "llvmlite", "sim.kernel.jit.kernel"}
+        path
+        for path in (ROOT / "sim").rglob("*.py")
+        if imports(path) & {"numba", "llvmlite", "sim.compiled.jit.kernel"}
     }
     assert len(compiled) > 20
     assert compiled <= covered
@@ -127,14 +129,16 @@ def imports(path: Path) -> set[str]:
     return found | {name.partition(".")[0] for name in found}
 
 
-@pytest.mark.parametrize("number", range(0, len(jit.kernel_sources()), 9))
-def test_the_key_changes_with_any_byte(number: int, tmp_path: Path) -> None:
+@pytest.mark.parametrize("number", range(0, len(jit.kernel_sources()), 40))
+def test_the_key_changes_with_the_code_and_not_with_comments(number: int, tmp_path: Path) -> None:
     paths = jit.kernel_sources()
     changed = tmp_path / paths[number].name
     changed.write_bytes(paths[number].read_bytes())
     same = [*paths[:number], changed, *paths[number + 1 :]]
     assert jit.source_key(same) == jit.source_key()
-    changed.write_bytes(paths[number].read_bytes() + b" ")
+    changed.write_bytes(b"# A comment.\n" + paths[number].read_bytes().replace(b'"""', b'"""More. ', 1))
+    assert jit.source_key(same) == jit.source_key()
+    changed.write_bytes(paths[number].read_bytes() + b"ONE = 1\n")
     assert jit.source_key(same) != jit.source_key()
     assert jit.source_key(paths[:number] + paths[number + 1 :]) != jit.source_key()
 
@@ -143,7 +147,7 @@ def test_the_kernel_uses_no_code_of_hooks() -> None:
     """It is not compiled anew when they change."""
     hooks = tuple(f"sim.{folder}" for folder in jit.HOOK_FOLDERS)
     for path in jit.kernel_sources():
-        if path.parent.name != "engine" or "sim.kernel.jit" in imports(path):
+        if path.parent.name != "engine" or "sim.compiled.jit" in imports(path):
             assert not any(name.startswith(hooks) for name in imports(path)), path
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.kernel.row_types import row
+from sim.compiled.row_types import row
 
 
 def test_a_field_comes_before_an_attribute_of_numpy() -> None:

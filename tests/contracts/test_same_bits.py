@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
+from sim.compiled.jit import INTERPRETED
 from sim.distributions import DISTRIBUTIONS
 from sim.engine import Simulation
 from sim.engine.traces import Tracer, Tracing
 from sim.experiment import run_scenario
-from sim.kernel.jit import INTERPRETED
 from sim.steps import KINDS
 from sim.steps.guard import Guard
 from sim.steps.leads import Leads

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from sim.compiled.jit import INTERPRETED
 from sim.distributions import draw_many
-from sim.kernel.jit import INTERPRETED
 from tests.distributions.cases import CASES, KEY
 
 DRAWS = 300

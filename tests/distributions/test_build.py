@@ -11,6 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from sim.compiled.jit import INTERPRETED
 from sim.distributions import (
     DISTRIBUTIONS,
     Constant,
@@ -27,7 +28,6 @@ from sim.distributions import (
     lower_distributions,
 )
 from sim.errors import DsimError
-from sim.kernel.jit import INTERPRETED
 from sim.traffic import ARRIVALS
 from tests.distributions.cases import CASES, KEY
 

@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 from scipy import stats
 
+from sim.compiled.jit import INTERPRETED
 from sim.distributions import (
     DISTRIBUTIONS,
     Constant,
@@ -26,7 +27,6 @@ from sim.distributions import (
     draw_many,
 )
 from sim.distributions.sampling import normal_upper
-from sim.kernel.jit import INTERPRETED
 from tests.compiled import compiled
 from tests.distributions.cases import CASES, KEY, VALUES
 

@@ -8,10 +8,10 @@ import numpy as np
 import pytest
 from scipy import stats
 
+from sim.compiled.draws import derive, stream_key, uniform
+from sim.compiled.jit import INTERPRETED
 from sim.distributions import Empirical, Exponential, Lognormal, Uniform, draw_many, lower_distributions
 from sim.distributions.sampling import sample
-from sim.kernel.draws import derive, stream_key, uniform
-from sim.kernel.jit import INTERPRETED
 from tests.compiled import compiled
 from tests.distributions.cases import CASES, KEY
 

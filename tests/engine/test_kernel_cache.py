@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from sim.kernel import compiler, jit
-from sim.kernel.jit import Unit, i8
+from sim.compiled import compiler, jit
+from sim.compiled.jit import Unit, i8
 
 pytestmark = pytest.mark.skipif(jit.INTERPRETED, reason="nothing is compiled")
 

@@ -9,10 +9,10 @@ import sys
 import numpy as np
 import pytest
 
+from sim.compiled.jit import INTERPRETED
 from sim.distributions import Lognormal
 from sim.failures.impairment import Way
 from sim.failures.loss import Loss
-from sim.kernel.jit import INTERPRETED
 from sim.model import Once
 from tests.engine.groups import FIRST_LEADS, Act, group_of, name, requests, told
 from tests.reference.build import crash, pause, story

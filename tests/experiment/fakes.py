@@ -10,11 +10,11 @@ import numpy as np
 import pandas as pd
 
 from sim.claims import Claim, Expectation
+from sim.compiled.histogram import bin_edges
 from sim.engine.run import Counts, Gauge, Latency, Run, Scope, ScopeKind
 from sim.engine.series import series_of
 from sim.errors import DsimError
 from sim.experiment.outline import Outline, outline
-from sim.kernel.histogram import bin_edges
 from sim.model import (
     Balance,
     CallPolicy,

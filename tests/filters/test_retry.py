@@ -12,10 +12,10 @@ import pandas as pd
 import pytest
 
 from sim.analysis.latency import _backoff
+from sim.compiled.draws import derive
 from sim.engine import Run, Simulation, simulate
 from sim.filters import NO_OTHER, OUTCOMES
 from sim.filters.retry import Retry, fields_of
-from sim.kernel.draws import derive
 from sim.kernel.hooked import bits_of
 from sim.model import CallPolicy
 from sim.scenario import load_text

@@ -1,4 +1,4 @@
-"""The draws of a run, made again from outside: the key tree of `sim.kernel.keys`, walked for all requests at once.
+"""The draws of a run, made again from outside: the key tree of `sim.compiled.keys`, walked for all requests at once.
 
 Random numbers are pure functions of their place in that tree, so a test can know what every request had to do. Keys are
 uint64 and draws float64 arrays, one a request, in the order of the requests' numbers.
@@ -11,10 +11,10 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from sim.compiled.draws import derive, name_hash, stream_key, uniform
+from sim.compiled.keys import BALANCE, BRANCH
 from sim.distributions import Distribution, lower_distributions
 from sim.distributions.sampling import sample
-from sim.kernel.draws import derive, name_hash, stream_key, uniform
-from sim.kernel.keys import BALANCE, BRANCH
 from sim.model import Model
 from tests.compiled import compiled
 

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
+from sim.compiled.draws import stream_key
 from sim.distributions import Constant, Distribution, Exponential, draw_many
 from sim.engine import Simulation
-from sim.kernel.draws import stream_key
 from sim.model import Model, Start, WarmUp
 from tests.machines.told import ends
 from tests.reference.build import cpu, crash, node, pause, service, slow, source, story

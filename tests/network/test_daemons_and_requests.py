@@ -8,11 +8,11 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from sim.compiled.draws import derive, stream_key
+from sim.compiled.jit import KERNEL
+from sim.compiled.keys import NETWORK_BACK, NETWORK_OUT
 from sim.engine import Simulation
 from sim.engine.cluster import Cluster
-from sim.kernel.draws import derive, stream_key
-from sim.kernel.jit import KERNEL
-from sim.kernel.keys import NETWORK_BACK, NETWORK_OUT
 from sim.kernel.mail import time_of_message
 from sim.scenario import load_text
 from tests.engine.small import FILE, Ears, run_with

@@ -1,4 +1,4 @@
-"""Draws on plain Python integers: the twin of `sim.kernel.draws`, written from its description.
+"""Draws on plain Python integers: the twin of `sim.compiled.draws`, written from its description.
 
 SplitMix64 gives the words of a key, MurmurHash3's fmix64 the key of a child. A distribution's sample is the upper
 quantile of one uniform number, for the three distributions that the reference supports.

@@ -12,10 +12,10 @@ import pytest
 from matplotlib.colors import to_hex
 
 from sim.analysis import words
+from sim.compiled.histogram import quantile
 from sim.errors import DsimError
 from sim.experiment import Results
 from sim.experiment.outline import outline
-from sim.kernel.histogram import quantile
 from sim.numbers import declared_time
 from sim.report import style
 from sim.report.latency import latency_ccdf

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from sim.kernel.histogram import BINS, bin_edges
+from sim.compiled.histogram import BINS, bin_edges
 from sim.statistics.contrast import Contrast
 from sim.statistics.paired import quantile_contrast
 

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from sim.kernel.histogram import bin_edges
+from sim.compiled.histogram import bin_edges
 from sim.statistics import Contrast, mean_contrast, pooled_quantile, quantile_contrast, share_contrast
 from sim.statistics.quantiles import RESOLUTION, interpolated_quantile
 

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from scipy import stats
 
-from sim.kernel.histogram import BINS, bin_edges
+from sim.compiled.histogram import BINS, bin_edges
 from sim.statistics import pooled_quantile
 from sim.statistics.quantiles import interpolated_quantile, jackknife_error, share_interval
 

@@ -13,7 +13,7 @@ import sys
 from collections.abc import Mapping
 from pathlib import Path
 
-from sim.kernel.jit import KERNEL
+from sim.compiled.jit import KERNEL
 
 ROOT = Path(__file__).resolve().parents[2]
 SCENARIO = """\

@@ -10,10 +10,10 @@ from dataclasses import dataclass
 import numpy as np
 import pandas as pd
 
+from sim.compiled.histogram import bin_edges
 from sim.engine import Simulation
 from sim.engine.run import Counts, Run, Scope
 from sim.kernel.codes import FLYING
-from sim.kernel.histogram import bin_edges
 from sim.model import StreamedLog
 from tests.swarm.snapshot import ROUNDING, Snapshot
 

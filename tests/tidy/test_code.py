@@ -9,8 +9,8 @@ from pathlib import Path
 from tests.tidy.sources import imports_of, modules, name_of, project_files, python_files, tree_of
 
 BANNED = {
-    "random.": "draws come from sim.kernel.draws, keyed by name and position",
-    "numpy.random.": "draws come from sim.kernel.draws, keyed by name and position",
+    "random.": "draws come from sim.compiled.draws, keyed by name and position",
+    "numpy.random.": "draws come from sim.compiled.draws, keyed by name and position",
     "time.time": "simulated time is env.now; a duration on the wall is time.perf_counter",
     "time.sleep": "nothing in a simulator waits for the wall clock",
     "datetime.datetime.now": "results must not depend on the day",

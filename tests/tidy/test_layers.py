@@ -6,21 +6,14 @@ from tests.tidy.sources import imports_of, modules
 
 LAYERS = (
     ("sim",),  # the version, and names that are imported when they are used
-    ("sim.errors",),
+    ("sim.errors", "sim.moved", "sim.words"),
+    ("sim.parameters",),
     ("sim.special",),
     ("sim.readings",),
     ("sim.units", "sim.numbers", "sim.grid", "sim.encodings"),
     ("sim.plugins",),
     ("sim.checks",),
-    (
-        "sim.kernel.jit",
-        "sim.kernel.compiler",
-        "sim.kernel.addresses",
-        "sim.kernel.draws",
-        "sim.kernel.keys",
-        "sim.kernel.histogram",
-        "sim.kernel.row_types",
-    ),
+    ("sim.compiled",),
     ("sim.protocols",),
     ("sim.distributions",),
     ("sim.traffic",),
@@ -47,8 +40,7 @@ LAYERS = (
     ("sim.__main__",),
 )
 """From low to high: a module imports those of its own row and of rows above it here. A module belongs to the row with
-the longest name that it starts with. The kernel stands in two rows: what all compiled code is made of, and the data
-plane itself, whose tables hold the distributions' and the arrivals'."""
+the longest name that it starts with."""
 
 LAZY = {"sim"}
 """Modules that name higher ones for their users, without importing them."""

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import numpy as np
 
+from sim.compiled.addresses import addresses_of, floats_at, record_at
+from sim.compiled.jit import Unit, f8, i8, u8
 from sim.distributions import Constant, DistributionTable
 from sim.distributions.rows import DISTRIBUTION
-from sim.kernel.addresses import addresses_of, floats_at, record_at
-from sim.kernel.jit import Unit, f8, i8, u8
 from sim.traffic import ARRIVAL, Arrivals, lower_arrivals
 from sim.traffic.kernel import next_arrival
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.kernel.jit import INTERPRETED
+from sim.compiled.jit import INTERPRETED
 from tests.traffic.arrivals import arrival_times
 from tests.traffic.cases import CASES, KEY
 

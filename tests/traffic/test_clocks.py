@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from sim.compiled.draws import name_hash
 from sim.errors import DsimError
-from sim.kernel.draws import name_hash
 from sim.traffic import Trace
 
 

@@ -8,10 +8,10 @@ import numpy as np
 import pytest
 from scipy import stats
 
+from sim.compiled.draws import stream_key
+from sim.compiled.jit import INTERPRETED
 from sim.distributions import Constant, Erlang, Exponential, Lognormal, Pareto, Replay
 from sim.errors import DsimError
-from sim.kernel.draws import stream_key
-from sim.kernel.jit import INTERPRETED
 from sim.traffic import ARRIVALS, Closed, ConstantRate, Mmpp, Poisson, Renewal
 from tests.traffic.arrivals import arrival_times
 from tests.traffic.cases import CASES, KEY

@@ -10,8 +10,8 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from sim.compiled.draws import name_hash
 from sim.errors import DsimError
-from sim.kernel.draws import name_hash
 from sim.traffic import Trace
 from tests.traffic.arrivals import arrival_times
 from tests.traffic.cases import KEY

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 from scipy import integrate, stats
 
-from sim.kernel.jit import INTERPRETED
+from sim.compiled.jit import INTERPRETED
 from sim.traffic import Arrivals, Diurnal, Mmpp, Poisson, Ramp, Spike, Steps
 from tests.traffic.arrivals import arrival_times
 from tests.traffic.cases import KEY

@@ -18,7 +18,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.kernel.draws import draw, uniform
+from sim.compiled.draws import draw, uniform
 from sim.protocols.swim.agenda import Agenda, Ticker
 from sim.protocols.swim.beliefs import Awareness, Beliefs
 from sim.protocols.swim.config import LAN, Config, spread_s

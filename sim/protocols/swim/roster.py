@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.kernel.draws import word
+from sim.compiled.draws import word
 from sim.protocols.swim.messages import Record
 
 ATTEMPTS = 3

@@ -18,9 +18,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from sim.distributions.parameters import NEVER, choice, setting
 from sim.forms.base import Mistake
 from sim.model import Probe, ReplicatedLog, Service
+from sim.parameters import NEVER, choice, setting
 from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
 from sim.units import format_duration
 

@@ -14,8 +14,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar, Literal
 
-from sim.distributions.parameters import choice, setting
 from sim.model import HealthCheck, Probe, Service
+from sim.parameters import choice, setting
 from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
 
 if TYPE_CHECKING:

@@ -22,9 +22,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from sim.distributions.parameters import NEVER, choice, setting
 from sim.forms.base import Mistake
 from sim.model import Endpoint, ReplicatedLog, Service
+from sim.parameters import NEVER, choice, setting
 from sim.registries.etcd.state import minimum_ttl_s
 from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
 from sim.steps.replicate import Replicate

@@ -16,9 +16,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
-from sim.distributions.parameters import choice, setting
 from sim.forms.base import Mistake
 from sim.model import Service
+from sim.parameters import choice, setting
 from sim.registries.form import MOST_SERVERS, Registry, RegistryScope, too_short
 
 if TYPE_CHECKING:

@@ -14,9 +14,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from sim.distributions.parameters import setting
 from sim.forms.base import Mistake
 from sim.model import Service
+from sim.parameters import setting
 from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
 
 if TYPE_CHECKING:

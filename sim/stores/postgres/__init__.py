@@ -18,10 +18,10 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from sim.distributions import Constant, Distribution
-from sim.distributions.parameters import SIZE, choice, setting
 from sim.forms.base import Mistake
 from sim.machines import Threads
 from sim.model import Endpoint, Service, StreamedLog
+from sim.parameters import SIZE, choice, setting
 from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
 from sim.steps.cpu import Cpu
 from sim.steps.replicate import Replicate

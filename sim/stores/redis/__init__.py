@@ -15,10 +15,10 @@ from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Literal
 
 from sim.distributions import Constant
-from sim.distributions.parameters import SIZE, choice, setting
 from sim.forms.base import Mistake
 from sim.machines import Threads
 from sim.model import Endpoint, Service
+from sim.parameters import SIZE, choice, setting
 from sim.registries.form import Registry, RegistryScope
 from sim.steps.cpu import Cpu
 from sim.steps.hooked import Hooked

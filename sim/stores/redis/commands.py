@@ -10,13 +10,13 @@ import math
 
 import numpy as np
 
+from sim.compiled.draws import derive, uniform
+from sim.compiled.jit import f8, i8, kernel, u8
 from sim.kernel import hooked
 from sim.kernel.caches import drop, find, keep
 from sim.kernel.codes import NONE
-from sim.kernel.draws import derive, uniform
 from sim.kernel.hooked import FOUND, Hook
 from sim.kernel.hooks import buckets_of, entries_of
-from sim.kernel.jit import f8, i8, kernel, u8
 from sim.kernel.requests import key_of, size_of
 from sim.kernel.tables import STATE
 from sim.steps.hooked import STEPS, HookedStep

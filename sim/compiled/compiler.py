@@ -30,8 +30,8 @@ from numba.core.types.functions import BaseFunction
 from numba.extending import intrinsic
 from numba.np.arrayobj import populate_array
 
-from sim.kernel import addresses
-from sim.kernel.jit import Declared, declared, target_machine
+from sim.compiled import addresses
+from sim.compiled.jit import Declared, declared, target_machine
 
 
 class KernelLower(Lower):  # type: ignore[misc]

@@ -21,8 +21,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.kernel.draws import derive
-from sim.kernel.jit import kernel, u8
+from sim.compiled.draws import derive
+from sim.compiled.jit import kernel, u8
 
 NETWORK_OUT, NETWORK_BACK, BALANCE = np.uint64(0x4F5554), np.uint64(0x4241434B), np.uint64(0x42414C)
 CANDIDATES, PROBES = np.uint64(0x43414E44), np.uint64(0x50524F42)

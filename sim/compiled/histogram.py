@@ -11,7 +11,7 @@ from functools import lru_cache
 
 import numpy as np
 
-from sim.kernel.jit import f8, i8, kernel
+from sim.compiled.jit import f8, i8, kernel
 
 BINS_PER_OCTAVE = 512
 EXPONENT_MIN, EXPONENT_MAX = -30, 14

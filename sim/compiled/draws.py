@@ -12,7 +12,7 @@ import hashlib
 
 import numpy as np
 
-from sim.kernel.jit import f8, i8, kernel, u8
+from sim.compiled.jit import f8, i8, kernel, u8
 
 GOLDEN = np.uint64(0x9E3779B97F4A7C15)
 _A1, _A2 = np.uint64(0xBF58476D1CE4E5B9), np.uint64(0x94D049BB133111EB)

@@ -1,7 +1,7 @@
 """Addresses: how compiled code reaches records, arrays and functions that it was not compiled with.
 
-These are the interpreted forms, in which an address is a key to a Python object. `sim.kernel.compiler` has the compiled
-forms, in which it is a place in memory.
+These are the interpreted forms, in which an address is a key to a Python object. `sim.compiled.compiler` has the
+compiled forms, in which it is a place in memory.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.kernel.jit import INTERPRETED
+from sim.compiled.jit import INTERPRETED
 
 _known: dict[int, Any] = {}
 

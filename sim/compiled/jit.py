@@ -1,12 +1,13 @@
 """Kernel functions are plain Python that is compiled to machine code once, and then loaded without the compiler.
 
 `kernel` notes the types of a function. A `Unit` holds entry points. When the first is needed, the unit is loaded
-from an object file in the cache, or compiled by `sim.kernel.compiler` (which alone needs Numba) and kept there. The
+from an object file in the cache, or compiled by `sim.compiled.compiler` (which alone needs Numba) and kept there. The
 cache's folder is named by a hash of every source that ends up in compiled code.
 """
 
 from __future__ import annotations
 
+import ast
 import ctypes
 import hashlib
 import os
@@ -23,12 +24,12 @@ from pathlib import Path
 from typing import Any
 
 PACKAGE = Path(__file__).resolve().parent.parent
-KERNEL_FOLDERS = ("kernel", "distributions", "traffic", "steps", "stores")
+KERNEL_FOLDERS = ("compiled", "kernel", "distributions", "traffic", "steps", "stores")
 KERNEL_LOOP = "engine/loop.py"
 """All that is compiled beside these folders."""
 HOOK_FOLDERS = ("balancing", "filters", "limits")
 """The kernel calls what stands there by its address, so an edit compiles the hooks anew, and not the kernel."""
-CACHES_KEPT = 16
+CACHES_KEPT = 32
 
 INTERPRETED = os.environ.get("NUMBA_DISABLE_JIT", "0") not in ("", "0")
 CHECKED = os.environ.get("NUMBA_BOUNDSCHECK", "0") not in ("", "0")
@@ -121,13 +122,13 @@ class Unit:
 
     def _load(self) -> dict[Callable[..., Any], int]:
         if INTERPRETED:
-            from sim.kernel.addresses import address_in_python
+            from sim.compiled.addresses import address_in_python
 
             return {function: address_in_python(function) for function in self._entries}
         names = {function: f"{self.name}_{function.__name__}" for function in self._entries}
         code = _read(self.path)
         if code is None:
-            from sim.kernel.compiler import compile_entries
+            from sim.compiled.compiler import compile_entries
 
             self.before_compiling()
             code = compile_entries({name: (function, self._entries[function]) for function, name in names.items()})
@@ -200,10 +201,25 @@ def source_key(paths: list[Path] | None = None) -> str:
     processor = llvm.get_host_cpu_name() + llvm.get_host_cpu_features().flatten()
     for flag in (version("numba"), sys.version, str(CHECKED), processor):
         digest.update(flag.encode())
-    for path in paths if paths is not None else kernel_sources():
-        digest.update(path.name.encode())
-        digest.update(path.read_bytes())
+    digest.update(_meaning([path.read_bytes() for path in (kernel_sources() if paths is None else paths)]))
     return digest.hexdigest()[:20]
+
+
+def _meaning(sources: list[bytes]) -> bytes:
+    """A hash of Python sources without their comments, docstrings and layout. It is kept: parsing takes a second."""
+    digest = hashlib.sha256(b"\0".join([sys.version.encode(), *sources]))
+    path = _writable_root() / "meanings" / digest.hexdigest()[:20]
+    if meaning := _read(path):
+        return meaning
+    digest = hashlib.sha256()
+    for source in sources:
+        tree = ast.parse(source)
+        for node in ast.walk(tree):
+            if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+                node.value.value = None
+        digest.update(ast.dump(tree).encode())
+    _write(path, digest.digest())
+    return digest.digest()
 
 
 def cache_root() -> Path:
@@ -213,10 +229,14 @@ def cache_root() -> Path:
 
 @cache
 def cache_folder() -> Path:
-    """Where compiled code is kept: the user's cache folder, or a temporary one where that cannot be written."""
-    name = f"kernel-{source_key()}"
+    """Where compiled code is kept."""
+    return _writable_root() / f"kernel-{source_key()}"
+
+
+def _writable_root() -> Path:
+    """The user's cache folder, or a temporary one where that cannot be written."""
     with suppress(OSError, RuntimeError):  # a user without a home
-        folder = cache_root() / name
+        folder = cache_root()
         folder.mkdir(parents=True, exist_ok=True)
         if os.access(folder, os.W_OK):
             return folder
@@ -225,8 +245,8 @@ def cache_folder() -> Path:
         own = Path(tempfile.gettempdir()) / f"dsim-{user}"
         own.mkdir(mode=0o700, exist_ok=True)
         if own.stat().st_uid == user:  # machine code from somebody else would run as this user
-            return own / name
-    return Path(os.devnull) / name  # nothing can be kept: neither found nor written there
+            return own
+    return Path(os.devnull)  # nothing can be kept: neither found nor written there
 
 
 def _read(path: Path) -> bytes | None:

@@ -1,0 +1,36 @@
+"""Modules that have moved since a release are still found by their old names."""
+
+from __future__ import annotations
+
+import sys
+from importlib import import_module
+from importlib.machinery import ModuleSpec
+from types import ModuleType
+
+MOVED = {
+    "sim.distributions.parameters": "sim.parameters",
+    "sim.kernel.addresses": "sim.compiled.addresses",
+    "sim.kernel.compiler": "sim.compiled.compiler",
+    "sim.kernel.draws": "sim.compiled.draws",
+    "sim.kernel.histogram": "sim.compiled.histogram",
+    "sim.kernel.jit": "sim.compiled.jit",
+    "sim.kernel.keys": "sim.compiled.keys",
+    "sim.kernel.row_types": "sim.compiled.row_types",
+}
+
+
+class OldNames:
+    """The last of Python's finders: it is only asked for modules that do not exist."""
+
+    def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
+        return ModuleSpec(name, self) if name in MOVED else None  # type: ignore[arg-type]
+
+    def create_module(self, spec: ModuleSpec) -> None:
+        return None
+
+    def exec_module(self, module: ModuleType) -> None:
+        import warnings
+
+        old, new = module.__name__, MOVED[module.__name__]
+        warnings.warn(f"{old} is now {new}; the old name still works", DeprecationWarning, stacklevel=2)
+        sys.modules[old] = import_module(new)
