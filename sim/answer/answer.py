@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from heapq import nlargest
 
 from sim.answer.claims import spaced
 from sim.answer.course import Growth, Stuck, deadlock_of, growth, hanging, stuck
@@ -15,13 +16,15 @@ from sim.answer.idle_faults import idle_faults
 from sim.answer.queues import Queue, queues
 from sim.answer.ranking import in_order
 from sim.answer.releases import Release, releases
-from sim.answer.stations import Station, mean_use, stations, workers_busy
+from sim.answer.stations import Station, cores_busy, mean_use, stations, workers_busy
 from sim.answer.traffic import Traffic, classes, complete, total
+from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.costs import hours_by_variant, mean_instances, running_instances
 from sim.experiment.fates import Fates
 from sim.experiment.losses import losses_by_variant
 from sim.experiment.measures import done_samples, scope_estimates, stop_caveat, with_caveats
+from sim.experiment.outline import ServiceOutline
 from sim.numbers import measured, write
 from sim.statistics import Estimate
 from sim.units import format_duration
@@ -89,6 +92,8 @@ class Answer:
     """Classes of traffic whose runs fall into two groups."""
     effects: tuple[Effect, ...] = ()
     """What faults did to services that they do not strike."""
+    services_left_out: int = 0
+    """So many less busy ones are not among `services`."""
 
     @property
     def lines(self) -> dict[str, str]:
@@ -118,20 +123,24 @@ class Answer:
         return {label: text for label, text in found.items() if text}
 
 
-def answers(results: Results) -> tuple[Answer, ...]:
+def answers(results: Results, most_services: int | None = None) -> tuple[Answer, ...]:
     """Variant by variant; of many, the best first."""
-    return tuple(answer(results, variant) for variant in in_order(results))
+    return tuple(answer(results, variant, most_services) for variant in in_order(results))
 
 
-def answer(results: Results, variant: str) -> Answer:
-    found = in_short(results, variant)
+def answer(results: Results, variant: str, most_services: int | None = None) -> Answer:
+    """With all services, or with so many of the busiest."""
+    found, runs = in_short(results, variant), results.of(variant)
+    serving = [of for of in results.models[variant].services if ("service", of.name) in runs[0].scope_of]
+    shown = serving if most_services is None else _busiest(runs, serving, most_services)
     return replace(
         found,
         all_traffic=complete(found.all_traffic),
         classes=classes(results, variant),
-        services=tuple(_services(results, variant)),
+        services=tuple(_service(results, runs, service) for service in shown),
+        services_left_out=len(serving) - len(shown),
         workers=tuple(_workers(results, variant)),
-        instances_mean=mean_instances(results.of(variant), results.models[variant].services),
+        instances_mean=mean_instances(runs, results.models[variant].services),
     )
 
 
@@ -224,25 +233,37 @@ def _workers(results: Results, variant: str) -> Iterator[ChannelWorkers]:
             yield ChannelWorkers(f"{service.name}.{kind}", total, working / total, (busy - working) / total, waiting)
 
 
-def _services(results: Results, variant: str) -> Iterator[Service]:
-    runs = results.of(variant)
-    for service in results.models[variant].services:
-        names = service.all_instances
-        if ("service", service.name) not in runs[0].scope_of:
-            continue
-        running = running_instances(runs, service)
-        cores = mean_use(runs, "instance", names)
-        waiting = mean_use(runs, "instance", names, lambda gauge: gauge.queue_mean)
-        estimates = scope_estimates(runs, "service", service.name, caveat=results.caveat)
-        busy = None
-        if service.workers is not None:
-            busy = sum(mean_use(runs, "instance", names, workers_busy(service.workers)).values()) / running
-        yield Service(
-            service.name,
-            running,
-            estimates["throughput_per_s"].value,
-            estimates["latency_p99_ok_s"],
-            sum(cores.values()) / running if cores else math.nan,
-            busy,
-            sum(waiting.values()),
-        )
+def _busiest(runs: Sequence[Run], services: Sequence[ServiceOutline], most: int) -> Sequence[ServiceOutline]:
+    """The busiest first, where some have to be left out. Half are those whose fullest instance is fullest; the others
+    hold the most requests, which is where the time of requests goes."""
+    if len(services) <= most or not most:
+        return services[:most]
+
+    def fullest(service: ServiceOutline) -> float:
+        uses = [cores_busy, *([] if service.workers is None else [workers_busy(service.workers)])]
+        return max(max(mean_use(runs, "instance", service.all_instances, use).values(), default=0.0) for use in uses)
+
+    def present(service: ServiceOutline) -> float:
+        return sum(mean_use(runs, "instance", service.all_instances, lambda gauge: gauge.in_system_mean).values())
+
+    ranked = [*nlargest(most // 2, services, key=fullest), *nlargest(most, services, key=present)]
+    return list({service.name: service for service in ranked}.values())[:most]
+
+
+def _service(results: Results, runs: Sequence[Run], service: ServiceOutline) -> Service:
+    names, running = service.all_instances, running_instances(runs, service)
+    cores = mean_use(runs, "instance", names)
+    waiting = mean_use(runs, "instance", names, lambda gauge: gauge.queue_mean)
+    estimates = scope_estimates(runs, "service", service.name, caveat=results.caveat)
+    busy = None
+    if service.workers is not None:
+        busy = sum(mean_use(runs, "instance", names, workers_busy(service.workers)).values()) / running
+    return Service(
+        service.name,
+        running,
+        estimates["throughput_per_s"].value,
+        estimates["latency_p99_ok_s"],
+        sum(cores.values()) / running if cores else math.nan,
+        busy,
+        sum(waiting.values()),
+    )

@@ -16,7 +16,7 @@ from sim.engine.run import Gauge, Run, ScopeKind
 from sim.experiment import Results
 from sim.experiment.coordination import handoffs
 from sim.experiment.costs import running_instances
-from sim.experiment.outline import ServiceOutline
+from sim.experiment.outline import Outline, ServiceOutline
 from sim.experiment.registry import journals_of
 from sim.experiment.windows import callee
 from sim.numbers import write
@@ -127,16 +127,16 @@ def workers_busy(workers: int) -> Use:
     return lambda gauge: (gauge.in_system_mean - gauge.queue_mean) / workers
 
 
-def _cores(gauge: Gauge) -> float:
+def cores_busy(gauge: Gauge) -> float:
     return gauge.utilization
 
 
-def mean_use(runs: Sequence[Run], kind: str, names: Sequence[str], use: Use = _cores) -> dict[str, float]:
+def mean_use(runs: Sequence[Run], kind: str, names: Sequence[str], use: Use = cores_busy) -> dict[str, float]:
     """Of each of these that was measured."""
     return {name: float(np.mean(uses)) for name, uses in uses_of(runs, kind, names, use).items()}
 
 
-def uses_of(runs: Sequence[Run], kind: str, names: Sequence[str], use: Use = _cores) -> Uses:
+def uses_of(runs: Sequence[Run], kind: str, names: Sequence[str], use: Use = cores_busy) -> Uses:
     """Of each of these that was measured, run by run."""
     found: dict[str, list[float]] = {}
     for run in runs:
@@ -197,6 +197,8 @@ def _machines(results: Results, variant: str) -> Iterator[Station]:
         alike.setdefault(tuple(services), []).append(node)
     changing = {service.name for service in outline.services if service.changes}
     serving = {scope.name for scope in runs[0].scopes if scope.kind == "service"}
+    worked = {service.name for service in outline.services if service.uses_disk}
+    answered, waited_for = _answered_per_s(runs), _is_mostly_closed(runs, outline)
     cores, moved = mean_use(runs, "node", list(on), _busy_cores), _moved(runs, outline.services)
     for sharing, nodes in alike.items():
         served = [name for name in sharing if name in serving]
@@ -205,17 +207,24 @@ def _machines(results: Results, variant: str) -> Iterator[Station]:
             full_s = _full_s(runs, nodes, kind="node")
             is_odd = len(nodes) == 1 and any(other != sharing and set(other) == set(sharing) for other in alike)
             who = together(nodes) + " alone" * is_odd
-            found = _busiest(uses_of(runs, "node", nodes), "CPU of ", who, _answered_per_s(runs), full_s)
+            found = _busiest(uses_of(runs, "node", nodes), "CPU of ", who, answered, full_s)
             now = sum(cores.get(node, 0.0) for node in nodes)
             later = now + sum(moved.get(node, 0.0) for node in nodes)
             yield replace(found, reserve=now / later) if now > 0.0 and later > 0.0 else found
-        worked = {service.name for service in outline.services if service.uses_disk}
         if disks := uses_of(runs, "disk", nodes):
             only_flushes = worked.isdisjoint(sharing)
-            rate = math.nan if only_flushes else _answered_per_s(runs)
-            yield replace(_busiest(disks, "disk of ", together(nodes), rate, {}), only_flushes=only_flushes)
+            found = _busiest(disks, "disk of ", together(nodes), math.nan if only_flushes else answered, {})
+            yield replace(found, only_flushes=only_flushes and not waited_for)
     for link, busy in mean_use(runs, "link", [gauge.name for gauge in runs[0].gauges if gauge.kind == "link"]).items():
         yield Station(f"link {link}", busy, math.nan)
+
+
+def _is_mostly_closed(runs: Sequence[Run], outline: Outline) -> bool:
+    """Do most requests come from users who wait for each answer? Then a wait for a flush limits their throughput."""
+    offered = [0, 0]
+    for source in outline.sources:
+        offered[source.is_closed] += runs[0].scope("source", source.name).cohort.offered
+    return offered[True] > offered[False]
 
 
 def _busy_cores(gauge: Gauge) -> float:

@@ -484,11 +484,11 @@ class Lowering:
     def _client_channels(self, client: str, row: int) -> int:
         for service, balance, transport, by_connection in self.balances.get(client, ()):
             _check("channel", row + 1)
-            to = self.state.channel[row]
-            to.transport, to.pools = transport, self._pools(service, transport, by_connection)
-            to.service = to.listing = to.listed = self.service_row[service]
-            to.policy = self._policy(balance)
-            to.template, to.client_words, _, to.words, *_ = self._template(service, balance)
+            pools, policy = self._pools(service, transport, by_connection), self._policy(balance)
+            template, client_words, _, words, *_ = self._template(service, balance)
+            to, known = self.state["channel"][row], self.service_row[service]
+            put(to, transport=transport, pools=pools, policy=policy, service=known, listing=known, listed=known)
+            put(to, template=template, client_words=client_words, words=words)
             row += 1
         return row
 

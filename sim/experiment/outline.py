@@ -61,6 +61,8 @@ class SourceOutline:
     name: str
     slo_latency_s: float | None
     slo_availability: float | None = None
+    is_closed: bool = False
+    """Do its users wait for an answer before they ask again?"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +111,7 @@ def outline(model: Mapping[str, Any]) -> Outline:
     return Outline(
         model["scenario"],
         RunPlan(**model["run"] | {"spans": tuple(map(tuple, model["run"]["spans"]))}),
-        tuple(SourceOutline(s["name"], s["slo_latency_s"], s["slo_availability"]) for s in model["sources"]),
+        tuple(map(_source, model["sources"])),
         tuple(_service(service) for service in model["services"]),
         _places(model["nodes"]),
         tuple(_fault(kind, fields) for fault in model["faults"] for kind, fields in fault.items()),
@@ -123,6 +125,11 @@ def outline(model: Mapping[str, Any]) -> Outline:
 def _dispensable(model: Mapping[str, Any]) -> frozenset[tuple[str, str]]:
     calls = [((caller, call["service"]), call.get("optional")) for caller, call in calls_of(model)]
     return frozenset({pair for pair, _ in calls} - {pair for pair, is_optional in calls if not is_optional})
+
+
+def _source(fields: Mapping[str, Any]) -> SourceOutline:
+    is_closed = "closed" in fields["arrivals"]
+    return SourceOutline(fields["name"], fields["slo_latency_s"], fields["slo_availability"], is_closed)
 
 
 def _service(fields: Mapping[str, Any]) -> ServiceOutline:

@@ -34,8 +34,9 @@ def calls_of(model: Mapping[str, Any]) -> Iterator[tuple[str, Mapping[str, Any]]
 
 
 def _calls(part: Any) -> Iterator[Mapping[str, Any]]:
-    if isinstance(part, Mapping) and {"service", "endpoint", "policy"} <= part.keys():
+    if isinstance(part, dict) and "policy" in part and "service" in part and "endpoint" in part:
         yield part
-    elif isinstance(part, Mapping | list):
-        for below in part.values() if isinstance(part, Mapping) else part:
-            yield from _calls(below)
+    else:
+        for below in part.values() if isinstance(part, dict) else part:
+            if below and isinstance(below, dict | list):
+                yield from _calls(below)

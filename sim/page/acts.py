@@ -66,7 +66,7 @@ def _settled(scenario: Scenario, state: State) -> tuple[Scenario, dict[str, str]
     scenario.resolve(variant)
     given = {key: value for key, value in state.get("set", {}).items() if value != AS_IT_IS}
     if not given:
-        return scenario.changed({}, [variant]), given
+        return scenario if list(scenario.models) == [variant] else scenario.changed({}, [variant]), given
     with only_files(scenario.named_files):
         return _changed(scenario, variant, given)
 

@@ -170,7 +170,7 @@ def _positions(knobs: Sequence[Knob]) -> Iterator[dict[str, str]]:
 
 def _with_messages(seen: Seen, one_in: int) -> tuple[Seen, Traced]:
     """The run that shows most is simulated again for its messages."""
-    view = point(seen, None, None, None, len(seen.runs))["view"]
+    view = seen.most_telling
     run = simulate(seen.model, view, tracing=Tracing(one_in=one_in))
     assert run.traced is not None
     runs = [replace(of, traced=run.traced) if of.replication == view else of for of in seen.runs]

@@ -82,6 +82,8 @@ def _read(path: Path) -> tuple[bytes, str]:
 def _useful(scenario: Scenario, state: State) -> dict[str, str]:
     """The changes that make a difference."""
     given, variant = overrides(scenario, state), state["variant"]
+    if not given:
+        return given
     whole = changed(scenario, state).models[variant]
     for key in list(given):
         fewer = {other: value for other, value in given.items() if other != key}

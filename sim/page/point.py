@@ -45,6 +45,12 @@ class Seen:
             self._looks[replications] = Look(Results(outlines, runs, 0.0, warmup=self.warmup))
         return self._looks[replications]
 
+    @property
+    def most_telling(self) -> int:
+        """The first replication of those that the answer speaks of."""
+        trouble = self.look(len(self.runs)).trouble
+        return min(trouble.runs) if trouble else 0
+
     @cached_property
     def system(self) -> Structure:
         return system(self.model)
@@ -66,7 +72,7 @@ def point(now: Seen, before: Seen | None, file: Seen | None, view: int | None, o
     found = now.look(len(now.runs))
     runs, trouble = found.results.runs, found.trouble
     if view is None or view >= len(runs):
-        view = min(trouble.runs) if trouble else 0
+        view = now.most_telling
     fates_differ = trouble is not None and len(trouble.runs) < len(runs)
     answer = headline(found)
     return {

@@ -20,12 +20,14 @@ from sim.page import bundle
 from sim.page.baked import Baked
 from sim.page.simplified import simplified
 from sim.report.comparison import comparison_html
-from sim.report.summary import services_grid, variants_grid
+from sim.report.summary import MOST_SERVICES, services_grid, variants_grid
 from sim.scenario import Scenario
 from sim.scenario.resolved import as_yaml
 
 MOST_EVENTS = 200
 """Of the control plane, in the table of what happened."""
+MOST_SPELT_OUT = 50
+"""Services of a variant that is shown with all defaults. Each takes about a hundred lines."""
 WIDTH = 110
 """Of a line of YAML."""
 
@@ -78,7 +80,7 @@ def _opening(baked: Baked, ask: bool) -> dict[str, Any]:
 
 
 def _evidence(baked: Baked, results: Results, command: str) -> Iterator[str]:
-    found = answers(results)
+    found = answers(results, MOST_SERVICES)
     if len(found) > 1:
         yield _section("All variants", to_html(variants_grid(found)), comparison_html(results.compare()))
     if claims := claim_lines(results):
@@ -124,5 +126,7 @@ def _scenario(scenario: Scenario, variants: Sequence[str]) -> Iterator[str]:
     for name, text in scenario.files.items():
         yield f"<details><summary>{escape(name)}</summary><pre>{escape(text)}</pre></details>"
     for variant in variants:
-        text = escape(as_yaml(scenario.resolve(variant), WIDTH))
+        model = scenario.resolve(variant)
+        too_long = f"Too long for this page. dsim explain FILE --resolved --variant {variant} prints it."
+        text = escape(as_yaml(model, WIDTH) if len(model.services) <= MOST_SPELT_OUT else too_long)
         yield f"<details><summary>{escape(variant)}, with all defaults</summary><pre>{text}</pre></details>"

@@ -31,7 +31,7 @@ MEANINGS = 10
 
 def print_comparison(results: Results, comparison: Comparison, console: Console, *, full: bool = False) -> None:
     """The verdicts, then the values. Of many variants the values come first, with the verdicts as a column."""
-    found = answers(results)
+    found = answers(results, most_services=0)
     many = len(found) > MOST_IN_ORDER
     heading(console, results.title, runs_sentence(results))
     console.print()

@@ -24,10 +24,12 @@ LABELS = 16
 """Columns of the labels, with what stands before them."""
 MOST_BLOCKS = 3
 """More variants than these are rows of one table."""
+MOST_SERVICES = 20
+"""Rows of the table of services, without `--full`."""
 
 
 def print_summary(results: Results, console: Console, *, full: bool = False) -> None:
-    found = answers(results)
+    found = answers(results, None if full else MOST_SERVICES)
     heading(console, results.title, runs_sentence(results))
     if len(found) > MOST_BLOCKS:
         _print_rows(found, console)
@@ -164,7 +166,8 @@ def services_grid(answer: Answer) -> Grid:
         else None,
         "waiting": lambda of: write(round(of.waiting, 1), digits=2),
     }
-    return Grid.of("", answer.services, columns)
+    others = f"and {answer.services_left_out:,} less busy; dsim run --full shows all"
+    return replace(Grid.of("", answer.services, columns), caption=others if answer.services_left_out else "")
 
 
 def workers_grid(answer: Answer) -> Grid:
@@ -180,7 +183,7 @@ def workers_grid(answer: Answer) -> Grid:
 
 def results_html(results: Results) -> str:
     """For a notebook: the answer of each variant, and its services where there is one."""
-    found = answers(results)
+    found = answers(results, MOST_SERVICES)
     parts = [f"<h4>{escape(results.title)}</h4>"]
     if len(found) > MOST_BLOCKS:
         parts.append(to_html(variants_grid(found)))

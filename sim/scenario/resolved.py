@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import fields, is_dataclass
+from functools import cache
 from io import StringIO
 from typing import Any
 
@@ -20,6 +21,7 @@ from sim.steps.step import Step
 
 KINDS: tuple[type, ...] = (Threads, EventLoop, Goroutines, Step, Once, Renewal, Fault, Component)
 """Classes whose objects stand where others could: they are shown with their kind."""
+PLAIN = frozenset({str, bool, int, float, type(None)})
 SECONDS = ("quantity", "duration", "list[quantity]")
 """Kinds of parameters that are times in a scenario."""
 
@@ -43,6 +45,8 @@ def as_yaml(model: Model, width: int, *, unicode: bool = True) -> str:
 
 
 def _plain(value: Any) -> Any:
+    if type(value) in PLAIN:
+        return value
     match value:
         case str():
             return str(value)
@@ -62,7 +66,7 @@ def _plain(value: Any) -> Any:
     if not is_dataclass(value) or isinstance(value, type):
         assert value is None or isinstance(value, bool | int | float), f"no plain form of {type(value).__name__}"
         return value
-    written = {field.name: _plain(getattr(value, field.name)) for field in fields(value)}
+    written = {name: _plain(getattr(value, name)) for name in _names(type(value))}
     if isinstance(value, Fault):
         written |= {"condition": value.condition, "takes_down": _plain(value.takes_down)}
     return {_kind(type(value)): written} if isinstance(value, KINDS) else written
@@ -83,6 +87,12 @@ def _declared(value: Declared) -> dict[str, Any]:
     return {value.name: written}
 
 
+@cache
+def _names(cls: Any) -> tuple[str, ...]:
+    return tuple(field.name for field in fields(cls))
+
+
+@cache
 def _kind(cls: type) -> str:
     """EventLoop is event_loop."""
     return re.sub(r"(?<!^)(?=[A-Z])", "_", cls.__name__).lower()

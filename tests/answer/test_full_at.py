@@ -129,6 +129,16 @@ def test_a_disk_that_only_flushes_is_not_the_bottleneck_however_idle_the_rest_is
     assert answer(sim.run(scenario(text), workers=1), "baseline").bottleneck.what == "CPU of web"
 
 
+def test_users_who_wait_for_each_answer_are_held_back_by_flushes() -> None:
+    text = """
+    nodes: {db: {count: 2, cores: 4, disk: {fsync: 4ms}}}
+    stores: {orders: {postgres: {nodes: db}}}
+    services: {web: {cores: 8, steps: [{cpu: 0.1ms}, {call: orders.write}]}}
+    traffic: {users: {to: web, arrivals: {closed: {users: 4, think: 1ms}}}}
+    """
+    assert answer(sim.run(scenario(text), workers=1), "baseline").bottleneck.what.startswith("disk of db")
+
+
 def test_variants_with_other_loads_are_compared_by_what_they_carry() -> None:
     text = """
     services: {web: {cpu: 10ms}}
