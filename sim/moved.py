@@ -16,6 +16,7 @@ MOVED = {
     "sim.kernel.jit": "sim.compiled.jit",
     "sim.kernel.keys": "sim.compiled.keys",
     "sim.kernel.row_types": "sim.compiled.row_types",
+    "sim.scenario.quick_yaml": "sim.scenario.syntax",
 }
 
 

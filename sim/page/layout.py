@@ -5,18 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
-from ruamel.yaml import YAML
-from ruamel.yaml.events import (
-    Event,
-    MappingEndEvent,
-    MappingStartEvent,
-    NodeEvent,
-    ScalarEvent,
-    SequenceEndEvent,
-    SequenceStartEvent,
-)
+from yaml import MappingEndEvent, MappingStartEvent, NodeEvent, ScalarEvent, SequenceEndEvent, SequenceStartEvent
 
 from sim.forms.scalar import written
+from sim.scenario import syntax
 
 WIDTH = 110
 """Of a line that is still written as one."""
@@ -33,34 +25,37 @@ class Place(NamedTuple):
 
 def top(text: str) -> Place:
     """The place of a file's mapping."""
-    events = iter(YAML(typ="safe", pure=True).parse(text))
-    return _place(next(event for event in events if isinstance(event, NodeEvent)), events)
+    events = syntax.events(text)
+    return _place(next(event for event in events if isinstance(event, NodeEvent)), events, text)
 
 
-def _place(event: Event, events: Iterator[Event]) -> Place:
+def _end(event: Any) -> int:
+    return int(event.end_mark.index)
+
+
+def _place(event: Any, events: Iterator[Any], text: str) -> Place:
     if isinstance(event, MappingStartEvent):
-        return _mapping(event, events)
+        return _mapping(event, events, text)
     if isinstance(event, SequenceStartEvent):
-        end = event.end_mark.index
+        end = _end(event)
         while not isinstance(item := next(events), SequenceEndEvent):
-            end = _place(item, events).end
-        return Place(item.end_mark.index if event.flow_style else end)
+            end = _place(item, events, text).end
+        return Place(_end(item) if event.flow_style else end)
     if isinstance(event, ScalarEvent) and event.style in ("|", ">"):  # ends with the lines below it
-        text = event.start_mark.buffer[event.start_mark.index : event.end_mark.index]
-        return Place(event.start_mark.index + len(text.rstrip()))
-    return Place(event.end_mark.index)
+        return Place(len(text[: _end(event)].rstrip()))
+    return Place(_end(event))
 
 
-def _mapping(event: MappingStartEvent, events: Iterator[Event]) -> Place:
-    end, column = event.end_mark.index, event.start_mark.column
+def _mapping(event: Any, events: Iterator[Any], text: str) -> Place:
+    end, column = _end(event), event.start_mark.column
     entries: dict[str, Place] = {}
     while not isinstance(key := next(events), MappingEndEvent):
         if not entries:
             column = key.start_mark.column
-        after = _place(key, events).end
-        entries[str(getattr(key, "value", ""))] = value = _place(next(events), events)
+        after = _place(key, events, text).end
+        entries[str(getattr(key, "value", ""))] = value = _place(next(events), events, text)
         end = max(after, value.end)
-    return Place(key.end_mark.index if event.flow_style else end, column, bool(event.flow_style), entries)
+    return Place(_end(key) if event.flow_style else end, column, bool(event.flow_style), entries)
 
 
 def with_entries(text: str, mapping: Place, entries: Mapping[str, Any], step: int) -> str:

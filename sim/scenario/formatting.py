@@ -12,15 +12,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ruamel.yaml import YAML
-from ruamel.yaml.error import YAMLError
-from ruamel.yaml.events import ScalarEvent
+from yaml import ScalarEvent
 
 from sim.errors import DsimError
 from sim.forms.spellings import Spellings, noting_spellings
 from sim.scenario.loader import Scenario, load_text
 from sim.scenario.pasted import cleaned, unquoted, with_quoted_texts
 from sim.scenario.renames import RENAMES
+from sim.scenario.syntax import NOT_YAML, events
 
 
 class Change(NamedTuple):
@@ -69,16 +68,16 @@ def _meaning(scenario: Scenario) -> Any:
 def _tidy(text: str, name: str) -> str:
     tidy = cleaned(text.replace("\r\n", "\n"), name)
     try:
-        list(YAML(typ="safe", pure=True).parse(tidy))
-    except YAMLError:
+        list(events(tidy))
+    except NOT_YAML:
         return with_quoted_texts(tidy)
     return tidy
 
 
 def _ways(text: str, noted: Spellings) -> Iterator[list[Change]]:
     """For each word or value that may have another spelling, what it may become."""
-    for event in YAML(typ="safe", pure=True).parse(text):
-        if isinstance(event, ScalarEvent) and event.anchor is None:
+    for event in events(text):
+        if isinstance(event, ScalarEvent) and event.anchor is None and event.start_mark and event.end_mark:
             start, end = event.start_mark.index, event.end_mark.index
             value = (unquoted(event.value) if not event.style else None) or event.value
             usual = noted.get(value) or ([value] if value != event.value else [])

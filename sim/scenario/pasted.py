@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import re
 
-import yaml
-
 from sim.errors import ScenarioErrors
 from sim.forms import show
+from sim.scenario.syntax import node_of
 
 TYPOGRAPHIC_QUOTES = tuple("“”„‘’‚")
 _SUSPECT = re.compile("[\t\r\xa0\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff“”„‘’]|^[ ]*(?:```|~~~)", re.MULTILINE)
@@ -119,15 +118,7 @@ def _with_quotes(line: re.Match[str]) -> str:
     key, value = line.groups()
     quotes = value.count(value[0]) if value[0] in "\"'" else 0
     has_quotes = quotes == 1 or (quotes == 2 and value.endswith(value[0]))  # perhaps unclosed, or with a wrong escape
-    if has_quotes or _is_yaml(line.group()):
+    if has_quotes or node_of(line.group()):
         return line.group()
     escaped = value.replace("'", "''")
     return f"{key}: '{escaped}'"
-
-
-def _is_yaml(line: str) -> bool:
-    try:
-        yaml.compose(line, Loader=yaml.BaseLoader)
-    except (yaml.YAMLError, ValueError, ArithmeticError):  # escapes of impossible characters
-        return False
-    return True

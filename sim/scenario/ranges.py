@@ -14,13 +14,12 @@ from decimal import Decimal
 from math import floor, log10, prod
 from typing import Any
 
-from ruamel.yaml import YAML
-from ruamel.yaml.error import YAMLError
-from ruamel.yaml.nodes import SequenceNode
+from yaml import SequenceNode
 
 from sim.errors import DsimError, ScenarioErrors
 from sim.forms import MistakeError
 from sim.scenario.patch import OPTION as SET
+from sim.scenario.syntax import node_of
 from sim.units import MEASURES, PREFIXES
 
 OPTION = "--over"
@@ -209,10 +208,7 @@ def amount(text: str, unit: str) -> float | None:
 
 def _items(text: str) -> list[str]:
     """The items of a YAML list as they were written."""
-    try:
-        node = YAML().compose(text)
-    except YAMLError:
-        node = None
+    node = node_of(text)
     if not isinstance(node, SequenceNode):
         raise MistakeError(f"got {text}, which cannot be read as a list; {EXAMPLES}")
     return [text[item.start_mark.index : item.end_mark.index].strip() for item in node.value]

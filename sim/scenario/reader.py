@@ -12,15 +12,12 @@ from functools import lru_cache
 from pathlib import Path as Folder
 from typing import Any
 
-from ruamel.yaml import YAML
-from ruamel.yaml.error import MarkedYAMLError, YAMLError
-from ruamel.yaml.events import (
+from yaml import (
     AliasEvent,
     DocumentStartEvent,
-    Event,
     MappingEndEvent,
     MappingStartEvent,
-    NodeEvent,
+    MarkedYAMLError,
     ScalarEvent,
     SequenceEndEvent,
 )
@@ -39,7 +36,7 @@ from sim.scenario.pasted import (
     unquoted,
     with_quoted_texts,
 )
-from sim.scenario.quick_yaml import quick_events
+from sim.scenario.syntax import NOT_YAML, events
 from sim.scenario.tree import Map, Mark, Path, Seq, copy_tree, depth, size
 from sim.words import listed
 
@@ -126,11 +123,13 @@ class _Builder:
         self.anchors: dict[str, Any] = {}
         self.open_anchors: set[str] = set()
         self.values = 0
+        self.depth = 0
+        """Of what is being read; a mapping that stands as a key has no path of its own."""
         self.problems: list[Problem] = []
 
     def document(self, path: Path) -> tuple[Any, list[Problem]]:
         value: Any = None
-        documents = 0
+        documents, self.depth = 0, len(path)
         for event in self.events:
             if isinstance(event, DocumentStartEvent):
                 documents += 1
@@ -139,47 +138,29 @@ class _Builder:
                 value = self._node(next(self.events), path)
         return value, self.problems
 
-    def _events(self, text: str) -> Iterator[Event]:
+    def _events(self, text: str) -> Iterator[Any]:
         """The parser's events. Whatever it raises becomes a sentence."""
-        quick = quick_events(text)
-        if quick is not None:
-            yield from quick
-            return
-        event = None
         try:
-            for event in YAML(typ="safe", pure=True).parse(text):
-                yield event
+            yield from events(text)
         except MarkedYAMLError as error:
             raise ScenarioErrors([self._syntax(error)]) from None
-        except RecursionError:  # the parser looks for the whole beginning of a key at once
-            assert event is not None, "the stream begins with one"
-            raise self._refusal(event, f"nested more than {DEEPEST} deep; must be flatter") from None
-        except (
-            YAMLError,
-            ValueError,
-            ArithmeticError,
-            LookupError,
-            TypeError,
-            AttributeError,
-            AssertionError,
-        ) as error:
-            reason = type(error).__name__
-            raise ScenarioErrors(
-                [f"{self.name}:1: not valid YAML: an escape or a directive is wrong ({reason})"]
-            ) from None
+        except NOT_YAML as error:
+            text = f"not valid YAML: an escape or a directive is wrong ({type(error).__name__})"
+            raise ScenarioErrors([f"{self.name}:1: {text}"]) from None
 
-    def _node(self, event: Event, path: Path) -> Any:
-        self._count(event, 1, path)
+    def _node(self, event: Any, path: Path) -> Any:
+        self._count(event, 1)
         if isinstance(event, AliasEvent):
             return self._alias(event, path)
-        assert isinstance(event, NodeEvent)
         if event.anchor:
             self.open_anchors.add(event.anchor)
         if isinstance(event, ScalarEvent):
             value = self._scalar(event, path)
         else:
             self._check_tag(event, path)
+            self.depth += 1
             value = self._mapping(event, path) if isinstance(event, MappingStartEvent) else self._sequence(event, path)
+            self.depth -= 1
         if event.anchor:
             self.open_anchors.discard(event.anchor)
             self.anchors[event.anchor] = value
@@ -190,7 +171,7 @@ class _Builder:
         if unreadable := _UNREADABLE.search(event.value):
             code = f"U+{ord(unreadable.group()):04X}"
             raise self._refusal(event, f"has an escape of {code}, which is no character of a text; remove it")
-        value = self._plain(event, path) if event.style in (None, "") else event.value
+        value = self._plain(event, path) if not event.style else event.value
         if isinstance(value, str) and self.included_from is not None:
             return PlacedText(value, self.included_from)
         return value
@@ -206,7 +187,7 @@ class _Builder:
             return resolve_scalar(lost.partition("  #")[0])
         return resolve_scalar(event.value)
 
-    def _mapping(self, event: Event, path: Path) -> Map:
+    def _mapping(self, event: Any, path: Path) -> Map:
         result = Map(self._mark(event, path))
         merged: list[Map] = []
         while not isinstance(start := next(self.events), MappingEndEvent):
@@ -217,10 +198,10 @@ class _Builder:
                 continue
             self._scalar(start, path)
             key = start.value
-            if start.style in (None, "") and key[:1] in TYPOGRAPHIC_QUOTES:
+            if not start.style and key[:1] in TYPOGRAPHIC_QUOTES:
                 key = unquoted(key) or key
             value = self._node(next(self.events), (*path, key))
-            if key == "<<" and start.style in (None, ""):
+            if key == "<<" and not start.style:
                 merged += self._merged(start, value, path)
             elif value is None and result and (number := split_number(*list(result.items())[-1], key)):
                 self._problem(start, path, f"{number}; inside {{ }}, a comma begins the next key")
@@ -233,7 +214,7 @@ class _Builder:
                 result.put(key, value, self._mark(start, (*path, key)))
         return _with_merged(result, merged) if merged else result
 
-    def _merged(self, event: Event, value: Any, path: Path) -> list[Map]:
+    def _merged(self, event: Any, value: Any, path: Path) -> list[Map]:
         """The mappings of a merge key, each moved to the place where it is merged."""
         given = value if isinstance(value, Seq) else [value]
         if not all(isinstance(of, Map) for of in given):
@@ -241,14 +222,14 @@ class _Builder:
             return []
         return [copy_tree(of, path) for of in given]
 
-    def _sequence(self, event: Event, path: Path) -> Seq:
+    def _sequence(self, event: Any, path: Path) -> Seq:
         result = Seq(self._mark(event, path))
         while not isinstance(start := next(self.events), SequenceEndEvent):
             place = (*path, len(result))
             result.put(len(result), self._node(start, place), self._mark(start, place))
         return result
 
-    def _alias(self, event: AliasEvent, path: Path) -> Any:
+    def _alias(self, event: Any, path: Path) -> Any:
         if event.anchor in self.open_anchors:
             raise self._refusal(
                 event, f"the alias {show('*' + event.anchor)} stands inside its own anchor; write the value out"
@@ -257,27 +238,27 @@ class _Builder:
             known = f"must be {listed(sorted(self.anchors), 'or')}" if self.anchors else "no anchor was set before it"
             raise self._refusal(event, f"got the unknown alias {show('*' + event.anchor)}; {known}")
         value = self.anchors[event.anchor]
-        self._count(event, size(value), path, depth=depth(value))
+        self._count(event, size(value), depth(value))
         return copy_tree(value, path)
 
     def _check_tag(self, event: Any, path: Path) -> None:
         if event.tag and event.tag != "!":
             self._problem(event, path, f"got the tag {show(event.tag)}; tags are not allowed; remove it")
 
-    def _count(self, event: Event, values: int, path: Path, depth: int = 0) -> None:
+    def _count(self, event: Any, values: int, depth: int = 0) -> None:
         self.values += values
         if self.values > MOST_VALUES:
             raise self._refusal(event, f"more than {MOST_VALUES:,} values, aliases expanded; must be fewer")
-        if len(path) + depth > DEEPEST:
+        if self.depth + depth > DEEPEST:
             raise self._refusal(event, f"nested more than {DEEPEST} deep; must be flatter")
 
-    def _mark(self, event: Event, path: Path) -> Mark:
+    def _mark(self, event: Any, path: Path) -> Mark:
         return Mark(path, event.start_mark.line + 1, self.origin, "" if self.included_from is None else self.name)
 
-    def _problem(self, event: Event, path: Path, text: str) -> None:
+    def _problem(self, event: Any, path: Path, text: str) -> None:
         self.problems.append((self._mark(event, path), text))
 
-    def _refusal(self, event: Event, text: str) -> ScenarioErrors:
+    def _refusal(self, event: Any, text: str) -> ScenarioErrors:
         where = self.name if self.origin else f"{self.name}:{event.start_mark.line + 1}"
         return ScenarioErrors([f"{where}: {text}"])
 

@@ -10,10 +10,10 @@ from __future__ import annotations
 import re
 from dataclasses import fields, is_dataclass
 from functools import cache
-from io import StringIO
 from typing import Any
 
 import numpy as np
+import yaml
 
 from sim.distributions import Declared
 from sim.model import Component, EventLoop, Fault, Goroutines, Model, Network, Once, Renewal, Threads
@@ -26,6 +26,13 @@ SECONDS = ("quantity", "duration", "list[quantity]")
 """Kinds of parameters that are times in a scenario."""
 
 
+class _Dumper(yaml.SafeDumper):
+    """Puts quotes around the text `1e3` too, which is a number since YAML 1.2."""
+
+
+_Dumper.add_implicit_resolver("tag:yaml.org,2002:float", re.compile(r"[-+.0-9_]+[eE][-+]?[0-9]+$"), None)
+
+
 def plain(model: Model) -> dict[str, Any]:
     """A model as plain data."""
     result = _plain(model)
@@ -35,13 +42,7 @@ def plain(model: Model) -> dict[str, Any]:
 
 def as_yaml(model: Model, width: int, *, unicode: bool = True) -> str:
     """The same as YAML, in lines of about this `width`."""
-    from ruamel.yaml import YAML
-
-    yaml, stream = YAML(pure=True), StringIO()
-    yaml.width, yaml.allow_unicode = width, unicode
-    yaml.representer.ignore_aliases = lambda data: True
-    yaml.dump(plain(model), stream)
-    return stream.getvalue()
+    return yaml.dump(plain(model), Dumper=_Dumper, width=width, allow_unicode=unicode, sort_keys=False)
 
 
 def _plain(value: Any) -> Any:

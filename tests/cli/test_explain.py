@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from ruamel.yaml import YAML
+import yaml
 
 from sim.scenario import load
 from sim.scenario.resolved import plain
@@ -69,7 +69,7 @@ def test_json_knows_neither_nan_nor_infinity(folder: Path) -> None:
 @pytest.mark.parametrize("option", [(), ("--json",)])
 def test_the_resolved_model(option: tuple[str, ...]) -> None:
     text = dsim("shop.yaml", "--variant", "busier", "--resolved", *option).stdout
-    read = json.loads(text) if option else YAML(typ="safe").load(text)
+    read = json.loads(text) if option else yaml.safe_load(text)
     assert read == plain(load("shop.yaml").resolve("busier"))
     assert next(iter(read)) == "scenario"
 

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 from jsonschema import Draft202012Validator
-from ruamel.yaml import YAML
 from typer.testing import CliRunner
 
 from sim.cli import app
@@ -15,6 +14,7 @@ from sim.scenario import load, load_text, schema
 from sim.scenario.notes import refuse
 from sim.scenario.renames import RENAMES
 from sim.scenario.upgrade import upgraded
+from tests.scenarios.texts import data_of
 
 OLD = """\
 # My shop.
@@ -65,7 +65,7 @@ def test_a_name_further_in(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_the_schema_has_old_names() -> None:
     check = Draft202012Validator(schema())
-    assert not list(check.iter_errors(YAML(typ="safe", pure=True).load(OLD)))
+    assert not list(check.iter_errors(data_of(OLD)))
 
 
 @pytest.mark.parametrize("end", ["\n", "\r\n"])

@@ -8,11 +8,9 @@ import json
 import re
 from collections.abc import Iterator
 from functools import cache
-from io import StringIO
 from typing import Any
 
 import numpy as np
-from ruamel.yaml import YAML
 
 from sim import failures
 from sim import model as machine
@@ -21,9 +19,9 @@ from sim.failures import FAULT_FORMS, ClockJump, Together
 from sim.forms import STEP_FORMS
 from sim.model import Crowd, Fault, Model
 from sim.scenario import load, load_text
-from sim.scenario.resolved import plain
+from sim.scenario.resolved import as_yaml, plain
 from sim.traffic import ARRIVALS
-from tests.scenarios.texts import VALID, texts
+from tests.scenarios.texts import VALID, data_of, texts
 
 
 @cache
@@ -72,14 +70,11 @@ def test_the_valid_scenarios_have_every_kind_of_thing() -> None:
 
 def test_it_is_plain_data() -> None:
     """JSON and YAML hold it, and give it back as it was. (YAML is slow, and shown every tenth.)"""
-    yaml = YAML(typ="safe", pure=True)
     for number, model in enumerate(models()):
         written = plain(model)
         assert json.loads(json.dumps(written, allow_nan=False)) == written, model.scenario
         if number % 10 == 0:
-            stream = StringIO()
-            yaml.dump(written, stream)
-            assert yaml.load(stream.getvalue()) == written, model.scenario
+            assert data_of(as_yaml(model, 120)) == written, model.scenario
 
 
 def test_every_field_of_every_object_is_in_it() -> None:

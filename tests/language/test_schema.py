@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 from jsonschema import Draft202012Validator
 from pydantic import ValidationError
-from ruamel.yaml import YAML
 
 from sim.balancing import POLICIES
 from sim.distributions import DISTRIBUTIONS
@@ -23,7 +22,7 @@ from sim.scenario.document import FILE_ONLY, ScenarioForm
 from sim.scenario.expectations import METRICS
 from sim.scenario.reader import parse
 from sim.traffic import ARRIVALS
-from tests.scenarios.texts import IDLE, INVALID, VALID, texts
+from tests.scenarios.texts import IDLE, INVALID, VALID, data_of, texts
 
 ROOT = Path(__file__).parents[2]
 GALLERY = {file.stem: file.read_text() for file in sorted((ROOT / "scenarios").rglob("*.yaml"))}
@@ -65,7 +64,7 @@ def shows_by_itself(text: str) -> bool:
 
 
 def complaints(text: str) -> list[str]:
-    return [error.json_path for error in VALIDATOR.iter_errors(YAML(typ="safe", pure=True).load(text))]
+    return [error.json_path for error in VALIDATOR.iter_errors(data_of(text))]
 
 
 def scenario(section: str = "", *, services: str = "{api: {cpu: 5ms}}", users: str = "arrivals: poisson(9/s)") -> str:

@@ -6,8 +6,12 @@ the name and the claim, one more comment for each further claim, and the lines.
 
 from __future__ import annotations
 
+import json
 import re
 from pathlib import Path
+from typing import Any
+
+from sim.scenario.reader import parse
 
 VALID, IDLE, INVALID = (Path(__file__).parent / name for name in ("valid", "idle", "invalid"))
 OWN = re.compile(r"((?:^# .*\n)+)((?:^(?!# ).*\n)+)", re.MULTILINE)
@@ -22,3 +26,8 @@ def texts(folder: Path) -> dict[str, str]:
         for claims, lines in OWN.findall(scenarios):
             found[claims[2:].partition(":")[0]] = claims + f"{shell}\n".replace("…\n", lines)
     return found
+
+
+def data_of(text: str) -> Any:
+    """What a text in YAML 1.2 says, as plain mappings and lists."""
+    return json.loads(json.dumps(parse(text, "f.yaml")[0]))

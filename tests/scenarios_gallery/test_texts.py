@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from ruamel.yaml import YAML
 
 from sim.scenario import load
+from tests.scenarios.texts import data_of
 from tests.scenarios_gallery.gallery import FOLDER, NAMES
 
 MODELINE = "# yaml-language-server: $schema="
@@ -15,7 +15,7 @@ MODELINE = "# yaml-language-server: $schema="
 def test_it_states_its_lesson(name: str) -> None:
     text = (FOLDER / f"{name}.yaml").read_text()
     assert text.startswith(f"{MODELINE}{'../' * name.count('/')}schema.json\n")
-    document = YAML(typ="safe").load(text)
+    document = data_of(text)
     assert document["scenario"] == name.rpartition("/")[2]
     assert document["question"].rstrip().endswith("?")
     assert all(document[key] for key in ("title", "predict", "look_at", "expect"))

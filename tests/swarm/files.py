@@ -17,15 +17,14 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 import numpy as np
-from ruamel.yaml import YAML
-from ruamel.yaml.compat import StringIO
+import yaml
 
 from sim.distributions import DISTRIBUTIONS
 from sim.errors import DsimError, ScenarioErrors
 from sim.forms import Form
 from sim.scenario import load_text
 from sim.traffic import ARRIVALS
-from tests.scenarios.texts import VALID, texts
+from tests.scenarios.texts import VALID, data_of, texts
 
 ROOT = Path(__file__).resolve().parents[2]
 NAME = "f.yaml"
@@ -68,15 +67,12 @@ def mutated(seed: int) -> tuple[str, Path, list[str]]:
     text, folder = draw.choice(originals())
     if draw.random() < 0.15:
         return _scratched(text, draw), folder, []
-    tree = YAML(typ="safe", pure=True).load(text)
+    tree = data_of(text)
     for _ in range(draw.choice((1, 1, 1, 2, 3, 5))):
         _mutate(tree, draw)
-    buffer = StringIO()
-    yaml = YAML(typ="safe", pure=True)
-    yaml.representer.ignore_aliases = lambda data: True
-    yaml.dump(tree, buffer)
+    text = yaml.safe_dump(_copy(tree), default_flow_style=None, allow_unicode=True)
     options = [_override(tree, draw) for _ in range(draw.choice((0, 0, 0, 1, 2)))]
-    return buffer.getvalue(), folder, options
+    return text, folder, options
 
 
 def _scratched(text: str, draw: random.Random) -> str:

@@ -14,11 +14,11 @@ from typing import Any
 
 import numpy as np
 import pytest
-from ruamel.yaml import YAML
 
 from sim.failures import FAULT_FORMS
 from sim.scenario import load_text
 from sim.traffic import Trace
+from tests.scenarios.texts import data_of
 from tests.traces.chronicle import Line, chronicle
 
 STORIES = sorted((Path(__file__).parent / "stories").glob("*.yaml"))
@@ -34,7 +34,7 @@ BASE: dict[str, Any] = {
 
 
 def read(path: Path) -> dict[str, Any]:
-    story: dict[str, Any] = YAML(typ="safe").load(path.read_text())
+    story: dict[str, Any] = data_of(path.read_text())
     return story
 
 
