@@ -27,16 +27,6 @@ class Claim:
     before_s: float | None = None
     title: str = ""
 
-    @property
-    def is_about_all_work(self) -> bool:
-        """Is it about requests with all that they caused, rather than about answers?"""
-        return self.metric.startswith("done")
-
-    @property
-    def measure(self) -> str:
-        """`p99` of p99 and done_p99; `availability` of done, the share of requests with which all went well."""
-        return "availability" if self.metric == "done" else self.metric.removeprefix("done_")
-
 
 @dataclass(frozen=True, slots=True)
 class Expectation:

@@ -9,6 +9,15 @@ from types import ModuleType
 
 MOVED = {
     "sim.distributions.parameters": "sim.parameters",
+    "sim.experiment.control": "sim.observed.control",
+    "sim.experiment.costs": "sim.measures.instance_hours",
+    "sim.experiment.losses": "sim.measures.lost_writes",
+    "sim.experiment.measures": "sim.experiment.estimates",
+    "sim.experiment.outline": "sim.observed.outline",
+    "sim.experiment.patience": "sim.observed.patience",
+    "sim.experiment.pools": "sim.observed.pools",
+    "sim.experiment.together": "sim.observed.together",
+    "sim.experiment.windows": "sim.observed.windows",
     "sim.kernel.addresses": "sim.compiled.addresses",
     "sim.kernel.compiler": "sim.compiled.compiler",
     "sim.kernel.draws": "sim.compiled.draws",

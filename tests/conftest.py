@@ -17,6 +17,7 @@ from sim.failures import FAULT_FORMS
 from sim.filters.filter import FILTERS
 from sim.forms import STEP_FORMS
 from sim.limits.limit import LIMITS
+from sim.measures import CLAIMED, MEASURES
 from sim.registries import REGISTRIES, STORES
 from sim.rollouts import STRATEGIES
 from sim.scaling import SCALERS
@@ -40,7 +41,7 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(autouse=True)
 def forget_plugins() -> Iterator[None]:
-    hooked = POLICIES, *FILTERS.values(), LIMITS, SCALERS, STRATEGIES
+    hooked = POLICIES, *FILTERS.values(), LIMITS, SCALERS, STRATEGIES, MEASURES, CLAIMED
     known = [(registry, dict(registry)) for registry in (*hooked, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES)]
     loaded, modules = dict(plugins._loaded), set(sys.modules)
     yield

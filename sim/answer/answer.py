@@ -20,12 +20,12 @@ from sim.answer.stations import Station, cores_busy, mean_use, stations, workers
 from sim.answer.traffic import Traffic, classes, complete, total
 from sim.engine.run import Run
 from sim.experiment import Results
-from sim.experiment.costs import hours_by_variant, mean_instances, running_instances
+from sim.experiment.estimates import scope_estimates
 from sim.experiment.fates import Fates
-from sim.experiment.losses import losses_by_variant
-from sim.experiment.measures import done_samples, scope_estimates, stop_caveat, with_caveats
-from sim.experiment.outline import ServiceOutline
-from sim.numbers import measured, write
+from sim.measures import MEASURES
+from sim.measures.instance_hours import mean_instances, running_instances
+from sim.numbers import measured
+from sim.observed.outline import ServiceOutline
 from sim.statistics import Estimate
 from sim.units import format_duration
 
@@ -65,6 +65,14 @@ class ChannelWorkers:
 
 
 @dataclass(frozen=True, slots=True)
+class Extra:
+    """A measure with a line of its own; no sentence where the variant has nothing to measure."""
+
+    estimate: Estimate
+    sentence: str
+
+
+@dataclass(frozen=True, slots=True)
 class Answer:
     """Of one variant."""
 
@@ -81,19 +89,27 @@ class Answer:
     done: Mapping[str, Estimate]
     """Of all traffic, until all that it caused is done; empty where no variant has queues."""
     queues: tuple[Queue, ...]
-    instance_hours: Estimate | None
-    """None where no variant starts or stops instances."""
+    extras: Mapping[str, Extra]
+    """By name, the measures that are told only where they matter in some variant."""
     instances_mean: float
     releases: tuple[Release, ...]
     workers: tuple[ChannelWorkers, ...]
-    lost_writes: Estimate | None
-    """Acknowledged writes that a database lost; None where no variant lost any."""
     fates: tuple[Fates, ...]
     """Classes of traffic whose runs fall into two groups."""
     effects: tuple[Effect, ...] = ()
     """What faults did to services that they do not strike."""
     services_left_out: int = 0
     """So many less busy ones are not among `services`."""
+
+    @property
+    def instance_hours(self) -> Estimate | None:
+        """None where no variant starts or stops instances."""
+        return self.extras["instance_hours"].estimate if "instance_hours" in self.extras else None
+
+    @property
+    def lost_writes(self) -> Estimate | None:
+        """Acknowledged writes that a database lost; None where no variant lost any."""
+        return self.extras["lost_writes"].estimate if "lost_writes" in self.extras else None
 
     @property
     def lines(self) -> dict[str, str]:
@@ -113,11 +129,8 @@ class Answer:
             times = f"p50 {measured(p50, 'time')}, p99 {measured(p99, 'time')} after their arrival"
             found["All work done"] = f"{measured(share, 'share')} of the requests, {times}"
         found["Queues"] = "; ".join(queue.sentence for queue in self.queues)
-        if self.instance_hours is not None:
-            hours = measured(self.instance_hours, spread=False)
-            found["Cost"] = f"{hours} instance-hours, {write(self.instances_mean)} instances on average"
-        if self.lost_writes is not None:
-            found["Lost"] = f"{measured(self.lost_writes)} acknowledged writes"
+        for name, extra in self.extras.items():
+            found[MEASURES[name].heading or MEASURES[name].label.capitalize()] = extra.sentence
         found["Bottleneck"] = "" if self.bottleneck is None else self.bottleneck.sentence
         found["Failed" if self.failures.failed else "Late"] = self.failures.sentence
         return {label: text for label, text in found.items() if text}
@@ -147,9 +160,7 @@ def answer(results: Results, variant: str, most_services: int | None = None) -> 
 def in_short(results: Results, variant: str) -> Answer:
     """What `lines` and `alerts` need: without classes, services and workers. It takes a third of the time."""
     busiest = stations(results, variant)
-    hours = hours_by_variant(results).get(variant)
     never, growing, fates = stuck(results, variant), growth(results, variant), results.only([variant]).fates()
-    services = results.models[variant].services
     return Answer(
         variant,
         total(results, variant),
@@ -160,25 +171,25 @@ def in_short(results: Results, variant: str) -> Answer:
         None if never else growing,
         tuple(_alerts(results, variant, never, growing, fates)),
         (),
-        _done(results, variant),
+        results.measured(variant).of("done") if results.has_queues else {},
         queues(results, variant),
-        hours,
-        math.nan if hours is None else mean_instances(results.of(variant), services),
+        dict(_extras(results, variant)),
+        math.nan,
         tuple(releases(results, variant)),
         (),
-        losses_by_variant(results).get(variant),
         fates,
         effects(results.models[variant], results.of(variant)),
     )
 
 
-def _done(results: Results, variant: str) -> Mapping[str, Estimate]:
-    if not results.has_queues:
-        return {}
-    runs = results.of(variant)
-    samples = done_samples(runs, [source.name for source in results.models[variant].sources])
-    stopped = stop_caveat(runs)
-    return {metric: with_caveats(of.estimate(), results.caveat, stopped) for metric, of in samples.items()}
+def _extras(results: Results, variant: str) -> Iterator[tuple[str, Extra]]:
+    found = results.measured(variant)
+    for measure in results.extra_measures():
+        estimate = found[measure.name]
+        yield (
+            measure.name,
+            Extra(estimate, "" if math.isnan(estimate.value) else measure.sentence(estimate, found.seen)),
+        )
 
 
 def runs_sentence(results: Results) -> str:

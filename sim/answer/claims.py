@@ -10,14 +10,14 @@ from sim.claims import Claim, Op
 from sim.experiment import Results
 from sim.experiment.checking import Checked
 from sim.experiment.judging import Judgement, Status, judge_all
-from sim.experiment.measures import QUANTILES
-from sim.units import format_duration, format_rate, format_share
+from sim.measures import CLAIMED
+from sim.measures.measure import MOST_DIGITS
+from sim.units import format_duration, format_share
 
 MARKS: dict[Status, str] = {"holds": "✓", "fails": "✗", "undecided": "?"}
 _WORDS: dict[Op, str] = {"<": "below", "<=": "at most", ">": "above", ">=": "at least"}
 _SIGNS: dict[Op, str] = {"<": "<", "<=": "≤", ">": ">", ">=": "≥"}
 _BEFORE_UNIT = re.compile(r"(?<=\d)(?=[a-zµ%]+$)")
-MOST_DIGITS = 9
 
 
 class Line(NamedTuple):
@@ -84,8 +84,7 @@ def _measured(judged: Judgement) -> str:
     if math.isnan(value):
         return "unknown"
     if math.isinf(value):
-        share = spaced(format_share(1.0 - QUANTILES[judged.claim.measure], 2))
-        return f"infinite, since more than {share} of the requests failed"
+        return CLAIMED[judged.claim.metric].infinite
     number = _number(judged.claim, value)
     if base is None or not _has_ratio(judged):
         return number
@@ -96,7 +95,7 @@ def _measured(judged: Judgement) -> str:
 def _limit(judged: Judgement) -> str:
     claim = judged.claim
     if claim.of is None:
-        return spaced(_format(claim, claim.limit, None))
+        return spaced(CLAIMED[claim.metric].exact(claim.limit, None))
     return spaced(format_share(claim.limit)) + ("" if _has_ratio(judged) else f" of {claim.of}")
 
 
@@ -108,22 +107,10 @@ def _has_ratio(judged: Judgement) -> bool:
 def _number(claim: Claim, value: float) -> str:
     """With three digits, or with as many as it takes to tell it from the limit."""
     for digits in range(3, MOST_DIGITS):
-        text = _format(claim, value, digits)
-        if claim.of is not None or text != _format(claim, claim.limit, None) or value == claim.limit:
+        text = CLAIMED[claim.metric].exact(value, digits)
+        if claim.of is not None or text != CLAIMED[claim.metric].exact(claim.limit, None) or value == claim.limit:
             return spaced(text)
     return spaced(text)
-
-
-def _format(claim: Claim, value: float, digits: int | None) -> str:
-    if claim.measure in ("availability", "errors"):
-        if digits and value > 0.9:  # the distance from 100 % is what tells
-            value, digits = round(1.0 - float(f"{1.0 - value:.{digits - 1}g}"), 15), None
-        return format_share(value, digits)
-    if claim.metric == "lost":
-        return f"{value:,.0f}"
-    if claim.metric == "instance_hours":
-        return f"{value:,.{digits or MOST_DIGITS}g}"
-    return (format_rate if claim.metric in ("throughput", "goodput", "offered") else format_duration)(value, digits)
 
 
 def spaced(quantity: str) -> str:

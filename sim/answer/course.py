@@ -12,9 +12,9 @@ import numpy as np
 from sim.answer.queues import read_queues
 from sim.engine.run import Run
 from sim.experiment import Results
-from sim.experiment.windows import ARROW, Windows, windows_of
 from sim.forms.base import first_few
 from sim.numbers import write
+from sim.observed.windows import ARROW, Windows, windows_of
 from sim.words import listed
 
 PARTS = 4

@@ -10,10 +10,10 @@ from sim.engine.run import Run, Scope
 from sim.experiment import Results
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck
-from sim.experiment.outline import FaultOutline, Outline
-from sim.experiment.windows import ARROW, CALLS, callee, windows_of
 from sim.forms.base import first_few
 from sim.numbers import write
+from sim.observed.outline import FaultOutline, Outline
+from sim.observed.windows import ARROW, CALLS, callee, windows_of
 from sim.words import listed
 
 WORDS = {

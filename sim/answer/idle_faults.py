@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 
 from sim.engine.run import Run
-from sim.experiment.outline import FaultOutline, Outline
+from sim.observed.outline import FaultOutline, Outline
 
 
 def idle_faults(outline: Outline, runs: Sequence[Run]) -> Iterator[str]:

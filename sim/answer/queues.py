@@ -10,8 +10,8 @@ import numpy as np
 
 from sim.engine.run import Run
 from sim.experiment import Results
-from sim.experiment.windows import ARROW
 from sim.numbers import write
+from sim.observed.windows import ARROW
 
 BACKLOG = 20.0
 """Messages from which on it is worth a word when the queue was empty again."""

@@ -15,11 +15,11 @@ import numpy as np
 from sim.engine.run import Gauge, Run, ScopeKind
 from sim.experiment import Results
 from sim.experiment.coordination import handoffs
-from sim.experiment.costs import running_instances
-from sim.experiment.outline import Outline, ServiceOutline
 from sim.experiment.registry import journals_of
-from sim.experiment.windows import callee
+from sim.measures.instance_hours import running_instances
 from sim.numbers import write
+from sim.observed.outline import Outline, ServiceOutline
+from sim.observed.windows import callee
 
 FULL = 0.98
 """Utilization from which on a station is called full."""

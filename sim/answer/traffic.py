@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from sim.experiment import Results
-from sim.experiment.measures import samples_of, stop_caveat, with_caveats
-from sim.experiment.together import taken_together
+from sim.experiment.estimates import Estimates
 from sim.numbers import declared_time, measured
 from sim.statistics import Estimate
 from sim.words import listed
@@ -82,32 +81,16 @@ def classes(results: Results, variant: str) -> tuple[Traffic, ...]:
     )
 
 
-class Estimates(dict[str, Estimate]):
-    """Of samples by metric, each made when somebody asks for it: a quantile takes a millisecond."""
-
-    def __init__(self, results: Results, variant: str, sources: Collection[str]) -> None:
-        """Of these classes of traffic together."""
-        runs = results.of(variant)
-        scopes = [taken_together([run.scope("source", source) for source in sources]) for run in runs]
-        self.samples = samples_of(runs, scopes)
-        self._caveats = results.caveat, stop_caveat(runs)
-
-    def __missing__(self, metric: str) -> Estimate:
-        self[metric] = with_caveats(self.samples[metric].estimate(), *self._caveats)
-        return self[metric]
-
-
 def total(results: Results, variant: str) -> Traffic:
     """Of all classes together."""
     sources = results.models[variant].sources
-    estimates = Estimates(results, variant, [source.name for source in sources])
     name = sources[0].name if len(sources) == 1 else ALL
     slos = [source.slo_latency_s for source in sources]
-    return Traffic(name, slos[0] if len(set(slos)) == 1 else None, any(slos), estimates)
+    return Traffic(name, slos[0] if len(set(slos)) == 1 else None, any(slos), results.measured(variant))
 
 
 def complete(traffic: Traffic) -> Traffic:
     """With all estimates made."""
     found = traffic.estimates
     assert isinstance(found, Estimates)
-    return replace(traffic, estimates={metric: found[metric] for metric in found.samples})
+    return replace(traffic, estimates=found.of("traffic"))

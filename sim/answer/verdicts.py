@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 
-from sim.answer.metrics import Meaning, kind_of, meaning_of, name_of
-from sim.experiment.comparison import Comparison, Difference
-from sim.numbers import LEAST_SHARE, MISSING, measured, span, write
+from sim.experiment.comparison import Comparison, Difference, Meaning
+from sim.numbers import LEAST_SHARE, MISSING, measured, span
 from sim.words import listed
 
-CHEAPER = 0.05
-"""Instance-hours that differ by less than this share have no verdict."""
 ORDER: tuple[Meaning, ...] = ("worse", "better", "differs", "undecided", "equal")
 
 
@@ -33,14 +30,13 @@ def verdicts(comparison: Comparison) -> tuple[Verdict, ...]:
     primary = [difference for difference in comparison.differences if difference.primary]
     several = len({difference.source for difference in primary}) > 1
     differing = sorted((of for of in primary if of.verdict == "differs"), key=_factor, reverse=True)
-    follows = {(of.variant, of.source, meaning_of(of)) for of in differing if of.metric == "availability"}
+    follows = {(of.variant, of.source, of.meaning) for of in differing if of.metric == "availability"}
     found = [
-        Verdict(meaning_of(of), of.variant, _text(of, several))
+        Verdict(of.meaning, of.variant, _text(of, several))
         for of in differing
-        if not _follows(of) or (of.variant, of.source, meaning_of(of)) not in follows
+        if not _follows(of) or (of.variant, of.source, of.meaning) not in follows
     ]
-    found += _costs(comparison)
-    found += _losses(comparison)
+    found += [Verdict(*change) for change in comparison.changes]
     for variant in dict.fromkeys(of.variant for of in primary):
         own = [of for of in primary if of.variant == variant]
         open_ = [of for of in own if of.verdict == "undecided" and of.difference.has_interval]
@@ -58,28 +54,6 @@ def in_a_word(comparison: Comparison) -> dict[str, str]:
         if verdict.meaning not in words and (not words or verdict.meaning not in ("undecided", "equal")):
             words.append(verdict.meaning)
     return {variant: " and ".join(words) for variant, words in found.items()}
-
-
-def _costs(comparison: Comparison) -> Iterator[Verdict]:
-    """Which variants need more instance-hours than the baseline, and which fewer."""
-    hours = {variant: of.value for variant, of in comparison.instance_hours.items()}
-    base = hours.pop(comparison.baseline, 0.0)
-    for variant, own in hours.items():
-        if abs(own - base) > CHEAPER * base:
-            change = f"{write(abs(own / base - 1.0), 'share', 2)} {'fewer' if own < base else 'more'}"
-            text = f"{write(own)} instance-hours instead of {write(base)} ({change})"
-            yield Verdict("better" if own < base else "worse", variant, text)
-
-
-def _losses(comparison: Comparison) -> Iterator[Verdict]:
-    """Which variants lose more acknowledged writes than the baseline, and which fewer."""
-    lost = dict(comparison.lost_writes)
-    base = lost.pop(comparison.baseline, None)
-    for variant, own in lost.items():
-        assert base is not None
-        if own.low > base.high or own.high < base.low:
-            text = f"loses {write(own.value) if own.value else 'no'} acknowledged writes instead of {write(base.value)}"
-            yield Verdict("better" if own.value < base.value else "worse", variant, text)
 
 
 def not_compared(comparison: Comparison) -> tuple[str, ...]:
@@ -105,7 +79,7 @@ def _follows(of: Difference) -> bool:
 def _factor(of: Difference) -> float:
     """How many times as bad, or as good: of shares, by how much is missing."""
     ends = [of.base.value, of.other.value]
-    if kind_of(of.metric) == "share":
+    if of.measure.unit == "share":
         ends = [1.0 - end for end in ends]
     low, high = sorted(max(end, LEAST_SHARE) for end in ends)
     return high / low
@@ -113,8 +87,8 @@ def _factor(of: Difference) -> float:
 
 def _text(of: Difference, several: bool) -> str:
     """`p99 743 ms instead of 220 ms (by 511–532 ms)`"""
-    kind, difference = kind_of(of.metric), of.difference
-    name = f"{name_of(of.metric)}{f' of {of.source}' if several else ''}"
+    kind, difference = of.measure.unit, of.difference
+    name = f"{of.measure.label}{f' of {of.source}' if several else ''}"
     text = f"{name} {measured(of.other, kind, spread=False)} instead of {measured(of.base, kind, spread=False)}"
     if math.isinf(difference.value):
         return f"{text}: {difference.reason}"
@@ -132,7 +106,7 @@ def _metrics(of: Sequence[Difference], several: bool) -> str:
     """`p99 and availability`, `p99 of users and robots`"""
     sources: dict[str, dict[str, None]] = {}
     for difference in of:
-        sources.setdefault(name_of(difference.metric), {})[difference.source] = None
+        sources.setdefault(difference.measure.label, {})[difference.source] = None
     together: dict[tuple[str, ...], list[str]] = {}
     for metric, those in sources.items():
         together.setdefault(tuple(those), []).append(metric)

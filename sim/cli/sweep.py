@@ -90,8 +90,8 @@ def _print(sweep: Sweep, out: Path | None, console: Console) -> None:
 
 def _write(sweep: Sweep, out: Path) -> None:
     """points.csv, points.parquet and a picture of each primary metric; all is made before the folder is."""
-    from sim.answer.metrics import name_of
     from sim.experiment.folder import new_folder
+    from sim.measures import MEASURES
     from sim.report.along import along
     from sim.report.pictures import drawn
     from sim.report.sweep import PRIMARY
@@ -100,7 +100,7 @@ def _write(sweep: Sweep, out: Path) -> None:
     content = {
         "points.csv": table.to_csv(index=False).encode(),
         "points.parquet": table.to_parquet(index=False),
-        **{f"{name_of(metric)}.png": drawn(along(sweep, metric), "png") for metric in PRIMARY},
+        **{f"{MEASURES[metric].label}.png": drawn(along(sweep, metric), "png") for metric in PRIMARY},
     }
     with new_folder(out) as folder:
         for name, data in content.items():

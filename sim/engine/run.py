@@ -108,6 +108,11 @@ class Scope:
         """Requests of the cohort, with those that would have been sent."""
         return self.cohort.offered + round(self.unasked)
 
+    @property
+    def not_ok(self) -> int:
+        """Requests of the cohort that failed, had no answer when the run ended, or were not sent because of that."""
+        return self.wanted - self.cohort.outcomes.get("ok", 0)
+
 
 def span_name(source: str, span: tuple[float, float]) -> str:
     """The scope of a source in a part of the run, [from, to) in seconds."""
@@ -179,6 +184,12 @@ class Run:
     def measured_s(self) -> float:
         """Seconds in which a cohort was offered: from the warm-up on."""
         return self.end_s - self.warmup_s
+
+    @cached_property
+    def all_work(self) -> ScopeKind:
+        """The scopes that count a source's requests until all that they caused is done. Without queues that is when
+        they are answered."""
+        return "done" if any(scope.kind == "done" for scope in self.scopes) else "source"
 
     @cached_property
     def series(self) -> pd.DataFrame:

@@ -16,10 +16,10 @@ import numpy as np
 from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment.downtime import DOWN_BELOW, NO_FAULT, Course, course
-from sim.experiment.measures import stop_caveat, with_caveats
-from sim.experiment.outline import Outline
+from sim.experiment.estimates import stop_caveat, with_caveats
 from sim.experiment.tables import frame, row_of
-from sim.experiment.windows import CALLS, Thing, Windows, callee, windows_by_thing
+from sim.observed.outline import Outline
+from sim.observed.windows import CALLS, Thing, Windows, callee, windows_by_thing
 from sim.statistics import Estimate, availability, burn_rate, exact_rate, mean_estimate, nines, ratio_estimate
 from sim.statistics.availability import FEW
 from sim.statistics.estimate import withheld

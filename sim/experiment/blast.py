@@ -20,10 +20,10 @@ from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck, causes_of
-from sim.experiment.measures import with_caveats
-from sim.experiment.outline import Outline
+from sim.experiment.estimates import with_caveats
 from sim.experiment.tables import frame, row_of
-from sim.experiment.windows import Windows, windows_by_thing
+from sim.observed.outline import Outline
+from sim.observed.windows import Windows, windows_by_thing
 from sim.statistics import Estimate, ratio_estimate
 from sim.statistics.availability import exact_share
 

@@ -6,16 +6,16 @@ How each number is made, and why so, is told in docs/statistics.md.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from sim.errors import DsimError
-from sim.experiment.costs import hours_by_variant
+from sim.experiment.estimates import Estimates, stop_caveat
 from sim.experiment.fates import Fates
-from sim.experiment.losses import losses_by_variant
-from sim.experiment.measures import done_samples, scope_samples, stop_caveat, with_caveats
 from sim.experiment.tables import frame, row_of
+from sim.measures import MEASURES, Measure, measures_of
+from sim.measures.measure import MARGIN
 from sim.statistics import (
     Contrast,
     Estimate,
@@ -33,14 +33,8 @@ if TYPE_CHECKING:
 
     from sim.experiment.results import Results
 
-MARGIN = 0.05
 KEYS = ("variant", "source", "metric")
-PRIMARY = ("throughput_per_s", "latency_p99_s", "availability")
-DONE = ("done_share", "done_p99_s")
-"""Primary too, where a variant has queues."""
-LEAST_BAD_SHARE = {"availability": 0.002, "answered_share": 0.002, "done_share": 0.002, "window_availability": 0.2}
-"""Shares have their margin relative to the share of bad ones in the baseline, taken to be this at least: with a margin
-of 5 %, one request in 10,000 and one window in 100."""
+Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +64,15 @@ class Difference:
     more_replications: int | None
     """About how many more would bring a verdict, where there is none yet and it can be said."""
 
+    @property
+    def measure(self) -> Measure:
+        return MEASURES[self.metric]
+
+    @property
+    def meaning(self) -> Meaning:
+        """The verdict, with its direction."""
+        return self.measure.meaning(self.difference.value) if self.verdict == "differs" else self.verdict
+
 
 @dataclass(frozen=True)
 class Comparison:
@@ -84,10 +87,20 @@ class Comparison:
     """Sentences about what is not compared, or only with a reservation."""
     caveat: str = ""
     """A reservation that holds for every difference, or nothing."""
-    instance_hours: Mapping[str, Estimate] = field(default_factory=dict)
-    """By variant; empty where no variant starts or stops instances."""
-    lost_writes: Mapping[str, Estimate] = field(default_factory=dict)
-    """Acknowledged writes that a database lost, by variant; empty where no variant lost any."""
+    extras: Mapping[str, Mapping[str, Estimate]] = field(default_factory=dict)
+    """By name and variant, the measures that are told only where they matter."""
+    changes: tuple[tuple[Meaning, str, str], ...] = ()
+    """Where one of those differs from the baseline: what that means, the variant, and a sentence."""
+
+    @property
+    def instance_hours(self) -> Mapping[str, Estimate]:
+        """By variant; empty where no variant starts or stops instances."""
+        return self.extras.get("instance_hours", {})
+
+    @property
+    def lost_writes(self) -> Mapping[str, Estimate]:
+        """Acknowledged writes that a database lost, by variant; empty where no variant lost any."""
+        return self.extras.get("lost_writes", {})
 
     def of(self, variant: str, source: str, metric: str) -> Difference:
         """Raises: DsimError for what was not compared."""
@@ -106,18 +119,15 @@ class Comparison:
 
 
 @dataclass(frozen=True, slots=True)
-class _Pair:
-    """One variant and the baseline, of one source."""
+class Pair:
+    """One variant and the baseline, of one source or of several together."""
 
     variant: str
     source: str
     base: Mapping[str, Estimate]
     other: Mapping[str, Estimate]
     contrasts: Mapping[str, Contrast]
-
-    @property
-    def primary(self) -> list[str]:
-        return [metric for metric in (*PRIMARY, *DONE) if metric in self.contrasts]
+    """Of the measures that are compared."""
 
 
 def compare(
@@ -135,21 +145,33 @@ def compare(
     if not isinstance(margin, int | float) or not 0.0 <= margin < 1.0:
         raise DsimError(f"margin: got {margin!r}; must be a share from 0 to below 1; give e.g. 0.05 for 5 %")
     baseline = _baseline(results, baseline)
-    pairs = list(_pairs(results, baseline))
-    p_values = [pair.contrasts[metric].p_value() for pair in pairs for metric in pair.primary]
-    of_each = simultaneous_confidence(sum(not math.isnan(p) for p in p_values), confidence)
-    adjusted = iter(holm(p_values))
-    primary = {(pair.variant, pair.source, metric): next(adjusted) for pair in pairs for metric in pair.primary}
     replications = len(results.of(baseline))
-    differences = []
-    for pair in pairs:
-        for metric in pair.contrasts:
-            adjusted_p = primary.get((pair.variant, pair.source, metric))
-            sure = (confidence, confidence if adjusted_p is None else of_each)
-            differences.append(_difference(pair, metric, adjusted_p, sure, margin, replications))
-    notes = tuple(_notes(results, baseline))
-    hours, lost = hours_by_variant(results), losses_by_variant(results)
-    return Comparison(baseline, replications, tuple(differences), results.fates(), notes, results.caveat, hours, lost)
+    found = differences(list(_pairs(results, baseline)), replications, margin, confidence)
+    notes, extra = tuple(_notes(results, baseline)), results.extra_measures()
+    measured = {variant: results.measured(variant) for variant in results.variants}
+    extras = {of.name: {variant: own[of.name] for variant, own in measured.items()} for of in extra}
+    changes = tuple(change for of in extra for change in _changes(of, measured, baseline))
+    return Comparison(baseline, replications, found, results.fates(), notes, results.caveat, extras, changes)
+
+
+def differences(
+    pairs: Sequence[Pair], replications: int, margin: float = MARGIN, confidence: float = CONFIDENCE
+) -> tuple[Difference, ...]:
+    """A verdict on each contrast. Those on primary measures hold with this confidence all at once."""
+    tests = [(pair, metric) for pair in pairs for metric in pair.contrasts]
+    p_values = [pair.contrasts[metric].p_value() if MEASURES[metric].primary else math.nan for pair, metric in tests]
+    of_each = simultaneous_confidence(sum(not math.isnan(p) for p in p_values), confidence)
+    return tuple(
+        _difference(pair, metric, adjusted_p, (confidence, of_each), margin, replications)
+        for (pair, metric), adjusted_p in zip(tests, holm(p_values), strict=True)
+    )
+
+
+def _changes(measure: Measure, measured: Mapping[str, Estimates], baseline: str) -> Iterator[tuple[Meaning, str, str]]:
+    name, base = measure.name, measured[baseline]
+    for variant, own in measured.items():
+        if variant != baseline and (text := measure.verdict(base.samples(name), own.samples(name))):
+            yield measure.meaning(own[name].value - base[name].value), variant, text
 
 
 def _baseline(results: Results, baseline: str | None) -> str:
@@ -164,7 +186,7 @@ def _baseline(results: Results, baseline: str | None) -> str:
     return baseline
 
 
-def _pairs(results: Results, baseline: str) -> Iterator[_Pair]:
+def _pairs(results: Results, baseline: str) -> Iterator[Pair]:
     """Every other variant, with each source that both have."""
     for variant in results.variants:
         for source in results.sources:
@@ -172,31 +194,22 @@ def _pairs(results: Results, baseline: str) -> Iterator[_Pair]:
                 yield _pair(results, variant, baseline, source)
 
 
-def _pair(results: Results, variant: str, baseline: str, source: str) -> _Pair:
+def _pair(results: Results, variant: str, baseline: str, source: str) -> Pair:
     numbers = [sorted(run.replication for run in results.of(name)) for name in (baseline, variant)]
     if numbers[0] != numbers[1]:
         raise DsimError(
             f"comparison: got {len(numbers[1])} replications of {variant} and {len(numbers[0])} of {baseline}; must be "
             "the same ones, since they are compared in pairs; run both again"
         )
-    base, other = (results.estimates(name, source) for name in (baseline, variant))
-    samples = [
-        scope_samples(results.of(name), "source", source, window_target=results.window_target(name, source))
-        for name in (baseline, variant)
-    ]
-    if results.has_queues:
-        done = [done_samples(results.of(name), [source]) for name in (baseline, variant)]
-        for of, sample, estimates in zip(samples, done, (base, other), strict=True):
-            of |= {metric: sample[metric] for metric in DONE}
-            estimates |= {metric: with_caveats(sample[metric].estimate(), results.caveat, "") for metric in DONE}
+    base, other = (results.measured(name, source) for name in (baseline, variant))
+    done = [of for of in measures_of("done") if of.primary and results.has_queues]
     contrasts = {}
-    for metric in base:
-        pair = {baseline: base[metric], variant: other[metric]}
-        reason = _stopped(results, baseline, variant) or _missing(pair)
+    for metric in (of.name for of in (*measures_of("traffic", "windows"), *done)):
+        reason = _stopped(results, baseline, variant) or _missing({baseline: base[metric], variant: other[metric]})
         contrasts[metric] = (
-            Contrast(math.nan, reason=reason) if reason else samples[1][metric].minus(samples[0][metric])
+            Contrast(math.nan, reason=reason) if reason else other.samples(metric).minus(base.samples(metric))
         )
-    return _Pair(variant, source, base, other, contrasts)
+    return Pair(variant, source, base, other, contrasts)
 
 
 def _stopped(results: Results, *variants: str) -> str:
@@ -224,39 +237,31 @@ def _notes(results: Results, baseline: str) -> Iterator[str]:
 
 
 def _difference(
-    pair: _Pair, metric: str, adjusted_p: float | None, sure: tuple[float, float], margin: float, replications: int
+    pair: Pair, metric: str, adjusted_p: float, sure: tuple[float, float], margin: float, replications: int
 ) -> Difference:
-    """The verdict on one metric. `adjusted_p` is None for exploratory metrics; `sure` is the confidence of the test and
-    that of the interval."""
-    contrast, base = pair.contrasts[metric], pair.base[metric]
+    """The verdict on one metric. `sure` is the confidence of all tests, and that of each primary interval."""
+    contrast, base, measure = pair.contrasts[metric], pair.base[metric], MEASURES[metric]
     p_value = contrast.p_value()
-    confidence = sure[1]
-    rejected = (p_value if adjusted_p is None else adjusted_p) <= 1.0 - sure[0]
+    confidence = sure[measure.primary]
+    rejected = (adjusted_p if measure.primary else p_value) <= 1.0 - sure[0]
     interval = consistent(contrast.interval(confidence), rejected)
-    margin = margin_of(metric, base, margin)
+    margin = measure.margin(base.value, margin)
     verdict = decide(interval, margin, rejected)
     return Difference(
         variant=pair.variant,
         source=pair.source,
         metric=metric,
-        primary=adjusted_p is not None,
+        primary=measure.primary,
         base=base,
         other=pair.other[metric],
         difference=interval,
         unpaired=contrast.unpaired(confidence),
         correlation=contrast.correlation,
         p_value=p_value,
-        adjusted_p=math.nan if adjusted_p is None else adjusted_p,
+        adjusted_p=adjusted_p,
         verdict=verdict,
         margin=margin,
         more_replications=more_replications(contrast, replications, margin, confidence)
         if verdict == "undecided"
         else None,
     )
-
-
-def margin_of(metric: str, base: Estimate, margin: float = MARGIN) -> float:
-    """Which difference counts as equal, in the metric's own unit; `margin` is a share."""
-    if metric in LEAST_BAD_SHARE:
-        return margin * max(1.0 - base.value, LEAST_BAD_SHARE[metric])
-    return margin * abs(base.value)

@@ -20,7 +20,7 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from sim.experiment.control import TRUTH, Journal, Line
+from sim.observed.control import TRUTH, Journal, Line
 
 FREES = ("released", "lost", "expired")
 

@@ -14,8 +14,8 @@ from dataclasses import dataclass
 import numpy as np
 
 from sim.engine.run import Run
-from sim.experiment.outline import FaultOutline
-from sim.experiment.windows import Windows
+from sim.observed.outline import FaultOutline
+from sim.observed.windows import Windows
 
 DOWN_BELOW = 0.9
 """Share of good requests below which a window is down."""

@@ -11,8 +11,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from sim.engine.run import Run
-from sim.experiment.measures import good_share
-from sim.experiment.windows import windows_of
+from sim.measures.availability import good_share
+from sim.observed.windows import windows_of
 from sim.statistics import two_groups
 
 LAST_PART = 0.25

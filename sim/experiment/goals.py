@@ -14,22 +14,17 @@ from sim.analysis import words
 from sim.claims import Claim
 from sim.engine.run import Run
 from sim.errors import DsimError
-from sim.experiment.measures import QUANTILES, done_scope, not_ok
-from sim.experiment.together import taken_together
-from sim.experiment.windows import windows_of
 from sim.forms import MistakeError, unknown
-from sim.numbers import declared_time
+from sim.measures import CLAIMED, Seen
+from sim.numbers import declared_time, write
+from sim.observed.windows import windows_of
 from sim.scenario.expectations import parse_claims
-from sim.statistics.quantiles import count_below
 from sim.words import listed
 
 STOPPED = 100.0
 """The excess of a run that stopped at a limit: it would have gone on to grow."""
 GROWTH = 0.01
 """Of the requests; where more than this share only lengthens the queues, the system does not keep up."""
-RATES = ("throughput", "goodput", "offered")
-SHARES = {"availability": ">", "errors": "<", "done": ">"}
-"""What a high load breaks, with the side on which they are good; latencies have to be short."""
 EXAMPLE = "write e.g. 'p99 < 300ms and availability >= 99.9%'"
 
 
@@ -47,35 +42,25 @@ class Goal:
 
     @property
     def is_latency(self) -> bool:
-        return self.claim.metric not in SHARES
+        return CLAIMED[self.claim.metric].unit == "time"
 
     def write(self, value: float) -> str:
         """A value of the metric, with its unit; of availability, as many digits as what is missing to 100 % needs."""
-        if self.is_latency:
-            return declared_time(value)
-        if self.claim.metric == "errors" or not value < 1.0:
+        measure = CLAIMED[self.claim.metric]
+        if measure.unit != "share":
+            return declared_time(value) if self.is_latency else write(value, measure.unit)
+        if measure.better == "less" or not value < 1.0:
             return words.percentage(value)
         return f"{100.0 * value:.{max(0, 2 - math.floor(math.log10(100.0 * (1.0 - value))))}f} %"
 
     def measure(self, run: Run) -> tuple[float, float]:
         """(amount, of): the claim holds where their quotient, over all replications, is below 1."""
-        of_all_work = self.claim.is_about_all_work
-        scopes = [done_scope(run, name) if of_all_work else run.scope("source", name) for name in self.sources]
-        scope = taken_together(scopes)
-        offered, failed, limit = float(scope.wanted), float(not_ok(scope)), self.claim.limit
+        measure = CLAIMED[self.claim.metric]
+        seen = measure.looks_at(Seen([run], self.sources))
         if run.stopped is not None:
-            return STOPPED * max(offered, 1.0), max(offered, 1.0)
-        if self.claim.metric == "mean":
-            count = float(scope.latency.count)
-            return (scope.latency.mean_s / limit * count if count else 0.0), count
-        if self.claim.measure == "availability":
-            return (offered - scope.cohort.good) / (1.0 - limit), offered
-        if self.claim.metric == "errors":
-            return failed / limit, offered
-        name, _, ok_only = self.claim.measure.partition("_")
-        slow = scope.latency.count - count_below(scope.latency.histogram, limit)
-        failed = 0.0 if ok_only else failed
-        return (slow + failed) / (1.0 - QUANTILES[name]), scope.latency.count + failed
+            offered = max(float(seen.scope(run).wanted), 1.0)
+            return STOPPED * offered, offered
+        return measure.excess(run, seen, self.claim.limit)
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,7 +70,7 @@ class KeepsUp:
     source: str
 
     def measure(self, run: Run) -> tuple[float, float]:
-        windows = windows_of(run, done_scope(run, self.source).kind, self.source)
+        windows = windows_of(run, run.all_work, self.source)
         came, went = (float(of[windows.measured].sum()) for of in (windows.offered, windows.ended + windows.cancelled))
         return max(came - went, 0.0) / GROWTH, came
 
@@ -102,21 +87,22 @@ def read_goals(text: str, sources: Sequence[str], variants: Collection[str]) -> 
 
 
 def _check(claim: Claim, sources: Sequence[str], variants: Collection[str]) -> None:
-    source, good = claim.source, SHARES.get(claim.metric, "<")
+    source, measure = claim.source, CLAIMED[claim.metric]
+    good = ">" if measure.better == "more" else "<"
     if source in variants and source not in sources:
         raise MistakeError(f"{source} is a variant, not a class of traffic; leave it out and add --variant {source}")
     if source is not None and source not in sources:
         raise MistakeError(unknown("source", source, sources))
     if claim.of is not None:
         raise MistakeError(f"{claim.text} compares two variants, whose loads would both change; {EXAMPLE}")
-    if claim.metric in RATES:
+    if measure.unit == "rate" and not measure.limits_load:
         raise MistakeError(f"{claim.text} is about a rate, which is what capacity looks for; {EXAMPLE}")
-    if claim.metric not in (*SHARES, "mean") and claim.measure.partition("_")[0] not in QUANTILES:
-        asked = listed([*SHARES, "mean", *QUANTILES], "or")
+    if not measure.limits_load:
+        asked = listed(sorted(name for name, of in CLAIMED.items() if of.limits_load), "or")
         raise MistakeError(
             f"{claim.text} is about {claim.metric}, which sets no highest load; ask for {asked}; {EXAMPLE}"
         )
     if not claim.op.startswith(good):
         raise MistakeError(f"{claim.text} holds at high loads, so there is no highest one; {EXAMPLE}")
-    if claim.limit == (1.0 if good == ">" else 0.0):
+    if claim.limit == (1.0 if good == ">" and measure.unit == "share" else 0.0):
         raise MistakeError(f"{claim.text} allows no exception at all, which no simulation can show; {EXAMPLE}")

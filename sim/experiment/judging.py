@@ -16,12 +16,10 @@ import numpy as np
 
 from sim.claims import Claim, Expectation, Op
 from sim.compiled.histogram import quantile
-from sim.engine.run import Run, Scope, span_name
-from sim.experiment.costs import hours_samples
-from sim.experiment.losses import loss_samples
-from sim.experiment.measures import done_scope, samples_of
-from sim.experiment.together import taken_together
-from sim.statistics import Averages, Estimate, Latencies, Samples, slower_share
+from sim.engine.run import Run
+from sim.experiment.estimates import Estimates
+from sim.measures import CLAIMED, Measure
+from sim.statistics import Estimate, Latencies, Samples, slower_share
 from sim.statistics.means import CONFIDENCE
 
 if TYPE_CHECKING:
@@ -29,14 +27,6 @@ if TYPE_CHECKING:
 
 Status = Literal["holds", "fails", "undecided"]
 Interval = tuple[float, float]
-METRICS = {
-    "throughput": "throughput_per_s",
-    "goodput": "goodput_per_s",
-    "offered": "offered_per_s",
-    "availability": "availability",
-    "errors": "answered_share",
-}
-"""What `samples_of` calls a claim's measure, where that is no latency."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,8 +68,8 @@ def judge(results: Results, claim: Claim, variant: str, *, confidence: float = C
     Whatever is claimed of a variant fails where a run of it stopped at a limit, being overloaded, or broke a rule of
     `invariants`.
     """
-    runs, samples = results.of(variant), _samples(results, claim, variant)
-    value = _estimate(claim, samples, confidence)
+    runs, measure, own = results.of(variant), CLAIMED[claim.metric], _measured(results, claim, variant)
+    samples, value = own.samples(measure.name), _estimate(measure, own, confidence)
     judged = Judgement(claim, variant, "undecided", len(runs), value, reason=value.reason)
     for what, sentences in _mishaps(runs).items():
         if sentences:
@@ -92,11 +82,12 @@ def judge(results: Results, claim: Claim, variant: str, *, confidence: float = C
         what = "stopped at a limit" if claim.of in results.variants else "was not run"
         return replace(judged, reason=f"{claim.of} {what}, so nothing can be compared with it")
     else:
-        base = _samples(results, claim, claim.of)
+        other = _measured(results, claim, claim.of)
+        base = other.samples(measure.name)
         if math.isinf(value.value) and all(_is_infinite(of, confidence) for of in (samples, base)):
             return replace(judged, status="fails", reason=f"and so it is in {claim.of}")
         above, reason = _above_base(claim, samples, base, confidence)
-        judged = replace(judged, base=_estimate(claim, base, confidence), reason=reason)
+        judged = replace(judged, base=_estimate(measure, other, confidence), reason=reason)
     status = _status(claim.op, above)
     if status != "undecided":
         return replace(judged, status=status, reason="")
@@ -141,7 +132,7 @@ def _above_base(claim: Claim, samples: Samples, base: Samples, confidence: float
     low, high = found.low, found.high
     if math.isinf(contrast.value) and contrast.p_value() <= 1.0 - confidence:
         low = high = contrast.value
-    if claim.metric == "errors":
+    if CLAIMED[claim.metric].is_rest:
         low, high = 1.0 - claim.limit - high, 1.0 - claim.limit - low
     return (low, high), contrast.reason
 
@@ -153,12 +144,10 @@ def _is_infinite(samples: Samples, confidence: float) -> bool:
     return slower_share(samples.histograms, samples.failures, math.inf, confidence)[0] > 1.0 - samples.q
 
 
-def _estimate(claim: Claim, samples: Samples, confidence: float) -> Estimate:
-    """The metric as the claim names it. Too few requests for an interval still have a quantile."""
-    found = samples.estimate(confidence)
-    if claim.metric == "errors":
-        return Estimate(1.0 - found.value, 1.0 - found.high, 1.0 - found.low, found.reason)
-    if claim.metric == "lost" and found.has_interval:
+def _estimate(measure: Measure, of: Estimates, confidence: float) -> Estimate:
+    """No count is below 0. Too few requests for an interval still have a quantile."""
+    found, samples = of.alone(measure.name, confidence), of.samples(measure.name)
+    if measure.unit == "count" and found.has_interval:
         return replace(found, low=max(found.low, 0.0))
     if isinstance(samples, Latencies) and math.isnan(found.value):
         return replace(found, value=quantile(np.sum(samples.histograms, axis=0), samples.q, sum(samples.failures)))
@@ -173,22 +162,7 @@ def _reaching(value: Estimate, limit: float) -> Estimate:
     return replace(value, low=min(value.low, limit), high=max(value.high, limit))
 
 
-def _samples(results: Results, claim: Claim, variant: str) -> Samples:
-    """What each replication says about the claim's metric."""
+def _measured(results: Results, claim: Claim, variant: str) -> Estimates:
+    """Of the traffic and the part of the run that the claim is about."""
     span = results.models[variant].run.span(claim.after_s, claim.before_s)
-    if claim.metric == "instance_hours":
-        return hours_samples(results, variant, span)
-    if claim.metric == "lost":
-        return loss_samples(results, variant, span)
-    names = [source.name for source in results.models[variant].sources] if claim.source is None else [claim.source]
-    runs = results.of(variant)
-    find = (lambda run, name, _: done_scope(run, name)) if claim.is_about_all_work else _scope
-    scopes = [taken_together([find(run, name, span) for name in names]) for run in runs]
-    if claim.metric == "offered" and span is not None:  # the cohort of a span is what ended in it
-        sent = [scope.attempts.get("sent", scope.total.offered) for scope in scopes]  # older results have no `sent`
-        return Averages([number / (span[1] - span[0]) for number in sent])
-    return samples_of(runs, scopes)[METRICS.get(claim.measure, f"latency_{claim.measure}_s")]
-
-
-def _scope(run: Run, source: str, span: Interval | None) -> Scope:
-    return run.scope("source", source) if span is None else run.scope("span", span_name(source, span))
+    return results.measured(variant, *filter(None, [claim.source]), span=span)

@@ -35,7 +35,7 @@ from dataclasses import dataclass
 from itertools import chain
 from typing import NamedTuple
 
-from sim.experiment.control import (
+from sim.observed.control import (
     HEALTHY,
     IN,
     OUT,

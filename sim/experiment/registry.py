@@ -15,10 +15,10 @@ from typing import TYPE_CHECKING, Any
 from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment import coordination, knowledge
-from sim.experiment.control import TRUTH, Journal, read_journal
-from sim.experiment.measures import stop_caveat, with_caveats
-from sim.experiment.outline import Outline
+from sim.experiment.estimates import stop_caveat, with_caveats
 from sim.experiment.tables import frame
+from sim.observed.control import TRUTH, Journal, read_journal
+from sim.observed.outline import Outline
 from sim.statistics import Estimate, mean_estimate, ratio_estimate
 from sim.statistics.estimate import withheld
 

@@ -13,11 +13,13 @@ from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment import tables
 from sim.experiment.downtime import DOWN_BELOW
+from sim.experiment.estimates import Estimates
 from sim.experiment.fates import Fates, fates_of
-from sim.experiment.measures import WINDOW_TARGET, scope_estimates
 from sim.experiment.origin import Origin
-from sim.experiment.outline import Outline
 from sim.experiment.warmup import Warmup
+from sim.measures import Measure, Seen, measures_of
+from sim.measures.measure import WINDOW_TARGET
+from sim.observed.outline import Outline
 from sim.statistics import Estimate
 from sim.statistics.means import CONFIDENCE
 
@@ -108,12 +110,28 @@ class Results:
     @property
     def has_queues(self) -> bool:
         """Has any variant a broker? Then requests may cause work that is done after their answer."""
-        return any(scope.kind == "done" for variant in self.variants for scope in self.of(variant)[0].scopes)
+        return any(self.of(variant)[0].all_work == "done" for variant in self.variants)
 
     def estimates(self, variant: str, source: str) -> dict[str, Estimate]:
         """Each metric of a traffic source with its 95 % interval, or why it has none."""
-        target = self.window_target(variant, source)
-        return scope_estimates(self.of(variant), "source", source, caveat=self.caveat, window_target=target)
+        return self.measured(variant, source).of("traffic", "windows")
+
+    def measured(self, variant: str, *sources: str, span: tuple[float, float] | None = None) -> Estimates:
+        """Any measure by its name, of these classes of traffic together, or of all: `measured("one")["lost_writes"]`.
+
+        Args:
+            span: a part of the run that a claim of `expect:` names, [from, to) in seconds.
+        """
+        runs, model = self.of(variant), self.models[variant]
+        names = sources or [source.name for source in model.sources]
+        target = self.window_target(variant, names[0])
+        return Estimates(Seen(runs, names, "source", model.services, span, target), self.caveat)
+
+    def extra_measures(self) -> list[Measure]:
+        """Those that are told only where they matter, as they do in some variant here."""
+        claimed = {claim.metric for of in self.origin.expectations for claim in of.claims}
+        seen = [self.measured(variant).seen for variant in self.variants]
+        return [of for of in measures_of("extra") if any(of.matters(one, claimed=of.claim in claimed) for one in seen)]
 
     def window_target(self, variant: str, source: str) -> float:
         """The share of good requests from which on a window has met its objective: the declared one, or 99.9 %."""

@@ -16,13 +16,13 @@ from sim.errors import DsimError
 from sim.experiment.folder import new_folder
 from sim.experiment.jobs import Workers, counting_on, run_groups
 from sim.experiment.origin import Origin
-from sim.experiment.outline import outline
 from sim.experiment.pool import Watch
 from sim.experiment.results import Results
 from sim.experiment.store import save
 from sim.experiment.unfinished import Scratch
 from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
+from sim.observed.outline import outline
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

@@ -17,12 +17,12 @@ import numpy as np
 
 from sim.engine.run import Run
 from sim.errors import DsimError
+from sim.experiment.estimates import scope_estimates
 from sim.experiment.jobs import run_groups
-from sim.experiment.measures import scope_estimates
-from sim.experiment.outline import outline
 from sim.experiment.states import State, States
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model, Once
+from sim.observed.outline import outline
 from sim.statistics import Estimate
 from sim.statistics.means import student_factor
 

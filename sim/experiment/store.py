@@ -23,10 +23,10 @@ from sim.errors import DsimError
 from sim.experiment import tidy
 from sim.experiment.migrations import OLDEST, migrated
 from sim.experiment.origin import Origin
-from sim.experiment.outline import outline
 from sim.experiment.results import Results
 from sim.experiment.tables import read_table
 from sim.experiment.warmup import Warmup
+from sim.observed.outline import outline
 
 FORMAT = 5
 """Of the folder. It grows with every change that an older reader would misread. Then `migrations` gets a step."""

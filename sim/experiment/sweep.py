@@ -14,7 +14,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sim.errors import ScenarioErrors
-from sim.experiment.outline import SourceOutline
 from sim.experiment.runner import (
     Experiment,
     Progress,
@@ -26,6 +25,7 @@ from sim.experiment.runner import (
 )
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model
+from sim.observed.outline import SourceOutline
 from sim.statistics import Estimate
 
 if TYPE_CHECKING:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from sim.engine.run import Run, Scope
 from sim.errors import DsimError
-from sim.experiment.measures import QUANTILES
+from sim.measures.latency import QUANTILES
 from sim.statistics import Estimate
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.engine.run import Run
 from sim.engine.series import Block, Series
-from sim.experiment.control import Span
+from sim.observed.control import Span
 from sim.page.structure import Structure
 
 Figures = dict[str, Any]

@@ -4,29 +4,24 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
-from statistics import fmean
-from typing import Any, Literal, NamedTuple
+from dataclasses import replace
+from typing import Any, Literal
 
-from sim.answer.traffic import Estimates
-from sim.answer.verdicts import CHEAPER
-from sim.experiment.comparison import margin_of
-from sim.experiment.costs import hours_samples
-from sim.experiment.measures import good_share
-from sim.numbers import Kind, in_percent, span, write
+from sim.experiment.comparison import Difference, Meaning, Pair, differences
+from sim.experiment.estimates import Estimates
+from sim.measures import measures_of
+from sim.measures.availability import good_share
+from sim.numbers import in_percent, span, write
 from sim.page.headline import Look
-from sim.statistics import Estimate, consistent, decide, holm, simultaneous_confidence
+from sim.statistics import Estimate, decide
 from sim.statistics import Verdict as Judgement
 from sim.statistics.means import CONFIDENCE
 from sim.words import listed
 
 Verdict = Literal["better", "worse", "no difference", "not sure yet", "first look"]
-METRICS: dict[str, tuple[str, Kind]] = {
-    "availability": ("{} {answered}", "share"),
-    "latency_p99_s": ("p99 {}", "time"),
-    "done_p99_s": ("p99 {} until all work is done", "time"),
-    "throughput_per_s": ("{} answered", "rate"),
-}
-"""What is looked at, the most telling first."""
+WORDS: dict[Meaning, Verdict] = {"better": "better", "worse": "worse", "equal": "no difference"}
+TELLING = ("share", "time", "rate", "count")
+"""Measures are looked at in the order of their units."""
 ORDER: tuple[Judgement, ...] = ("differs", "undecided", "equal")
 """The first metric that differs is told; without one, the first of which nothing can be said yet."""
 SAME_LOAD = 0.01
@@ -43,14 +38,11 @@ def changed(before: Look, now: Look, what: str, then: str = "before") -> dict[st
 
 def _besides(before: Look, now: Look) -> Iterator[str]:
     """What else a change costs or saves: `33 % fewer instance-hours`, `1,869 acknowledged writes lost instead of 0`."""
-    services = [look.results.models[look.variant].services for look in (before, now)]
-    if any(service.is_elastic for of in services for service in of):
-        base, own = (fmean(hours_samples(look.results, look.variant).values) for look in (before, now))
-        if abs(own - base) > CHEAPER * base:
-            yield f"{write(abs(own / base - 1.0), 'share', 2)} {'fewer' if own < base else 'more'} instance-hours"
-    base, own = (look.answer.lost_writes.value if look.answer.lost_writes else 0.0 for look in (before, now))
-    if (base > 0.0) != (own > 0.0):
-        yield f"{write(own)} acknowledged writes lost instead of {write(base)}"
+    ends = [look.results.measured(look.variant) for look in (before, now)]
+    for measure in measures_of("extra"):
+        is_told = any(measure.name in look.answer.extras for look in (before, now))
+        if is_told and (text := measure.aside(*(of.samples(measure.name) for of in ends))):
+            yield text
     base, own = (sum(len(run.violations) for run in look.results.runs) for look in (before, now))
     if (base > 0) != (own > 0):
         yield f"a rule broken {own} times instead of {base}"
@@ -103,56 +95,53 @@ def sign_test(one: int, other: int) -> float:
     return 2.0 * tail / 2.0**pairs
 
 
-class _Judged(NamedTuple):
-    metric: str
-    verdict: Judgement
-    difference: Estimate
-
-    @property
-    def meaning(self) -> Verdict:
-        if self.verdict != "differs":
-            return "no difference" if self.verdict == "equal" else "not sure yet"
-        grows_well = METRICS[self.metric][1] != "time"
-        return "better" if (self.difference.value > 0.0) == grows_well else "worse"
-
-    @property
-    def interval(self) -> str:
-        """`difference 3.43 to 3.56 points`; nothing where one run gave it."""
-        if not self.difference.has_interval or self.difference.low == self.difference.high:
-            return ""
-        kind = METRICS[self.metric][1]
-        ends = span(self.difference.low, self.difference.high, kind).replace("–", " to ")
-        return f"difference {ends}{' points' if kind == 'share' else ''}"
-
-
 def _numbers(before: Look, now: Look, then: str) -> tuple[Verdict, str, str]:
     """All traffic together, of the classes that both have."""
     names = [{source.name: None for source in of.sources} for of in (before, now)]
     common = [name for name in names[1] if name in names[0]]
     if not common:
         return "not sure yet", "The two have no traffic in common", ""
-    done = any(look.results.has_queues for look in (before, now))
-    ends = before.estimates(common, done=done), now.estimates(common, done=done)
-    judged = [of for of in _judged(*ends) if of.metric != "throughput_per_s" or of.verdict == "differs"]
+    ends = before.estimates(common), now.estimates(common)
+    whose = f" (of {listed(common)}, which both have)" if len(common) < len(names[0] | names[1]) else ""
+    answered = f"answered{_in_time(now)}"
     if _runs_are_the_same(before, now):
-        judged = [_Judged("availability", "equal", Estimate(0.0))]
+        return "no difference", f"{in_percent(ends[1]['availability'])} {answered}, as {then}{whose}", ""
+    done = any(look.results.has_queues for look in (before, now))
+    judged = [of for of in _judged(*ends, done) if of.metric != "throughput_per_s" or of.verdict == "differs"]
     if not judged:
         return "not sure yet", "There are too few requests to compare", ""
-    told = {of.metric: _in_words(of, *ends, _in_time(now), then) for of in judged}
-    telling = min(judged, key=lambda of: (ORDER.index(of.verdict), told[of.metric].endswith(f"as {then}")))
+    telling = min(judged, key=lambda of: (ORDER.index(of.verdict), _reads_alike(of)))
     opposite = [of for of in judged if {of.meaning, telling.meaning} == {"better", "worse"}]
-    text = ", but ".join(told[of.metric] for of in (telling, *opposite[:1]))
-    if len(common) < len(names[0] | names[1]):
-        text += f" (of {listed(common)}, which both have)"
-    return telling.meaning, text, telling.interval
+    text = ", but ".join(_in_words(of, answered, then) for of in (telling, *opposite[:1]))
+    return WORDS.get(telling.meaning, "not sure yet"), text + whose, _interval(telling)
 
 
-def _in_words(judged: _Judged, before: Estimates, now: Estimates, in_time: str, then: str) -> str:
+def _values(of: Difference) -> list[str]:
+    """Before, and now."""
+    unit = of.measure.unit
+    return [in_percent(end) if unit == "share" else write(end.value, unit) for end in (of.base, of.other)]
+
+
+def _reads_alike(of: Difference) -> bool:
+    return of.verdict == "equal" or len(set(_values(of))) == 1
+
+
+def _in_words(of: Difference, answered: str, then: str) -> str:
     """`99.3 % answered in time instead of 95.8 %`"""
-    metric, (words, kind) = judged.metric, METRICS[judged.metric]
-    old, new = (in_percent(of[metric]) if kind == "share" else write(of[metric].value, kind) for of in (before, now))
-    same = judged.verdict == "equal" or old == new
-    return words.format(new, answered=f"answered{in_time}") + (f", as {then}" if same else f" instead of {old}")
+    old, new = _values(of)
+    return of.measure.phrase.format(new, answered=answered) + (
+        f", as {then}" if _reads_alike(of) else f" instead of {old}"
+    )
+
+
+def _interval(of: Difference) -> str:
+    """`difference 3.43 to 3.56 points`; nothing where one run gave it."""
+    low, high, unit = of.difference.low, of.difference.high, of.measure.unit
+    if unit == "share":  # the other end is a share too
+        low, high = max(low, -of.base.value), min(high, 1.0 - of.base.value)
+    if not of.difference.has_interval or low == high:
+        return ""
+    return f"difference {span(low, high, unit).replace('–', ' to ')}{' points' if unit == 'share' else ''}"
 
 
 def _runs_are_the_same(before: Look, now: Look) -> bool:
@@ -169,23 +158,16 @@ def _runs_are_the_same(before: Look, now: Look) -> bool:
     return fared[0] == fared[1]
 
 
-def _judged(before: Estimates, now: Estimates) -> Iterator[_Judged]:
-    """Metric by metric. What has no value in one of the two is left out, and so is throughput where the load differs.
+def _judged(before: Estimates, now: Estimates, done: bool) -> Iterator[Difference]:
+    """Measure by measure. What has no value in one of the two is left out, and so is throughput where the load differs.
     After one run, its difference stands for itself."""
+    measures = [of for of in measures_of("traffic", "done") if of.phrase and (done or not of.of_all_work)]
+    metrics = [of.name for of in sorted(measures, key=lambda of: TELLING.index(of.unit))]
     load = [of["offered_per_s"].value for of in (before, now)]
-    metrics = [metric for metric in METRICS if metric in now.samples]
     if abs(load[1] - load[0]) > SAME_LOAD * load[0]:
         metrics.remove("throughput_per_s")
-    contrasts = {metric: now.samples[metric].minus(before.samples[metric]) for metric in metrics}
-    contrasts = {metric: contrast for metric, contrast in contrasts.items() if math.isfinite(contrast.value)}
-    of_each = simultaneous_confidence(len(contrasts))
-    adjusted = holm([contrast.p_value() for contrast in contrasts.values()])
-    for (metric, contrast), p_value in zip(contrasts.items(), adjusted, strict=True):
-        rejected = math.isnan(p_value) or p_value <= 1.0 - CONFIDENCE
-        interval = consistent(contrast.interval(of_each), rejected)
-        if math.isnan(p_value):
-            interval = Estimate(contrast.value, contrast.value, contrast.value)
-        verdict, base = decide(interval, margin_of(metric, before[metric]), rejected), before[metric].value
-        if METRICS[metric][1] == "share" and interval.has_interval:  # the other end is a share too
-            interval = Estimate(interval.value, max(interval.low, -base), min(interval.high, 1.0 - base))
-        yield _Judged(metric, verdict, interval)
+    contrasts = {metric: now.samples(metric).minus(before.samples(metric)) for metric in metrics}
+    known = {metric: contrast for metric, contrast in contrasts.items() if math.isfinite(contrast.value)}
+    for of in differences([Pair("now", "", before, now, known)], len(now.seen.runs)):
+        alone = Estimate(of.difference.value, of.difference.value, of.difference.value)
+        yield replace(of, verdict=decide(alone, of.margin, rejected=True)) if math.isnan(of.p_value) else of

@@ -9,11 +9,13 @@ from functools import cached_property
 from typing import Any, Literal
 
 from sim.answer.answer import STUCK, Answer, in_short
-from sim.answer.traffic import Estimates, total
+from sim.answer.traffic import total
 from sim.experiment import Results
-from sim.experiment.measures import done_samples, good_share
-from sim.experiment.outline import SourceOutline
+from sim.experiment.estimates import Estimates
+from sim.measures import MEASURES
+from sim.measures.availability import good_share
 from sim.numbers import in_percent, measured, write
+from sim.observed.outline import SourceOutline
 from sim.statistics import Estimate
 
 Tone = Literal["good", "late", "bad"]
@@ -56,6 +58,13 @@ class Look:
     def answer(self) -> Answer:
         return in_short(self.results, self.variant)
 
+    def estimates(self, sources: Sequence[str]) -> Estimates:
+        """Of some classes of traffic together."""
+        found = self.answer.all_traffic.estimates
+        if len(sources) == len(self.sources) and isinstance(found, Estimates):
+            return found
+        return self.results.measured(self.variant, *sources)
+
     @cached_property
     def trouble(self) -> Trouble | None:
         """The worst that happened to some runs, or to all."""
@@ -71,16 +80,6 @@ class Look:
     @property
     def sources(self) -> Sequence[SourceOutline]:
         return self.results.models[self.variant].sources
-
-    def estimates(self, sources: Sequence[str], *, done: bool) -> Estimates:
-        """Of some classes of traffic together; if `done`, also of the work in queues that they caused."""
-        found = self.answer.all_traffic.estimates
-        if len(sources) == len(self.sources) and isinstance(found, Estimates) and not done:
-            return found
-        found = Estimates(self.results, self.variant, sources)
-        if done:
-            found.samples.update(done_samples(self.results.runs, sources))
-        return found
 
 
 def headline(look: Look) -> dict[str, Any]:
@@ -132,8 +131,7 @@ def _of_trouble(look: Look, found: Trouble) -> dict[str, Any]:
 
 def alerts(look: Look, told: Mapping[str, Any]) -> Iterator[str]:
     """What has to be known besides, without what the headline has told."""
-    if look.answer.lost_writes:
-        yield f"{write(look.answer.lost_writes.value)} acknowledged writes were lost"
+    yield from filter(None, (MEASURES[name].alert(of.estimate) for name, of in look.answer.extras.items()))
     for alert in look.answer.alerts:
         rest = alert.removeprefix(told["text"]).lstrip(":, ")
         if rest not in ("", told["aside"]):

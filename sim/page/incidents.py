@@ -8,8 +8,8 @@ from typing import Any
 
 from sim.answer.releases import RELEASED
 from sim.engine.run import Run
-from sim.experiment.control import Line, Span, common, merged, states
 from sim.model import Fault
+from sim.observed.control import Line, Span, common, merged, states
 from sim.page.structure import Structure
 
 MOST_EVENTS = 200

@@ -9,8 +9,8 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.ticker import NullLocator
 
-from sim.answer.metrics import name_of, unit_of_all
 from sim.experiment.sweep import Sweep
+from sim.measures import MEASURES
 from sim.report import style
 from sim.report.sweep import Line, lines_of, name_of_line
 from sim.scenario.ranges import Range
@@ -27,18 +27,18 @@ def along(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
     """One picture of a metric of `Results.estimates`. Points without an interval have no band."""
     lines = {name_of_line(sweep, line): line for line in lines_of(sweep)}
     values = [estimate.value for line in lines.values() for estimate in line.of(metric).values()]
-    unit = unit_of_all(metric, values)
+    unit = MEASURES[metric].unit_of(values)
     figure, (axes,) = style.panels(1, columns=1)
     looks = style.line_styles(list(lines))
     for number, (name, line) in enumerate(lines.items()):
         beside = BESIDE * (number - (len(lines) - 1) / 2)
         _draw(axes, line, metric, unit.scale, looks[name], beside)
     finite = [value for value in values if np.isfinite(value) and value > 0]
-    if metric.endswith("_s") and not metric.endswith("_per_s") and finite and max(finite) > TALL * min(finite):
+    if MEASURES[metric].unit == "time" and finite and max(finite) > TALL * min(finite):
         axes.set_yscale("log")
     _name_values(axes, next(iter(lines.values())).along)
-    axes.set_ylabel(f"{name_of(metric)}, {'per second' if unit.symbol == '/s' else unit.symbol}")
-    style.heading(figure, f"{name_of(metric)}: {sweep.title}", list(lines))
+    axes.set_ylabel(f"{MEASURES[metric].label}, {'per second' if unit.symbol == '/s' else unit.symbol}")
+    style.heading(figure, f"{MEASURES[metric].label}: {sweep.title}", list(lines))
     return figure
 
 

@@ -14,7 +14,7 @@ from sim.compiled.histogram import quantile
 from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.fates import Fates
-from sim.experiment.measures import QUANTILES, done_samples, done_scope, not_ok
+from sim.measures.latency import QUANTILES
 from sim.numbers import in_percent, measured
 from sim.report import style
 from sim.report.against_load import against_load, load_alone
@@ -85,7 +85,7 @@ def _estimates(results: Results, variant: str, source: str) -> Estimates:
     found = results.estimates(variant, source)
     if not results.has_queues:
         return found
-    done = {metric: of.estimate() for metric, of in done_samples(results.of(variant), [source]).items()}
+    done = results.measured(variant, source)
     latency = {f"latency_{p}_s": done[f"done_{p}_s"] for p in LATENCIES}
     return {**found, **latency, "availability": done["done_share"]}
 
@@ -95,10 +95,10 @@ def _row(results: Results, variant: str, source: str, estimates: Estimates, fate
     if fates is None:
         return Row(variant, latency, _shares([results.of(variant)], source), in_percent(estimates["availability"]))
     runs = [results.run_of(variant, replication) for of in fates.groups for replication in of.replications]
-    scopes = [done_scope(run, source) for run in runs]
+    scopes = [run.scope(run.all_work, source) for run in runs]
     for p, (together,) in latency.items():
         if not math.isnan(together.value):
-            latency[p] = [Estimate(quantile(of.latency.histogram, QUANTILES[p], not_ok(of))) for of in scopes]
+            latency[p] = [Estimate(quantile(of.latency.histogram, QUANTILES[p], of.not_ok)) for of in scopes]
     shares = _shares([[run] for run in runs], source)
     low, high = (in_percent(Estimate(end)) for end in (shares[:, 0].min(), shares[:, 0].max()))
     return Row(variant, latency, shares, high if low == high else f"{low.removesuffix(' %')} to\n{high}")
@@ -106,10 +106,10 @@ def _row(results: Results, variant: str, source: str, estimates: Estimates, fate
 
 def _shares(groups: Sequence[Sequence[Run]], source: str) -> np.ndarray:
     """Of each group of runs."""
-    scopes = [[done_scope(run, source) for run in runs] for runs in groups]
+    scopes = [[run.scope(run.all_work, source) for run in runs] for runs in groups]
     offered = np.array([sum(scope.wanted for scope in of) for of in scopes])
     good = np.array([sum(scope.cohort.good for scope in of) for of in scopes])
-    failed = np.array([sum(not_ok(scope) for scope in of) for of in scopes])
+    failed = np.array([sum(scope.not_ok for scope in of) for of in scopes])
     shares: np.ndarray = np.column_stack([good, offered - good - failed, failed]) / np.maximum(offered, 1)[:, None]
     return shares
 

@@ -9,15 +9,14 @@ from rich.console import Console
 from rich.text import Text
 
 from sim.answer import Answer, answers, not_compared, runs_sentence, verdicts
-from sim.answer.metrics import Meaning, kind_of, name_of
 from sim.answer.ranking import MOST_IN_ORDER
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison, Difference
+from sim.experiment.comparison import Comparison, Difference, Meaning
 from sim.grid import Grid, paragraph, to_html
-from sim.numbers import MISSING, measured, write
+from sim.numbers import MISSING, measured
 from sim.report.evidence import evidence
 from sim.report.screen import heading, say, show, show_fitting
-from sim.report.summary import explained, hours_cell, losses_cell, print_claims, print_notes, variants_grid
+from sim.report.summary import cell, explained, last_cells, print_claims, print_notes, variants_grid
 
 STYLES: dict[Meaning, str] = {
     "better": "bold blue", "worse": "bold red", "differs": "bold", "equal": "dim", "undecided": "bold yellow",
@@ -82,30 +81,15 @@ def against(comparison: Comparison) -> str:
     return f"Compared with {comparison.baseline}, {comparison.replications} runs each:"
 
 
-Cell = Callable[[Answer], str]
-VALUES: dict[str, Cell] = {
-    "availability": lambda of: measured(of.all_traffic.estimates["availability"], "share"),
-    "p50": lambda of: measured(of.all_traffic.estimates["latency_p50_s"], "time"),
-    "p99": lambda of: measured(of.all_traffic.estimates["latency_p99_s"], "time"),
-    "all work done": lambda of: measured(of.done["done_share"], "share"),
-    "until then, p50": lambda of: measured(of.done["done_p50_s"], "time"),
-    "until then, p99": lambda of: measured(of.done["done_p99_s"], "time"),
-    "throughput": lambda of: measured(of.all_traffic.estimates["throughput_per_s"], "rate"),
-    "lost writes": losses_cell,
-    "bottleneck": lambda of: MISSING if of.bottleneck is None else of.bottleneck.what,
-    "how busy": lambda of: MISSING if of.bottleneck is None else write(of.bottleneck.busy, "share", 2),
-    "instance-hours": hours_cell,
-}
-OF_QUEUES = ("all work done", "until then, p50", "until then, p99")
-
-
 def values_grid(found: Sequence[Answer]) -> Grid:
     """The variants side by side, or a row each where there are many."""
     if len(found) > MOST_COLUMNS:
         return variants_grid(found)
-    unknown = {*(() if found[0].done else OF_QUEUES), *(() if found[0].instance_hours else ("instance-hours",))}
-    rows = [[name, *map(cell, found)] for name, cell in VALUES.items() if name not in unknown]
-    rows = [row for row in rows if any(row[1:])]
+    done = {"all work done": "done_share", "until then, p50": "done_p50_s", "until then, p99": "done_p99_s"}
+    metrics = {"availability": "availability", "p50": "latency_p50_s", "p99": "latency_p99_s"}
+    metrics |= {**(done if found[0].done else {}), "throughput": "throughput_per_s"}
+    cells = {label: cell(metric, spread=True) for label, metric in metrics.items()} | last_cells(found[0], "how busy")
+    rows = [[label, *map(of, found)] for label, of in cells.items()]
     return explained(Grid("", ["", *(of.variant for of in found)], rows), found)
 
 
@@ -115,10 +99,10 @@ def differences(comparison: Comparison) -> Iterator[Grid]:
     columns: dict[str, Callable[[Difference], str] | None] = {
         "variant": lambda of: of.variant,
         "traffic": (lambda of: of.source) if several else None,
-        "metric": lambda of: name_of(of.metric),
+        "metric": lambda of: of.measure.label,
         "": lambda of: of.verdict if of.primary else f"({of.verdict})",
-        "value": lambda of: measured(of.other, kind_of(of.metric)),
-        comparison.baseline: lambda of: measured(of.base, kind_of(of.metric)),
+        "value": lambda of: measured(of.other, of.measure.unit),
+        comparison.baseline: lambda of: measured(of.base, of.measure.unit),
         "narrower": _narrower,
     }
     yield Grid.of(

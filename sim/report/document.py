@@ -11,8 +11,8 @@ from sim.answer.claims import claim_sentence
 from sim.answer.fates import fates_sentences
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
+from sim.experiment.estimates import gauge_estimates
 from sim.experiment.judging import judge_all
-from sim.experiment.measures import gauge_estimates
 from sim.experiment.registry import is_logged
 from sim.report.availability import is_told
 from sim.report.faults import fault_sentences
@@ -72,11 +72,12 @@ def comparison_document(results: Results, comparison: Comparison) -> dict[str, A
 
 def _variant(results: Results, variant: str) -> dict[str, Any]:
     runs, found = results.of(variant), answer(results, variant)
+    older = {"instance_hours": found.instance_hours, "lost_writes": found.lost_writes}  # than `extras`
     kinds = ("node", "disk", "link")
     return {
         "replications": len(runs),
         "stopped": [run.stopped for run in runs],
-        "answer": {**asdict(found), "lines": found.lines},
+        "answer": {**asdict(found), **{name: of and asdict(of) for name, of in older.items()}, "lines": found.lines},
         "sources": {traffic.name: traffic.estimates for traffic in found.classes},
         **{f"{kind}s": gauge_estimates(runs, kind, caveat=results.caveat) for kind in kinds},
     }

@@ -8,9 +8,9 @@ from matplotlib.axes import Axes
 
 from sim.errors import DsimError
 from sim.experiment import Results
-from sim.experiment.control import Journal, outside
 from sim.experiment.coordination import outages
 from sim.experiment.registry import journal_of
+from sim.observed.control import Journal, outside
 from sim.report import style
 from sim.report.lanes import TRUTHS, UNWRITABLE, draw_spans, open_lanes, truths_seen
 

@@ -13,9 +13,9 @@ from matplotlib.patches import Patch
 from matplotlib.patheffects import withStroke
 from matplotlib.ticker import FuncFormatter, MaxNLocator
 
-from sim.answer.metrics import Meaning, kind_of, meaning_of, name_of, unit_of_all
 from sim.answer.verdicts import not_compared
-from sim.experiment.comparison import Comparison, Difference
+from sim.experiment.comparison import Comparison, Difference, Meaning
+from sim.measures import MEASURES
 from sim.numbers import MINUS, MISSING, Unit, measured, write
 from sim.report import style
 
@@ -59,7 +59,7 @@ def forest(comparison: Comparison) -> style.Picture:
     for axes, metric in zip(panels, metrics, strict=True):
         _draw(axes, [difference for difference in primary if difference.metric == metric], rows)
     _name_rows(panels[0], rows)
-    signs = dict.fromkeys(SIGNS[meaning_of(difference)] for difference in known)
+    signs = dict.fromkeys(SIGNS[difference.meaning] for difference in known)
     style.legend(
         figure,
         f"Difference from {comparison.baseline}",
@@ -82,8 +82,8 @@ def _rows(differences: Sequence[Difference]) -> list[Row]:
 
 def _draw(axes: Axes, differences: Sequence[Difference], rows: Sequence[Row]) -> None:
     metric = differences[0].metric
-    unit = unit_of_all(metric, [value for d in differences for value in (d.base.value, d.other.value)])
-    axes.set_title(name_of(metric))
+    unit = MEASURES[metric].unit_of([value for d in differences for value in (d.base.value, d.other.value)])
+    axes.set_title(MEASURES[metric].label)
     axes.axvline(0, color=style.GREY, linewidth=1.0, zorder=1)
     axes.grid(axis="y", visible=False)
     axes.tick_params(axis="y", length=0, labelcolor=style.BLACK)
@@ -99,7 +99,7 @@ def _draw_row(axes: Axes, of: Difference, y: int, unit: Unit) -> None:
     value, margin = of.difference.value / unit.scale, of.margin / unit.scale
     if math.isfinite(margin):
         axes.fill_betweenx([y - HALF_BAND, y + HALF_BAND], -margin, margin, color=style.PALE, linewidth=0, zorder=0)
-    sign = SIGNS[meaning_of(of)]
+    sign = SIGNS[of.meaning]
     axes.text(0.5, y + HALF_BAND, in_words(of), transform=axes.get_yaxis_transform(), color=sign.colour, **TEXT)
     if not math.isfinite(value):
         return
@@ -111,7 +111,7 @@ def _draw_row(axes: Axes, of: Difference, y: int, unit: Unit) -> None:
 
 def in_words(of: Difference) -> str:
     """`−38 ms (−12 %)`: the second relative to the baseline's value; `∞ → 538 ms` where there is no difference."""
-    kind, value, base = kind_of(of.metric), of.difference.value, of.base.value
+    kind, value, base = of.measure.unit, of.difference.value, of.base.value
     if not math.isfinite(value):
         return MISSING if math.isnan(base) else f"{write(base, kind)} → {write(of.other.value, kind)}"
     if of.verdict != "differs":
@@ -145,7 +145,7 @@ def _point_beyond(axes: Axes, of: Difference, y: int, unit: Unit) -> None:
     """An arrow at the edge where an interval goes on."""
     low, high = axes.get_xlim()
     look: dict[str, Any] = {
-        "color": SIGNS[meaning_of(of)].colour,
+        "color": SIGNS[of.meaning].colour,
         "markersize": 9,
         "linestyle": "none",
         "clip_on": False,

@@ -9,8 +9,8 @@ import numpy as np
 from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment import Results
-from sim.experiment.windows import windows_of
 from sim.numbers import write
+from sim.observed.windows import windows_of
 from sim.report import style
 from sim.report.faults import episodes
 from sim.report.groups import Group

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Sequence
 
 from matplotlib.axes import Axes
 
-from sim.experiment.control import Journal, Span
 from sim.experiment.coordination import outages
+from sim.observed.control import Journal, Span
 from sim.report import style
 
 TRUTHS = {"up": "#CFE6DC", "down": style.VERMILLION, "paused": style.ORANGE, "stopping": style.SKY}

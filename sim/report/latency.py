@@ -16,7 +16,6 @@ from matplotlib.axes import Axes
 from sim.compiled.histogram import bin_edges
 from sim.engine.run import Scope
 from sim.experiment import Results
-from sim.experiment.measures import not_ok
 from sim.numbers import write
 from sim.report import style
 from sim.report.groups import chosen_sources, groups_of
@@ -56,7 +55,7 @@ def exceedance(scopes: Sequence[Scope]) -> Exceedance:
     at = np.concatenate([occupied[:1], occupied + 1])  # edges: each share is of what lies beyond
     slower = offered - np.append(0, np.cumsum(histogram))[at]
     kept = np.append(True, slower >= TAIL_OBSERVATIONS_MIN)[: len(at)]  # the first that is rarer ends the curve
-    failed = sum(map(not_ok, scopes)) / max(offered, 1)
+    failed = sum(scope.not_ok for scope in scopes) / max(offered, 1)
     return Exceedance(bin_edges()[at][kept], slower[kept] / max(offered, 1), failed, offered)
 
 

@@ -19,7 +19,7 @@ from matplotlib.patches import Patch, Rectangle
 from sim.engine.daemons import Answer
 from sim.engine.mail import Letter
 from sim.errors import DsimError
-from sim.experiment.control import TRUTH
+from sim.observed.control import TRUTH
 from sim.protocols.raft.messages import FromLeader, VoteRequest
 from sim.report import style
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from html import escape
 
 from rich.console import Console
@@ -15,6 +16,7 @@ from sim.answer.verdicts import in_a_word
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
 from sim.grid import Grid, paragraph, to_html
+from sim.measures import MEASURES, Measure
 from sim.numbers import INFINITE, MISSING, measured, write
 from sim.report.evidence import evidence
 from sim.report.screen import heading, say, show, show_fitting
@@ -92,12 +94,31 @@ def _print_rows(found: Sequence[Answer], console: Console) -> None:
         say(console, text, f"  {variant}", indent=max(map(len, told)) + 4)
 
 
-def hours_cell(of: Answer) -> str:
-    return MISSING if of.instance_hours is None else measured(of.instance_hours, spread=False)
+Cell = Callable[[Answer], str]
 
 
-def losses_cell(of: Answer) -> str:
-    return "" if of.lost_writes is None else measured(of.lost_writes, spread=False)
+def cell(metric: str, *, spread: bool = False) -> Cell:
+    """Of a measure of all traffic, or of all its work."""
+    return lambda of: MEASURES[metric].text(of.done.get(metric) or of.all_traffic.estimates[metric], spread=spread)
+
+
+def last_cells(first: Answer, busy: str) -> dict[str, Cell]:
+    """The extra measures that these answers have, and the bottleneck; costs come last."""
+
+    def extras(*, costs: bool) -> dict[str, Cell]:
+        measures = [MEASURES[name] for name in first.extras if MEASURES[name].is_cost == costs]
+        return {of.label: partial(_extra, of) for of in measures}
+
+    return {
+        **extras(costs=False),
+        "bottleneck": lambda of: MISSING if of.bottleneck is None else of.bottleneck.what,
+        busy: lambda of: MISSING if of.bottleneck is None else write(of.bottleneck.busy, "share", 2),
+        **extras(costs=True),
+    }
+
+
+def _extra(measure: Measure, of: Answer) -> str:
+    return measure.text(of.extras[measure.name].estimate, spread=False)
 
 
 def variants_grid(found: Sequence[Answer], comparison: Comparison | None = None) -> Grid:
@@ -109,16 +130,12 @@ def variants_grid(found: Sequence[Answer], comparison: Comparison | None = None)
     columns = {
         "": lambda of: of.variant,
         **verdict,
-        "load": lambda of: measured(of.all_traffic.estimates["offered_per_s"], "rate", spread=False),
-        "availability": lambda of: measured(of.all_traffic.estimates["availability"], "share", spread=False),
-        "p50": lambda of: measured(of.all_traffic.estimates["latency_p50_s"], "time", spread=False),
-        "p99": lambda of: measured(of.all_traffic.estimates["latency_p99_s"], "time", spread=False),
-        "all done": (lambda of: measured(of.done["done_share"], "share", spread=False)) if found[0].done else None,
-        "done, p99": (lambda of: measured(of.done["done_p99_s"], "time", spread=False)) if found[0].done else None,
-        "lost writes": losses_cell if found[0].lost_writes else None,
-        "bottleneck": lambda of: MISSING if of.bottleneck is None else of.bottleneck.what,
-        "busy": lambda of: MISSING if of.bottleneck is None else write(of.bottleneck.busy, "share", 2),
-        "instance-hours": hours_cell if found[0].instance_hours else None,
+        "load": cell("offered_per_s"),
+        "availability": cell("availability"),
+        "p50": cell("latency_p50_s"),
+        "p99": cell("latency_p99_s"),
+        **({"all done": cell("done_share"), "done, p99": cell("done_p99_s")} if found[0].done else {}),
+        **last_cells(found[0], "busy"),
     }
     return explained(Grid.of("", found, columns), found)
 

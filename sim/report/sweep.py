@@ -10,10 +10,10 @@ from itertools import groupby
 from typing import Any
 
 from sim.analysis import words
-from sim.answer.metrics import kind_of, name_of
 from sim.experiment.sweep import Objective, Point, Sweep
 from sim.grid import Grid, paragraph, to_html
-from sim.numbers import measured, write
+from sim.measures import MEASURES
+from sim.numbers import write
 from sim.scenario.ranges import Range
 from sim.statistics import Estimate
 from sim.words import listed
@@ -107,7 +107,7 @@ def _best(sweep: Sweep) -> Iterator[str]:
     best = ahead[0]
     values = [f"{key} {value}" for key, value in zip(_short_keys(sweep), best.values, strict=True)]
     which = listed(values) + (f" in {best.variant}" if len(sweep.variants) > 1 else "")
-    figures = [f"{name_of(of)} {measured(best.estimates[source][of], kind_of(of), spread=False)}" for of in PRIMARY]
+    figures = [f"{MEASURES[of].label} {MEASURES[of].text(best.estimates[source][of], spread=False)}" for of in PRIMARY]
     whose = f" for {source}" if len(sweep.sources) > 1 else ""
     ties = f" {len(ahead) - 1} more of the {len(points)} points may be as good." if len(ahead) > 1 else ""
     yield f"Best{whose}: {which}, with {listed(figures)}.{ties}"
@@ -128,10 +128,10 @@ def _change(line: Line, metric: str) -> str:
     found = line.of(metric)
     if not found:
         return ""
-    name = name_of(metric)
+    name = MEASURES[metric].label
 
     def show(value: str) -> str:
-        return measured(found[value], kind_of(metric), spread=False)
+        return MEASURES[metric].text(found[value], spread=False)
 
     lowest, highest = (choose(found, key=lambda value: found[value].value) for choose in (min, max))
     if math.isinf(found[lowest].value):
@@ -163,8 +163,8 @@ def _alike(one: Estimate, other: Estimate) -> bool:
 
 def _objective(line: Line, objective: Objective) -> str:
     """Where it is met: `The objective (p99 at most 300 ms) is met from 2 to 7, and not from 8 to 10`."""
-    limit = write(objective.limit, kind_of(objective.metric))
-    goal = f"{name_of(objective.metric)} at {'least' if objective.at_least else 'most'} {limit}"
+    limit = write(objective.limit, MEASURES[objective.metric].unit)
+    goal = f"{MEASURES[objective.metric].label} at {'least' if objective.at_least else 'most'} {limit}"
     found = {value: _is_met(estimate, objective) for value, estimate in line.of(objective.metric).items()}
     if len(set(found.values())) == 1:
         where = {True: "met at every point", False: "met at no point", None: "too close to tell at every point"}
@@ -193,7 +193,7 @@ def sweep_grid(sweep: Sweep) -> Grid:
         "variant": (lambda row: row[0].variant) if len(sweep.variants) > 1 else None,
         **{key: lambda row, place=place: row[0].values[place] for place, key in enumerate(_short_keys(sweep))},
         "source": (lambda row: row[1]) if len(sweep.sources) > 1 else None,
-        **{name_of(metric): _cell(metric) for metric in PRIMARY},
+        **{MEASURES[metric].label: _cell(metric) for metric in PRIMARY},
         "": (lambda row: "not run" if row[0].invalid else "stopped" if row[0].stopped else "")
         if any(point.invalid or point.stopped for point in sweep.points)
         else None,
@@ -210,7 +210,7 @@ def _short_keys(sweep: Sweep) -> list[str]:
 
 
 def _cell(metric: str) -> Callable[[tuple[Point, str]], str]:
-    return lambda row: measured(row[0].estimates[row[1]][metric], kind_of(metric)) if row[0].estimates else ""
+    return lambda row: MEASURES[metric].text(row[0].estimates[row[1]][metric]) if row[0].estimates else ""
 
 
 def sweep_html(sweep: Sweep) -> str:

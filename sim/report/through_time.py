@@ -16,10 +16,11 @@ from matplotlib.ticker import MaxNLocator, NullLocator
 
 from sim.engine.run import Run
 from sim.experiment import Results
-from sim.experiment.control import merged
-from sim.experiment.costs import hours_by_variant, lives
-from sim.experiment.windows import windows_of
+from sim.measures import MEASURES
+from sim.measures.instance_hours import lives
 from sim.numbers import declared_time, in_percent, write
+from sim.observed.control import merged
+from sim.observed.windows import windows_of
 from sim.report import style
 from sim.report.faults import Episode, at_random, episodes
 from sim.report.groups import Group, chosen_sources, groups_of
@@ -59,8 +60,8 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
     names = chosen_sources(results, source)
     courses = [(name, course_of(group, name, results)) for name in names for group in groups_of(results, name)]
     figure = style.Picture(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(courses)), layout="constrained")
-    hours = hours_by_variant(results)
-    grid = figure.subplots(len(courses), 3 if hours else 2, squeeze=False, sharex=True, sharey="col")
+    has_hours = MEASURES["instance_hours"] in results.extra_measures()
+    grid = figure.subplots(len(courses), 3 if has_hours else 2, squeeze=False, sharex=True, sharey="col")
     longest_s = max(float(of.latency_s[np.isfinite(of.latency_s)].max(initial=1e-6)) for _, of in courses)
     until_s = max(run.duration_s for _, course in courses for run in course.group.runs)
     named: set[str] = set()
@@ -71,7 +72,8 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
         _draw_rates(rates, course)
         _draw_latencies(latencies, course, longest_s)
         for instances in more:
-            instances.set_title(f"{write(hours[course.group.variant].value)} instance-hours")
+            hours = results.measured(course.group.variant)["instance_hours"]
+            instances.set_title(f"{write(hours.value)} instance-hours")
             _draw_instances(instances, course.group, results)
         for axes in (rates, latencies, *more):
             shade(axes, results.runs[0].warmup_s, until_s, course.faults)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from sim.engine.run import Run
 from sim.experiment import Results
-from sim.experiment.windows import CALLS, callee
 from sim.numbers import measured
+from sim.observed.windows import CALLS, callee
 from sim.statistics import Shares
 
 FINISHED = ("ok", "error")

@@ -11,10 +11,10 @@ from matplotlib.axes import Axes
 from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.availability import lag_of
-from sim.experiment.control import Span, merged
 from sim.experiment.downtime import DOWN_BELOW, course
-from sim.experiment.outline import FaultOutline, Outline
-from sim.experiment.windows import windows_of
+from sim.observed.control import Span, merged
+from sim.observed.outline import FaultOutline, Outline
+from sim.observed.windows import windows_of
 from sim.report import style
 from sim.report.groups import chosen_sources
 from sim.report.lanes import draw_spans, name_rows

@@ -18,9 +18,10 @@ from sim.claims import Claim, Expectation, Op
 from sim.distributions import Parameter
 from sim.forms import Form, MistakeError, MistakesError, inside, show, unknown
 from sim.forms.base import read_as, schema_of, with_version
-from sim.forms.fields import DURATION_OR_ZERO, PROBABILITY, Identifier, field_of
+from sim.forms.fields import DURATION_OR_ZERO, Identifier, field_of
 from sim.forms.parameters import IDENTIFIER, pattern_schema, quantity_pattern, read_value
 from sim.forms.spellings import note, usual_of
+from sim.measures import CLAIMED
 from sim.model import Model, RunPlan
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Seq, locate
@@ -31,18 +32,7 @@ _SHAPE = re.compile(r"\s*(?:([^\s.<>=]*)\.)?([^\s.<>=]+)\s*(<=|>=|<|>)\s*([^\s<>
 _SHARE_OF = re.compile(r"(.*\S)\s+of\s+(\S+)", re.DOTALL)
 _EXAMPLE = "shoppers.p99 < 400ms"
 
-_RATE = Parameter("rate", at_least=0.0)
 _FACTOR = Parameter("percentage", above=0.0)
-METRICS: dict[str, Parameter] = {
-    **dict.fromkeys(("throughput", "goodput", "offered"), _RATE),
-    **dict.fromkeys(("mean", "p50", "p95", "p99", "p999"), DURATION_OR_ZERO),
-    **dict.fromkeys(("p50_ok", "p95_ok", "p99_ok", "p999_ok"), DURATION_OR_ZERO),
-    **dict.fromkeys(("done_p50", "done_p95", "done_p99", "done_p999"), DURATION_OR_ZERO),
-    **dict.fromkeys(("availability", "errors", "done"), PROBABILITY),
-    "instance_hours": Parameter("integer", at_least=0),
-    "lost": Parameter("integer", at_least=0),
-}
-"""What a claim may be about, and what is written as its limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,8 +69,9 @@ class ExpectForm(Form):
 
 def claim_schema() -> dict[str, Any]:
     """JSON schema of claims joined by `and`."""
-    quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(limit)}" for name, limit in METRICS.items()]
-    share = rf"(?:{'|'.join(METRICS)})\s*[<>]=?\s*{quantity_pattern(_FACTOR)}\s+of\s+{IDENTIFIER.pattern}"
+    claimed = dict(sorted(CLAIMED.items()))
+    quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(of.limit)}" for name, of in claimed.items()]
+    share = rf"(?:{'|'.join(claimed)})\s*[<>]=?\s*{quantity_pattern(_FACTOR)}\s+of\s+{IDENTIFIER.pattern}"
     one = rf"(?:[^\s.<>=]+\.)?(?:{'|'.join([*quantities, share])})"
     return pattern_schema(rf"(?:{one}(?:\s+and\s+(?=\S)|(?=\s*$)))+", f"a claim such as {_EXAMPLE}")
 
@@ -130,19 +121,15 @@ def _parse_claim(text: str) -> Claim:
         allowed = "must be a metric, then <, <=, > or >=, then a quantity"
         raise MistakeError(f"got {show(text)}; {allowed}; write e.g. {_EXAMPLE}")
     source, metric, op, quantity = match.groups()
-    metric = with_version(metric, METRICS)
-    if metric not in METRICS:
-        swapped = f"write {metric}.{source}" if source in METRICS else f"write e.g. {_EXAMPLE}"
-        raise MistakeError(unknown("metric", metric, METRICS, swapped))
-    if source is not None and metric == "instance_hours":
-        raise MistakeError(
-            f"got {source}.{metric}, but all traffic shares the instances; write {metric} {op} {quantity}"
-        )
+    metric = with_version(metric, CLAIMED)
+    if metric not in CLAIMED:
+        swapped = f"write {metric}.{source}" if source in CLAIMED else f"write e.g. {_EXAMPLE}"
+        raise MistakeError(unknown("metric", metric, CLAIMED, swapped))
+    if source is not None and CLAIMED[metric].shared:
+        raise MistakeError(f"got {source}.{metric}, but {CLAIMED[metric].shared}; write {metric} {op} {quantity}")
     share_of = _SHARE_OF.fullmatch(quantity)
     limit, of = (share_of[1], share_of[2]) if share_of else (quantity, None)
-    if source is not None and metric == "lost":
-        raise MistakeError(f"got {source}.{metric}, but a database loses writes of all traffic; write {metric} {op} 1")
-    number = read_value(_FACTOR if of else METRICS[metric], limit)
+    number = read_value(_FACTOR if of else CLAIMED[metric].limit, limit)
     note(text, f"{f'{source}.' if source else ''}{metric} {op} {usual_of(limit)}{f' of {of}' if of else ''}")
     return Claim(text, metric, cast(Op, op), number, of, source)
 
@@ -157,7 +144,7 @@ def _expectation(item: Any, variants: Mapping[str, Known], explored: bool) -> Ex
         claims = [replace(claim, **given) for claim in parse_claims(form.that)]
         for claim in claims:
             _check_names(claim, form.variant, variants)
-            if claim.is_about_all_work and (form.after, form.before) != (None, None):
+            if CLAIMED[claim.metric].of_all_work and (form.after, form.before) != (None, None):
                 raise MistakeError(f"got {claim.metric}, which is known of the whole run only; remove after and before")
     for key, text in _wrong_times(form, variants):
         if explored:

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from sim.engine import Simulation
-from sim.experiment.control import read_journal
 from sim.experiment.coordination import Handoff, handoffs
+from sim.observed.control import read_journal
 from sim.registries.candidate import Candidate
 from sim.scenario import load_text
 from sim.steps.leads import Leads

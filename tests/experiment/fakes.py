@@ -14,7 +14,6 @@ from sim.compiled.histogram import bin_edges
 from sim.engine.run import Counts, Gauge, Latency, Run, Scope, ScopeKind
 from sim.engine.series import series_of
 from sim.errors import DsimError
-from sim.experiment.outline import Outline, outline
 from sim.model import (
     Balance,
     CallPolicy,
@@ -29,6 +28,7 @@ from sim.model import (
     Source,
     Target,
 )
+from sim.observed.outline import Outline, outline
 from sim.scenario.resolved import plain
 from sim.traffic import Poisson
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from sim.engine.run import Run
 from sim.experiment import Results
-from sim.experiment.control import Journal, read_journal
+from sim.observed.control import Journal, read_journal
 from tests.experiment import fakes
 
 INSTANCES = {"api": ("api-1", "api-2"), "db": ("db-1",)}

@@ -11,8 +11,8 @@ import pandas as pd
 from sim.engine.run import Run
 from sim.engine.series import series_of
 from sim.experiment import Results
-from sim.experiment.outline import SourceOutline
 from sim.experiment.warmup import Warmup
+from sim.observed.outline import SourceOutline
 from tests.experiment import fakes
 
 REPLICATIONS = 8

@@ -15,9 +15,9 @@ from sim.errors import DsimError
 from sim.experiment import Results, run_scenario
 from sim.experiment.availability import accounts, burn_rates, burn_window_s, mtbf
 from sim.experiment.downtime import course
-from sim.experiment.outline import FaultOutline
-from sim.experiment.patience import patience_s
-from sim.experiment.windows import windows_by_thing, windows_of
+from sim.observed.outline import FaultOutline
+from sim.observed.patience import patience_s
+from sim.observed.windows import windows_by_thing, windows_of
 from sim.scenario import load_text
 from sim.scenario.resolved import plain
 from tests.experiment import fakes

@@ -14,7 +14,7 @@ from sim.engine.series import series_of
 from sim.errors import DsimError
 from sim.experiment import Results, run_scenario
 from sim.experiment.blast import blasts, impacts
-from sim.experiment.outline import FaultOutline
+from sim.observed.outline import FaultOutline
 from sim.scenario import load_text
 from tests.experiment import fakes
 

@@ -14,8 +14,8 @@ import sim
 from sim.answer import not_compared, verdicts
 from sim.answer.fates import fates_sentence
 from sim.errors import DsimError
-from sim.experiment.comparison import PRIMARY, Comparison, Difference, compare
-from sim.experiment.measures import scope_estimates, scope_samples
+from sim.experiment.comparison import Comparison, Difference, compare
+from sim.experiment.estimates import scope_estimates
 from sim.experiment.warmup import Warmup
 from sim.statistics import holm
 from tests.experiment import made
@@ -39,8 +39,9 @@ def said(comparison: Comparison, metric: str = P99) -> str:
 def test_every_metric_is_compared() -> None:
     comparison = compared(common_luck(1.2))
     metrics = [difference.metric for difference in comparison.differences]
-    assert metrics == list(scope_estimates([made.run_of("base", 0, {"users": common_luck()})], "source", "users"))
-    assert {d.metric for d in comparison.differences if d.primary} == set(PRIMARY)
+    estimates = scope_estimates([made.run_of("base", 0, {"users": common_luck()})], "source", "users")
+    assert metrics == list(estimates.of("traffic", "windows"))
+    assert {d.metric for d in comparison.differences if d.primary} == {"throughput_per_s", P99, "availability"}
     assert (comparison.baseline, comparison.replications) == ("base", made.REPLICATIONS)
 
 
@@ -66,7 +67,7 @@ def test_the_primary_ones_are_adjusted_over_all_variants_and_sources() -> None:
     primary = [difference for difference in comparison.differences if difference.primary]
     assert len(primary) == 2 * 2 * 3
     assert [d.adjusted_p for d in primary] == holm([d.p_value for d in primary])
-    samples = [scope_samples(results.of(v), "source", "users")[P99] for v in ("base", "one")]
+    samples = [results.measured(v, "users").samples(P99) for v in ("base", "one")]
     bonferroni = samples[1].minus(samples[0]).interval(1 - 0.05 / 12)
     assert comparison.of("one", "users", P99).difference.low == pytest.approx(bonferroni.low)
     exploratory = [difference for difference in comparison.differences if not difference.primary]

@@ -11,7 +11,7 @@ import pytest
 from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.judging import Judgement, judge, judge_all
-from sim.experiment.together import taken_together
+from sim.observed.together import taken_together
 from sim.scenario.expectations import parse_claims
 from tests.experiment import fakes
 

@@ -9,7 +9,8 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from sim.experiment import control, knowledge
+from sim.experiment import knowledge
+from sim.observed import control
 from tests.experiment import fakes
 from tests.experiment.journals import INSTANCES, journal, run
 

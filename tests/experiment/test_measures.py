@@ -10,7 +10,8 @@ import pytest
 from sim.engine import Run, simulate
 from sim.engine.series import series_of
 from sim.experiment import run_scenario
-from sim.experiment.measures import gauge_estimates, scope_estimates, scope_samples, windows_met
+from sim.experiment.estimates import gauge_estimates, scope_estimates
+from sim.measures.availability import windows_met
 from sim.scenario.loader import load_text
 from tests.experiment import fakes, made
 
@@ -128,9 +129,9 @@ def test_an_outage_in_a_simulation() -> None:
 
 
 def test_availability_counts_late_answers_as_bad() -> None:
-    samples = scope_samples([fakes.run(failed=100, late=1000)], "source", "users")
-    assert samples["availability"].estimate().value == 1000 / 2100
-    assert samples["answered_share"].estimate().value == 2000 / 2100
+    estimates = scope_estimates([fakes.run(failed=100, late=1000)], "source", "users")
+    assert estimates["availability"].value == 1000 / 2100
+    assert estimates["answered_share"].value == 2000 / 2100
 
 
 def test_gauges_of_runs_that_stopped_have_no_interval() -> None:
@@ -144,5 +145,7 @@ def test_gauges_of_runs_that_stopped_have_no_interval() -> None:
 
 def test_every_estimate_carries_the_caveat() -> None:
     runs = [made.run_of("base", r, {"users": made.common_luck()}) for r in range(3)]
-    for estimate in scope_estimates(runs, "source", "users", caveat="no steady state shown").values():
+    for estimate in (
+        scope_estimates(runs, "source", "users", caveat="no steady state shown").of("traffic", "windows").values()
+    ):
         assert estimate.reason.startswith("no steady state shown")

@@ -8,8 +8,8 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from sim.experiment.outline import FaultOutline
 from sim.experiment.registry import knowledge_of, registry_table
+from sim.observed.outline import FaultOutline
 from sim.report.knowledge import knowledge_grids
 from tests.experiment import fakes
 from tests.experiment.journals import results, run

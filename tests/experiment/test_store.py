@@ -18,9 +18,9 @@ from sim.errors import DsimError
 from sim.experiment import Results, load_results, run_scenario
 from sim.experiment.folder import new_folder
 from sim.experiment.origin import Origin
-from sim.experiment.outline import outline
 from sim.experiment.store import FORMAT, save
 from sim.experiment.warmup import Warmup
+from sim.observed.outline import outline
 from sim.report import document
 from sim.scenario import load, load_text
 from sim.scenario.resolved import plain

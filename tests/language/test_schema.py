@@ -17,9 +17,9 @@ from sim.distributions import DISTRIBUTIONS
 from sim.errors import ScenarioErrors
 from sim.forms import STEP_FORMS
 from sim.forms.declared import ARRIVAL, DISTRIBUTION, Family, canonical
+from sim.measures import CLAIMED
 from sim.scenario import load_text, schema
 from sim.scenario.document import FILE_ONLY, ScenarioForm
-from sim.scenario.expectations import METRICS
 from sim.scenario.reader import parse
 from sim.traffic import ARRIVALS
 from tests.scenarios.texts import IDLE, INVALID, VALID, data_of, texts
@@ -98,7 +98,7 @@ def test_every_reference_leads_somewhere_and_every_part_is_used() -> None:
 
 def test_every_registered_name_is_in_it() -> None:
     text = json.dumps(schema())
-    for registry in (POLICIES, DISTRIBUTIONS, ARRIVALS, STEP_FORMS, METRICS):
+    for registry in (POLICIES, DISTRIBUTIONS, ARRIVALS, STEP_FORMS, CLAIMED):
         assert all(name in text for name in registry)
 
 

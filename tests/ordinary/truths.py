@@ -23,9 +23,9 @@ from sim.answer import Answer, answer
 from sim.engine import Run, Simulation
 from sim.errors import ScenarioErrors
 from sim.experiment import Results
-from sim.experiment.losses import EVENT as LOST_WRITES
-from sim.experiment.measures import good_share
 from sim.kernel.codes import NONE
+from sim.measures.availability import good_share
+from sim.measures.lost_writes import EVENT as LOST_WRITES
 from sim.model import Model
 from sim.report import document, print_summary
 from sim.scenario import Scenario, load_text

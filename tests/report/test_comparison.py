@@ -10,10 +10,10 @@ import pytest
 from rich.console import Console
 
 from sim.answer import not_compared, verdicts
-from sim.answer.metrics import name_of
 from sim.experiment import Results
 from sim.experiment.origin import Origin
 from sim.grid import Grid, to_html, within
+from sim.measures import MEASURES
 from sim.report import print_comparison
 from sim.report.comparison import differences
 from tests.experiment import fakes
@@ -122,7 +122,7 @@ def test_a_grid_is_cut_where_the_terminal_ends() -> None:
     ],
 )
 def test_names_of_metrics(metric: str, name: str) -> None:
-    assert name_of(metric) == name
+    assert MEASURES[metric].label == name
 
 
 def test_many_variants_have_their_verdicts_in_the_table() -> None:

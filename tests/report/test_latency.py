@@ -15,8 +15,8 @@ from sim.analysis import words
 from sim.compiled.histogram import quantile
 from sim.errors import DsimError
 from sim.experiment import Results
-from sim.experiment.outline import outline
 from sim.numbers import declared_time
+from sim.observed.outline import outline
 from sim.report import style
 from sim.report.latency import latency_ccdf
 from sim.scenario.resolved import plain

@@ -8,9 +8,9 @@ import pytest
 
 from sim.distributions import Constant
 from sim.engine import Run
-from sim.experiment.costs import instance_hours
-from sim.experiment.outline import Place, ServiceOutline
+from sim.measures.instance_hours import instance_hours
 from sim.model import Start
+from sim.observed.outline import Place, ServiceOutline
 from tests.engine.test_spares import pair
 from tests.machines.told import with_acts
 from tests.reference.build import crash

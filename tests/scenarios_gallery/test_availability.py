@@ -11,9 +11,9 @@ from scipy import stats
 
 import sim
 from sim.engine.run import Run
-from sim.experiment.outline import FaultOutline
 from sim.experiment.state_runs import WeightedStates
 from sim.experiment.states import States
+from sim.observed.outline import FaultOutline
 from sim.statistics import Estimate, mean_estimate
 from tests.scenarios_gallery.gallery import FOLDER, available, results
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sim.experiment.losses import lost_writes
+from sim.measures.lost_writes import lost_writes
 from tests.scenarios_gallery.gallery import latency_s, results
 
 RATE_PER_S, CUT_S = 100.0, 240.0

@@ -6,7 +6,6 @@ import numpy as np
 import pytest
 
 from sim.experiment import Results
-from sim.experiment.measures import done_scope, not_ok
 from tests.scenarios_gallery.gallery import results
 
 AWAY_S, CAME, DONE = 20.0, 50.0, 100.0
@@ -19,7 +18,7 @@ def both() -> Results:
 
 def test_calls_of_the_outage_fail() -> None:
     for run in both().of("call"):
-        assert not_ok(done_scope(run, "users")) == pytest.approx(AWAY_S * CAME, abs=2)
+        assert run.scope(run.all_work, "users").not_ok == pytest.approx(AWAY_S * CAME, abs=2)
 
 
 def test_a_queue_does_all_the_work_and_catches_up() -> None:

@@ -9,8 +9,8 @@ from functools import lru_cache
 
 from sim.engine import Run, simulate
 from sim.experiment import Results
-from sim.experiment.outline import outline
 from sim.model import Model
+from sim.observed.outline import outline
 from sim.scenario.loader import load_text
 from sim.scenario.resolved import plain
 

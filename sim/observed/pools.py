@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 from sim.engine.run import Run, Scope
-from sim.experiment.patience import calls_of
-from sim.experiment.windows import ARROW
 from sim.filters.filter import Bound, bounds
 from sim.model import RESOLVERS
+from sim.observed.patience import calls_of
+from sim.observed.windows import ARROW
 
 MANY = 1000
 """Places, with which hardly a call waits until all are taken."""

@@ -6,10 +6,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from sim.experiment.patience import calls_of, patience_s
-from sim.experiment.pools import Pool, pools_of
 from sim.limits import LIMITS
 from sim.model import RunPlan
+from sim.observed.patience import calls_of, patience_s
+from sim.observed.pools import Pool, pools_of
 
 DISK_STEP = "disk_operation"
 TOLD = ("registered", "services", "watches")
@@ -93,7 +93,7 @@ class Outline:
     nodes: tuple[Place, ...]
     faults: tuple[FaultOutline, ...] = ()
     patience_s: float = 0.0
-    """After so long a request's callers have given up (see `sim.experiment.patience`)."""
+    """After so long a request's callers have given up (see `sim.observed.patience`)."""
     tells_clients: bool = False
     """Does anything tell clients where services are: a registry other than a static list, or health checks?"""
     pools: tuple[Pool, ...] = ()

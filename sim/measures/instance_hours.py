@@ -3,34 +3,53 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
 
 from sim.engine.run import Run
-from sim.experiment.control import TRUTH, Span
-from sim.experiment.outline import ServiceOutline
-from sim.statistics import Averages, Estimate
-
-if TYPE_CHECKING:
-    from sim.experiment.results import Results
+from sim.measures.measure import Measure, Seen, register
+from sim.numbers import write
+from sim.observed.control import TRUTH, Span
+from sim.observed.outline import ServiceOutline
+from sim.statistics import Estimate, Samples
 
 HOUR_S = 3600.0
 
 
-def hours_by_variant(results: Results) -> Mapping[str, Estimate]:
-    """Instance-hours of each variant; empty where no variant starts or stops instances."""
-    if not any(service.is_elastic for outline in results.models.values() for service in outline.services):
-        return {}
-    return {variant: hours_samples(results, variant).estimate() for variant in results.variants}
+@register
+class InstanceHours(Measure):
+    name = claim = "instance_hours"
+    label, heading = "instance-hours", "Cost"
+    unit, better, place, is_cost = "count", "less", 50, True
+    shared = "all traffic shares the instances"
 
+    def of_run(self, run: Run, seen: Seen) -> float:
+        return instance_hours(run, seen.services, seen.span)
 
-def hours_samples(results: Results, variant: str, span: Span | None = None) -> Averages:
-    """Of each run, in the measured part or in another `span` of it, in seconds."""
-    services = results.models[variant].services
-    return Averages([instance_hours(run, services, span) for run in results.of(variant)])
+    def matters(self, seen: Seen, *, claimed: bool) -> bool:
+        return any(service.is_elastic for service in seen.services)
+
+    def sentence(self, of: Estimate, seen: Seen) -> str:
+        mean = write(mean_instances(seen.runs, seen.services))
+        return f"{self.text(of, spread=False)} instance-hours, {mean} instances on average"
+
+    def verdict(self, base: Samples, own: Samples) -> str:
+        before, now = base.estimate().value, own.estimate().value
+        change = self._change(before, now)
+        return change and f"{write(now)} instance-hours instead of {write(before)} ({change})"
+
+    def aside(self, base: Samples, own: Samples) -> str:
+        change = self._change(base.estimate().value, own.estimate().value)
+        return change and f"{change} instance-hours"
+
+    def _change(self, before: float, now: float) -> str:
+        """`33 % fewer`; nothing within the margin."""
+        if abs(now - before) <= self.margin(before):
+            return ""
+        return f"{write(abs(now / before - 1.0), 'share', 2)} {'fewer' if now < before else 'more'}"
 
 
 def instance_hours(run: Run, services: Sequence[ServiceOutline], span: Span | None = None) -> float:
+    """In the measured part of the run, or in another `span` of it."""
     from_s, until_s = span or (run.warmup_s, run.end_s)
     lengths_s = [min(end_s, until_s) - max(start_s, from_s) for start_s, end_s in lives(run, services)]
     return sum(length_s for length_s in lengths_s if length_s > 0.0) / HOUR_S

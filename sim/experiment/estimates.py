@@ -1,0 +1,79 @@
+"""What is estimated from the replications of one variant: the numbers of a scope or of a gauge, with intervals."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import replace
+
+from sim.engine.run import Gauge, Run, ScopeKind
+from sim.measures import MEASURES, Seen, measures_of
+from sim.measures.measure import Table
+from sim.statistics import Estimate, Samples, mean_estimate
+from sim.statistics.means import CONFIDENCE
+
+GAUGES = ("utilization", "in_system_mean", "queue_mean", "busy_cores_mean")
+
+
+class Estimates(dict[str, Estimate]):
+    """Of any measure by its name, with its 95 % interval; each is made when somebody asks for it.
+
+    `caveat` is what each has to say of itself. After a stop at a limit none has an interval: replications that reach
+    differently far have nothing in common.
+    """
+
+    def __init__(self, seen: Seen, caveat: str = "") -> None:
+        self.seen, self.caveat, self.stopped = seen, caveat, stop_caveat(seen.runs)
+
+    def __missing__(self, name: str) -> Estimate:
+        self[name] = with_caveats(self.alone(name), self.caveat, self.stopped)
+        return self[name]
+
+    def samples(self, name: str) -> Samples:
+        """What each replication says."""
+        return MEASURES[name].samples(MEASURES[name].looks_at(self.seen))
+
+    def alone(self, name: str, confidence: float = CONFIDENCE) -> Estimate:
+        """Without caveats."""
+        found = self.samples(name).estimate(confidence)
+        if MEASURES[name].is_rest:
+            return Estimate(1.0 - found.value, 1.0 - found.high, 1.0 - found.low, found.reason)
+        return found
+
+    def of(self, *tables: Table) -> dict[str, Estimate]:
+        """Of all measures of these tables."""
+        return {measure.name: self[measure.name] for measure in measures_of(*tables)}
+
+
+def scope_estimates(runs: Sequence[Run], kind: ScopeKind, name: str, *, caveat: str = "") -> Estimates:
+    """Of one thing that was measured."""
+    return Estimates(Seen(runs, [name], kind), caveat)
+
+
+def stop_caveat(runs: Sequence[Run]) -> str:
+    """How many replications stopped at a limit, or nothing."""
+    stopped = sum(run.stopped is not None for run in runs)
+    which = f"all {stopped}" if stopped == len(runs) else f"{stopped} of {len(runs)}"
+    return f"{which} replications stopped at a limit" if stopped else ""
+
+
+def gauge_estimates(runs: Sequence[Run], kind: str, *, caveat: str = "") -> dict[str, dict[str, Estimate]]:
+    """Estimates of the gauges of a kind by name."""
+    gauges: dict[str, list[Gauge]] = {}
+    for gauge in (gauge for run in runs for gauge in run.gauges if gauge.kind == kind):
+        gauges.setdefault(gauge.name, []).append(gauge)
+    stopped = stop_caveat(runs)
+    return {
+        name: {
+            metric: with_caveats(mean_estimate([float(getattr(gauge, metric)) for gauge in of]), caveat, stopped)
+            for metric in GAUGES
+        }
+        for name, of in gauges.items()
+    }
+
+
+def with_caveats(estimate: Estimate, caveat: str, stopped: str) -> Estimate:
+    """What an estimate has to say of itself; after a stop at a limit it has no interval."""
+    if stopped and not math.isnan(estimate.value):
+        estimate = Estimate(estimate.value, reason=f"{stopped}, so there is no interval; measured up to there")
+    return replace(estimate, reason="; ".join(text for text in (caveat, estimate.reason) if text))
