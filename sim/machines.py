@@ -65,28 +65,20 @@ class Clock(Settings):
 class WarmUp(Settings):
     """For a time drawn from `for_s`, bursts run at `speed` times what they would."""
 
-    for_s: Distribution = needed("distribution", "how long it takes", example="30s")
-    speed: float = needed("number", "share of the full speed meanwhile", above=0, at_most=1, example="0.3")
-
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
-        if self.for_s.mean() <= 0.0:
-            yield Mistake(("for",), "got a mean of 0s; must be above 0s; write e.g. for: 30s")
-        if self.speed == 1.0:
-            yield Mistake(("speed",), "got 1; must be above 0 and below 1; write e.g. speed: 0.3")
+    for_s: Distribution = needed("distribution", "how long it takes", above=0, example="30s")
+    speed: float = needed("number", "share of the full speed meanwhile", above=0, below=1, example="0.3")
 
 
 @dataclass(frozen=True, slots=True)
 class Start(Settings):
     """How an instance comes back after a crash: it boots, dead to callers, then warms up. All are warm at time 0."""
 
-    boot: Distribution | None = setting("distribution", "from the start to the first request", None, example="5s")
+    boot: Distribution | None = setting(
+        "distribution", "from the start to the first request", None, above=0, example="5s"
+    )
     warm_up: WarmUp | None = setting("settings", "how slow it is at first", None, of=WarmUp)
 
     some_of = ("boot", "warm_up")
-
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
-        if self.boot is not None and self.boot.mean() <= 0.0:
-            yield Mistake(("boot",), "got a mean of 0s; must be above 0s; write e.g. boot: 5s")
 
 
 @dataclass(frozen=True, slots=True)

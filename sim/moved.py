@@ -18,6 +18,9 @@ MOVED = {
     "sim.experiment.pools": "sim.observed.pools",
     "sim.experiment.together": "sim.observed.together",
     "sim.experiment.windows": "sim.observed.windows",
+    "sim.forms.health": "sim.forms.clients",
+    "sim.forms.priority": "sim.forms.weights",
+    "sim.forms.transport": "sim.forms.clients",
     "sim.kernel.addresses": "sim.compiled.addresses",
     "sim.kernel.compiler": "sim.compiled.compiler",
     "sim.kernel.draws": "sim.compiled.draws",
@@ -26,6 +29,7 @@ MOVED = {
     "sim.kernel.keys": "sim.compiled.keys",
     "sim.kernel.row_types": "sim.compiled.row_types",
     "sim.scenario.quick_yaml": "sim.scenario.syntax",
+    "sim.scenario.schema_parts": "sim.forms.schemas",
 }
 
 

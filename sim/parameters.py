@@ -1,6 +1,6 @@
 """Declared parameters: what a person may write about a thing, and what is allowed.
 
-The scenario language, its schema and the reference pages read these declarations; nothing about a single
+The scenario language, its schema and the tables of `docs/language.md` read these declarations; nothing about a single
 distribution, policy or registry is written twice.
 """
 
@@ -92,7 +92,7 @@ def plain_limit(limit: float) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Parameter:
-    """One parameter. The limits hold for a number, and for each item of a list of numbers."""
+    """One parameter. Limits hold for a number, for each item of a list of numbers, and for a distribution's mean."""
 
     kind: Kind
     meaning: str = ""
@@ -101,6 +101,7 @@ class Parameter:
     above: float | None = None
     at_least: float | None = None
     at_most: float | None = None
+    below: float | None = None
     attribute: str = ""
     """The dataclass field that holds it, where that has another name."""
     example: str = ""
@@ -115,6 +116,8 @@ class Parameter:
     """Other names that people give it."""
     needs: str = ""
     """Another parameter, without which this one changes nothing."""
+    left_out: str = ""
+    """What holds without it, in words, where the default does not say that: `unlimited`."""
 
     @property
     def is_list(self) -> bool:
@@ -130,7 +133,7 @@ class Parameter:
         noun = noun or _NOUN[self.item_kind]
         if self.above is None and self.at_least is not None and self.at_most is not None:
             return f"{noun} from {show(self.at_least)} to {show(self.at_most)}"
-        known = {"above": self.above, "of at least": self.at_least, "of at most": self.at_most}
+        known = {"above": self.above, "of at least": self.at_least, "of at most": self.at_most, "below": self.below}
         limits = [f"{word} {show(limit)}" for word, limit in known.items() if limit is not None]
         return f"{noun} {' and '.join(limits)}" if limits else f"{noun}, and finite"
 
@@ -140,6 +143,7 @@ class Parameter:
             (self.above is None or number > self.above)
             and (self.at_least is None or number >= self.at_least)
             and (self.at_most is None or number <= self.at_most)
+            and (self.below is None or number < self.below)
         )
 
     def check(self, where: str, value: Any) -> Any:
@@ -195,9 +199,9 @@ def setting(kind: Kind, meaning: str, default: Any, *, key: str = "", **rule: An
     return field(default=default, metadata={"rule": Parameter(kind, meaning, default, **rule), "key": key})
 
 
-def needed(kind: Kind, meaning: str, **rule: Any) -> Any:
+def needed(kind: Kind, meaning: str, *, key: str = "", **rule: Any) -> Any:
     """A setting without a default: who writes the thing has to give it."""
-    return field(metadata={"rule": Parameter(kind, meaning, **rule), "key": ""})
+    return field(metadata={"rule": Parameter(kind, meaning, **rule), "key": key})
 
 
 def choice(meaning: str, *names: str) -> Any:
@@ -213,12 +217,13 @@ class _Keys:
     """The parameters of a class of `Settings`, found when they are first asked for."""
 
     def __get__(self, _: object, cls: type[Settings]) -> Parameters:
-        return _keys_of(cls)  # type: ignore[arg-type]
+        return parameters_of(cls)  # type: ignore[arg-type]
 
 
 @cache
-def _keys_of(cls: type[Settings]) -> Parameters:
-    settings = [f for f in fields(cls) if "rule" in f.metadata]  # type: ignore[arg-type]
+def parameters_of(cls: Any) -> Parameters:
+    """Of a dataclass, by their keys."""
+    settings = [f for f in fields(cls) if "rule" in f.metadata]
     return {f.metadata["key"] or _UNIT.sub("", f.name): replace(f.metadata["rule"], attribute=f.name) for f in settings}
 
 

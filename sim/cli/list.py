@@ -148,8 +148,9 @@ def _faults() -> Iterator[Entry]:
 
 def _form(kind: str, form: type[Form], example: str) -> Entry:
     """With the keys that may stand beside its own."""
-    keys = {info.alias or name: info for name, info in form.model_fields.items() if name != kind}
-    beside = {name: f"e.g. {info.examples[0]}" for name, info in keys.items() if info.examples}
+    from sim.forms.base import example_of, keys_of
+
+    beside = {key: f"e.g. {example_of(form, key)}" for key in keys_of(form) if key != kind}
     return Entry(kind, _described(kind, form), beside, example)
 
 
@@ -170,8 +171,8 @@ def _written(name: str, kind: type[Settings]) -> str:
 
 
 def _transports() -> Iterator[Entry]:
+    from sim.forms.clients import TRANSPORTS
     from sim.forms.parameters import written_default
-    from sim.forms.transport import TRANSPORTS
 
     for name, kind in TRANSPORTS.items():
         if changes := kind.versions.get(name):
@@ -196,7 +197,7 @@ KINDS: Mapping[str, Callable[[], Iterator[Entry]]] = {
     "filters": _filters,
     "limits": lambda: _hooked(_known("sim.limits", "LIMITS"), "limit: {}"),
     "scalers": lambda: _hooked(_known("sim.scaling", "SCALERS"), "autoscale: {}"),
-    "strategies": lambda: _hooked(_known("sim.scenario.rollouts", "STRATEGIES"), "by: {}"),
+    "strategies": lambda: _hooked(_known("sim.rollouts", "STRATEGIES"), "by: {}"),
     "steps": _steps,
     "faults": _faults,
     "registries": lambda: _systems(_known("sim.registries", "REGISTRIES"), "registry: {}"),

@@ -11,15 +11,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 
-from pydantic import Field, PlainValidator, WithJsonSchema
-
 from sim.failures.form import FAULT_FORMS, FaultForm, Strike
 from sim.failures.overlaps import Dead
 from sim.failures.system import Group, System
 from sim.failures.targets import GroupField
-from sim.forms import DistributionField, Form, MistakeError, MistakesError, inside, show, suggestion
-from sim.forms.base import Mistake, read_as, schema_of, unknown
-from sim.forms.fields import Seed, read_number
+from sim.forms import Form, MistakeError, MistakesError, inside, show, suggestion
+from sim.forms.base import Mistake, read_as, unknown
+from sim.forms.declared import PositiveDistribution
+from sim.forms.fields import Seed, declare, read_by, read_number, require
+from sim.forms.schemas import WEIGHT, any_of, choices_schema, part, some_keys
 from sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -42,12 +42,10 @@ MIXES: dict[str, dict[str, float]] = {
     "network": {"partition": 2.0, "loss": 1.0, "latency": 1.0, "link_down": 1.0, "link_slow": 1.0, "dns_outage": 1.0},
 }
 """Weights of kinds of faults, by the name of the mix."""
-DEFAULT_MIX = "everything"
 MOST_TRIES = 20
 """Places that are drawn for one fault until it can happen."""
 NO_TARGET = "there is no possible target for {}; remove it"
 MOST_FAULTS = 10_000
-"""What YAML reads as a word, or as several, without quotes."""
 
 
 class Mix(NamedTuple):
@@ -94,23 +92,22 @@ def _read_mix(value: Any) -> Mix:
     return Mix("", weights)
 
 
+_MIX = part("FaultMix", lambda: any_of(choices_schema(*MIXES), some_keys(dict.fromkeys(drawable(), WEIGHT))))
+MixField = Annotated[Mix, *read_by(_read_mix, _MIX)]
+
+
 class ChaosForm(Form):
     shape = "a mapping such as {mix: everything, every: exponential(30s), lasting: exponential(5s), seed: 7}"
 
-    mix: Annotated[Mix, PlainValidator(_read_mix), WithJsonSchema(schema_of("FaultMix"))] = Field(
-        Mix(DEFAULT_MIX, MIXES[DEFAULT_MIX]), examples=["{crash: 3, pause: 1}"]
+    mix: MixField = declare("which kinds of faults, and how often each", "{crash: 3, pause: 1}", "everything")
+    every: PositiveDistribution = require(
+        "a distribution: from the start of one fault to the start of the next", "exponential(30s)"
     )
-    every: DistributionField = Field(examples=["exponential(30s)"])
-    lasting: DistributionField = Field(examples=["exponential(5s)"])
-    seed: Seed | None = Field(None, examples=[7])
-    targets: GroupField | None = Field(None, examples=["{nodes: app}"])
-
-    def problems(self) -> Iterator[Mistake]:
-        for key, law in (("every", self.every), ("lasting", self.lasting)):
-            if law.mean() <= 0.0:
-                example = type(self).model_fields[key].examples
-                assert example
-                yield Mistake((key,), f"got a mean of 0s; must be above 0s; write e.g. {key}: {example[0]}")
+    lasting: PositiveDistribution = require("a distribution: how long each lasts", "exponential(5s)")
+    seed: Seed | None = declare("of the faults that are drawn", 7, left_out="`run.seed`")
+    targets: GroupField | None = declare(
+        "a group of places: only things on its nodes are hit", "{nodes: app}", left_out="everywhere"
+    )
 
     def draw(self, seed: int, duration_s: float, system: System, before: Dead) -> list[Drawn]:
         """The faults of a run. Those that cannot happen beside each other and those `before` are drawn again.

@@ -11,13 +11,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 
-from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
+from pydantic import Field, ValidationInfo
 
 from sim.failures.common_cause import split
 from sim.failures.system import System
 from sim.forms import DistributionField, Form, MistakeError, MistakesError, inside, show, suggestion
-from sim.forms.base import Location, Mistake, read_as, rename_keys, schema_of
-from sim.forms.fields import Duration, DurationOrZero, Probability
+from sim.forms.base import Location, Mistake, keys_of, read_as, rename_keys
+from sim.forms.fields import Duration, DurationOrZero, Probability, read_by
+from sim.forms.schemas import any_of, part
 from sim.model import Fault, Once, Renewal, When
 from sim.words import listed
 
@@ -224,7 +225,7 @@ def _read_fault(value: Any, info: ValidationInfo) -> FaultForm:
 def _without_kind(value: Mapping[str, Any]) -> Mistake:
     """What breaks is not said, or not understood."""
     kinds = list(FAULT_FORMS)
-    keys = {info.alias or name for form in FAULT_FORMS.values() for name, info in form.model_fields.items()}
+    keys = {key for form in FAULT_FORMS.values() for key in keys_of(form)}
     if "spike" in value:
         text = (
             "more load is no fault; write arrivals: {spike: {base: 400/s, peak: 2k/s, at: 1min, for: 10s}} in traffic"
@@ -238,5 +239,6 @@ def _without_kind(value: Mapping[str, Any]) -> Mistake:
     )
 
 
-Faults = Annotated[FaultForm, PlainValidator(_read_fault), WithJsonSchema(schema_of("Fault"))]
+_FAULT = part("Fault", lambda: any_of(*(form.schema_part() for form in FAULT_FORMS.values())))
+Faults = Annotated[FaultForm, *read_by(_read_fault, _FAULT)]
 """One entry of the section `failures`."""

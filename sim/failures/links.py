@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from itertools import product
 from typing import Annotated, Any, ClassVar
 
-from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
-
 from sim.failures.form import TargetsForm
 from sim.failures.system import System
-from sim.forms import Form, MistakeError, inside, show
-from sim.forms.base import Mistake, read_as, read_each, schema_of, unknown
-from sim.forms.names import Vertex, directions
+from sim.failures.targets import list_of
+from sim.forms import MistakeError, inside
+from sim.forms.base import read_as, unknown
+from sim.forms.fields import declare, read_by
+from sim.forms.names import EndsForm, Vertex, Vertices, ends_rules
+from sim.forms.schemas import one_or_several
 from sim.model import Fault, Undo, all_of
 from sim.words import listed
 
@@ -37,59 +38,21 @@ class LinkFault(Fault):
         return all_of(cluster.change_link(*pair, **self.change()) for pair in self.pairs)
 
 
-class LinkNameForm(Form):
-    """Both ways with `between`, one way with `from` and `to`."""
-
+class LinkNameForm(EndsForm):
     shape = "a mapping such as {between: [a, b]}"
-    rules: ClassVar[Sequence[Mapping[str, Any]]] = (
-        {
-            "oneOf": [
-                {"required": ["between"], "properties": {"from": False, "to": False}},
-                {"required": ["from", "to"], "properties": {"between": False}},
-            ]
-        },
-        {"properties": {"between": {"minItems": 2, "maxItems": 2, "uniqueItems": True}}},
-    )
+    ends_are = "sites"
+    rules = ends_rules("between")
 
-    between: list[Vertex] | None = Field(None, examples=["[a, b]"])
-    from_: Vertex | None = Field(None, alias="from", examples=["a"])
-    to: Vertex | None = Field(None, examples=["b"])
-
-    def problems(self) -> Iterator[Mistake]:
-        one_way = [key for key, end in (("from", self.from_), ("to", self.to)) if end is not None]
-        if not (one_way == ["from", "to"] if self.between is None else not one_way):
-            given = listed(self.given) or "no link"
-            yield Mistake((), f"got {given}; must have between: [a, b] for both ways, or from: a and to: b for one way")
-        elif self.between is not None and (len(self.between) != 2 or self.between[0] == self.between[1]):
-            text = f"got {listed(self.between)}" if self.between else "got an empty list"
-            yield Mistake(("between",), f"{text}; must be two different sites; write e.g. between: [a, b]")
+    between: Vertices | None = declare("both ways", "[a, b]")
+    from_: Vertex | None = declare("one way: the sender", "a", alias="from")
+    to: Vertex | None = declare("one way: the receiver", "b")
 
     def __str__(self) -> str:
-        return f"{self.from_} → {self.to}" if self.between is None else f"{self.between[0]} ↔ {self.between[1]}"
-
-    def pairs(self) -> tuple[tuple[str, str], ...]:
-        return directions(self.between, self.from_, self.to)
-
-    def location_of(self, site: str) -> tuple[str | int, ...]:
-        """Where a site is named."""
-        if self.between is not None:
-            return ("between", self.between.index(site))
-        return ("from",) if site == self.from_ else ("to",)
+        return f"{self.from_} → {self.to}" if self.between is None else " ↔ ".join(self.between)
 
 
-def _read_links(value: Any, info: ValidationInfo) -> tuple[LinkNameForm, ...]:
-    def read(item: Any) -> LinkNameForm:
-        form: LinkNameForm = read_as(LinkNameForm, item, info.context)
-        return form
-
-    if not isinstance(value, list):
-        return (read(value),)
-    if not value:
-        raise MistakeError(f"got {show(value)}; must name at least one link")
-    return tuple(read_each(value, read))
-
-
-LinksField = Annotated[tuple[LinkNameForm, ...], PlainValidator(_read_links), WithJsonSchema(schema_of("Links"))]
+_read_links = list_of(lambda value: read_as(LinkNameForm, value), "link")
+LinksField = Annotated[tuple[LinkNameForm, ...], *read_by(_read_links, one_or_several(LinkNameForm.schema_part()))]
 
 
 def _links_between(ends: tuple[str, str], system: System) -> list[tuple[str, str]]:

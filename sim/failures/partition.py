@@ -12,14 +12,16 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
-from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
+from pydantic import Field, ValidationInfo
 
 from sim.failures.form import RandomFaultForm, Strike
 from sim.failures.impairment import Impairment, between, one_way
 from sim.failures.system import Group, System
-from sim.failures.targets import GroupField, read_groups
+from sim.failures.targets import GROUPS_SCHEMA, GroupField, read_groups
 from sim.forms import Form, MistakeError, show
-from sim.forms.base import read_as, schema_of
+from sim.forms.base import read_as
+from sim.forms.fields import read_by, require
+from sim.forms.schemas import any_of
 
 if TYPE_CHECKING:
     from sim.failures.dice import Dice, Places
@@ -40,8 +42,8 @@ class OneWayForm(Form):
 
     shape = "a mapping such as {from: {zone: a}, to: {zone: b}}"
 
-    from_: GroupField = Field(alias="from", examples=["{zone: a}"])
-    to: GroupField = Field(examples=["{zone: b}"])
+    from_: GroupField = require("whose messages are lost", "{zone: a}", alias="from")
+    to: GroupField = require("who does not get them", "{zone: b}")
 
 
 def _read_parts(value: Any, info: ValidationInfo) -> tuple[Group, ...] | OneWayForm:
@@ -54,7 +56,9 @@ def _read_parts(value: Any, info: ValidationInfo) -> tuple[Group, ...] | OneWayF
     raise MistakeError(f"{text}, or for one direction; write e.g. {{from: {{zone: a}}, to: {{zone: b}}}}")
 
 
-Parts = Annotated[tuple[Group, ...] | OneWayForm, PlainValidator(_read_parts), WithJsonSchema(schema_of("Partition"))]
+Parts = Annotated[
+    tuple[Group, ...] | OneWayForm, *read_by(_read_parts, any_of(GROUPS_SCHEMA, OneWayForm.schema_part()))
+]
 
 
 class PartitionForm(RandomFaultForm):

@@ -6,15 +6,15 @@ from abc import abstractmethod
 from collections.abc import Callable, Mapping
 from typing import Annotated, Any, ClassVar
 
-from pydantic import PlainValidator, WithJsonSchema
-
 from sim.failures.form import TargetsForm
 from sim.failures.leader import AtLeader
 from sim.failures.system import AREAS, GROUP_KINDS, Group, GroupName, LeaderName, System, TargetName
 from sim.forms import MistakeError, inside, show
-from sim.forms.base import not_one, read_each, schema_of
-from sim.forms.fields import read_identifier
-from sim.forms.names import read_vertex
+from sim.forms.base import not_one, read_each
+from sim.forms.fields import read_by, read_identifier
+from sim.forms.names import VERTEX_SCHEMA, read_vertex
+from sim.forms.parameters import IDENTIFIER_SCHEMA
+from sim.forms.schemas import Schema, any_of, list_schema, one_key, one_or_several, part
 from sim.model import Fault, TargetKind
 from sim.words import listed
 
@@ -90,17 +90,25 @@ def read_groups(value: Any) -> tuple[Group, ...]:
     return tuple(read_each(value, read_group))
 
 
-def field_of(read: Callable[[Any], Any], schema: str) -> Any:
-    return (PlainValidator(read), WithJsonSchema(schema_of(schema)))
+def _targets_field(name: str, *kinds: str) -> Any:
+    one = any_of(IDENTIFIER_SCHEMA, one_key(dict.fromkeys((*kinds, "leader"), IDENTIFIER_SCHEMA)))
+    return read_by(list_of(_read_target, "node or instance"), part(name, lambda: one_or_several(one)))
 
 
-_read_targets = list_of(_read_target, "node or instance")
-TargetsField = Annotated[tuple[TargetName | LeaderName, ...], *field_of(_read_targets, "Targets")]
-NodesField = Annotated[tuple[TargetName | LeaderName, ...], *field_of(_read_targets, "Nodes")]
-InstancesField = Annotated[tuple[TargetName | LeaderName, ...], *field_of(_read_targets, "Instances")]
-AreasField = Annotated[tuple[GroupName, ...], *field_of(_read_areas, "Areas")]
-GroupField = Annotated[Group, *field_of(read_group, "Group")]
-GroupsField = Annotated[tuple[Group, ...], *field_of(read_groups, "Groups")]
+def _group_schema() -> Schema:
+    names = {str(of): one_or_several(VERTEX_SCHEMA if of == "vertex" else IDENTIFIER_SCHEMA) for of in GROUP_KINDS}
+    return any_of(one_key(names), list_schema(_GROUP))
+
+
+_GROUP = part("Group", _group_schema)
+_AREAS = one_or_several(one_key(dict.fromkeys(AREAS, IDENTIFIER_SCHEMA)))
+GROUPS_SCHEMA = list_schema(_GROUP, minItems=2, maxItems=MOST_GROUPS)
+TargetsField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Targets", "node", "instance")]
+NodesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Nodes", "node")]
+InstancesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Instances", "instance")]
+AreasField = Annotated[tuple[GroupName, ...], *read_by(_read_areas, _AREAS)]
+GroupField = Annotated[Group, *read_by(read_group, _GROUP)]
+GroupsField = Annotated[tuple[Group, ...], *read_by(read_groups, GROUPS_SCHEMA)]
 
 
 class MachinesForm(TargetsForm):

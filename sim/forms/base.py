@@ -10,6 +10,7 @@ from __future__ import annotations
 import difflib
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from functools import cache
 from typing import Any, ClassVar, Self, TypeVar
 
 from pydantic import (
@@ -26,6 +27,7 @@ from pydantic_core import ErrorDetails
 
 from sim.errors import Location as Location
 from sim.errors import Mistake as Mistake
+from sim.forms.schemas import Schema, schema_of
 from sim.forms.spellings import note
 from sim.readings import meant
 from sim.words import listed
@@ -37,15 +39,8 @@ MOST_COMPARED = 500
 MOST_LISTED = 20
 """Of more names than these, a sentence lists those that are most like the given one."""
 _Item = TypeVar("_Item")
-
-
-ONLY_PATCHES = "x-only-patches"
-"""Marks a rule of a form that a file may break with a note. Patches go by it."""
-
-
-def schema_of(name: str) -> dict[str, Any]:
-    """A place for a part of the JSON schema that `sim.scenario.schema` fills in, when all registries are full."""
-    return {"x-schema-of": name}
+FORMS: dict[str, type[Form]] = {}
+"""Those that the schema refers to by name."""
 
 
 class MistakeError(ValueError):
@@ -74,7 +69,7 @@ class MistakesError(ValueError):
 
 
 class Form(BaseModel):
-    """A mapping of the language. Subclasses declare the keys; `examples` of a field complete its sentences."""
+    """A mapping of the language. Subclasses declare the keys (`sim.forms.fields.declare`)."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, arbitrary_types_allowed=True, defer_build=True)
     """Validators are built when first used: most files use few of the forms."""
@@ -93,9 +88,15 @@ class Form(BaseModel):
     """What to write instead of keys that other tools have."""
 
     @classmethod
+    def schema_part(cls, *, shorthand: bool = True) -> Schema:
+        """A reference to its part of the JSON schema; without `shorthand`, to the mapping alone."""
+        FORMS[cls.__name__] = cls
+        return schema_of(cls.__name__ if shorthand or cls.shorthand is None else f"{cls.__name__}.mapping")
+
+    @classmethod
     def names(cls) -> dict[str, tuple[str, ...]]:
         """The keys, each with its other names."""
-        return {key: tuple(other for other, of in cls.also.items() if of == key) for key in _keys_of(cls)}
+        return {key: tuple(other for other, of in cls.also.items() if of == key) for key in keys_of(cls)}
 
     @classmethod
     def place_of(cls, key: str) -> str:
@@ -314,23 +315,23 @@ def _mistakes_of(cls: type[Form], error: ValidationError, given: Mapping[str, An
         elif detail["type"] == "missing" and (key in given or _is_misspelt(cls, key, given)):
             continue  # it is there, without a value or misspelt
         elif detail["type"] == "missing":
-            yield Mistake((key,), f"the key {key} is missing{_advice(cls, key)}", _remedy(cls, key))
+            yield Mistake((key,), f"the key {key} is missing{_advice(cls, key)}", example_of(cls, key))
         elif detail["type"] == "extra_forbidden":
             yield Mistake(location, _unknown_key(cls, key, given))
         else:
-            yield Mistake(location, _sentence(cls, detail, inner), _remedy(cls, key) if len(location) == 1 else "")
+            yield Mistake(location, _sentence(cls, detail, inner), example_of(cls, key) if len(location) == 1 else "")
 
 
 def _is_misspelt(cls: type[Form], missing: str, given: Iterable[str]) -> bool:
     """Is there an unknown key that may stand for the missing one?"""
-    keys = _keys_of(cls)
+    keys = keys_of(cls)
     return any(suggestion(key, keys) == suggestion(missing, keys) for key in given if key not in keys)
 
 
 def _without_value(cls: type[Form], keys: Iterable[str]) -> Iterator[Mistake]:
     for key in keys:
-        if key in _keys_of(cls):
-            yield Mistake((key,), f"got nothing; must have a value{_advice(cls, key)}", _remedy(cls, key))
+        if key in keys_of(cls):
+            yield Mistake((key,), f"got nothing; must have a value{_advice(cls, key)}", example_of(cls, key))
         else:
             yield Mistake((key,), _unknown_key(cls, key, {}))
 
@@ -338,7 +339,7 @@ def _without_value(cls: type[Form], keys: Iterable[str]) -> Iterator[Mistake]:
 def _sentence(cls: type[Form], detail: ErrorDetails, inner: Any) -> str:
     key = str(_location(detail)[0])
     if isinstance(inner, MistakeError):
-        return inner.advising(key, _remedy(cls, key))
+        return inner.advising(key, example_of(cls, key))
     ways = {"dict_type": "be a mapping", "list_type": "be a list", "too_short": "have at least one entry"}
     return f"got {show(detail['input'])}; must {ways.get(detail['type'], 'be something else')}{_advice(cls, key)}"
 
@@ -348,32 +349,35 @@ def _location(detail: ErrorDetails) -> Location:
     return tuple(part for part in detail["loc"] if part != "[key]")
 
 
-def _keys_of(cls: type[Form]) -> dict[str, FieldInfo]:
+@cache
+def keys_of(cls: type[Form]) -> dict[str, FieldInfo]:
+    """Its fields, by the keys that a file has for them."""
     return {info.alias or name: info for name, info in cls.model_fields.items()}
 
 
 def _way_to(cls: type[Form], key: str) -> list[str]:
     """The keys that lead to a key of a mapping further in."""
-    forms = {name: info.annotation for name, info in _keys_of(cls).items()}
+    forms = {name: info.annotation for name, info in keys_of(cls).items()}
     below = {name: form for name, form in forms.items() if isinstance(form, type) and issubclass(form, Form)}
-    near = [[name, key] for name, form in below.items() if key in _keys_of(form)]
+    near = [[name, key] for name, form in below.items() if key in keys_of(form)]
     far = ([name, *way] for name, form in below.items() if (way := _way_to(form, key)))
     return near[0] if near else next(far, [])
 
 
 def _advice(cls: type[Form], key: str) -> str:
-    sample = _remedy(cls, key)
+    sample = example_of(cls, key)
     return f"; write e.g. {key}: {sample}" if sample else ""
 
 
-def _remedy(cls: type[Form], key: str) -> str:
-    info = _keys_of(cls).get(key)
+def example_of(cls: type[Form], key: str) -> str:
+    """A valid value of a key, as one writes it."""
+    info = keys_of(cls).get(key)
     example = info.examples[0] if info and info.examples else ""
     return show(example) if isinstance(example, bool) else str(example)
 
 
 def _unknown_key(cls: type[Form], key: str, given: Mapping[str, Any]) -> str:
-    keys = list(_keys_of(cls))
+    keys = list(keys_of(cls))
     if key in cls.later:
         return f"{key} is not supported yet; allowed here: {', '.join(keys)}; remove it"
     inner = [f"did you mean {outer}.{key}?" for outer, of in given.items() if isinstance(of, Mapping) and key in of]

@@ -9,12 +9,10 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated, Any
-
-from pydantic import PlainValidator, ValidationInfo, WithJsonSchema
 
 from sim.distributions import DISTRIBUTIONS, Declared, Distribution, Parameter, Percentiles
 from sim.errors import DsimError
@@ -26,13 +24,28 @@ from sim.forms.base import (
     inside,
     not_one,
     read_each,
-    schema_of,
     show,
     unknown,
     with_version,
 )
-from sim.forms.parameters import READERS, Reader, example, is_number, mapping_example, read_parameters, read_value
+from sim.forms.fields import field_of, folder_in, read_by
+from sim.forms.parameters import (
+    MEASURED,
+    READERS,
+    Reader,
+    can_read,
+    example,
+    is_number,
+    mapping_example,
+    parameters_schema,
+    pattern_schema,
+    quantity_pattern,
+    read_parameters,
+    read_value,
+    value_schema,
+)
 from sim.forms.scalar import folder_of, resolve_scalar
+from sim.forms.schemas import Schema, any_of, one_key, one_way_of, part
 from sim.forms.spellings import note, usual_of
 from sim.readings import plain
 from sim.traffic import ARRIVALS, KEYS, Arrivals, Keys
@@ -182,11 +195,13 @@ def _arguments(cls: type[Declared], text: str, argument: str) -> dict[str, Any]:
         parts = list(ends.groups())
     if all(equals and ", " not in value for _, equals, value in pairs):
         return {name.strip(): resolve_scalar(value.strip()) for name, _, value in pairs}
-    if "(" in argument or (cls.single is not None and (len(parts) == 1 or _reads(cls, {cls.single: argument}))):
+    if "(" in argument or (
+        cls.single is not None and (len(parts) == 1 or can_read(cls.parameters, {cls.single: argument}))
+    ):
         return {}
     values = [resolve_scalar(part.strip()) for part in parts]
     ways = [dict(zip(form.required, values, strict=False)) for form in cls.forms if len(form.required) == len(values)]
-    ways = [way for way in ways if _reads(cls, way)]
+    ways = [way for way in ways if can_read(cls.parameters, way)]
     if not ways and set(cls.parameters) == {"mean", "cv"} and len(values) == 2 and isinstance(values[1], str):
         return dict(_with_cv(cls, {"mean": values[0], "sd": values[1]}))
     if not ways:
@@ -207,14 +222,6 @@ def _arguments(cls: type[Declared], text: str, argument: str) -> dict[str, Any]:
 
 def _written(cls: type[Declared], given: Mapping[str, Any]) -> str:
     return f"{{{cls.name}: {{{', '.join(f'{name}: {value}' for name, value in given.items())}}}}}"
-
-
-def _reads(cls: type[Declared], given: Mapping[str, Any]) -> bool:
-    try:
-        read_parameters(cls.parameters, given, None)
-    except MistakesError:
-        return False
-    return True
 
 
 def _entry(family: Family, name: str) -> type[Declared]:
@@ -268,11 +275,39 @@ def _placed(cls: type[Declared], text: str) -> Mistake:
     return Mistake((parameter,) if parameter in cls.parameters else (), rest)
 
 
-def _reader(family: Family) -> Callable[[Any, ValidationInfo], Any]:
-    def read(value: Any, info: ValidationInfo) -> Any:
-        return read_declared(family, value, (info.context or {}).get("folder"))
+def _schema(family: Family) -> Schema:
+    calls = [call for name, cls in family.entries.items() if (call := _call_pattern(name, cls))]
+    lone = [quantity_pattern(_BOUND)] if family.lone else []
+    short = pattern_schema(f"(?:{'|'.join(calls + lone)})", f"one {family.noun} such as {family.example}")
+    nameless = [parameters_schema(family.nameless.parameters) | {"minProperties": 2}] if family.nameless else []
+    return any_of(short, one_key({name: _entry_schema(cls) for name, cls in family.entries.items()}), *nameless)
 
-    return read
+
+def _call_pattern(name: str, cls: type[Declared]) -> str:
+    """`exponential(8ms)`, where there is one parameter that can stand alone."""
+    if cls.single is None or cls.parameters[cls.single].is_list:
+        return ""
+    parameter = cls.parameters[cls.single]
+    inner = quantity_pattern(parameter) if parameter.kind in MEASURED else r"[^=]*[^=\s][^=]*"
+    return rf"{name}\s*\(\s*{inner}\s*\)"
+
+
+def _entry_schema(cls: type[Declared]) -> Schema:
+    """All parameters, with those of one form together; or the single one alone."""
+    mapping = parameters_schema(cls.parameters) | one_way_of(*cls.forms)
+    return any_of(mapping, value_schema(cls.parameters[cls.single])) if cls.single else mapping
+
+
+def _field(family: Family, name: str) -> Any:
+    schema = part(name, lambda: _schema(family))
+    return read_by(lambda value, info: read_declared(family, value, folder_in(info)), schema)
+
+
+def _read_distribution(rule: Parameter, value: Any, folder: Path | None) -> Any:
+    law = read_declared(DISTRIBUTION, value, folder)
+    if rule.above == 0.0 and law.mean() <= 0.0:
+        raise MistakeError("got a mean of 0s; must be above 0s")
+    return law
 
 
 _COUNT = Parameter("number", at_least=0.0)
@@ -307,12 +342,9 @@ READERS["buckets"] = Reader(
     lambda rule: {"type": "object", "additionalProperties": {"type": "number", "minimum": 0}, "minProperties": 2},
 )
 READERS["distribution"] = Reader(
-    DISTRIBUTION.example,
-    lambda rule, value, folder: read_declared(DISTRIBUTION, value, folder),
-    lambda rule: schema_of("Distribution"),
+    DISTRIBUTION.example, _read_distribution, lambda rule: part("Distribution", lambda: _schema(DISTRIBUTION))
 )
-DistributionField = Annotated[
-    Distribution, PlainValidator(_reader(DISTRIBUTION)), WithJsonSchema(schema_of("Distribution"))
-]
-KeysField = Annotated[Keys, PlainValidator(_reader(KEY)), WithJsonSchema(schema_of("Keys"))]
-ArrivalsField = Annotated[Arrivals, PlainValidator(_reader(ARRIVAL)), WithJsonSchema(schema_of("Arrivals"))]
+DistributionField = Annotated[Distribution, *field_of(Parameter("distribution"))]
+PositiveDistribution = Annotated[Distribution, *field_of(Parameter("distribution", above=0.0))]
+KeysField = Annotated[Keys, *_field(KEY, "Keys")]
+ArrivalsField = Annotated[Arrivals, *_field(ARRIVAL, "Arrivals")]

@@ -1,10 +1,17 @@
-"""The scalar types of the language, each a parameter (`sim.forms.parameters`) that forms may have as a field."""
+"""Keys of forms. One declaration gives a key its reader, its default, its schema, its sentences and its row in
+`docs/language.md`:
+
+    drain: DurationOrZero = declare("the longest wait at the end for requests that are still open", "30s", "30s")
+
+The type says how a value is read and what the schema allows; most types are a parameter (`sim.forms.parameters`).
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Callable
 from functools import partial
+from pathlib import Path
 from typing import Annotated, Any, Literal
 
 from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
@@ -12,8 +19,10 @@ from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 from sim.distributions import Parameter
 from sim.forms.base import MistakeError, show
 from sim.forms.parameters import IDENTIFIER, LARGEST_NUMBER, LONGEST_TIME_S, read_value, value_schema
+from sim.forms.schemas import Schema
 from sim.parameters import Settings, words
 
+LEFT_OUT = "x-left-out"
 LARGEST_SEED = 2**63 - 1
 MOST_LOAD = 1000.0
 DURATION_OR_ZERO = Parameter("duration", at_least=0.0)
@@ -22,13 +31,36 @@ _REFERENCE = re.compile(rf"{IDENTIFIER.pattern}(\.{IDENTIFIER.pattern})?")
 PROBABILITY = Parameter("percentage", at_least=0.0, at_most=1.0)
 
 
+def declare(meaning: str, example: Any, default: Any = None, *, left_out: str = "", alias: str | None = None) -> Any:
+    """A key that may be left out.
+
+    `meaning` is one sentence, for editors and documents. Sentences about mistakes offer the `example`. Both it and the
+    `default` are written as in a file; a default that is no word or integer is taken as it is. `left_out` says in words
+    what holds without the key, where the default does not. `alias` is the key, if it cannot be the field's name.
+    """
+    is_written = isinstance(default, str | int) and default != ""
+    told: dict[str, Any] = {"description": meaning, "examples": [example], "json_schema_extra": {LEFT_OUT: left_out}}
+    return Field(default, alias=alias, validate_default=is_written, **told)
+
+
+def require(meaning: str, example: Any, *, alias: str | None = None) -> Any:
+    """A key that has to be there."""
+    return declare(meaning, example, ..., alias=alias)
+
+
+def read_by(read: Callable[..., Any], schema: Schema) -> Any:
+    """What stands beside the type of a field. `read` takes the value, and pydantic's `info` if it wants that."""
+    return (PlainValidator(read), WithJsonSchema(schema))
+
+
+def folder_in(info: ValidationInfo) -> Path | None:
+    """What the names of files are relative to."""
+    return (info.context or {}).get("folder")
+
+
 def field_of(rule: Parameter) -> Any:
-    """What stands beside the type in the annotation of a field."""
-
-    def read(value: Any, info: ValidationInfo) -> Any:
-        return read_value(rule, value, (info.context or {}).get("folder"))
-
-    return (PlainValidator(read), WithJsonSchema(value_schema(rule)))
+    """`read_by` for a parameter."""
+    return read_by(lambda value, info: read_value(rule, value, folder_in(info)), value_schema(rule))
 
 
 def count_field(least: int, most: int | None = None) -> Any:
@@ -80,7 +112,7 @@ def _read_function(value: Any) -> str:
 
 
 REFERENCE_SCHEMA = {"type": "string", "pattern": f"^{_REFERENCE.pattern}$"}
-Reference = Annotated[str, PlainValidator(read_reference), WithJsonSchema(REFERENCE_SCHEMA)]
+Reference = Annotated[str, *read_by(read_reference, REFERENCE_SCHEMA)]
 """A service, or one of its endpoints as `service.endpoint`."""
 NonEmpty = Field(min_length=1)
 """Beside the type of a list or a mapping."""
@@ -89,7 +121,7 @@ DurationOrZero = Annotated[float, *field_of(DURATION_OR_ZERO)]
 TimeoutField = Annotated[float | None, *field_of(Parameter("duration", above=0.0, words={"none": None}))]
 Size = Annotated[float, *field_of(Parameter("size", at_least=1.0, at_most=LARGEST_NUMBER))]
 BitRate = Annotated[float, *field_of(Parameter("bit_rate", at_least=1.0, at_most=LARGEST_NUMBER))]
-Offset = Annotated[float, PlainValidator(_read_offset), WithJsonSchema(value_schema(OFFSET))]
+Offset = Annotated[float, *read_by(_read_offset, value_schema(OFFSET))]
 Load = Annotated[float, *field_of(Parameter("percentage", above=0.0, at_most=MOST_LOAD))]
 Probability = Annotated[float, *field_of(PROBABILITY)]
 PositiveNumber = Annotated[float, *field_of(Parameter("number", above=0.0))]
@@ -100,11 +132,9 @@ Seed = Annotated[int, *count_field(0, LARGEST_SEED)]
 Flag = Annotated[bool, *field_of(Parameter("flag"))]
 Text = Annotated[str, *field_of(Parameter("text"))]
 Identifier = Annotated[str, *field_of(Parameter("name"))]
-FunctionName = Annotated[
-    str, PlainValidator(_read_function), WithJsonSchema({"type": "string", "pattern": r"^\w+:\w+$"})
-]
+FunctionName = Annotated[str, *read_by(_read_function, {"type": "string", "pattern": r"^\w+:\w+$"})]
 LABEL_SCHEMA = {"type": "string", "minLength": 1, "maxLength": 100}
-Label = Annotated[str, PlainValidator(read_label), WithJsonSchema(LABEL_SCHEMA)]
+Label = Annotated[str, *read_by(read_label, LABEL_SCHEMA)]
 Draw = Annotated[Literal["attempt", "request"], *choice_field("attempt", "request")]
 Rest = Annotated[Literal["continue", "cancel"], *choice_field("continue", "cancel")]
 OwnRegistry = Annotated[Literal["static"], *choice_field("static")]

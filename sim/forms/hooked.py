@@ -6,24 +6,24 @@ from collections.abc import Mapping
 from itertools import pairwise
 from typing import Any
 
-from pydantic import PlainValidator, ValidationInfo, WithJsonSchema
+from pydantic import ValidationInfo
 
 from sim.balancing import POLICIES
 from sim.filters import FILTERS
 from sim.forms.base import (
     MistakeError,
-    MistakesError,
     inside,
     other_names,
     read_each,
     read_named,
     rename_keys,
-    schema_of,
     show,
     unknown,
     with_version,
 )
-from sim.forms.parameters import mapping_example, read_parameters
+from sim.forms.fields import read_by
+from sim.forms.parameters import IDENTIFIER_SCHEMA, can_read, mapping_example, parameters_schema, read_parameters
+from sim.forms.schemas import Schema, also_alone, any_of, choices_schema, list_schema, one_key, only_one_of, part
 from sim.forms.spellings import is_none
 from sim.kernel.hooked import Hooked
 from sim.limits import LIMITS
@@ -61,11 +61,13 @@ def _completed(kinds: Mapping[str, type[Hooked]], value: Any, usual: str) -> str
             isinstance(of, Mapping | list) or with_version(key, kinds) in kinds for key, of in value.items()
         ):
             return ""
-        fitting = sorted((name for name, kind in kinds.items() if _reads(kind, value)), key=lambda name: name != usual)
+        fitting = sorted(
+            (name for name, kind in kinds.items() if can_read(kind.parameters, value)), key=lambda name: name != usual
+        )
         fitting = fitting or [name for name, kind in kinds.items() if value.keys() <= kind.parameters.keys()]
         keys = ", ".join(f"{key}: {show(of)}" for key, of in value.items())
         return f"{{{fitting[0].partition('@')[0]}: {{{keys}}}}}" if fitting else ""
-    needy = [name for name, kind in kinds.items() if any(rule.default is None for rule in kind.parameters.values())]
+    needy = [name for name, kind in kinds.items() if _required(kind)]
     found = ((name, with_lone(kinds[name], value)) for name in [*needy, *list(kinds)[:1]])
     return next((f"{{{name.partition('@')[0]}: {lone}}}" for name, lone in found if lone), "")
 
@@ -76,15 +78,7 @@ def with_lone(kind: type[Hooked], value: Any) -> str:
     is_number = isinstance(value, int | float | str) and str(value)[:1].isdigit()
     if rule is None or not (is_number or rule.kind == "delay"):
         return ""
-    return f"{{{key}: {value}}}" if _reads(kind, {key: value}) else ""
-
-
-def _reads(kind: type[Hooked], given: Mapping[str, Any]) -> bool:
-    try:
-        read_parameters(kind.parameters, given, None)
-    except MistakesError:
-        return False
-    return True
+    return f"{{{key}: {value}}}" if can_read(kind.parameters, {key: value}) else ""
 
 
 def sample(kinds: Mapping[str, type[Hooked]], name: str) -> str:
@@ -100,10 +94,10 @@ def use_field(kinds: Mapping[str, type[Hooked]], noun: str) -> Any:
     def read(value: Any, info: ValidationInfo) -> Use | None:
         return None if is_none(value) else Use(*read_use(kinds, noun, value, info))
 
-    return (PlainValidator(read), WithJsonSchema(schema_of(noun.capitalize())))
+    return read_by(read, part(noun.capitalize(), lambda: any_of(choices_schema("none"), uses_schema(kinds))))
 
 
-def uses_field(kinds: Mapping[str, type[Hooked]], noun: str, schema: str) -> Any:
+def uses_field(kinds: Mapping[str, type[Hooked]], noun: str) -> Any:
     """The same where it may also be a list of them."""
 
     def read(value: Any, info: ValidationInfo) -> tuple[Use, ...]:
@@ -115,7 +109,31 @@ def uses_field(kinds: Mapping[str, type[Hooked]], noun: str, schema: str) -> Any
             return (Use(*read_use(kinds, noun, value, info)),)
         return tuple(Use(*use) for use in read_each(value, lambda item: read_use(kinds, noun, item, info)))
 
-    return (PlainValidator(read), WithJsonSchema(schema_of(schema)))
+    def schema() -> Schema:
+        return any_of(choices_schema("none"), uses_schema(kinds), list_schema(uses_schema(kinds)))
+
+    return read_by(read, part(f"{noun.capitalize()}s", schema))
+
+
+def uses_schema(kinds: Mapping[str, type[Hooked]]) -> Schema:
+    """Known classes in full, with their version or without; any other name may be a plugin's."""
+    kinds = also_alone(kinds)
+    another = {"pattern": IDENTIFIER_SCHEMA["pattern"], "not": choices_schema(*kinds)}
+    return any_of(
+        choices_schema(*(name for name, kind in kinds.items() if not _required(kind))),
+        {"type": "string", **another},
+        one_key({name: keys_schema(kind) for name, kind in kinds.items()}),
+        {**one_key({}), "propertyNames": another, "additionalProperties": {"type": "object"}},
+    )
+
+
+def keys_schema(kind: type[Hooked]) -> Schema:
+    """Its parameters, with those of which it takes one."""
+    return parameters_schema(kind.parameters, _required(kind)) | (only_one_of(*kind.one_of) if kind.one_of else {})
+
+
+def _required(kind: type[Hooked]) -> list[str]:
+    return [key for key, rule in kind.parameters.items() if rule.default is None]
 
 
 def read_keys(
@@ -134,7 +152,7 @@ def read_keys(
         raise MistakeError(text if way in text else f"{text} ({way})")
     parameters, written = kinds[name].parameters, canonical(kinds, name)
     rename_keys(given, other_names(parameters))
-    missing = [key for key, rule in parameters.items() if rule.default is None and key not in given]
+    missing = [key for key in _required(kinds[name]) if key not in given]
     is_short = name != noun and len(parameters) < 4
     values = read_parameters(parameters, given, context.get("folder"), written if is_short else "")
     ways = kinds[name].one_of

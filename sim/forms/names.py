@@ -1,16 +1,16 @@
-"""Names of places: zones, groups of nodes, vertices of a graph."""
+"""Names of places: zones, groups of nodes, vertices of a graph, and the ends of a link."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Annotated, Any
-
-from pydantic import PlainValidator, WithJsonSchema
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Annotated, Any, ClassVar
 
 from sim.distributions import Parameter
-from sim.forms.base import MistakeError, inside
-from sim.forms.fields import LABEL_SCHEMA, field_of, read_identifier, read_label
+from sim.forms.base import Form, Location, Mistake, MistakeError, inside
+from sim.forms.fields import LABEL_SCHEMA, field_of, read_by, read_identifier, read_label
 from sim.forms.parameters import IDENTIFIER_SCHEMA, READERS, Reader
+from sim.forms.schemas import one_or_several, one_way_of
+from sim.words import listed
 
 
 def _names(value: Any, read: Any) -> tuple[str, ...]:
@@ -34,10 +34,6 @@ def read_vertex(value: Any) -> str:
     return read_label(str(value) if number else value)
 
 
-def one_or_several(schema: dict[str, Any]) -> dict[str, Any]:
-    return {"anyOf": [schema, {"type": "array", "items": schema, "minItems": 1, "uniqueItems": True}]}
-
-
 VERTEX_SCHEMA = {"anyOf": [LABEL_SCHEMA, {"type": "integer"}]}
 READERS["names"] = Reader(
     "[a, b]",
@@ -45,18 +41,39 @@ READERS["names"] = Reader(
     lambda rule: one_or_several(IDENTIFIER_SCHEMA),
 )
 Names = Annotated[tuple[str, ...], *field_of(Parameter("names"))]
-Vertex = Annotated[str, PlainValidator(read_vertex), WithJsonSchema(VERTEX_SCHEMA)]
-Vertices = Annotated[
-    tuple[str, ...],
-    PlainValidator(lambda value: _names(value, read_vertex)),
-    WithJsonSchema(one_or_several(VERTEX_SCHEMA)),
-]
+Vertex = Annotated[str, *read_by(read_vertex, VERTEX_SCHEMA)]
+Vertices = Annotated[tuple[str, ...], *read_by(lambda value: _names(value, read_vertex), one_or_several(VERTEX_SCHEMA))]
 
 
-def directions(pair: Sequence[str] | None, sender: str | None, receiver: str | None) -> tuple[tuple[str, str], ...]:
-    """Of a link that is given by both its ends, or from one to the other: (sender, receiver) each."""
-    if pair is not None:
-        return (pair[0], pair[1]), (pair[1], pair[0])
-    assert sender is not None
-    assert receiver is not None
-    return ((sender, receiver),)
+def ends_rules(both: str) -> Sequence[Mapping[str, Any]]:
+    """The `rules` of an `EndsForm`."""
+    two = {"properties": {both: {"type": "array", "minItems": 2, "maxItems": 2}}}
+    return one_way_of(((both,), ()), (("from", "to"), ())), two
+
+
+class EndsForm(Form):
+    """Names a link: both ways with a pair of names under the key `both`, one way with `from` and `to`."""
+
+    both: ClassVar[str] = "between"
+    ends_are: ClassVar[str]
+    """What sentences call them."""
+
+    def problems(self) -> Iterator[Mistake]:
+        yield from super().problems()
+        pair, given = getattr(self, self.both), [key for key in self.given if key in (self.both, "from", "to")]
+        if set(given) not in ({self.both}, {"from", "to"}):
+            ways = f"{self.both}: [a, b] for both ways, or from: a and to: b for one way"
+            yield Mistake((), f"got {listed(given) or f'no {self.ends_are}'}; must have {ways}")
+        if pair is not None and len(pair) != 2:
+            text = f"got {listed(pair)}; must be two {self.ends_are}; write e.g. {self.both}: [a, b]"
+            yield Mistake((self.both,), text)
+
+    def pairs(self: Any) -> tuple[tuple[str, str], ...]:
+        """(sender, receiver) of each direction."""
+        pair = getattr(self, self.both)
+        return ((self.from_, self.to),) if pair is None else (pair, pair[::-1])
+
+    def location_of(self: Any, end: str) -> Location:
+        """Where an end is named."""
+        pair = getattr(self, self.both)
+        return ("from" if end == self.from_ else "to",) if pair is None else (self.both, pair.index(end))

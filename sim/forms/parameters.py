@@ -23,6 +23,7 @@ from sim.forms.base import (
     with_version,
 )
 from sim.forms.named_files import named_file
+from sim.forms.schemas import Schema, any_of, choices_schema, list_schema, part, some_of
 from sim.forms.spellings import is_none, is_noting, note
 from sim.model import CONNECT_TIMEOUT, RETRIED
 from sim.parameters import Settings, plain_limit, words
@@ -36,7 +37,6 @@ IDENTIFIER = re.compile(f"(?:[0-9][0-9_-]*)?[{_LETTER}][{_LETTER}0-9-]*")
 LONGEST_TIME_S = 1e9
 LARGEST_COUNT = 10**9
 LARGEST_NUMBER = 1e15
-Schema = dict[str, Any]
 _Settings = TypeVar("_Settings", bound=Settings)
 Sign = Literal["any", "zero or above", "above zero"]
 
@@ -124,6 +124,14 @@ def read_value(rule: Parameter, value: Any, folder: Path | None = None) -> Any:
         raise MistakeError(f"{error.text}, or {listed(rule.words, 'or')}{hint}") from None
 
 
+def can_read(parameters: Mapping[str, Parameter], given: Mapping[str, Any]) -> bool:
+    try:
+        read_parameters(parameters, given, None)
+    except MistakesError:
+        return False
+    return True
+
+
 def example(rule: Parameter) -> str:
     """A valid value, as one writes it: the default, if there is one."""
     if rule.of is not None:
@@ -149,8 +157,8 @@ def value_schema(rule: Parameter) -> Schema:
     """JSON schema of one value."""
     schema = READERS[rule.item_kind].schema(rule)
     if rule.is_list:
-        schema = {"type": "array", "items": schema, "minItems": 1}
-    return {"anyOf": [choices_schema(*rule.words), schema]} if rule.words and rule.kind != "word" else schema
+        schema = list_schema(schema)
+    return any_of(choices_schema(*rule.words), schema) if rule.words and rule.kind != "word" else schema
 
 
 def parameters_schema(parameters: Mapping[str, Parameter], required: Iterable[str] = ()) -> Schema:
@@ -173,7 +181,8 @@ _PERCENTAGE = r"\+?(?:0*(?:100(?:\.0*)?|[0-9]{1,2}(?:[.,][0-9]*)?)|\.[0-9]+|[0-9
 def quantity_pattern(rule: Parameter) -> str:
     """A regular expression, without anchors, for a number with its unit, if it has one."""
     if rule.kind == "percentage" and rule.at_most == 1.0:
-        return f"(?:{_PERCENTAGE}|{MEASURES['percentage'].other})"
+        not_zero = "(?![0.]+%)" if rule.above == 0.0 else ""
+        return f"{not_zero}(?:{_PERCENTAGE}|{MEASURES['percentage'].other})"
     if rule.kind == "integer":
         return rf"{_SIGNS[_sign(rule)]}{_NUMBER}\s*[{''.join(PREFIXES)}]?"
     measure = MEASURED.get(rule.item_kind, MEASURES["percentage"])
@@ -233,10 +242,6 @@ def _within(
 
 
 # Other values ---------------------------------------------------------------------------------------------------------
-
-
-def choices_schema(*allowed: str) -> Schema:
-    return {"enum": list(allowed)}
 
 
 _MEASURES_OF = {"ratio": (NUMBER, MEASURES["percentage"]), "cores": (CORES,)}
@@ -375,13 +380,23 @@ def _named(rule: Parameter, value: Any, folder: Path | None) -> dict[str, Any]:
 
 
 def settings_schema(cls: type[Settings]) -> Schema:
-    ways = {"allOf": [{"anyOf": [{"required": [key]} for key in cls.some_of]}]} if cls.some_of else {}
+    ways = {"allOf": [some_of(*cls.some_of)]} if cls.some_of else {}
     return parameters_schema(cls.parameters, cls.required()) | ways
+
+
+def settings_part(cls: type[Settings]) -> Schema:
+    """A reference to the keys of a class that has several names."""
+    return part(cls.__name__, lambda: settings_schema(cls))
 
 
 def _number_schema(rule: Parameter, most: float | None = None) -> Schema:
     highest = most if rule.at_most is None else rule.at_most
-    limits = {"exclusiveMinimum": rule.above, "minimum": rule.at_least, "maximum": highest}
+    limits = {
+        "exclusiveMinimum": rule.above,
+        "minimum": rule.at_least,
+        "maximum": highest,
+        "exclusiveMaximum": rule.below,
+    }
     kind = "integer" if rule.kind == "integer" else "number"
     known = {key: limit for key, limit in limits.items() if limit is not None}
     return {"type": [kind, "string"], "pattern": rf"^\s*{NUMBER.other}$", **known}
@@ -427,7 +442,7 @@ READERS: dict[str, Reader] = {
         kind: Reader(
             "[timeout, refused]",
             _outcomes,
-            lambda rule: {"type": "array", "items": choices_schema(*FAILURES[rule.kind]), "minItems": 1},
+            lambda rule: list_schema(choices_schema(*FAILURES[rule.kind])),
             lambda outcomes: f"[{', '.join(outcomes)}]",
         )
         for kind in FAILURES

@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any, NamedTuple
 
-from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema, create_model
+from pydantic import ValidationInfo, create_model
 
 from sim.balancing import POLICIES
 from sim.clients import Tcp
@@ -24,27 +24,25 @@ from sim.forms.base import (
     read_as,
     read_each,
     read_named,
-    schema_of,
     show,
     suggestion,
     unknown,
     with_version,
 )
-from sim.forms.fields import Probability, Reference, TimeoutField, choice_field
-from sim.forms.health import HealthField
-from sim.forms.hooked import read_keys, read_use, refuse_unnamed, sample, with_lone
+from sim.forms.clients import HealthField, TransportField
+from sim.forms.fields import Probability, Reference, TimeoutField, choice_field, declare, read_by, require
+from sim.forms.hooked import keys_schema, read_keys, read_use, refuse_unnamed, sample, uses_schema, with_lone
 from sim.forms.parameters import (
     READERS,
     Reader,
-    choices_schema,
     mapping_example,
     parameters_schema,
     read_parameters,
     read_value,
     value_schema,
 )
+from sim.forms.schemas import Schema, any_of, choices_schema, one_key, part
 from sim.forms.spellings import is_none
-from sim.forms.transport import TransportField
 from sim.model import Balance, CallPolicy, Retry, Transport, Use
 from sim.units import format_duration
 from sim.words import listed
@@ -53,12 +51,13 @@ DEFAULT_BALANCE = "round_robin"
 BACKOFF = {key: Retry.parameters[key] for key in ("initial", "factor", "max", "jitter")}
 RETRY = {
     "attempts": replace(Retry.parameters["attempts"], also=("max attempts", "tries")),
-    "backoff": Parameter("backoff", "how long it waits before each", item=BACKOFF),
+    "backoff": Parameter("backoff", "how long it waits before each retry", item=BACKOFF),
     "on": replace(Retry.parameters["on"], also=("retry on",)),
     "server": Retry.parameters["server"],
     "budget": Parameter("budget", "how many retries the client may make", words={"none": ()}),
 }
 """As a file has them."""
+NONE = choices_schema("none")
 PERCENTILE_SCHEMA = {"type": "string", "pattern": r"^p[0-9]{1,2}(\.[0-9]+)?$"}
 DECORRELATED_FACTOR = 3.0
 """The factor of decorrelated jitter where a file has none (Brooker 2015)."""
@@ -89,10 +88,10 @@ def _read_delay(rule: Parameter, value: Any, folder: Path | None) -> float:
 READERS["delay"] = Reader(
     "10ms",
     _read_delay,
-    lambda rule: {"anyOf": [value_schema(replace(rule, kind="duration")), PERCENTILE_SCHEMA]},
+    lambda rule: any_of(value_schema(replace(rule, kind="duration")), PERCENTILE_SCHEMA),
     format_duration,
 )
-READERS["budget"] = Reader("envoy", _read_budget, lambda _: schema_of("Budget"))
+READERS["budget"] = Reader("envoy", _read_budget, lambda _: part("Budget", lambda: uses_schema(FILTERS["budget"])))
 
 
 def is_named(value: Any, keys: Mapping[str, Any]) -> bool:
@@ -115,8 +114,8 @@ def _read_backoff(rule: Parameter, value: Any, folder: Path | None) -> dict[str,
     return {"initial": wait_s, "factor": 1.0, "max": wait_s, "jitter": "none"}
 
 
-def _backoff_schema(rule: Parameter) -> dict[str, Any]:
-    return {"anyOf": [choices_schema("none"), value_schema(rule.item["initial"]), parameters_schema(rule.item)]}
+def _backoff_schema(rule: Parameter) -> Schema:
+    return any_of(NONE, value_schema(rule.item["initial"]), parameters_schema(rule.item))
 
 
 READERS["backoff"] = Reader("", _read_backoff, _backoff_schema)
@@ -154,7 +153,9 @@ def _read_keys(value: Mapping[str, Any]) -> dict[str, Any]:
     return backoff | given
 
 
-RetryField = Annotated[dict[str, Any] | None, PlainValidator(_read_retry), WithJsonSchema(schema_of("Retry"))]
+def _retry_schema() -> Schema:
+    keys = parameters_schema(RETRY)
+    return any_of(choices_schema("none", *CLIENTS), one_key(dict.fromkeys(CLIENTS, keys)), keys)
 
 
 def read_balance(value: Any, info: ValidationInfo) -> Balance:
@@ -163,6 +164,17 @@ def read_balance(value: Any, info: ValidationInfo) -> Balance:
 
 NOUNS = {"eject": "server ejection", "stick": "kind of sticky session"}
 """What sentences call the filters of a stage whose key is a verb."""
+MEANINGS = {
+    "cache": "keeps answers, so that calls need not be made",
+    "hedge": "sends copies of a slow request; not together with `retry`",
+    "breaker": "fails calls at once after too many have failed",
+    "eject": "leaves out single servers that fail",
+    "locality": "prefers instances that are near",
+    "subset": "the caller uses only some of the instances",
+    "stick": "requests with the same `key` stay at one instance",
+    "limit": "how much the caller may ask for at once",
+}
+"""Of the keys that filters make."""
 
 
 def _reader(stage: str) -> Callable[[Any, ValidationInfo], tuple[Use, ...]]:
@@ -199,16 +211,18 @@ def example_of(stage: str) -> str:
     return mapping_example(dict([first]))
 
 
-def schema_name(stage: str) -> str:
-    """Where the schema has what a stage's key may say. Services have a `limit` too."""
-    return "CallLimit" if stage == "limit" else stage.capitalize()
+def _stage_schema(stage: str) -> Schema:
+    """The filter of a stage: named, unless it is the only one."""
+    kinds = FILTERS[stage]
+    others = {name: kind for name, kind in kinds.items() if name != stage}
+    alone = [keys_schema(kinds[stage])] if stage in kinds else []
+    return any_of(NONE, *alone, *([uses_schema(others)] if others else []))
 
 
 def _field(stage: str) -> Any:
-    schema = WithJsonSchema(schema_of(schema_name(stage)))
-    return Annotated[tuple[Use, ...] | None, PlainValidator(_reader(stage)), schema], Field(
-        None, examples=[example_of(stage)]
-    )
+    schema = part(stage.capitalize(), lambda: _stage_schema(stage))
+    meaning = MEANINGS.get(stage) or listed(FILTERS[stage], "or")
+    return Annotated[tuple[Use, ...] | None, *read_by(_reader(stage), schema)], declare(meaning, example_of(stage))
 
 
 STAGES = tuple(stage for stage, kinds in FILTERS.items() if kinds and stage not in ("retry", "budget"))
@@ -233,24 +247,22 @@ def _read_filters(value: Any, info: ValidationInfo) -> tuple[Use, ...]:
     return tuple(Use(*use) for use in read_each(value, lambda item: read_use(FILTERS["filters"], "filter", item, info)))
 
 
-BalanceField = Annotated[Balance, PlainValidator(read_balance), WithJsonSchema(schema_of("Balance"))]
-
-
-FiltersField = Annotated[tuple[Use, ...] | None, PlainValidator(_read_filters), WithJsonSchema(schema_of("Filters"))]
-
-
 class MirrorForm(Form):
     shape = "a mapping such as {to: next_api, share: 10%}"
 
-    to: Reference = Field(examples=["next_api"])
-    share: Probability = Field(1.0, examples=["10%"])
+    to: Reference = require("the endpoint that gets the copies", "next_api")
+    share: Probability = declare("of the calls", "10%", "100%")
 
 
 def _read_mirror(value: Any, info: ValidationInfo) -> MirrorForm | None:
     return None if is_none(value) else read_as(MirrorForm, value, info.context)
 
 
-MirrorField = Annotated[MirrorForm | None, PlainValidator(_read_mirror), WithJsonSchema(schema_of("Mirror"))]
+_FILTERS = part("Filters", lambda: any_of(NONE, {"type": "array", "items": uses_schema(FILTERS["filters"])}))
+BalanceField = Annotated[Balance, *read_by(read_balance, part("Balance", lambda: uses_schema(POLICIES)))]
+MirrorField = Annotated[MirrorForm | None, *read_by(_read_mirror, any_of(NONE, MirrorForm.schema_part()))]
+RetryField = Annotated[dict[str, Any] | None, *read_by(_read_retry, part("Retry", _retry_schema))]
+FiltersField = Annotated[tuple[Use, ...] | None, *read_by(_read_filters, _FILTERS)]
 
 
 class CallPolicyForm(create_model("StagesForm", __base__=Form, **{stage: _field(stage) for stage in STAGES})):  # type: ignore
@@ -258,16 +270,22 @@ class CallPolicyForm(create_model("StagesForm", __base__=Form, **{stage: _field(
 
     shape = "a mapping such as {balance: power_of_two, timeout: 250ms}"
 
-    balance: BalanceField | None = Field(None, examples=["power_of_two"])
-    mirror: MirrorField = Field(None, examples=["{to: next_api, share: 10%}"])
-    balance_by: Annotated[str | None, *choice_field("request", "connection")] = Field(None, examples=["connection"])
-    timeout: TimeoutField = Field(None, examples=["250ms"])
-    deadline: TimeoutField = Field(None, examples=["1s"])
-    on_timeout: Annotated[str | None, *choice_field("abandon", "cancel")] = Field(None, examples=["cancel"])
-    retry: RetryField = Field(None, examples=["{attempts: 3}"])
-    transport: TransportField | None = Field(None, examples=["tcp"])
-    health: HealthField = Field(None, examples=["haproxy@2.6"])
-    filters: FiltersField = Field(None, examples=["[my_filter]"])
+    balance: BalanceField | None = declare(
+        "which instance gets the next request", "power_of_two", left_out=f"`{DEFAULT_BALANCE}`"
+    )
+    mirror: MirrorField = declare("copies of calls go to another endpoint too", "{to: next_api, share: 10%}")
+    balance_by: Annotated[str | None, *choice_field("request", "connection")] = declare(
+        "whether a server is picked for each `request`, or for each `connection`", "connection", left_out="`request`"
+    )
+    timeout: TimeoutField = declare("of one attempt", "250ms")
+    deadline: TimeoutField = declare("of the call with all its attempts, and of all calls made for it", "1s")
+    on_timeout: Annotated[str | None, *choice_field("abandon", "cancel")] = declare(
+        "what follows a timeout or a passed deadline", "cancel", left_out="`abandon`"
+    )
+    retry: RetryField = declare("repeats attempts that failed", "{attempts: 3}")
+    transport: TransportField | None = declare("how messages travel", "tcp", left_out="the network's")
+    health: HealthField = declare("how the caller probes the instances that it calls", "haproxy@2.6")
+    filters: FiltersField = declare("your own filters, the outermost first", "[my_filter]")
 
 
 class Lost(NamedTuple):

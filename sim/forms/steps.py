@@ -9,10 +9,12 @@ from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, ClassVar, Protocol
 
-from pydantic import PlainValidator, ValidationInfo, WithJsonSchema
+from pydantic import ValidationInfo
 
-from sim.forms.base import Form, MistakeError, read_as, read_each, rename_keys, schema_of, show, unknown
+from sim.forms.base import Form, MistakeError, example_of, read_as, read_each, rename_keys, show, unknown
+from sim.forms.fields import read_by
 from sim.forms.policy import CallPolicyForm
+from sim.forms.schemas import Schema, any_of, list_schema, part
 from sim.model import CallPolicy
 from sim.words import listed
 
@@ -80,7 +82,7 @@ def read_step(value: Any, info: ValidationInfo) -> StepForm:
         raise MistakeError(f"got {listed(named)} in one step; must be one kind a step; put a - in front of each")
     form = STEP_FORMS[named[0]]
     if form.is_handler:
-        example = f"endpoints: {{read: {{{named[0]}: {form.model_fields[named[0]].examples[0]}}}}}"  # type: ignore[index]
+        example = f"endpoints: {{read: {{{named[0]}: {example_of(form, named[0])}}}}}"
         raise MistakeError(f"got {named[0]} in a list of steps; must be the whole endpoint; write e.g. {example}")
     step = read_as(form, value, info.context)
     assert isinstance(step, StepForm)
@@ -105,9 +107,15 @@ def _read_branches(value: Any, info: ValidationInfo) -> tuple[tuple[StepForm, ..
     return tuple(read_each(value, branch))
 
 
-STEPS_SCHEMA = {"type": "array", "items": schema_of("Step")}
-BRANCHES_SCHEMA = {"type": "array", "items": {"anyOf": [schema_of("Step"), STEPS_SCHEMA]}, "minItems": 1}
+def kinds_schema(*, handlers: bool) -> list[Schema]:
+    """Of the kinds that are steps of a list, or of those that are a whole handler."""
+    return [form.schema_part(shorthand=False) for form in STEP_FORMS.values() if form.is_handler == handlers]
 
-Steps = Annotated[tuple[StepForm, ...], PlainValidator(read_steps), WithJsonSchema(STEPS_SCHEMA)]
-Branches = Annotated[tuple[tuple[StepForm, ...], ...], PlainValidator(_read_branches), WithJsonSchema(BRANCHES_SCHEMA)]
+
+_STEP = part("Step", lambda: any_of(*kinds_schema(handlers=False)))
+STEPS_SCHEMA = {"type": "array", "items": _STEP}
+BRANCHES_SCHEMA = list_schema(any_of(_STEP, STEPS_SCHEMA))
+
+Steps = Annotated[tuple[StepForm, ...], *read_by(read_steps, STEPS_SCHEMA)]
+Branches = Annotated[tuple[tuple[StepForm, ...], ...], *read_by(_read_branches, BRANCHES_SCHEMA)]
 """Of `parallel`: each branch is a step or a list of steps."""

@@ -1,20 +1,22 @@
-"""Weights of alternatives: percentages that add up to 100%, or any positive numbers."""
+"""Weights of alternatives: percentages that add up to 100%, or any positive numbers. Priorities have them too."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, NamedTuple
-
-from pydantic import PlainValidator, WithJsonSchema
 
 from sim.distributions import Parameter
 from sim.errors import DsimError
-from sim.forms.base import MistakeError, show
+from sim.forms.base import MistakeError, inside, show
+from sim.forms.fields import PROBABILITY, read_by
 from sim.forms.parameters import value_schema
+from sim.forms.schemas import WEIGHT, Schema, any_of
 from sim.units import NUMBER, format_share, parse_share
 
 SUM_TOLERANCE = 1e-6
+HIGHEST = 1000
+"""Of priorities."""
 
 
 class Weight(NamedTuple):
@@ -47,5 +49,43 @@ def shares(weights: Sequence[Weight]) -> tuple[float, ...]:
     return tuple(weight.value / total for weight in weights)
 
 
+def shares_schema(name: Schema) -> Schema:
+    """One name, or several with percentages or weights."""
+    several = {"type": "object", "propertyNames": {"pattern": name["pattern"]}, "minProperties": 1}
+    return any_of(name, *(several | {"additionalProperties": of} for of in (value_schema(PROBABILITY), WEIGHT)))
+
+
+def _read_priority(value: Any) -> int:
+    value = int(value) if isinstance(value, str) and value.removeprefix("-").isdecimal() else value
+    if isinstance(value, bool) or not isinstance(value, int) or abs(value) > HIGHEST:
+        text = f"got {show(value)}; must be an integer from -{HIGHEST} to {HIGHEST}, higher for what is more important"
+        raise MistakeError(text)
+    return value
+
+
+def _read_priorities(value: Any) -> tuple[tuple[int, float], ...]:
+    """Priorities with their shares, which sum to 1."""
+    if not isinstance(value, Mapping):
+        return ((_read_priority(value), 1.0),)
+    if not value:
+        raise MistakeError("got an empty mapping; must be priorities with their shares, such as {0: 90%, 2: 10%}")
+    priorities, weights = [], []
+    for key, weight in value.items():
+        with inside(key):
+            priorities.append(_read_priority(key))
+            weights.append(read_weight(weight))
+    return tuple(zip(priorities, shares(weights), strict=True))
+
+
 WEIGHT_SCHEMA = value_schema(Parameter("ratio", above=0.0))
-WeightField = Annotated[Weight, PlainValidator(read_weight), WithJsonSchema(WEIGHT_SCHEMA)]
+WeightField = Annotated[Weight, *read_by(read_weight, WEIGHT_SCHEMA)]
+_PRIORITIES = any_of(
+    {"type": "integer", "minimum": -HIGHEST, "maximum": HIGHEST},
+    {
+        "type": "object",
+        "propertyNames": {"pattern": r"^-?[0-9]+$"},
+        "additionalProperties": WEIGHT_SCHEMA,
+        "minProperties": 1,
+    },
+)
+Priorities = Annotated[tuple[tuple[int, float], ...], *read_by(_read_priorities, _PRIORITIES)]

@@ -10,11 +10,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple, Protocol
 
-from pydantic import PlainValidator, ValidationInfo, WithJsonSchema
+from pydantic import ValidationInfo
 
 from sim.forms import MistakeError, MistakesError, unknown
-from sim.forms.base import Mistake, read_named, schema_of, with_version
-from sim.forms.parameters import read_settings
+from sim.forms.base import Mistake, read_named, with_version
+from sim.forms.fields import read_by
+from sim.forms.parameters import read_settings, settings_part
+from sim.forms.schemas import Schema, any_of, choices_schema, one_key, part
 from sim.model import Balance, CallPolicy, Component, Endpoint, Probe, Service
 from sim.parameters import Settings
 from sim.units import format_duration
@@ -215,5 +217,12 @@ def _read(
     return read_settings(cls, given, (info.context or {}).get("folder"), version, version=version)
 
 
-RegistryField = Annotated[Registry, PlainValidator(read_registry), WithJsonSchema(schema_of("Registry"))]
-StoreField = Annotated[Registry, PlainValidator(read_store), WithJsonSchema(schema_of("Store"))]
+def _schema(kinds: Mapping[str, type[Registry]]) -> Schema:
+    """A kind or a version of it, alone or with its keys."""
+    alone = [name for kind in kinds.values() if not kind.required() for name in kind.names()]
+    named = {name: settings_part(kind) for kind in kinds.values() for name in kind.names()}
+    return any_of(choices_schema(*alone), one_key(named))
+
+
+RegistryField = Annotated[Registry, *read_by(read_registry, part("Registry", lambda: _schema(REGISTRIES)))]
+StoreField = Annotated[Registry, *read_by(read_store, part("Store", lambda: _schema(STORES)))]

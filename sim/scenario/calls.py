@@ -287,7 +287,7 @@ class CallerScope:
     ) -> None:
         self.name = name
         self.caller = caller
-        self.channels = Channels(name, self)
+        self.channels = Channels(name, caller, self, findings)
         self.stores = stores
         self.callees = callees
         self.policies = policies

@@ -3,45 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from pydantic import Field
-
-from sim.forms import Form, MistakesError, Names, Steps, unknown
+from sim.forms import MistakesError, StepScope, unknown
 from sim.forms.base import Mistake
-from sim.forms.fields import Count, Whole
 from sim.model import Service, Workers
+from sim.scenario.document import ScenarioForm
+from sim.scenario.findings import Findings
+from sim.scenario.services import ServiceForm
 from sim.steps.send import name_of
 from sim.steps.step import EndpointName
 from sim.words import listed
-
-if TYPE_CHECKING:
-    from sim.scenario.calls import CallerScope
-    from sim.scenario.document import ScenarioForm
-    from sim.scenario.findings import Findings
-
-
-class ChannelForm(Form):
-    shape = "a mapping such as {buffer: 100}"
-
-    buffer: Whole = Field(0, examples=["100"])
-
-
-class WorkersForm(Form):
-    shape = "a mapping such as {count: 4, range: jobs, steps: [{cpu: 5ms}]}"
-
-    count: Count = Field(1, examples=[4])
-    range: Names = Field(examples=["jobs"])
-    steps: Steps = Field(examples=["[{cpu: 5ms}]"])
 
 
 class Channels:
     """The channels of one service, while the steps that send into them are resolved."""
 
-    def __init__(self, service: str, scope: CallerScope) -> None:
-        self.service = service
-        self.scope = scope
-        self.form = scope.caller
+    def __init__(self, service: str, form: ServiceForm, scope: StepScope, findings: Findings) -> None:
+        self.service, self.form, self.scope, self.findings = service, form, scope, findings
         self._steps: dict[str, tuple[Any, ...]] = {}
         self._sent: set[str] = set()
 
@@ -71,7 +50,7 @@ class Channels:
 
     def _check(self, endpoints: set[str]) -> None:
         """Each channel has senders, and workers of one kind."""
-        add, over = self.scope.findings.add, dict[str, str]()
+        add, over = self.findings.add, dict[str, str]()
         for name, workers in self.form.workers.items():
             if name in endpoints:
                 add(self.form, ("workers", name), f"got {name}, which is an endpoint too; rename the workers")
@@ -87,14 +66,14 @@ class Channels:
         for channel in self.form.channels:
             place = ("channels", channel)
             if channel not in over and channel not in self._sent:
-                self.scope.findings.weigh(self.form, place, False, "nobody sends or receives there; remove it")
+                self.findings.weigh(self.form, place, False, "nobody sends or receives there; remove it")
             elif channel not in over:
                 text = f"nobody receives from {channel}, so what is sent there waits for ever"
                 way = f"add workers: {{{channel}_workers: {{range: {channel}, steps: [...]}}}}"
                 add(self.form, place, f"{text}; {way}", senders[-1])
             elif channel not in self._sent:
                 text = f"nobody sends into {channel}; add the step {{send: {channel}}}, or remove it"
-                self.scope.findings.weigh(self.form, place, False, text)
+                self.findings.weigh(self.form, place, False, text)
 
 
 def programs_of(services: Iterable[Service]) -> dict[EndpointName, Sequence[Any]]:

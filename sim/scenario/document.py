@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Annotated, Any, Literal
 
-from pydantic import BeforeValidator, Field, PlainValidator, ValidationInfo, WithJsonSchema
+from pydantic import BeforeValidator, ValidationInfo, WithJsonSchema
 
 import sim.stores  # noqa: F401 — registers the kinds of stores
 from sim.distributions import Parameter
 from sim.failures import Faults
 from sim.failures.chaos import ChaosForm
 from sim.forms import CallPolicyForm, Form, MistakeError, inside, show, suggestion
-from sim.forms.base import Mistake, read_as, read_each, schema_of
+from sim.forms.base import Mistake, read_as, read_each
 from sim.forms.fields import (
     Duration,
     DurationOrZero,
@@ -25,15 +25,19 @@ from sim.forms.fields import (
     Text,
     choice_reader,
     count_field,
+    declare,
     field_of,
+    read_by,
+    require,
 )
-from sim.forms.parameters import choices_schema
+from sim.forms.schemas import any_of, choices_schema, list_schema, one_or_several
 from sim.parameters import words
 from sim.registries import RegistryField, StoreField
 from sim.scenario.expectations import ExpectForm
 from sim.scenario.machines import NetworkForm, PoolForm
 from sim.scenario.rollouts import RolloutForm
-from sim.scenario.services import EVERY_CALLEE, ServiceForm, TrafficForm
+from sim.scenario.services import EVERY_CALLEE, ServiceForm
+from sim.scenario.traffic import TrafficForm
 from sim.words import listed
 
 DEFAULT_RECORD_SHARE = 0.01
@@ -57,18 +61,13 @@ PLAY_SCHEMA = {
         ]
     },
 }
-INCLUDE_SCHEMA = {
-    "anyOf": [
-        {"type": "string", "pattern": r"^[^/\s]"},
-        {"type": "array", "items": {"type": "string", "pattern": r"^[^/\s]"}, "minItems": 1, "uniqueItems": True},
-    ]
-}
+INCLUDE_SCHEMA = one_or_several({"type": "string", "pattern": r"^[^/\s]"})
 
 
 class RecordForm(Form):
     shape = "none | sample | all | {sample: 1%}"
 
-    sample: Probability = Field(examples=["1%"])
+    sample: Probability = require("the share of requests that get a row", "1%")
 
     rules = ({"properties": {"sample": {"pattern": "[1-9]"}}},)
 
@@ -86,6 +85,8 @@ def _read_record(value: Any, info: ValidationInfo) -> tuple[Literal["none", "sam
     return "sample", share
 
 
+_RECORDS = any_of(choices_schema("none", "sample", "all"), RecordForm.schema_part())
+Record = Annotated[tuple[Literal["none", "sample", "all"], float], *read_by(_read_record, _RECORDS)]
 AUTO: Literal["auto"] = "auto"
 WarmUp = Annotated[float | Literal["auto"], *field_of(Parameter("duration", at_least=0.0, words=words(AUTO)))]
 
@@ -93,20 +94,22 @@ WarmUp = Annotated[float | Literal["auto"], *field_of(Parameter("duration", at_l
 class RunForm(Form):
     shape = "a mapping such as {duration: 1min, warmup: 10s}"
 
-    duration: Duration = Field(60.0, examples=["1min"])
-    warmup: WarmUp | None = Field(None, examples=["10s"])
-    load: Load = Field(1.0, examples=["150%"])
-    drain: DurationOrZero = Field(30.0, examples=["30s"])
-    window: Duration | None = Field(None, examples=["1s"])
-    seed: Seed = Field(1, examples=[1])
-    replications: Annotated[int, *count_field(1, MOST_REPLICATIONS)] = Field(5, examples=[5])
-    record: Annotated[
-        tuple[Literal["none", "sample", "all"], float],
-        PlainValidator(_read_record),
-        WithJsonSchema(schema_of("Record")),
-    ] = Field(default_factory=lambda: ("none", DEFAULT_RECORD_SHARE), examples=["sample"])
-    max_in_flight: Annotated[int, *count_field(1, 10**6)] = Field(100_000, examples=["100k"])
-    depth_limit: Annotated[int, *count_field(1, 10_000)] = Field(64, examples=[64])
+    duration: Duration = declare("simulated time in which requests arrive", "1min", "1min")
+    warmup: WarmUp | None = declare(
+        "time at the start that is not measured; shorter than `duration`; or `auto`",
+        "10s",
+        left_out="a tenth of `duration`",
+    )
+    load: Load = declare("a factor on all arrivals, with the same random draws", "150%", "100%")
+    drain: DurationOrZero = declare("the longest wait at the end for requests that are still open", "30s", "30s")
+    window: Duration | None = declare("step of the time series", "1s", left_out="`1s`, longer for long runs")
+    seed: Seed = declare("of all random draws", 1, 1)
+    replications: Annotated[int, *count_field(1, MOST_REPLICATIONS)] = declare("independent repetitions", 5, 5)
+    record: Record = declare("a row for each request", "sample", "none")
+    max_in_flight: Annotated[int, *count_field(1, 10**6)] = declare(
+        "more requests than this in the system stop the run; at most `1M`", "100k", "100k"
+    )
+    depth_limit: Annotated[int, *count_field(1, 10_000)] = declare("deepest chain of calls", 64, 64)
 
 
 CHECKS = ("raft", "linearizable", "fencing", "swim", "views")
@@ -122,18 +125,14 @@ def _read_checks(value: Any) -> tuple[str, ...]:
     return tuple(given)
 
 
-Checks = Annotated[
-    tuple[str, ...],
-    PlainValidator(_read_checks),
-    WithJsonSchema({"type": "array", "items": choices_schema(*CHECKS), "minItems": 1, "uniqueItems": True}),
-]
+Checks = Annotated[tuple[str, ...], *read_by(_read_checks, list_schema(choices_schema(*CHECKS), uniqueItems=True))]
 """What runs are held against while they go on."""
 
 
 class DefaultsForm(Form):
     shape = "a mapping such as {calls: {timeout: 250ms}}"
 
-    calls: CallPolicyForm = Field(CallPolicyForm(), examples=["{timeout: 250ms}"])
+    calls: CallPolicyForm = declare("the widest call policy", "{timeout: 250ms}", CallPolicyForm())
 
 
 def _count_services(value: Any) -> Any:
@@ -175,7 +174,11 @@ class ScenarioForm(Form):
     rules = (
         {"if": {"required": ["baseline"]}, "then": {"required": ["variants"]}},
         {"anyOf": [{"required": [key], "properties": {key: {"minProperties": 1}}} for key in ("services", "stores")]},
-        {"properties": {"services": {"propertyNames": {"not": {"const": EVERY_CALLEE}}}}},
+        {
+            "properties": {
+                "services": {"propertyNames": {"not": {"const": EVERY_CALLEE}}, "maxProperties": MOST_SERVICES}
+            }
+        },
         {"anyOf": [{"required": ["nodes"]}, _no_entry_has("services", "nodes")]},
         _ON_A_GRAPH,
         {
@@ -186,39 +189,66 @@ class ScenarioForm(Form):
         },
     )
 
-    scenario: Identifier = Field("scenario", examples=["checkout"])
-    title: Text = Field("", examples=["Does a second zone pay?"])
-    description: Text = Field("", examples=["A gateway, three services, two zones."])
-    question: Text = Field("", examples=["Does a second zone pay?"])
-    predict: Text = Field("", examples=["One zone is faster until it fails."])
-    look_at: Text = Field("", examples=["p99 while app-2 is down"])
-    run: RunForm = Field(RunForm(), examples=["{duration: 1min, warmup: 10s}"])
-    nodes: dict[Identifier, PoolForm] = Field(default_factory=dict, examples=["{app: {count: 6, cores: 4}}"])
-    network: NetworkForm = Field(NetworkForm(), examples=["{across_zones: {latency: 1ms}}"])
-    defaults: DefaultsForm = Field(DefaultsForm(), examples=["{calls: {timeout: 250ms}}"])
-    services: Annotated[dict[Identifier, ServiceForm], BeforeValidator(_count_services)] = Field(
-        default_factory=dict, examples=[A_SERVICE], json_schema_extra={"maxProperties": MOST_SERVICES}
+    scenario: Identifier = declare("its name", "checkout", "scenario", left_out="the name of the file")
+    title: Text = declare("free text, or a list of lines", "Does a second zone pay?", "")
+    description: Text = declare("free text, or a list of lines", "A gateway, three services, two zones.", "")
+    question: Text = declare("free text, or a list of lines", "Does a second zone pay?", "")
+    predict: Text = declare("free text, or a list of lines", "One zone is faster until it fails.", "")
+    look_at: Text = declare("free text, or a list of lines", "p99 while app-2 is down", "")
+    run: RunForm = declare(
+        "how long and how often to simulate, what to record",
+        "{duration: 1min, warmup: 10s}",
+        RunForm(),
+        left_out="see below",
     )
-    registry: RegistryField | None = Field(None, examples=["{etcd: {members: 3}}"])
-    stores: dict[Identifier, StoreField] = Field(default_factory=dict, examples=["{locks: {etcd: {members: 5}}}"])
-    traffic: Annotated[dict[Identifier, TrafficForm], NonEmpty] = Field(
-        examples=["{users: {to: api, arrivals: poisson(100/s)}}"]
+    nodes: dict[Identifier, PoolForm] = declare("machines, in groups", "{app: {count: 6, cores: 4}}", {})
+    network: NetworkForm = declare(
+        "latency, loss and bandwidth between places",
+        "{across_zones: {latency: 1ms}}",
+        NetworkForm(),
+        left_out="no latency",
     )
-    failures: dict[Label, Faults] = Field(
-        default_factory=dict, examples=["{app 2 dies: {at: 40s, crash: app-2, for: 20s}}"]
+    defaults: DefaultsForm = declare("`calls:`, the widest call policy", "{calls: {timeout: 250ms}}", DefaultsForm())
+    services: Annotated[dict[Identifier, ServiceForm], BeforeValidator(_count_services)] = declare(
+        "the programs that run", A_SERVICE, {}, left_out="required, unless there are `stores`"
     )
-    chaos: ChaosForm | None = Field(None, examples=["{every: exponential(30s), lasting: exponential(5s), seed: 7}"])
-    rollouts: dict[Label, RolloutForm] = Field(
-        default_factory=dict, examples=["{version 2: {at: 1min, service: api, change: {fail: 2%}}}"]
+    registry: RegistryField | None = declare(
+        "how clients learn where services are", "{etcd: {members: 3}}", left_out="`static`"
     )
-    invariants: Checks = Field((), examples=["[raft, linearizable]"])
-    variants: Annotated[dict[Identifier, Any], NonEmpty] = Field(
-        default_factory=dict, examples=["{two_zones: {}, one_zone: {nodes: {app: {zones: [a]}}}}"]
+    stores: dict[Identifier, StoreField] = declare(
+        "ready-made servers: locks, caches, queues, databases", "{locks: {etcd: {members: 5}}}", {}
     )
-    baseline: Identifier | None = Field(None, examples=["two_zones"])
-    expect: Annotated[list[ExpectForm], NonEmpty] = Field(default_factory=list, examples=["[availability >= 99.5%]"])
-    play: Annotated[Any, WithJsonSchema(PLAY_SCHEMA)] = Field(None, examples=["{run.load: 50%..300%}"])
-    include: Annotated[Any, WithJsonSchema(INCLUDE_SCHEMA)] = Field(None, examples=["parts/network.yaml"])
+    traffic: Annotated[dict[Identifier, TrafficForm], NonEmpty] = require(
+        "who calls the services, and how often", "{users: {to: api, arrivals: poisson(100/s)}}"
+    )
+    failures: dict[Label, Faults] = declare(
+        "faults on a schedule or at random", "{app 2 dies: {at: 40s, crash: app-2, for: 20s}}", {}
+    )
+    chaos: ChaosForm | None = declare(
+        "a random mix of faults", "{every: exponential(30s), lasting: exponential(5s), seed: 7}"
+    )
+    rollouts: dict[Label, RolloutForm] = declare(
+        "new versions of services, and how they are released",
+        "{version 2: {at: 1min, service: api, change: {fail: 2%}}}",
+        {},
+    )
+    invariants: Checks = declare("rules that every run is checked against", "[raft, linearizable]", ())
+    variants: Annotated[dict[Identifier, Any], NonEmpty] = declare(
+        "alternatives to compare",
+        "{two_zones: {}, one_zone: {nodes: {app: {zones: [a]}}}}",
+        {},
+        left_out="one, called `baseline`",
+    )
+    baseline: Identifier | None = declare(
+        "the variant that others are compared with", "two_zones", left_out="the first"
+    )
+    expect: Annotated[list[ExpectForm], NonEmpty] = declare("claims about the results", "[availability >= 99.5%]", [])
+    play: Annotated[Any, WithJsonSchema(PLAY_SCHEMA)] = declare(
+        "what readers may change on the page", "{run.load: 50%..300%}"
+    )
+    include: Annotated[Any, WithJsonSchema(INCLUDE_SCHEMA)] = declare(
+        "other files, merged below this one", "parts/network.yaml"
+    )
 
     def problems(self) -> Iterator[Mistake]:
         if not self.services and not self.stores:

@@ -3,35 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
-
-from sim.forms import Form, MistakeError, MistakesError
-from sim.forms.fields import Duration, Identifier
-from sim.forms.parameters import IDENTIFIER_SCHEMA
+from sim.forms import MistakeError, MistakesError
 from sim.model import Service
 from sim.registries.store import Election
+from sim.scenario.calls import CallerScope
+from sim.scenario.document import ScenarioForm
+from sim.scenario.findings import Findings
 from sim.steps.leads import Leads
-from sim.steps.lock import LEASE_S, Lock, locks_in
+from sim.steps.lock import Lock, locks_in
 from sim.words import listed
-
-if TYPE_CHECKING:
-    from sim.scenario.calls import CallerScope
-    from sim.scenario.document import ScenarioForm
-    from sim.scenario.findings import Findings
-
-
-class ElectedForm(Form):
-    shape = "a store such as locks, or a mapping such as {store: locks, lease: 10s}"
-    shorthand = IDENTIFIER_SCHEMA
-
-    store: Identifier = Field(examples=["locks"])
-    lease: Duration = Field(LEASE_S, examples=["10s"])
-
-    @classmethod
-    def expand(cls, value: Any) -> Any:
-        return {"store": value} if isinstance(value, str) else value
 
 
 def leads(name: str, scope: CallerScope, sessions: Sequence[str]) -> tuple[Leads, ...]:

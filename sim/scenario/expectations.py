@@ -12,14 +12,13 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Annotated, Any, cast
 
-from pydantic import Field, PlainValidator, WithJsonSchema
-
 from sim.claims import Claim, Expectation, Op
 from sim.distributions import Parameter
 from sim.forms import Form, MistakeError, MistakesError, inside, show, unknown
-from sim.forms.base import read_as, schema_of, with_version
-from sim.forms.fields import DURATION_OR_ZERO, Identifier, field_of
+from sim.forms.base import read_as, with_version
+from sim.forms.fields import Duration, DurationOrZero, Identifier, Text, declare, read_by, require
 from sim.forms.parameters import IDENTIFIER, pattern_schema, quantity_pattern, read_value
+from sim.forms.schemas import part, schema_of
 from sim.forms.spellings import note, usual_of
 from sim.measures import CLAIMED
 from sim.model import Model, RunPlan
@@ -51,16 +50,18 @@ def _read_that(value: Any) -> str:
 
 class ExpectForm(Form):
     shape = "a claim such as availability >= 99.5%, or a mapping such as {variant: two_zones, that: p99 < 400ms}"
-    shorthand = schema_of("Claim")
+    shorthand = part("Claim", lambda: claim_schema())
     later = frozenset({"over", "during"})
 
-    variant: Identifier | None = Field(None, examples=["two_zones"])
-    that: Annotated[str, PlainValidator(_read_that), WithJsonSchema(schema_of("Claim"))] = Field(
-        examples=["availability >= 99.5%"]
+    variant: Identifier | None = declare("the variant that it is about", "two_zones", left_out="all")
+    that: Annotated[str, *read_by(_read_that, schema_of("Claim"))] = require("the claim", "availability >= 99.5%")
+    after: DurationOrZero | None = declare(
+        "only requests that ended in this part of the run count", "70s", left_out="the whole measured time"
     )
-    after: Annotated[float, *field_of(DURATION_OR_ZERO)] | None = Field(None, examples=["70s"])
-    before: Annotated[float, *field_of(Parameter("duration", above=0.0))] | None = Field(None, examples=["90s"])
-    title: Annotated[str, *field_of(Parameter("text"))] = Field("", examples=["A second zone halves the latency"])
+    before: Duration | None = declare(
+        "only requests that ended in this part of the run count", "90s", left_out="the whole measured time"
+    )
+    title: Text = declare("what the claim means, in your words", "A second zone halves the latency", "")
 
     @classmethod
     def expand(cls, value: Any) -> Any:

@@ -23,7 +23,8 @@ from sim.scenario.notes import Note, described
 from sim.scenario.patch import Problems
 from sim.scenario.reader import Problem, parse
 from sim.scenario.resolver import resolve
-from sim.scenario.services import ServiceForm, TrafficForm
+from sim.scenario.services import ServiceForm
+from sim.scenario.traffic import TrafficForm
 from sim.scenario.tree import Map, Mark, copy_tree, edit, existing, locate, value_at
 from sim.traffic.labels import bits_of_labels
 from sim.words import listed

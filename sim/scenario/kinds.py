@@ -13,15 +13,17 @@ from typing import Annotated, Any, Union, get_args, get_origin
 
 from pydantic import WithJsonSchema
 
-from sim.failures import FAULT_FORMS
 from sim.forms import CallPolicyForm, Form
-from sim.forms.base import rename_keys
+from sim.forms.base import FORMS, keys_of, rename_keys
 from sim.forms.policy import RIVALS
+from sim.forms.schemas import PARTS
 from sim.forms.spellings import is_none
 from sim.readings import meant
+from sim.scenario.document import ScenarioForm
+from sim.scenario.services import ServiceForm
 
 Schema = Mapping[str, Any]
-"""JSON schema, with `x-form` where a form declares the keys, and `x-schema-of` where `schema_parts` has the rest."""
+"""JSON schema, with `x-form` where a form declares the keys, and `x-schema-of` where it refers to a part."""
 
 
 class Place:
@@ -63,14 +65,10 @@ class Place:
 
 def scenario() -> Place:
     """The whole file, or a variant."""
-    from sim.scenario.document import ScenarioForm
-
     return Place({"x-form": ScenarioForm})
 
 
 def service() -> Place:
-    from sim.scenario.services import ServiceForm
-
     return Place({"x-form": ServiceForm})
 
 
@@ -106,7 +104,7 @@ def _forbids(way: Schema, key: str) -> bool:
 def _at(way: Schema, key: str) -> Schema | None:
     """What stands at a key; None where there is no such key."""
     if "x-form" in way:
-        fields = {info.alias or name: info for name, info in way["x-form"].model_fields.items()}
+        fields = keys_of(way["x-form"])
         return _of_type(fields[key].annotation, tuple(fields[key].metadata)) if key in fields else None
     if key in way.get("properties", {}):
         found: Schema | None = way["properties"][key] or None
@@ -119,8 +117,8 @@ def _at(way: Schema, key: str) -> Schema | None:
 
 def _mappings(schema: Schema) -> Iterator[Schema]:
     """The ways in which a value may be a mapping."""
-    if "x-schema-of" in schema or "$ref" in schema:
-        yield from _mappings(_part(schema.get("x-schema-of") or schema["$ref"].rpartition("/")[2]))
+    if "x-schema-of" in schema:
+        yield from _mappings(_part(schema["x-schema-of"]))
     elif "anyOf" in schema:
         for way in schema["anyOf"]:
             yield from _mappings(way)
@@ -131,23 +129,8 @@ def _mappings(schema: Schema) -> Iterator[Schema]:
 @cache
 def _part(name: str) -> Schema:
     """What the JSON schema has by this name."""
-    if name == "Fault":
-        return {"anyOf": [{"x-form": form} for form in FAULT_FORMS.values()]}
-    form = next((form for form in _below(Form) if form.__name__ == name.removesuffix(".mapping")), None)
-    return {"x-form": form} if form else _unions().get(name, {})
-
-
-@cache
-def _unions() -> Mapping[str, Schema]:
-    from sim.scenario.schema_parts import unions
-
-    return unions()
-
-
-def _below(form: type[Form]) -> Iterator[type[Form]]:
-    for child in form.__subclasses__():
-        yield child
-        yield from _below(child)
+    form = FORMS.get(name.removesuffix(".mapping"))
+    return {"x-form": form} if form else PARTS[name]()
 
 
 def _of_type(kind: Any, metadata: tuple[Any, ...] = ()) -> Schema:

@@ -5,16 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Annotated, Any, ClassVar, Literal
 
-from pydantic import Field, PlainValidator, WithJsonSchema
-
 from sim.forms import DistributionField, Form, MistakeError
-from sim.forms.base import Location, Mistake
-from sim.forms.fields import PROBABILITY, BitRate, Identifier, choice_field
-from sim.forms.names import Names, Vertex, Vertices, directions
+from sim.forms.base import Mistake
+from sim.forms.fields import PROBABILITY, BitRate, Identifier, choice_field, declare, read_by, require
+from sim.forms.names import EndsForm, Names, Vertex, Vertices, ends_rules
 from sim.forms.parameters import read_value, value_schema
 from sim.model import Link
-from sim.network import EDGE_KEYS
-from sim.words import listed
 
 Rules = Sequence[Mapping[str, Any]]
 Sharing = Annotated[Literal["first_come", "fair"], *choice_field("first_come", "fair")]
@@ -27,11 +23,8 @@ def _read_loss(value: Any) -> float:
     return share
 
 
-Loss = Annotated[
-    float,
-    PlainValidator(_read_loss),
-    WithJsonSchema({**value_schema(PROBABILITY), "not": {"pattern": r"^\s*\+?0*100(\.0*)?\s*%"}}),
-]
+_BELOW_ALL = {**value_schema(PROBABILITY), "not": {"pattern": r"^\s*\+?0*100(\.0*)?\s*%"}}
+Loss = Annotated[float, *read_by(_read_loss, _BELOW_ALL)]
 
 
 class LinkKeys(Form):
@@ -39,16 +32,18 @@ class LinkKeys(Form):
 
     shape = "a mapping such as {bandwidth: 10Gbps}"
 
-    latency: DistributionField | None = Field(None, examples=["1ms"])
-    jitter: DistributionField | None = Field(None, examples=["exponential(0.1ms)"])
-    loss: Loss | None = Field(None, examples=["0.01%"])
-    bandwidth: BitRate | None = Field(None, examples=["10Gbps"])
-    sharing: Sharing | None = Field(None, examples=["fair"])
+    latency: DistributionField | None = declare("a distribution: the time of a message, one way", "1ms")
+    jitter: DistributionField | None = declare("a distribution: added to the latency", "exponential(0.1ms)")
+    loss: Loss | None = declare("the share of packets that are lost; below 100%", "0.01%", left_out="`0%`")
+    bandwidth: BitRate | None = declare("in each direction separately", "10Gbps", left_out="unlimited")
+    sharing: Sharing | None = declare("how messages share the bandwidth", "fair", left_out="`first_come`")
 
 
 class LinkForm(LinkKeys):
     shape = "a mapping such as {latency: 1ms}"
-    latency: DistributionField = Field(examples=["{lognormal: {mean: 1ms, cv: 0.3}}"])
+    latency: DistributionField = require(
+        "a distribution: the time of a message, one way", "{lognormal: {mean: 1ms, cv: 0.3}}"
+    )
 
     def problems(self) -> Iterator[Mistake]:
         if self.sharing is not None and self.bandwidth is None:
@@ -61,64 +56,31 @@ class SameNodeForm(Form):
 
     shape = "a mapping such as {latency: 20us}"
 
-    latency: DistributionField = Field(examples=["20us"])
+    latency: DistributionField = require("a distribution: the time of a message, one way", "20us")
 
 
-def _ends_rules(both: str) -> Rules:
-    return (
-        {
-            "oneOf": [
-                {"required": [both], "properties": {"from": False, "to": False}},
-                {"required": ["from", "to"], "properties": {both: False}},
-            ]
-        },
-        {"properties": {both: {"type": "array", "minItems": 2, "maxItems": 2}}},
-    )
-
-
-class BetweenForm(LinkForm):
-    """Both ways with `zones`, one way with `from` and `to`."""
-
+class BetweenForm(EndsForm, LinkForm):
     shape = "a mapping such as {zones: [a, b], latency: 5ms}"
 
-    zones: Names | None = Field(None, examples=["[a, b]"])
-    from_: Identifier | None = Field(None, alias="from", examples=["a"])
-    to: Identifier | None = Field(None, examples=["b"])
+    zones: Names | None = declare("both ways", "[a, b]")
+    from_: Identifier | None = declare("one way: the sender", "a", alias="from")
+    to: Identifier | None = declare("one way: the receiver", "b")
 
-    rules: ClassVar[Rules] = _ends_rules("zones")
-
-    def problems(self) -> Iterator[Mistake]:
-        yield from super().problems()
-        yield from _ends_problems(self, "zones", "zones", self.zones)
-
-    def location_of(self, zone: str) -> Location:
-        """Where the zone is named."""
-        if self.zones is not None:
-            return ("zones", self.zones.index(zone))
-        return ("from",) if zone == self.from_ else ("to",)
-
-    def pairs(self) -> tuple[tuple[str, str], ...]:
-        """(sender's zone, receiver's zone)."""
-        return directions(self.zones, self.from_, self.to)
+    both = ends_are = "zones"
+    rules: ClassVar[Rules] = ends_rules("zones")
 
 
-class EdgeForm(LinkKeys):
-    """A link of a graph: both ways with `between`, one way with `from` and `to`."""
+class EdgeForm(EndsForm, LinkKeys):
+    """A link of a graph."""
 
     shape = "a mapping such as {between: [a, b], latency: 5ms}"
 
-    between: Vertices | None = Field(None, examples=["[a, b]"])
-    from_: Vertex | None = Field(None, alias="from", examples=["a"])
-    to: Vertex | None = Field(None, examples=["b"])
+    between: Vertices | None = declare("both ways", "[a, b]")
+    from_: Vertex | None = declare("one way: the sender", "a", alias="from")
+    to: Vertex | None = declare("one way: the receiver", "b")
 
-    rules = _ends_rules("between")
-
-    def problems(self) -> Iterator[Mistake]:
-        yield from _ends_problems(self, "between", "vertices", self.between)
-
-    def pairs(self) -> tuple[tuple[str, str], ...]:
-        """(sender, receiver)."""
-        return directions(self.between, self.from_, self.to)
+    ends_are = "vertices"
+    rules = ends_rules("between")
 
 
 def link_of(*layers: LinkKeys) -> Link:
@@ -133,14 +95,3 @@ def link_of(*layers: LinkKeys) -> Link:
     if sharing is not None and bandwidth is None:
         raise MistakeError("has a way of sharing, but no bandwidth; remove it, or give it a bandwidth")
     return Link(latency, narrowest("jitter"), narrowest("loss") or 0.0, bandwidth, sharing or "first_come")
-
-
-def _ends_problems(
-    form: BetweenForm | EdgeForm, both: str, what: str, pair: tuple[str, ...] | None
-) -> Iterator[Mistake]:
-    one_way = [name for name, value in (("from", form.from_), ("to", form.to)) if value is not None]
-    if not (one_way == ["from", "to"] if pair is None else not one_way):
-        given = listed(key for key in form.given if key not in EDGE_KEYS) or f"no {what}"
-        yield Mistake((), f"got {given}; must have {both}: [a, b] for both ways, or from: a and to: b for one way")
-    if pair is not None and len(pair) != 2:
-        yield Mistake((both,), f"got {listed(pair)}; must be two {what}; write e.g. {both}: [a, b]")

@@ -5,13 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Annotated
 
-from pydantic import Field
-
 from sim.forms import Form
-from sim.forms.base import ONLY_PATCHES, Mistake
-from sim.forms.fields import Cores, Flag, Identifier, PositiveNumber, Size, count_field, settings_field
+from sim.forms.base import Mistake
+from sim.forms.clients import TransportField
+from sim.forms.fields import Cores, Flag, Identifier, PositiveNumber, Size, count_field, declare, settings_field
 from sim.forms.names import Names, Vertices
-from sim.forms.transport import TransportField
+from sim.forms.schemas import ONLY_PATCHES
 from sim.machines import Clock, Disk
 from sim.scenario.links import BetweenForm, LinkForm, SameNodeForm
 from sim.scenario.topologies import TopologyField
@@ -28,16 +27,18 @@ class PoolForm(Form):
     shape = "a mapping such as {count: 6, zones: [a, b], cores: 4}"
     later = frozenset({"title"})
 
-    count: Annotated[int, *count_field(1, MOST_NODES)] = Field(1, examples=[6])
-    zones: Names = Field((DEFAULT_ZONE,), examples=["[a, b]"])
-    cores: Cores = Field(1.0, examples=[4])
-    speed: PositiveNumber = Field(1.0, examples=[1])
-    racks: Annotated[int, *count_field(1, MOST_NODES)] | None = Field(None, examples=[2])
-    at: Vertices | None = Field(None, examples=["[host-1, host-2]"])
-    reserve: Flag = Field(False, examples=[True])
-    memory: Size | None = Field(None, examples=["8GB"])
-    clock: Annotated[Clock | None, *settings_field(Clock)] = Field(None, examples=["{drift: 50ppm}"])
-    disk: Annotated[Disk | None, *settings_field(Disk)] = Field(None, examples=["{fsync: exponential(2ms)}"])
+    count: Annotated[int, *count_field(1, MOST_NODES)] = declare("how many nodes", 6, 1)
+    zones: Names = declare("in which they are placed, in turn", "[a, b]", DEFAULT_ZONE)
+    cores: Cores = declare("of each node; may be a fraction", 4, 1)
+    speed: PositiveNumber = declare("divides the time that work takes", 1, 1)
+    racks: Annotated[int, *count_field(1, MOST_NODES)] | None = declare("of each zone", 2)
+    at: Vertices | None = declare("vertices of a graph, in turn", "[host-1, host-2]")
+    reserve: Flag = declare("its instances get calls only while no other is healthy", True, False)
+    memory: Size | None = declare("of all instances on a node together", "8GB")
+    clock: Annotated[Clock | None, *settings_field(Clock)] = declare(
+        "how wrong the nodes' clocks are", "{drift: 50ppm}"
+    )
+    disk: Annotated[Disk | None, *settings_field(Disk)] = declare("one for each node", "{fsync: exponential(2ms)}")
 
 
 ZONED = ("same_rack", "same_zone", "across_zones", "across_regions", "between")
@@ -50,15 +51,25 @@ class NetworkForm(Form):
         {"if": {"required": ["topology"]}, "then": {"properties": dict.fromkeys(ZONED, False)}, ONLY_PATCHES: True},
     )
 
-    transport: TransportField | None = Field(None, examples=["tcp"])
-    same_node: SameNodeForm | None = Field(None, examples=["{latency: 20us}"])
-    same_rack: LinkForm | None = Field(None, examples=["{latency: 50us}"])
-    same_zone: LinkForm | None = Field(None, examples=["{latency: 0.25ms}"])
-    across_zones: LinkForm | None = Field(None, examples=["{latency: 1ms}"])
-    across_regions: LinkForm | None = Field(None, examples=["{latency: 40ms}"])
-    regions: dict[Identifier, Names] = Field(default_factory=dict, examples=["{eu: [a, b], us: [c]}"])
-    between: list[BetweenForm] = Field(default_factory=list, examples=["[{zones: [a, b], latency: 5ms}]"])
-    topology: TopologyField | None = Field(None, examples=["{star: {leaves: 6, latency: 0.1ms}}"])
+    transport: TransportField | None = declare("how messages travel", "tcp", left_out="`ideal`")
+    same_node: SameNodeForm | None = declare(
+        "between instances of one node; only a `latency`",
+        "{latency: 20us}",
+        left_out="as two places in the rack or the zone",
+    )
+    same_rack: LinkForm | None = declare("between nodes of one rack", "{latency: 50us}", left_out="as `same_zone`")
+    same_zone: LinkForm | None = declare("between places of one zone", "{latency: 0.25ms}", left_out="no time")
+    across_zones: LinkForm | None = declare(
+        "between zones; with regions, zones of one region", "{latency: 1ms}", left_out="no time"
+    )
+    across_regions: LinkForm | None = declare(
+        "between zones of different `regions`", "{latency: 40ms}", left_out="as `across_zones`"
+    )
+    regions: dict[Identifier, Names] = declare("which zones are in which region", "{eu: [a, b], us: [c]}", {})
+    between: list[BetweenForm] = declare(
+        "links between the given zones; they go before all others", "[{zones: [a, b], latency: 5ms}]", []
+    )
+    topology: TopologyField | None = declare("a graph in the place of zones", "{star: {leaves: 6, latency: 0.1ms}}")
 
     def problems(self) -> Iterator[Mistake]:
         for key in ZONED if self.topology is not None else ():

@@ -11,8 +11,8 @@ from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.links import BetweenForm, link_of
 from sim.scenario.machines import DEFAULT_ZONE, PoolForm
-from sim.scenario.services import FromForm
 from sim.scenario.sites import Seat, Sites, dealt
+from sim.scenario.traffic import FromForm
 
 ZONES_COME_FROM = {"nodes": "zones", "services": "zone", "traffic": "from", "network": "between"}
 """Section, and the key of its entries that names zones."""

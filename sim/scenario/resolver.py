@@ -34,9 +34,10 @@ from sim.scenario.registries import (
     stores_of,
 )
 from sim.scenario.resources import check_clocks, check_disks, check_memory
-from sim.scenario.rollouts import Versions
-from sim.scenario.services import EVERY_CALLEE, EndpointParts, ServiceForm, TrafficForm
+from sim.scenario.services import EVERY_CALLEE, EndpointParts, ServiceForm
 from sim.scenario.sites import Sites
+from sim.scenario.traffic import TrafficForm
+from sim.scenario.versions import Versions
 from sim.scenario.vertices import Vertices
 from sim.steps.step import loops_in
 from sim.traffic import Trace

@@ -13,17 +13,13 @@ from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue, models_jso
 from pydantic_core.core_schema import WithDefaultSchema
 
 from sim.failures import FAULT_FORMS
-from sim.failures.links import LinkNameForm
-from sim.failures.partition import OneWayForm
-from sim.forms import STEP_FORMS, Form
-from sim.forms.base import ONLY_PATCHES
-from sim.forms.policy import MirrorForm
-from sim.scenario.document import RecordForm, ScenarioForm
+from sim.forms import Form
+from sim.forms.base import FORMS
+from sim.forms.fields import LEFT_OUT
+from sim.forms.schemas import ONLY_PATCHES, PARTS, any_of
+from sim.scenario.document import ScenarioForm
 from sim.scenario.renames import RENAMES
-from sim.scenario.schema_parts import mapping_of, ref, unions
-from sim.scenario.schema_patch import Patches
-from sim.scenario.services import EndpointForm
-from sim.scenario.topologies import TOPOLOGIES, VertexForm
+from sim.scenario.schema_patch import Patches, ref
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 _NO_DELETIONS = {
@@ -31,11 +27,11 @@ _NO_DELETIONS = {
     "properties": {"variants": {"additionalProperties": {"type": "object"}}},
 }
 """Where nothing is included, there are no sections and no variants to delete."""
-_NOISE = ("title", "x-schema-of")
+_NOISE = ("title", "x-schema-of", LEFT_OUT)
 
 
 class _WithoutDefaults(GenerateJsonSchema):
-    """The forms hold their defaults in base units, not as one writes them."""
+    """Some defaults are held in base units, not as one writes them."""
 
     def default_schema(self, schema: WithDefaultSchema) -> JsonSchemaValue:
         return self.generate_inner(schema["schema"])
@@ -47,7 +43,7 @@ def schema() -> dict[str, Any]:
     A file that includes others is a patch on them: nothing is required of it, and null deletes. Nor is a file with
     variants complete without them.
     """
-    parts = {name: _tidy(part) for name, part in (_of_forms() | unions()).items()}
+    parts = {name: _tidy(part) for name, part in _parts().items()}
     scenario = parts["ScenarioForm"]
     keys = scenario["properties"]
     keys |= {old: {**keys[new], "deprecated": True} for (old,), new in RENAMES.items()}
@@ -65,20 +61,17 @@ def schema() -> dict[str, Any]:
     return {"$schema": DIALECT, "title": "dsim scenario", **ways, "$defs": dict(sorted(used.items()))}
 
 
-def _of_forms() -> dict[str, Any]:
+def _parts() -> dict[str, Any]:
+    """All by their names. Making one may declare others."""
+    parts: dict[str, Any] = {}
+    while missing := [name for name in PARTS if name not in parts]:
+        parts |= {name: PARTS[name]() for name in missing}
+    parts = _of_forms([ScenarioForm, *FORMS.values()]) | parts
+    return parts | {"Fault": _fault([parts[form.__name__] for form in FAULT_FORMS.values()])}
+
+
+def _of_forms(roots: list[type[Form]]) -> dict[str, Any]:
     """Every form by its name, with the rules between its keys; one with a shorthand also as its mapping alone."""
-    roots: list[type[Form]] = [
-        ScenarioForm,
-        EndpointForm,
-        MirrorForm,
-        RecordForm,
-        VertexForm,
-        *TOPOLOGIES.values(),
-        LinkNameForm,
-        OneWayForm,
-        *STEP_FORMS.values(),
-        *FAULT_FORMS.values(),
-    ]
     _, written = models_json_schema([(form, "validation") for form in roots], schema_generator=_WithoutDefaults)
     parts: dict[str, Any] = written["$defs"]
     for form in dict.fromkeys(_all_forms(Form)):
@@ -89,9 +82,8 @@ def _of_forms() -> dict[str, Any]:
         if rules := [rule for rule in form.rules if ONLY_PATCHES not in rule]:
             parts[name]["allOf"] = rules
         if form.shorthand is not None:
-            parts[mapping_of(form)] = parts[name]
-            parts[name] = {"anyOf": [form.shorthand, ref(mapping_of(form))]}
-    parts["Fault"] = _fault([parts.pop(form.__name__) for form in FAULT_FORMS.values()])
+            parts[f"{name}.mapping"] = parts[name]
+            parts[name] = any_of(form.shorthand, ref(f"{name}.mapping"))
     return parts
 
 

@@ -8,14 +8,17 @@ from __future__ import annotations
 
 from typing import Any
 
-from sim.forms.parameters import choices_schema
+from sim.forms.schemas import choices_schema
 from sim.scenario.document import FILE_ONLY
 from sim.scenario.patch import FIXED
-from sim.scenario.schema_parts import ref
 
 _NULL = {"type": "null"}
 _RULES = ("required", "minProperties", "maxProperties", "oneOf", "allOf", "not", "if", "then", "else")
 """What holds between the keys of a finished mapping, and not in a patch."""
+
+
+def ref(name: str) -> dict[str, Any]:
+    return {"$ref": f"#/$defs/{name}"}
 
 
 class Patches:

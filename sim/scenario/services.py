@@ -1,4 +1,4 @@
-"""Services and their callers: the sections `services` and `traffic`."""
+"""The programs that run: the section `services`."""
 
 from __future__ import annotations
 
@@ -6,54 +6,51 @@ from collections.abc import Iterator, Mapping
 from itertools import pairwise
 from typing import Annotated, Any, ClassVar, NamedTuple
 
-from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
+from pydantic import ValidationInfo
 
-import sim.steps  # noqa: F401 — registers the forms of all steps
 from sim.distributions import Parameter
 from sim.forms import (
     STEP_FORMS,
-    ArrivalsField,
     CallPolicyForm,
     DistributionField,
     Form,
-    KeysField,
     MistakeError,
     MistakesError,
     Reference,
     StepForm,
     Steps,
     inside,
-    shares,
     show,
     suggestion,
 )
-from sim.forms.base import Mistake, not_one, read_as, read_each, rename_keys, schema_of, with_version
+from sim.forms.base import Mistake, not_one, read_as, rename_keys, with_version
 from sim.forms.fields import (
     Cores,
+    Count,
     Duration,
     Identifier,
     OwnRegistry,
     Probability,
     Size,
+    Whole,
     count_field,
-    read_identifier,
-    read_reference,
+    declare,
+    read_by,
+    require,
     settings_field,
 )
 from sim.forms.hooked import use_field, uses_field
-from sim.forms.names import Names, Vertex
-from sim.forms.parameters import read_value, value_schema
-from sim.forms.priority import Priorities
-from sim.forms.steps import read_steps
-from sim.forms.weights import Weight, read_weight
+from sim.forms.names import Names
+from sim.forms.parameters import IDENTIFIER_SCHEMA, read_value, settings_schema, value_schema
+from sim.forms.schemas import any_of, choices_schema, one_key, part, some_of
+from sim.forms.steps import STEPS_SCHEMA, kinds_schema, read_steps
 from sim.limits import LIMITS, bounded
 from sim.machines import Concurrency, EventLoop, Goroutines, Memory, Start, Threads
 from sim.messaging import Consume
 from sim.model import Use
 from sim.scaling import SCALERS
-from sim.scenario.channels import ChannelForm, WorkersForm
-from sim.scenario.elections import ElectedForm
 from sim.scenario.machines import MOST_NODES
+from sim.steps.lock import LEASE_S
 from sim.words import listed
 
 _CONCURRENCY = "goroutines | event_loop | {threads: {workers: 64, queue: 128}}"
@@ -76,14 +73,18 @@ def _read_concurrency(value: Any) -> Concurrency:
     return threads
 
 
+_CONCURRENCIES = any_of(choices_schema(*UNBOUNDED), one_key({"threads": settings_schema(Threads)}))
+ConcurrencyField = Annotated[Concurrency, *read_by(_read_concurrency, _CONCURRENCIES)]
+
+
 class EndpointForm(Form):
     """An endpoint that says more than its steps."""
 
     shape = "a list of steps"
 
-    steps: Steps = Field(examples=["[{cpu: 2ms}, {io: 5ms}]"])
-    request: Size | None = Field(None, examples=["2kB"])
-    response: Size | None = Field(None, examples=["10kB"])
+    steps: Steps = require("what its handler does", "[{cpu: 2ms}, {io: 5ms}]")
+    request: Size | None = declare("the size of its requests", "2kB")
+    response: Size | None = declare("the size of its answers", "10kB")
 
 
 class EndpointParts(NamedTuple):
@@ -108,7 +109,8 @@ def _read_endpoint(value: Any, info: ValidationInfo) -> EndpointParts:
     return EndpointParts(form.steps, form.request, form.response)
 
 
-EndpointField = Annotated[EndpointParts, PlainValidator(_read_endpoint), WithJsonSchema(schema_of("Endpoint"))]
+_ENDPOINT = part("Endpoint", lambda: any_of(STEPS_SCHEMA, EndpointForm.schema_part(), *kinds_schema(handlers=True)))
+EndpointField = Annotated[EndpointParts, *read_by(_read_endpoint, _ENDPOINT)]
 EVERY_CALLEE = "default"
 """The key of `calls` that means all of them; so no service may be called that."""
 INLINE = ("cpu", "io", "fail")
@@ -139,6 +141,32 @@ def _read_slowdown(value: Any) -> tuple[tuple[int, float], ...]:
     return tuple(points)
 
 
+class ChannelForm(Form):
+    shape = "a mapping such as {buffer: 100}"
+
+    buffer: Whole = declare("how much work fits into it", "100", 0)
+
+
+class WorkersForm(Form):
+    shape = "a mapping such as {count: 4, range: jobs, steps: [{cpu: 5ms}]}"
+
+    count: Count = declare("in each instance", 4, 1)
+    range: Names = require("the channels that they take work from", "jobs")
+    steps: Steps = require("what they do with it", "[{cpu: 5ms}]")
+
+
+class ElectedForm(Form):
+    shape = "a store such as locks, or a mapping such as {store: locks, lease: 10s}"
+    shorthand = IDENTIFIER_SCHEMA
+
+    store: Identifier = require("which keeps the lock", "locks")
+    lease: Duration = declare("how long the lock outlives a silent leader", "10s", LEASE_S)
+
+    @classmethod
+    def expand(cls, value: Any) -> Any:
+        return {"store": value} if isinstance(value, str) else value
+
+
 class ServiceForm(Form):
     shape = "a mapping such as {instances: 3, cpu: exponential(5ms)}"
     later = frozenset({"title", "shed", "restart"})
@@ -163,50 +191,60 @@ class ServiceForm(Form):
                 raise MistakesError([Mistake(("calls", key), f"{text}; write default: {{{key}: {show(of)}}}")])
         return value
 
-    nodes: Names | None = Field(None, examples=["app"])
-    zone: Identifier | None = Field(None, examples=["a"])
-    instances: Annotated[int, *count_field(1, MOST_NODES)] = Field(1, examples=[3])
-    spare: Annotated[int, *count_field(0, MOST_NODES)] = Field(0, examples=[4])
-    autoscale: Annotated[Use | None, *use_field(SCALERS, "scaler")] = Field(
-        None, examples=["{kubernetes: {min: 2, max: 8, cpu: 60%}}"]
+    nodes: Names | None = declare("a group, or a list of groups", "app", left_out="hosts of its own")
+    zone: Identifier | None = declare("of its own hosts; not together with `nodes`", "a", left_out="`default`")
+    instances: Annotated[int, *count_field(1, MOST_NODES)] = declare("called `api-1`, `api-2` …", 3, 1)
+    spare: Annotated[int, *count_field(0, MOST_NODES)] = declare(
+        "additional instances that are off until an autoscaler starts them, if it has no `max`", 4, 0
     )
-    cores: Cores | None = Field(None, examples=[2])
-    concurrency: Annotated[Concurrency, PlainValidator(_read_concurrency), WithJsonSchema(schema_of("Concurrency"))] = (
-        Field(Goroutines(), examples=["event_loop"])
+    autoscale: Annotated[Use | None, *use_field(SCALERS, "scaler")] = declare(
+        "who starts and stops instances", "{kubernetes: {min: 2, max: 8, cpu: 60%}}"
     )
-    endpoints: dict[Identifier, EndpointField] | None = Field(None, examples=["{read: [{cpu: 2ms}, {io: 5ms}]}"])
-    steps: Steps | None = Field(None, examples=["[{cpu: 2ms}, {io: 5ms}]"])
-    cpu: DistributionField | None = Field(None, examples=["exponential(8ms)"])
-    io: DistributionField | None = Field(None, examples=["exponential(20ms)"])
-    fail: Probability | None = Field(None, examples=["0.1%"])
-    calls: dict[Reference, CallPolicyForm] = Field(default_factory=dict, examples=["{orders: {timeout: 500ms}}"])
-    consume: dict[Reference, Annotated[Consume, *settings_field(Consume)]] = Field(
-        default_factory=dict, examples=["{jobs.mail: {prefetch: 20}}"]
+    cores: Cores | None = declare(
+        "the most that one instance may use, if its node has so many",
+        2,
+        left_out="those of the node; 1 for `event_loop`",
     )
-    request: Size | None = Field(None, examples=["2kB"])
-    response: Size | None = Field(None, examples=["10kB"])
-    memory: Annotated[Memory | None, *settings_field(Memory)] = Field(None, examples=["{per_request: 2MB}"])
-    start: Annotated[Start | None, *settings_field(Start)] = Field(None, examples=["{boot: 5s}"])
-    limit: Annotated[tuple[Use, ...], *uses_field(LIMITS, "limit", "Limits")] = Field((), examples=["codel"])
-    slowdown: Annotated[
-        tuple[tuple[int, float], ...], PlainValidator(_read_slowdown), WithJsonSchema(value_schema(_SLOWDOWN))
-    ] = Field((), examples=["[{requests: 50, times: 1}, {requests: 200, times: 3}]"])
-    drain: Duration | None = Field(None, examples=["10s"])
-    registry: OwnRegistry | None = Field(None, examples=["static"])
-    leader_elected: ElectedForm | None = Field(None, examples=["{store: locks, lease: 10s}"])
-    channels: dict[Identifier, ChannelForm] = Field(default_factory=dict, examples=["{jobs: {buffer: 100}}"])
-    workers: dict[Identifier, WorkersForm] = Field(
-        default_factory=dict, examples=["{resizers: {count: 4, range: jobs, steps: [{cpu: 5ms}]}}"]
+    concurrency: ConcurrencyField = declare("how an instance serves several requests", "event_loop", "goroutines")
+    endpoints: dict[Identifier, EndpointField] | None = declare(
+        "mapping of names to lists of steps", "{read: [{cpu: 2ms}, {io: 5ms}]}"
+    )
+    steps: Steps | None = declare("one endpoint, `main`, as a list of steps", "[{cpu: 2ms}, {io: 5ms}]")
+    cpu: DistributionField | None = declare("core time", "exponential(8ms)")
+    io: DistributionField | None = declare("a wait", "exponential(20ms)")
+    fail: Probability | None = declare("the share of requests that fail", "0.1%")
+    calls: dict[Reference, CallPolicyForm] = declare("how it calls others", "{orders: {timeout: 500ms}}", {})
+    consume: dict[Reference, Annotated[Consume, *settings_field(Consume)]] = declare(
+        "queues whose messages it handles", "{jobs.mail: {prefetch: 20}}", {}
+    )
+    request: Size | None = declare("the size of a request", "2kB", left_out="`1kB`")
+    response: Size | None = declare("the size of an answer", "10kB", left_out="`1kB`")
+    memory: Annotated[Memory | None, *settings_field(Memory)] = declare(
+        "what an instance uses and may use", "{per_request: 2MB}"
+    )
+    start: Annotated[Start | None, *settings_field(Start)] = declare(
+        "how an instance starts after a crash, or as a spare", "{boot: 5s}", left_out="at once, warm"
+    )
+    limit: Annotated[tuple[Use, ...], *uses_field(LIMITS, "limit")] = declare(
+        "which requests an instance accepts, and which waiting request it serves next", "codel", ()
+    )
+    slowdown: Annotated[tuple[tuple[int, float], ...], *read_by(_read_slowdown, value_schema(_SLOWDOWN))] = declare(
+        "work that takes longer with more requests at the instance",
+        "[{requests: 50, times: 1}, {requests: 200, times: 3}]",
+        (),
+    )
+    drain: Duration | None = declare("how long an instance keeps serving after it is told to stop", "10s")
+    registry: OwnRegistry | None = declare(
+        "`static`: its clients know all its instances, whatever the registry says", "static", left_out="the scenario's"
+    )
+    leader_elected: ElectedForm | None = declare("the instances elect one that works", "{store: locks, lease: 10s}")
+    channels: dict[Identifier, ChannelForm] = declare("Go's channels in each instance", "{jobs: {buffer: 100}}", {})
+    workers: dict[Identifier, WorkersForm] = declare(
+        "what takes work out of channels", "{resizers: {count: 4, range: jobs, steps: [{cpu: 5ms}]}}", {}
     )
 
     rules = (
-        {
-            "oneOf": [
-                {"required": ["endpoints"]},
-                {"required": ["steps"]},
-                {"anyOf": [{"required": [key]} for key in INLINE]},
-            ]
-        },
+        {"oneOf": [{"required": ["endpoints"]}, {"required": ["steps"]}, some_of(*INLINE)]},
         {"not": {"required": ["nodes", "zone"]}},
         {"properties": {"endpoints": {"minProperties": 1}}},
     )
@@ -283,87 +321,3 @@ class ServiceForm(Form):
         if self.spare:
             text = f"its autoscaler has max: {most}, which says how many there may be"
             yield Mistake(("spare",), text, is_idle=True)
-
-
-def _read_regions(value: Any) -> dict[str, float]:
-    """One region, or several with their shares of the clients, which sum to 1."""
-    if not isinstance(value, Mapping):
-        return {read_identifier(value): 1.0}
-    if not value:
-        raise MistakeError("got an empty mapping; must be a region such as eu, or shares such as {eu: 70%, us: 30%}")
-    weights = dict(read_each(value, lambda pair: (read_identifier(pair[0]), read_weight(pair[1]))))
-    return dict(zip(weights, shares(list(weights.values())), strict=True))
-
-
-class FromForm(Form):
-    shape = "a mapping such as {zone: a}"
-    later = frozenset({"node"})
-    rules = ({"oneOf": [{"required": ["zone"]}, {"required": ["region"]}, {"required": ["vertex"]}]},)
-
-    zone: Identifier | None = Field(None, examples=["a"])
-    region: Annotated[dict[str, float] | None, PlainValidator(_read_regions), WithJsonSchema(schema_of("Regions"))] = (
-        Field(None, examples=["{eu: 70%, us: 30%}"])
-    )
-    vertex: Vertex | None = Field(None, examples=["host-1"])
-
-    def problems(self) -> Iterator[Mistake]:
-        if len(self.given) != 1:
-            given = listed(self.given) or "no place"
-            text = f"got {given}; must have one of zone: a, region: eu, or in a network that is a graph vertex: host-1"
-            yield Mistake((), text, "{zone: a}")
-
-
-class SloForm(Form):
-    shape = "a mapping such as {latency: 300ms, availability: 99.9%}"
-    rules = (
-        {"anyOf": [{"required": ["latency"]}, {"required": ["availability"]}]},
-        {"properties": {"availability": {"not": {"pattern": r"^\s*\+?(0*100(\.0*)?|0+(\.0*)?|\.0+)\s*%\s*$"}}}},
-    )
-
-    known_as: ClassVar = {f"p{share}": f"latency: 300ms and availability: {share}%" for share in (50, 90, 95, 99)}
-
-    latency: Duration | None = Field(None, examples=["300ms"])
-    availability: Probability | None = Field(None, examples=["99.9%"])
-
-    def problems(self) -> Iterator[Mistake]:
-        if self.latency is None and self.availability is None:
-            yield Mistake((), "nothing is declared; must have latency or availability; write e.g. latency: 300ms")
-        if self.availability is not None and not 0.0 < self.availability < 1.0:
-            text = f"got {100 * self.availability:g}%; must be above 0% and below 100%, so that some requests may fail"
-            yield Mistake(("availability",), f"{text}; write e.g. availability: 99.9%")
-
-
-def _read_mix(value: Any) -> dict[str, Weight]:
-    """One endpoint, or several with weights."""
-    if isinstance(value, str):
-        return {read_reference(value): Weight(1.0, False)}
-    if not isinstance(value, Mapping) or not value:
-        raise MistakeError(
-            f"got {show(value)}; must be an endpoint, or a mix such as {{shop.browse: 90%, shop.buy: 10%}}"
-        )
-    return dict(read_each(value, lambda pair: (read_reference(pair[0]), read_weight(pair[1]))))
-
-
-_OF_A_CLIENT = {"maxProperties": 1, "additionalProperties": {"type": "object"}}
-
-
-class TrafficForm(CallPolicyForm):
-    shape = "a mapping such as {to: api, arrivals: poisson(400/s)}"
-    later = CallPolicyForm.later | {"title", "size"}
-
-    @classmethod
-    def place_of(cls, key: str) -> str:
-        return "put its keys here, beside to: and arrivals:" if key == "calls" else super().place_of(key)
-
-    rules = ({"properties": {"retry": {"anyOf": [{"type": "string"}, {"required": ["attempts"]}, _OF_A_CLIENT]}}},)
-    known_as: ClassVar = {"rate": "arrivals: poisson(400/s)"}
-
-    to: Annotated[dict[str, Weight], PlainValidator(_read_mix), WithJsonSchema(schema_of("Mix"))] = Field(
-        examples=["gateway.checkout"]
-    )
-    arrivals: ArrivalsField = Field(examples=["poisson(400/s)"])
-    key: KeysField | None = Field(None, examples=["zipf(100000)"])
-    priority: Priorities = Field(((0, 1.0),), examples=["{0: 90%, 2: 10%}"])
-    labels: Names = Field((), examples=["[mobile, beta]"])
-    from_: FromForm | None = Field(None, alias="from", examples=["{zone: a}"])
-    slo: SloForm | None = Field(None, examples=["{latency: 300ms}"])

@@ -11,7 +11,7 @@ from sim.model import Network, Node, Service, Source
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.machines import PoolForm
-from sim.scenario.services import FromForm
+from sim.scenario.traffic import FromForm
 
 
 class Seat(NamedTuple):

@@ -6,14 +6,15 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 
-from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
+from pydantic import ValidationInfo
 
 from sim.errors import ScenarioErrors
 from sim.forms import Form, MistakeError, MistakesError, inside, show, suggestion, unknown
-from sim.forms.base import Mistake, not_one, read_as, schema_of
-from sim.forms.fields import Identifier, count_field
+from sim.forms.base import Mistake, not_one, read_as
+from sim.forms.fields import LABEL_SCHEMA, Identifier, count_field, declare, folder_in, read_by, require
 from sim.forms.named_files import named_file
 from sim.forms.names import read_vertex
+from sim.forms.schemas import one_key, only_one_of
 from sim.model import Link
 from sim.network import EDGE_KEYS, VERTEX_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
 from sim.network.graphs import check_simple, edges_of
@@ -53,8 +54,8 @@ class VertexForm(Form):
 
     shape = "a mapping such as {zone: a, rack: r1}"
 
-    zone: Identifier | None = Field(None, examples=["a"])
-    rack: Identifier | None = Field(None, examples=["r1"])
+    zone: Identifier | None = declare("of the nodes there", "a")
+    rack: Identifier | None = declare("of the nodes there", "r1")
 
 
 class GeneratedForm(LinkForm):
@@ -78,7 +79,7 @@ class StarForm(GeneratedForm):
 
     generator = star
 
-    leaves: Annotated[int, *count_field(1, MOST_VERTICES - 1)] = Field(examples=[6])
+    leaves: Annotated[int, *count_field(1, MOST_VERTICES - 1)] = require("around the hub", 6)
 
 
 class RingForm(GeneratedForm):
@@ -86,7 +87,7 @@ class RingForm(GeneratedForm):
 
     generator = ring
 
-    vertices: Annotated[int, *count_field(3, MOST_VERTICES)] = Field(examples=[6])
+    vertices: Annotated[int, *count_field(3, MOST_VERTICES)] = require("how many", 6)
 
 
 class FatTreeForm(GeneratedForm):
@@ -95,7 +96,7 @@ class FatTreeForm(GeneratedForm):
 
     generator = fat_tree
 
-    k: Annotated[int, *count_field(2, MOST_PORTS)] = Field(examples=[4])
+    k: Annotated[int, *count_field(2, MOST_PORTS)] = require("the ports of a switch", 4)
 
     def problems(self) -> Iterator[Mistake]:
         yield from super().problems()
@@ -108,9 +109,9 @@ class LeafSpineForm(GeneratedForm):
 
     generator = leaf_spine
 
-    spines: Annotated[int, *count_field(1, MOST_VERTICES)] = Field(examples=[2])
-    leaves: Annotated[int, *count_field(1, MOST_VERTICES)] = Field(examples=[4])
-    hosts: Annotated[int, *count_field(1, MOST_VERTICES)] = Field(examples=[4])
+    spines: Annotated[int, *count_field(1, MOST_VERTICES)] = require("upper switches", 2)
+    leaves: Annotated[int, *count_field(1, MOST_VERTICES)] = require("lower switches", 4)
+    hosts: Annotated[int, *count_field(1, MOST_VERTICES)] = require("below each leaf", 4)
 
     def problems(self) -> Iterator[Mistake]:
         yield from super().problems()
@@ -123,7 +124,7 @@ def _read_file(value: Any, info: ValidationInfo) -> nx.Graph:
     """A graph file, relative to the file that names it."""
     if not isinstance(value, str) or not value.strip() or not value.isprintable():
         raise MistakeError(f"got {show(value)}; must be the path of a graph file, relative to the scenario file")
-    path = named_file(value, (info.context or {}).get("folder"))
+    path = named_file(value, folder_in(info))
     try:
         graph = read_graph(path)
         check_simple(graph)
@@ -144,8 +145,9 @@ def _read_vertices(value: Any, info: ValidationInfo) -> dict[str, VertexForm]:
     return found
 
 
-GraphFile = Annotated[Any, PlainValidator(_read_file), WithJsonSchema({"type": "string", "minLength": 1})]
-VerticesField = Annotated[dict[str, VertexForm], PlainValidator(_read_vertices), WithJsonSchema(schema_of("Vertices"))]
+GraphFile = Annotated[Any, *read_by(_read_file, {"type": "string", "minLength": 1})]
+_VERTICES = {"type": "object", "propertyNames": LABEL_SCHEMA, "additionalProperties": VertexForm.schema_part()}
+VerticesField = Annotated[dict[str, VertexForm], *read_by(_read_vertices, _VERTICES)]
 
 
 class GraphForm(LinkKeys):
@@ -153,11 +155,11 @@ class GraphForm(LinkKeys):
 
     shape = "the path of a graph file, or a mapping such as {links: [{between: [a, b], latency: 1ms}]}"
     shorthand = {"type": "string", "minLength": 1}  # noqa: RUF012
-    rules = ({"oneOf": [{"required": ["file"]}, {"required": ["links"]}]}, {"properties": {"links": {"minItems": 1}}})
+    rules = (only_one_of("file", "links"), {"properties": {"links": {"minItems": 1}}})
 
-    file: GraphFile | None = Field(None, examples=["network.graphml"])
-    links: list[EdgeForm] | None = Field(None, examples=["[{between: [a, b], latency: 1ms}]"])
-    vertices: VerticesField = Field(default_factory=dict, examples=["{a: {zone: x}}"])
+    file: GraphFile | None = declare("GraphML, GML or an edge list", "network.graphml")
+    links: list[EdgeForm] | None = declare("instead of a file", "[{between: [a, b], latency: 1ms}]")
+    vertices: VerticesField = declare("their zones and racks", "{a: {zone: x}}", {})
 
     @classmethod
     def expand(cls, value: Any) -> Any:
@@ -285,6 +287,5 @@ def _read_topology(value: Any, info: ValidationInfo) -> GeneratedForm | GraphFor
     return form
 
 
-TopologyField = Annotated[
-    GeneratedForm | GraphForm, PlainValidator(_read_topology), WithJsonSchema(schema_of("Topology"))
-]
+_TOPOLOGY = one_key({name: form.schema_part() for name, form in TOPOLOGIES.items()})
+TopologyField = Annotated[GeneratedForm | GraphForm, *read_by(_read_topology, _TOPOLOGY)]

@@ -12,9 +12,9 @@ from sim.model import Network, Node, Service, Source
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.machines import PoolForm
-from sim.scenario.services import FromForm
 from sim.scenario.sites import Seat, Sites, dealt
 from sim.scenario.topologies import Topology
+from sim.scenario.traffic import FromForm
 from sim.steps.step import calls_in
 from sim.words import listed
 

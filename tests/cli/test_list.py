@@ -13,7 +13,7 @@ from sim.failures import FAULT_FORMS
 from sim.filters import FILTERS
 from sim.filters.clients import CLIENTS
 from sim.forms import STEP_FORMS
-from sim.forms.transport import TRANSPORTS
+from sim.forms.clients import TRANSPORTS
 from sim.limits import LIMITS
 from sim.rollouts import STRATEGIES
 from sim.scenario.gallery import gallery

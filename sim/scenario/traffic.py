@@ -1,0 +1,109 @@
+"""Who calls the services from outside: the section `traffic`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Annotated, Any, ClassVar
+
+from sim.forms import ArrivalsField, CallPolicyForm, Form, KeysField, MistakeError, shares, show
+from sim.forms.base import Mistake, read_each
+from sim.forms.fields import (
+    REFERENCE_SCHEMA,
+    Duration,
+    Identifier,
+    Probability,
+    declare,
+    read_by,
+    read_identifier,
+    read_reference,
+    require,
+)
+from sim.forms.names import Names, Vertex
+from sim.forms.parameters import IDENTIFIER_SCHEMA
+from sim.forms.schemas import only_one_of, some_of
+from sim.forms.weights import Priorities, Weight, read_weight, shares_schema
+from sim.words import listed
+
+
+def _read_regions(value: Any) -> dict[str, float]:
+    """One region, or several with their shares of the clients, which sum to 1."""
+    if not isinstance(value, Mapping):
+        return {read_identifier(value): 1.0}
+    if not value:
+        raise MistakeError("got an empty mapping; must be a region such as eu, or shares such as {eu: 70%, us: 30%}")
+    weights = dict(read_each(value, lambda pair: (read_identifier(pair[0]), read_weight(pair[1]))))
+    return dict(zip(weights, shares(list(weights.values())), strict=True))
+
+
+class FromForm(Form):
+    shape = "a mapping such as {zone: a}"
+    later = frozenset({"node"})
+    rules = (only_one_of("zone", "region", "vertex"),)
+
+    zone: Identifier | None = declare("in which the clients stand", "a")
+    region: Annotated[dict[str, float] | None, *read_by(_read_regions, shares_schema(IDENTIFIER_SCHEMA))] = declare(
+        "where users live, with their shares", "{eu: 70%, us: 30%}"
+    )
+    vertex: Vertex | None = declare("of a graph", "host-1")
+
+    def problems(self) -> Iterator[Mistake]:
+        if len(self.given) != 1:
+            given = listed(self.given) or "no place"
+            text = f"got {given}; must have one of zone: a, region: eu, or in a network that is a graph vertex: host-1"
+            yield Mistake((), text, "{zone: a}")
+
+
+class SloForm(Form):
+    shape = "a mapping such as {latency: 300ms, availability: 99.9%}"
+    rules = (
+        some_of("latency", "availability"),
+        {"properties": {"availability": {"not": {"pattern": r"^\s*\+?(0*100(\.0*)?|0+(\.0*)?|\.0+)\s*%\s*$"}}}},
+    )
+
+    known_as: ClassVar = {f"p{share}": f"latency: 300ms and availability: {share}%" for share in (50, 90, 95, 99)}
+
+    latency: Duration | None = declare("a later answer counts as bad", "300ms")
+    availability: Probability | None = declare("the share of requests that must be good", "99.9%")
+
+    def problems(self) -> Iterator[Mistake]:
+        if self.latency is None and self.availability is None:
+            yield Mistake((), "nothing is declared; must have latency or availability; write e.g. latency: 300ms")
+        if self.availability is not None and not 0.0 < self.availability < 1.0:
+            text = f"got {100 * self.availability:g}%; must be above 0% and below 100%, so that some requests may fail"
+            yield Mistake(("availability",), f"{text}; write e.g. availability: 99.9%")
+
+
+def _read_mix(value: Any) -> dict[str, Weight]:
+    """One endpoint, or several with weights."""
+    if isinstance(value, str):
+        return {read_reference(value): Weight(1.0, False)}
+    if not isinstance(value, Mapping) or not value:
+        raise MistakeError(
+            f"got {show(value)}; must be an endpoint, or a mix such as {{shop.browse: 90%, shop.buy: 10%}}"
+        )
+    return dict(read_each(value, lambda pair: (read_reference(pair[0]), read_weight(pair[1]))))
+
+
+_OF_A_CLIENT = {"maxProperties": 1, "additionalProperties": {"type": "object"}}
+
+
+class TrafficForm(CallPolicyForm):
+    shape = "a mapping such as {to: api, arrivals: poisson(400/s)}"
+    later = CallPolicyForm.later | {"title", "size"}
+
+    @classmethod
+    def place_of(cls, key: str) -> str:
+        return "put its keys here, beside to: and arrivals:" if key == "calls" else super().place_of(key)
+
+    rules = ({"properties": {"retry": {"anyOf": [{"type": "string"}, {"required": ["attempts"]}, _OF_A_CLIENT]}}},)
+    known_as: ClassVar = {"rate": "arrivals: poisson(400/s)"}
+
+    to: Annotated[dict[str, Weight], *read_by(_read_mix, shares_schema(REFERENCE_SCHEMA))] = require(
+        "an endpoint, or a mix", "gateway.checkout"
+    )
+    arrivals: ArrivalsField = require("when requests are sent", "poisson(400/s)")
+    key: KeysField | None = declare("what a request is about", "zipf(100000)", left_out="each request its own")
+    priority: Priorities = declare("an integer, higher is more important", "{0: 90%, 2: 10%}", 0)
+    labels: Names = declare("names for its requests", "[mobile, beta]", ())
+    from_: FromForm | None = declare("where the clients are", "{zone: a}", left_out="no network", alias="from")
+    slo: SloForm | None = declare("the objective", "{latency: 300ms}")
