@@ -4,6 +4,7 @@
 #   make test     set up with the development tools, then lint, types and tests (a few minutes)
 #   make notebooks run the notebooks (a minute)
 #   make browser  try the page in a real browser; needs Chromium, and npm for the check of accessibility
+#   make lowest   run the quickstart with the lowest version of each dependency that pyproject.toml allows
 #   make verify   the slow validation: closed forms, random systems, planted mistakes (about half an hour)
 #   make results  run the gallery, and write what it shows into results (some minutes)
 #   make pictures take the pictures of the page again, for README.md and docs/page.md; needs Chromium
@@ -26,7 +27,7 @@ ifeq ($(words $(MAKECMDGOALS)),1)
 MAKEFLAGS += --jobs=3
 endif
 
-.PHONY: demo test notebooks browser kernel verify results pictures bench lint clean
+.PHONY: demo test notebooks browser lowest kernel verify results pictures bench lint clean
 
 demo: $(VENV)/.installed-run
 	rm -rf runs/demo
@@ -43,6 +44,9 @@ browser: kernel $(VENV)/.installed-dev | $(VENV)/axe
 
 $(VENV)/axe:
 	-npm install --silent --no-save --prefix $@ axe-core@4
+
+lowest: | $(BIN)/pip
+	$(BIN)/python -m tests.lowest $(VENV)/lowest
 
 # In parts of some 20 s each, while tools are installed and types are checked.
 KERNEL := kernel-engine kernel-messages kernel-hooks

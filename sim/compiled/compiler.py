@@ -1,4 +1,4 @@
-"""From kernel functions to machine code: all that needs Numba.
+"""From kernel functions to machine code, by what Numba documents. What it does not is in `internals`.
 
 Each kernel function is compiled once for the types that it declares, and calls the compiled forms of the functions that
 it names. Only entry points become machine code, with all that they call linked into them.
@@ -7,243 +7,97 @@ it names. Only entry points become machine code, with all that they call linked 
 from __future__ import annotations
 
 import gc
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+import sys
+import warnings
+from collections.abc import Callable
 from dis import get_instructions
 from functools import cache
-from inspect import signature
-from operator import attrgetter
 from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Any
 
-import llvmlite.binding as llvm
 import numba
 import numpy as np
 from llvmlite import ir as llvm_ir
-from numba.core import cgutils, codegen, registry, typed_passes, types, untyped_passes
-from numba.core.compiler import CompilerBase
-from numba.core.compiler_lock import global_compiler_lock
-from numba.core.compiler_machinery import PassManager, register_pass
-from numba.core.lowering import Lower
-from numba.core.typed_passes import BaseNativeLowering
-from numba.core.types.functions import BaseFunction
+from numba import types
 from numba.extending import intrinsic
-from numba.np.arrayobj import populate_array
 
-from sim.compiled import addresses
-from sim.compiled.jit import Declared, declared, target_machine
-
-
-class KernelLower(Lower):  # type: ignore[misc]
-    """Finds an element of an array by its place in memory.
-
-    In Python a negative index counts from the end. The kernel never uses one, and to ask at every access whether the
-    index is negative took a tenth of the run.
-    """
-
-    def lower_expr(self, result: Any, access: Any) -> Any:
-        """A table of the state is a constant but for its place."""
-        owner: Any = self.typeof(access.value.name) if access.op == "getattr" else None
-        table = owner.typeof(access.attr) if isinstance(owner, types.Record) else None
-        if not isinstance(table, types.NestedArray):
-            return super().lower_expr(result, access)
-        record, kind = self.loadvar(access.value.name), self.context.get_data_type(table.dtype)
-        first = cgutils.get_record_member(self.builder, record, owner.offset(access.attr), kind)
-        return self.builder.insert_value(_array_nowhere(self.context.get_value_type(table), table), first, DATA)
-
-    def lower_getitem(self, result: Any, access: Any, array: Any, index: Any, signature: Any) -> Any:
-        kind, at = signature.args
-        if not _is_plain(kind, at):
-            return super().lower_getitem(result, access, array, index, signature)
-        if self.context.enable_boundscheck:
-            return super().lower_getitem(result, access, array, index, signature.replace(args=(kind, types.uint64)))
-        value = self.context.unpack_value(self.builder, kind.dtype, self._place(array, index))
-        return self.context.cast(self.builder, value, kind.dtype, result)
-
-    def lower_setitem(self, array: Any, index: Any, value: Any, signature: Any) -> None:
-        kind, at, given = signature.args
-        if not _is_plain(kind, at) or isinstance(kind.dtype, types.Record):
-            super().lower_setitem(array, index, value, signature)
-        elif self.context.enable_boundscheck:
-            super().lower_setitem(array, index, value, signature.replace(args=(kind, types.uint64, given)))
-        else:
-            place, new = self._place(array, index), self._cast_var(value, kind.dtype)
-            self.context.pack_value(self.builder, kind.dtype, new, place)
-
-    def _place(self, array: Any, index: Any) -> Any:
-        first = self.builder.extract_value(self.loadvar(array.name), DATA)
-        return self.builder.gep(first, [self._cast_var(index, types.int64)], inbounds=True)
+from sim.compiled import addresses, internals
+from sim.compiled.internals import Entries
+from sim.compiled.jit import Declared, declared, raised
 
 
-def _is_plain(array: Any, index: Any) -> bool:
-    has_one_dimension = isinstance(array, types.Array) and array.ndim == 1 and array.layout == "C"
-    return has_one_dimension and isinstance(index, types.Integer)
-
-
-ARRAY = ("meminfo", "parent", "nitems", "itemsize", "data", "shape", "strides")
-"""The parts by which Numba describes an array."""
-DATA = ARRAY.index("data")
-
-
-@cache
-def _array_nowhere(description: Any, kind: Any) -> Any:
-    counts = {"nitems": kind.nitems, "itemsize": kind.size, "shape": kind.shape, "strides": kind.strides}
-    parts = [part(counts.get(name)) for name, part in zip(ARRAY, description.elements, strict=True)]
-    return description(parts)
-
-
-@register_pass(mutates_CFG=True, analysis_only=False)
-class KernelLowering(BaseNativeLowering):  # type: ignore[misc]
-    _name = "kernel_lowering"
-    lowering_class = KernelLower
-
-
-class KernelCompiler(CompilerBase):  # type: ignore[misc]
-    """Numba's compiler with `KernelLower`, and without the passes that kernel functions do not need."""
-
-    def define_pipelines(self) -> list[Any]:
-        passes = PassManager("kernel")
-        for step in PASSES:
-            passes.add_pass(step, step.__name__)
-        passes.finalize()
-        return [passes]
-
-
-PASSES = (
-    untyped_passes.TranslateByteCode,
-    untyped_passes.FixupArgs,
-    untyped_passes.IRProcessing,
-    untyped_passes.GenericRewrites,
-    untyped_passes.InlineInlinables,
-    untyped_passes.ReconstructSSA,
-    typed_passes.NopythonTypeInference,
-    typed_passes.PreLowerStripPhis,
-    typed_passes.IRLegalization,
-    KernelLowering,
-    typed_passes.NoPythonBackend,
-)
-
-
-# Inner workings of Numba --------------------------------------------------------------------------------------------
-
-
-def _leave_as_it_is(library: Any) -> None:
-    library._finalize_dynamic_globals()
-    library._finalized = True
-
-
-_call_types: dict[Any, Any] = {}
-_find_call_type = BaseFunction.get_call_type
-
-
-def _call_type(function: Any, context: Any, arguments: Any, names: Any) -> Any:
-    """The types with which a function of Python or NumPy is called, such as `+` for two integers."""
-    if names:
-        return _find_call_type(function, context, arguments, names)
-    call = function, tuple(arguments)
-    if call not in _call_types:
-        _call_types[call] = _find_call_type(function, context, arguments, names)
-    return _call_types[call]
-
-
-Methods = tuple[tuple[type, str, Callable[..., Any]], ...]
-"""Methods of Numba, and what is put in their place."""
-ONLY_LOWERED: Methods = (
-    (codegen.JITCodeLibrary, "finalize", _leave_as_it_is),
-    (codegen.JITCodeLibrary, "get_pointer_to_function", lambda self, name: 0),
-    (codegen.JITCPUCodegen, "set_env", lambda self, name, environment: None),
-    (types.Record, "__repr__", lambda self: "Record"),
-    (BaseFunction, "get_call_type", _call_type),
-)
-"""Leaves functions as they are before they are linked, optimized and made machine code of.
-
-All functions of a unit are linked and optimized together, once. Numba would do it with each function by itself too, and
-with all that it calls: half of the time. At each step it would describe all arguments (the state has 400 fields), and
-find out anew what `+` means for two integers.
-"""
-ONLY_OPTIMIZED: Methods = ((codegen.JITCodeLibrary, "_finalize_final_module", _leave_as_it_is),)
-"""Makes no machine code."""
-
-
-def is_known(methods: Methods) -> bool:
-    """Does this version of Numba have these methods, with the same arguments?"""
-    return all(
-        len(signature(getattr(owner, name, print)).parameters) == len(signature(change).parameters)
-        for owner, name, change in methods
-    )
-
-
-@contextmanager
-def replaced(methods: Methods) -> Iterator[None]:
-    """Replace methods of Numba; a version that does not have them compiles in its ordinary way."""
-    if not is_known(methods):
-        yield
-        return
-    own = [(owner, name, vars(owner).get(name)) for owner, name, _ in methods]
-    try:
-        for owner, name, change in methods:
-            setattr(owner, name, change)
-        yield
-    finally:
-        for owner, name, before in own:
-            if before is None:
-                delattr(owner, name)
-            else:
-                setattr(owner, name, before)
-
-
-# Functions ----------------------------------------------------------------------------------------------------------
-
-HOOK_OPTIONS: dict[str, Any] = {"error_model": "numpy", "_nrt": False}
-"""Of users' functions, in which indices may count from the end. Nothing allocates memory."""
-KERNEL_OPTIONS: dict[str, Any] = {**HOOK_OPTIONS, "pipeline_class": KernelCompiler}
-WITHOUT_WRAPPERS = {"no_cpython_wrapper": True, "no_cfunc_wrapper": True}
-
-
-def compile_entries(entries: Mapping[str, tuple[Callable[..., Any], Declared]]) -> bytes:
-    """An object file with functions of these names, which take and return plain C numbers."""
+def compile_entries(entries: Entries) -> bytes | list[int]:
+    """An object file with these functions; their addresses in this process where Numba gives no object files."""
     gc.disable()  # the compiler allocates much and frees little: a seventh of its time
     try:
-        with global_compiler_lock:
-            return _compile_entries(entries)
+        return _compile(entries)
+    except Exception:
+        if internals.is_tested() or "all" in internals.off:
+            raise
+        return _compile_plainly(entries)
     finally:
         gc.enable()
 
 
-def _compile_entries(entries: Mapping[str, tuple[Callable[..., Any], Declared]]) -> bytes:
-    unit = registry.cpu_target.target_context.codegen().create_library("dsim")
-    text = "declare void @dsim_raise(ptr)\n"
-    with replaced(ONLY_LOWERED):
-        compiled = {name: _native(*entry) for name, entry in entries.items()}
-        for library in _all_of(map(attrgetter("library"), compiled.values())):
-            unit.add_linking_library(library)
-    for name, (_, types_of) in entries.items():
-        text += _entry_text(name, compiled[name].fndesc.llvm_func_name, types_of)
-    machine = target_machine()
-    unit.add_llvm_module(llvm.parse_assembly(text))
-    with replaced(ONLY_OPTIMIZED):
-        unit.finalize()
-    code: bytes = machine.emit_object(llvm.parse_assembly(unit.get_llvm_str()))
-    return code
+def _compile(entries: Entries) -> bytes | list[int]:
+    if object_file := internals.objects():
+        return bytes(object_file(entries, _native))
+    _hear_of_exceptions()
+    made = [numba.cfunc(_signature(of), **_options(function))(_bound(function)) for function, of in entries.values()]
+    _callbacks.extend(made)
+    return [callback.address for callback in made]
+
+
+def _compile_plainly(entries: Entries) -> bytes | list[int]:
+    """Once more, without any piece of `internals`. What fails even so is a mistake in the functions."""
+    global _forms
+    before, _forms = _forms, dict(INTRINSICS)
+    internals.off.add("all")
+    try:
+        found = _compile(entries)
+    except Exception:
+        internals.off.remove("all")
+        _forms = before
+        raise
+    newest = f"pip install 'numba=={internals.TESTED}.*' makes it start at once"
+    warnings.warn(f"With Numba {numba.__version__}, dsim compiles at each start; {newest}.", stacklevel=1)
+    return found
+
+
+_callbacks: list[Any] = []
+"""Their code lives as long as they do."""
+
+
+@cache
+def _hear_of_exceptions() -> None:
+    """Numba hands what a C callback raises to Python, as an exception that can't be raised."""
+    others = sys.unraisablehook
+
+    def hear(event: Any) -> None:
+        if "Numba" in str(event.object) or "numba" in str(event.object):
+            raised.append(f"{event.exc_type.__name__}: {event.exc_value}")
+        else:
+            others(event)
+
+    sys.unraisablehook = hear
+
+
+# Functions ----------------------------------------------------------------------------------------------------------
+
+
+def _options(function: Any, *, inner: bool = False) -> dict[str, Any]:
+    """In users' functions, indices may count from the end. `inner`: Python does not call it."""
+    every, of_inner = (internals.arrays() and internals.options()) or ({}, {})  # `carray` needs counted references
+    pipeline = internals.pipeline() if function in declared else None
+    found = {"error_model": "numpy", **every, **(of_inner if inner else {})}
+    return found | {"pipeline_class": pipeline} if pipeline else found
 
 
 def _native(function: Callable[..., Any], types_of: Declared) -> Any:
-    options = KERNEL_OPTIONS if function in declared else HOOK_OPTIONS
-    compiled = numba.njit(**WITHOUT_WRAPPERS, **options)(_bound(function))
+    compiled = numba.njit(**_options(function, inner=True))(_bound(function))
     signature_of = _signature(types_of)
     compiled.compile(signature_of)
     return compiled.overloads[signature_of.args]
-
-
-def _all_of(libraries: Iterable[Any]) -> list[Any]:
-    """These and all that they call."""
-    found, pending = {}, list(libraries)
-    while pending:
-        library = pending.pop()
-        if id(library) not in found:
-            found[id(library)] = library
-            pending += getattr(library, "_linking_libraries", ())
-    return list(found.values())
 
 
 def form(function: Any) -> Any:
@@ -261,10 +115,10 @@ def form(function: Any) -> Any:
 def _compiled(function: Any) -> Any:
     own = declared.get(function)
     if own is None:  # of a policy
-        return numba.njit(**HOOK_OPTIONS)(_bound(function))
+        return numba.njit(**_options(function))(_bound(function))
     if not own.arguments:
-        return numba.njit(inline="always", **KERNEL_OPTIONS)(_bound(function))
-    compiled = numba.njit(forceinline=own.inline, **WITHOUT_WRAPPERS, **KERNEL_OPTIONS)(_bound(function))
+        return numba.njit(inline="always", **_options(function))(_bound(function))
+    compiled = numba.njit(forceinline=own.inline, **_options(function, inner=True))(_bound(function))
     compiled.compile(_signature(own))
     compiled.disable_compile()
     return compiled
@@ -321,42 +175,6 @@ def _for_compiled_code(value: Any) -> Any:
     return form(value) if is_ours else value
 
 
-# Entry points -------------------------------------------------------------------------------------------------------
-
-LLVM_TYPES = {"int64": "i64", "uint64": "i64", "float64": "double", "void": "ptr"}
-ENTRY = """
-declare i32 @{native}(ptr, ptr, {kinds})
-
-define {result} @{name}({parameters}) {{
-  %place = alloca {kind}
-  %exception = alloca ptr
-  %status = call i32 @{native}(ptr %place, ptr %exception, {parameters})
-  %failed = icmp sgt i32 %status, 0
-  br i1 %failed, label %tell, label %end
-tell:
-  %description = load ptr, ptr %exception
-  call void @dsim_raise(ptr %description)
-  br label %end
-end:
-  {end}
-}}
-"""
-
-
-def _entry_text(name: str, native: str, of: Declared) -> str:
-    """In LLVM's language, a function that C can call around one that follows Numba's conventions."""
-    kinds, kind = [LLVM_TYPES[argument] for argument in of.arguments], LLVM_TYPES[of.result]
-    return ENTRY.format(
-        name=name,
-        native=native,
-        kind=kind,
-        kinds=", ".join(kinds),
-        parameters=", ".join(f"{kind} %{number}" for number, kind in enumerate(kinds)),
-        result="void" if of.result == "void" else kind,
-        end="ret void" if of.result == "void" else f"%result = load {kind}, ptr %place\n  ret {kind} %result",
-    )
-
-
 # Addresses ----------------------------------------------------------------------------------------------------------
 
 
@@ -373,10 +191,12 @@ def _record_intrinsic(kind: Any) -> Any:
 
 def _view(kind, target, builder, address, length):
     """An array of a kind, of `length` items at an address; Numba's runtime does not own it."""
-    array = target.make_array(kind)(target, builder)
-    item = llvm_ir.Constant(llvm_ir.IntType(64), target.get_abi_sizeof(target.get_data_type(kind.dtype)))
-    populate_array(array, builder.inttoptr(address, array.data.type), [length], [item], item, meminfo=None)
-    return array._getvalue()
+    if write := internals.arrays():
+        return write(kind, target, builder, address, length)
+    pointer, carray = types.CPointer(kind.dtype), target.typing_context.resolve_value_type(numba.carray)
+    signature = carray.get_call_type(target.typing_context, (pointer, types.int64, types.none), {})
+    first = builder.inttoptr(address, target.get_value_type(pointer))
+    return target.get_function(carray, signature)(builder, [first, length, target.get_dummy_value()])
 
 
 def _array_intrinsic(kind: Any) -> Any:
@@ -414,12 +234,8 @@ def _address_of(context, record):
 @intrinsic
 def _prefetch(context, array, index):
     def generate(target, builder, signature, arguments):
-        view = target.make_array(signature.args[0])(target, builder, arguments[0])
-        int32 = llvm_ir.IntType(32)
-        place = builder.bitcast(builder.gep(view.data, [arguments[1]]), llvm_ir.IntType(8).as_pointer())
-        kind = llvm_ir.FunctionType(llvm_ir.VoidType(), [place.type, int32, int32, int32])
-        function = cgutils.get_or_insert_function(builder.module, kind, "llvm.prefetch.p0")
-        builder.call(function, [place, int32(1), int32(3), int32(1)])
+        if write := internals.prefetch():
+            write(target, builder, signature, arguments)
         return target.get_dummy_value()
 
     return types.void(array, index), generate

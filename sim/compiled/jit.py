@@ -33,6 +33,8 @@ CACHES_KEPT = 32
 
 INTERPRETED = os.environ.get("NUMBA_DISABLE_JIT", "0") not in ("", "0")
 CHECKED = os.environ.get("NUMBA_BOUNDSCHECK", "0") not in ("", "0")
+WITHOUT = tuple(sorted(os.environ.get("DSIM_NUMBA_WITHOUT", "").replace(",", " ").split()))
+"""Pieces of `sim.compiled.internals` that are switched off."""
 
 void, i8, f8, u8, b1 = "void", "int64", "float64", "uint64", "boolean"
 f8s, u4s = "float64[::1]", "uint32[::1]"
@@ -131,8 +133,10 @@ class Unit:
             from sim.compiled.compiler import compile_entries
 
             self.before_compiling()
-            code = compile_entries({name: (function, self._entries[function]) for function, name in names.items()})
-            _write(self.path, code)
+            made = compile_entries({name: (function, self._entries[function]) for function, name in names.items()})
+            if not isinstance(made, bytes):
+                return dict(zip(names, made, strict=True))
+            _write(self.path, code := made)
         return dict(zip(names, _load(code, names.values()), strict=True))
 
 
@@ -168,11 +172,14 @@ def _load(code: bytes, names: Any) -> list[int]:
 _engines: list[Any] = []
 
 
-@ctypes.CFUNCTYPE(None, ctypes.c_void_p)
-def _on_raise(exception: int) -> None:
-    """Numba describes an exception by the address and the length of a pickle of its class and arguments."""
-    address, length = ctypes.c_void_p.from_address(exception).value, ctypes.c_int32.from_address(exception + 8).value
-    kind, arguments, *_ = pickle.loads(ctypes.string_at(address or 0, length))
+@ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_int32)
+def _on_raise(address: int | None, length: int) -> None:
+    """Of a pickle that begins with an exception's class and arguments; None where they are not known."""
+    kind: type = Exception
+    arguments: Any = ("in compiled code",)
+    if address:
+        with suppress(Exception):
+            kind, arguments, *_ = pickle.loads(ctypes.string_at(address, length))
     raised.append(f"{kind.__name__}: {' '.join(map(str, arguments or ()))}")
 
 
@@ -199,7 +206,7 @@ def source_key(paths: list[Path] | None = None) -> str:
 
     digest = hashlib.sha256()
     processor = llvm.get_host_cpu_name() + llvm.get_host_cpu_features().flatten()
-    for flag in (version("numba"), sys.version, str(CHECKED), processor):
+    for flag in (version("numba"), sys.version, str(CHECKED), str(WITHOUT), processor):
         digest.update(flag.encode())
     digest.update(_meaning([path.read_bytes() for path in (kernel_sources() if paths is None else paths)]))
     return digest.hexdigest()[:20]

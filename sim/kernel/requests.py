@@ -28,7 +28,7 @@ def key_of(S, source_row, index):
     if source.key_count == 0:
         return own
     if source.key_count < 0:
-        return data[source.key_start + index].view(np.uint64)
+        return np.float64(data[source.key_start + index]).view(np.uint64)
     share, low, high = uniform(own, KEY_WORD), 0, source.key_count - 1
     while low < high:
         middle = (low + high) // 2
