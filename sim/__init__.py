@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from sim.page.structure import structure_of as structure
     from sim.scenario import load, load_text
 
-sys.meta_path.append(OldNames())
+sys.meta_path.insert(0, OldNames())
 
 __version__ = "0.1.0"
 __all__ = [

@@ -2,27 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass, field
-from typing import Literal
+from abc import ABC, abstractmethod
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Literal
 
-from sim.parameters import NEVER, Settings, choice, setting
+from sim.parameters import Settings, choice, setting
 
 MOST_PREFETCH = 2000
 """To which quorum queues limit consumers that ask for more, or for no limit."""
-
-
-@dataclass(frozen=True, slots=True)
-class MessageQueue(Settings):
-    """A queue of a broker. A message whose delivery has failed more often than `delivery_limit` (None: whatever
-    happens) is given up: it goes to the queue `dead_letters`, or is dropped."""
-
-    delivery_limit: int | None = setting(
-        "integer", "failed deliveries after which it gives a message up", 20, at_least=0, words=NEVER
-    )
-    dead_letters: str | None = setting(
-        "name", "queue for messages that it gives up", None, words=NEVER, example="failed"
-    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,11 +39,27 @@ class Consumption:
     how: Consume
 
 
-@dataclass(frozen=True, slots=True)
-class Broker:
-    """What makes a service a broker: its queues, each of which is an endpoint too. After `heartbeat_s` of silence it
-    gives a consumer up; consumers that lost it try to connect again every `reconnect_s`."""
+class Broker(ABC):
+    """What makes a service a broker: its queues, each of which is an endpoint too, and its rules for them.
 
-    queues: Mapping[str, MessageQueue] = field(default_factory=dict)
-    heartbeat_s: float = 60.0
-    reconnect_s: float = 5.0
+    The kernel has the tables, and follows each request until its messages are done (`sim.kernel.queues`). When a
+    message is confirmed, who gets it, and what a crash loses, is said by compiled code in the broker's own folder.
+    """
+
+    __slots__ = ()
+    queues: Mapping[str, Any]
+    """Its settings of each queue, by name."""
+
+    def last_resorts(self) -> Collection[str]:
+        """Queues that it fills itself, and that need no consumer."""
+        return ()
+
+    @abstractmethod
+    def deliveries(self, queue: str, consumers: Sequence[tuple[int, Consume]]) -> list[tuple[float, int]]:
+        """For each service that consumes a queue, given by its number of instances and its settings: the share of the
+        messages that it gets, and how often at most it gets one that fails. `explain` calculates with these."""
+
+    @abstractmethod
+    def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> None:
+        """Give its row of the kernel's brokers its `rules` and its `own` record, and complete the rows of its `queues`
+        and their consumers. `key` is that of its random numbers."""

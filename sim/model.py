@@ -171,8 +171,22 @@ class Endpoint:
     """Which instances answer it, if not those that answer the others: clients have a view SERVICE/ROLE of them."""
 
 
+class Log(ABC):
+    """The rules by which the instances of a service replicate writes (`sim.steps.replicate`). The kernel has the tables
+    of their logs and carries their notes; the control plane says who leads (`sim.engine.groups`)."""
+
+    __slots__ = ()
+    has_primary: ClassVar[bool] = False
+    """Do calls go to the leader alone, at first the first instance, and to the others only by an endpoint's `role`?"""
+
+    @abstractmethod
+    def lower(self, group: Any) -> None:
+        """Write the settings into a row of the kernel's groups, and as `rules` the address of the compiled function
+        that the members run."""
+
+
 @dataclass(frozen=True, slots=True)
-class ReplicatedLog:
+class ReplicatedLog(Log):
     """A service's instances are the members of one group, which replicates a log (Raft, as etcd runs it). The
     control plane elects who leads. `heartbeat_s` is the leader's period; a request that has waited for `patience_s` is
     answered with an error (etcd: 5 s and two election timeouts); a connection between members on which nothing gets
@@ -184,18 +198,11 @@ class ReplicatedLog:
     broken_after_s: float = 5.0
     asks_again: bool = True
 
+    def lower(self, group: Any) -> None:
+        from sim.kernel.log import LOG, log
 
-Commit = Literal["off", "local", "remote_write", "on", "remote_apply"]
-
-
-@dataclass(frozen=True, slots=True)
-class StreamedLog:
-    """A service's instances are a primary and its standbys, which follow its log (PostgreSQL's streaming replication).
-    The control plane tells them who is what. `commit` is what a commit waits for: nothing, the primary's disk, or that
-    standbys have written, flushed or replayed it. A standby replays a write in `replay_s`."""
-
-    commit: Commit = "local"
-    replay_s: float = 0.0
+        group.rules, group.broken_after = LOG.address(log), self.broken_after_s
+        group.heartbeat, group.patience, group.asks_again = self.heartbeat_s, self.patience_s, self.asks_again
 
 
 @dataclass(frozen=True, slots=True)
@@ -220,7 +227,7 @@ class Service:
     """None: none."""
     drain_s: float = 0.0
     """How long a process that is told to stop serves on before it ends."""
-    log: ReplicatedLog | StreamedLog | None = None
+    log: Log | None = None
     """None: none."""
     limits: tuple[Use, ...] = ()
     """Which requests it takes, and in which order; without any, all it has room for, as they come."""
@@ -250,6 +257,11 @@ class Service:
         """Of all endpoints and workers."""
         endpoints = [step for endpoint in self.endpoints for step in endpoint.steps]
         return (*endpoints, *(step for workers in self.workers for step in workers.steps))
+
+    @property
+    def has_primary(self) -> bool:
+        """See `Log`."""
+        return self.log is not None and self.log.has_primary
 
     @property
     def all_instances(self) -> tuple[Instance, ...]:
@@ -525,6 +537,8 @@ class Directory:
     services: tuple[str, ...]
     members: tuple[str, ...]
     keeps: str = "keys"
+    settings: Component | None = None
+    """The object of its kind, which knows all else about it."""
 
 
 class Component(ABC):

@@ -23,18 +23,25 @@ MOVED = {
     "sim.forms.transport": "sim.forms.clients",
     "sim.kernel.addresses": "sim.compiled.addresses",
     "sim.kernel.compiler": "sim.compiled.compiler",
+    "sim.kernel.consumers": "sim.stores.rabbitmq.consumers",
+    "sim.kernel.deliveries": "sim.stores.rabbitmq.deliveries",
     "sim.kernel.draws": "sim.compiled.draws",
     "sim.kernel.histogram": "sim.compiled.histogram",
     "sim.kernel.jit": "sim.compiled.jit",
     "sim.kernel.keys": "sim.compiled.keys",
+    "sim.kernel.queue_log": "sim.stores.rabbitmq.log",
     "sim.kernel.row_types": "sim.compiled.row_types",
+    "sim.kernel.wal": "sim.stores.postgres.wal",
+    "sim.registries.redlock": "sim.stores.redlock",
+    "sim.registries.redlock.locks": "sim.stores.redlock.locks",
+    "sim.registries.store": "sim.registries.locks",
     "sim.scenario.quick_yaml": "sim.scenario.syntax",
     "sim.scenario.schema_parts": "sim.forms.schemas",
 }
 
 
 class OldNames:
-    """The last of Python's finders: it is only asked for modules that do not exist."""
+    """The first of Python's finders: the others would load a module of a folder that has moved a second time."""
 
     def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
         return ModuleSpec(name, self) if name in MOVED else None  # type: ignore[arg-type]

@@ -9,10 +9,11 @@ from sim.compiled.jit import KERNEL
 from sim.engine import loop
 from sim.filters import FILTERS
 from sim.filters.eviction import EVICTIONS
-from sim.kernel import hooked, log, pipes, queues, reports, wal, wire
+from sim.kernel import hooked, log, pipes, queues, reports, wire
 from sim.limits import LIMITS
 from sim.steps.hooked import STEPS
-from sim.stores import STORES
+from sim.stores.postgres import wal
+from sim.stores.rabbitmq import rules
 
 
 def engine() -> None:
@@ -29,7 +30,7 @@ def messages() -> None:
 def hooks() -> None:
     queues.QUEUES.address(queues.queues)
     pipes.PIPES.address(pipes.pipes)
-    assert STORES, "their steps are among the others"
+    rules.RULES.address(rules.rules)
     for kinds in (POLICIES, *FILTERS.values(), EVICTIONS, LIMITS, STEPS):
         for kind in kinds.values():
             hooked.addresses(kind)

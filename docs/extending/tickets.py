@@ -5,9 +5,10 @@ from dataclasses import dataclass, replace
 from sim.distributions import Parameter
 from sim.machines import Threads
 from sim.model import Endpoint
-from sim.registries import Registry, setting
+from sim.registries import setting
 from sim.steps import HookedStep, register
 from sim.steps.hooked import Hooked
+from sim.stores import Store
 
 
 @register
@@ -24,10 +25,9 @@ class TakeTicket(HookedStep):
 
 
 @dataclass(frozen=True)
-class Tickets(Registry):
+class Tickets(Store):
     kind = "tickets"
     versions = {"2.0": {}, "1.0": {"batch": 1}}  # tickets@1.0 reserves each number by itself
-    is_registry, is_store = False, True
     keeps = "numbers"
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
     batch: int = setting("integer", "numbers that it reserves at a time", 1000, at_least=1)

@@ -11,6 +11,7 @@ from sim.analysis.traffic import Traffic
 from sim.model import Model
 from sim.steps.cached import Cached
 from sim.steps.step import EndpointName, walk
+from sim.stores import CacheStore
 from sim.traffic import Keys
 
 ROUNDS = 100
@@ -50,10 +51,15 @@ def hits_of(model: Model, traffic: Traffic, rates_per_s: np.ndarray) -> Hits:
 def _shared(model: Model) -> dict[tuple[str, EndpointName], Cache]:
     """Shared caches by who asks them about which endpoint. One that serves several has room for each alone."""
     room = {service.name: service.cache_bytes for service in model.services if service.cache_bytes is not None}
+    stores = {of.name: of.settings for of in model.directories if isinstance(of.settings, CacheStore)}
     sizes = {(s.name, e.name): e.response_bytes for s in model.services for e in s.endpoints}
+
+    def answers(store: str, size_bytes: float) -> float:
+        return stores[store].answers(size_bytes) if store in stores else room[store] / size_bytes
+
     return {
         (f"{service.name}.{endpoint.name}", step.call.callee): Cache(
-            room[step.ask.service] / sizes[step.call.callee], 0.0 if step.ttl_s is None else step.ttl_s, 1
+            answers(step.ask.service, sizes[step.call.callee]), 0.0 if step.ttl_s is None else step.ttl_s, 1
         )
         for service in model.services
         for endpoint in service.endpoints

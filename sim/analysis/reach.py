@@ -10,7 +10,7 @@ import numpy as np
 from sim.analysis.spread import shares
 from sim.analysis.traffic import Traffic
 from sim.analysis.wires import Wires
-from sim.model import CallPolicy, Endpoint, Model, Node, Service, StreamedLog, Use, clients_site
+from sim.model import CallPolicy, Endpoint, Model, Node, Service, Use, clients_site
 from sim.steps.step import EndpointName
 
 if TYPE_CHECKING:
@@ -88,7 +88,7 @@ def _localities(policy: CallPolicy) -> list[Use]:
 
 def _idle(service: Service, endpoint: Endpoint, nodes: Mapping[str, Node]) -> np.ndarray:
     """Those in reserve; in a database the replicas, or the first instance where replicas answer."""
-    if isinstance(service.log, StreamedLog):
+    if service.has_primary:
         is_first = np.arange(len(service.instances)) == 0
         return np.asarray(is_first if endpoint.role else ~is_first)
     return np.array([nodes[instance.node].reserve for instance in service.instances])

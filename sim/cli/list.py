@@ -142,6 +142,7 @@ def _steps() -> Iterator[Entry]:
 
 def _faults() -> Iterator[Entry]:
     import sim.failures as failures
+    import sim.stores  # noqa: F401 — some may have faults of their own
 
     return (_form(kind, form, form.example) for kind, form in failures.FAULT_FORMS.items())
 

@@ -24,10 +24,10 @@ from pathlib import Path
 from typing import Any
 
 PACKAGE = Path(__file__).resolve().parent.parent
-KERNEL_FOLDERS = ("compiled", "kernel", "distributions", "traffic", "steps", "stores")
+KERNEL_FOLDERS = ("compiled", "kernel", "distributions", "traffic", "steps")
 KERNEL_LOOP = "engine/loop.py"
 """All that is compiled beside these folders."""
-HOOK_FOLDERS = ("balancing", "filters", "limits")
+HOOK_FOLDERS = ("balancing", "filters", "limits", "stores")
 """The kernel calls what stands there by its address, so an edit compiles the hooks anew, and not the kernel."""
 CACHES_KEPT = 32
 

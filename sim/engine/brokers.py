@@ -2,33 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from sim.compiled.draws import stream_key
 from sim.engine.devices import add_device, add_node, check_room
 from sim.kernel.codes import GOROUTINES, NONE
-from sim.kernel.deliveries import append_idle
 from sim.kernel.pipes import PIPES, pipes
 from sim.kernel.queues import QUEUES, queues
-from sim.messaging import Broker, MessageQueue
 from sim.model import Model, Service, Workers
-
-
-def queues_of(model: Model) -> Iterator[tuple[Service, Broker, str, MessageQueue]]:
-    """All queues of a model, in the order of their rows."""
-    for service in model.services:
-        if service.broker is not None:
-            for name, queue in service.broker.queues.items():
-                yield service, service.broker, name, queue
 
 
 def add_places(S: Any, model: Model) -> dict[str, int]:
     """A row of the instance table for each queue, which counts its messages; rows by the queue's name."""
-    rows = {
-        f"{service.name}.{name}": add_device(S, add_node(S, 1.0), GOROUTINES, 1.0)
-        for service, _, name, _ in queues_of(model)
-    }
+    names = [f"{of.name}.{queue}" for of in model.services if of.broker is not None for queue in of.broker.queues]
+    rows = {name: add_device(S, add_node(S, 1.0), GOROUTINES, 1.0) for name in names}
     S.instances += len(rows)
     return rows
 
@@ -50,38 +38,24 @@ def add_brokers(
         S.source[row].done = stats + number
     check_room("queue", len(places))
     numbers = {name: number for number, name in enumerate(places)}
-    brokers: dict[str, int] = {}
-    for service, _, name, queue in queues_of(model):
-        if service.name not in brokers:
-            brokers[service.name] = len(brokers)
-            _add_broker(S, model, replication, service, brokers[service.name])
-        number = numbers[f"{service.name}.{name}"]
-        row = S.queue[number]
-        row.broker, row.place = brokers[service.name], places[f"{service.name}.{name}"]
-        row.stat = stats + len(model.sources) + number
-        row.limit = NONE if queue.delivery_limit is None else queue.delivery_limit
-        row.dead_letters = NONE if queue.dead_letters is None else numbers[f"{service.name}.{queue.dead_letters}"]
-        for end in ("returned", "ready", "idle"):
-            row[f"{end}_head"] = row[f"{end}_tail"] = NONE
-        for edge in deliveries.get(f"{service.name}.{name}", ()):
-            _add_consumers(S, model, f"{service.name}.{name}", number, edge)
-    S.brokers, S.queue_count = len(brokers), len(places)
-
-
-def _add_broker(S: Any, model: Model, replication: int, service: Service, number: int) -> None:
-    check_room("broker", number + 1)
-    names = [known.name for known in model.services]
-    row, declared = S.broker[number], service.broker
-    assert declared is not None
-    row.instance = S.service[names.index(service.name)].first_instance
-    row.up = 1
-    row.writing = row.pending_head = row.pending_tail = NONE
-    row.heartbeat, row.reconnect = declared.heartbeat_s, declared.reconnect_s
-    row.key = stream_key(model.run.seed, replication, f"broker:{service.name}")
+    for row, service in enumerate(model.services):
+        if service.broker is None:
+            continue
+        broker = int(S.brokers)
+        check_room("broker", broker + 1)
+        S.brokers, S.broker[broker].instance = broker + 1, S.service[row].first_instance
+        own = {queue: numbers[f"{service.name}.{queue}"] for queue in service.broker.queues}
+        for queue, number in own.items():
+            name, to = f"{service.name}.{queue}", S.queue[number]
+            to.broker, to.place, to.stat = broker, places[name], stats + len(model.sources) + number
+            for edge in deliveries.get(name, ()):
+                _add_consumers(S, model, name, number, edge)
+        service.broker.lower(S, broker, own, stream_key(model.run.seed, replication, f"broker:{service.name}"))
+    S.queue_count = len(places)
 
 
 def _add_consumers(S: Any, model: Model, queue: str, number: int, edge: int) -> None:
-    """All instances of a service that consumes a queue. They are connected at time 0, and take turns in their order."""
+    """All instances of a service that consumes a queue."""
     service = model.services[int(S.edge[edge].service)]
     how = next(one.how for one in service.consumes if f"{one.broker}.{one.queue}" == queue)
     first = int(S.service[int(S.edge[edge].service)].first_instance)
@@ -89,14 +63,10 @@ def _add_consumers(S: Any, model: Model, queue: str, number: int, edge: int) -> 
         c = int(S.consumers)
         check_room("consumer", c + 1)
         S.consumers = c + 1
-        row, is_up = S.consumer[c], not S.instance[first + ordinal].down
+        row = S.consumer[c]
         row.queue, row.instance, row.ordinal, row.edge = number, first + ordinal, ordinal, edge
         row.prefetch, row.puts_back = how.prefetch, how.failed == "requeue"
-        row.first = row.last = row.next = NONE
-        row.up = row.subscribed = row.listed = is_up
-        if is_up:
-            row.room = how.prefetch
-            append_idle(S.queue[number], S.consumer, c)
+        row.up = not S.instance[first + ordinal].down
 
 
 # Channels between workers -------------------------------------------------------------------------------------------

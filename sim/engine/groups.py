@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from typing import Any, NamedTuple, Protocol, get_args
+from typing import Any, NamedTuple, Protocol
 
 from sim.compiled.draws import stream_key
 from sim.engine import loop
@@ -27,13 +27,8 @@ from sim.kernel.codes import (
     SIGNAL_HANGS,
     SIGNAL_TERM,
 )
-from sim.kernel.log import LOG, log
 from sim.kernel.tables import CAPACITY
-from sim.kernel.wal import WAL, wal
-from sim.model import Commit, Model, ReplicatedLog, Service
-
-STANDBYS_BROKEN_AFTER_S = 60.0
-"""PostgreSQL's wal_sender_timeout."""
+from sim.model import Model, Service
 
 
 def add_groups(S: Any, model: Model, replication: int) -> None:
@@ -58,13 +53,7 @@ def _add_group(S: Any, model: Model, replication: int, service: Service, rows: t
     group, declared = S.group[number], service.log
     assert declared is not None
     group.first, group.count = first, len(service.instances)
-    if isinstance(declared, ReplicatedLog):
-        group.rules, group.broken_after = LOG.address(log), declared.broken_after_s
-        group.heartbeat, group.patience = declared.heartbeat_s, declared.patience_s
-        group.asks_again = declared.asks_again
-    else:
-        group.rules, group.broken_after = WAL.address(wal), STANDBYS_BROKEN_AFTER_S
-        group.commit, group.replay = get_args(Commit).index(declared.commit), declared.replay_s
+    declared.lower(group)
     group.committed.epoch = NONE
     for ordinal, instance in enumerate(service.instances):
         replica = S.replica[first + ordinal]

@@ -19,6 +19,7 @@ from sim.forms.fields import Offset
 from sim.model import Fault, TargetKind, Undo
 from sim.steps.behaviour import Behaviour
 from sim.units import format_duration
+from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -67,7 +68,7 @@ class ClockJumpForm(MachinesForm):
     def idle(self, fault: Fault, system: System) -> str:
         if _is_seen(fault.target, system):
             return ""
-        readers = "behaviours and servers of eureka, redis and redlock"
+        readers = f"behaviours and servers of {listed(system.clock_readers)}"
         return f"nothing on {fault.target} reads a wall clock, as {readers} do; name another, or remove it"
 
 

@@ -69,11 +69,13 @@ class System:
         clusters: Mapping[str, tuple[str, ...]] | None = None,
         registry_kinds: Iterable[str] = (),
         wall_clocks: Iterable[str] = (),
+        clock_readers: Iterable[str] = (),
     ) -> None:
         """`calls` are pairs of services: a caller and a callee; `clients_in` tells, by the name of clients who
         stand somewhere, the zone, rack, region and vertex; `dialled` are services that somebody calls by tcp, or
         looks up; `clusters` are the members that may lead, by the name of a registry or a store, the registry first;
-        `registry_kinds` are all that there could be; `wall_clocks` are services of registries that go by these."""
+        `registry_kinds` are all that there could be; `wall_clocks` are services of registries that go by these,
+        `clock_readers` all kinds whose servers do."""
         self.nodes, self.pools, self.instances = nodes, pools, instances
         self.services = {service.name: service for service in services}
         self.sources = {source.name: source for source in sources}
@@ -81,7 +83,7 @@ class System:
         self.dialled = frozenset(dialled)
         self._clusters = dict(clusters or {})
         self._registry_kinds = frozenset(registry_kinds)
-        self.wall_clocks = frozenset(wall_clocks)
+        self.wall_clocks, self.clock_readers = frozenset(wall_clocks), sorted(set(clock_readers))
         self._clients_in = dict(clients_in or {})
         self._names: dict[TargetKind, set[str]] = {
             "node": set(nodes),

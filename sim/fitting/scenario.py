@@ -18,6 +18,7 @@ from sim.fitting.recording import Recording
 from sim.fitting.traffic import Traffic
 from sim.fitting.writing import Said, text_of
 from sim.numbers import write
+from sim.stores import BrokerStore, usual
 
 ELSEWHERE = {"untraced": "untraced", "pool": "inside"}
 """Zones, by role, of services whose times include the way there. No link leads to them, so messages take no time."""
@@ -126,8 +127,7 @@ class Draft:
             why = "half of what the quickest calls spent outside their servers"
             tree["network"] = Said({"same_zone": {"latency": time_text(way_s, 2)}}, why)
         if queues := [service for service, role in self.roles.items() if role == "consumes" and self._is_fed(service)]:
-            fast = {"cpu": "1us"} if sum(map(self.per_s, queues)) > 500.0 else {}
-            broker: dict[str, Any] = {"rabbitmq": {"queues": {queue: {} for queue in queues}} | fast}
+            broker = usual(BrokerStore).stand_in(queues, sum(map(self.per_s, queues)) > 500.0)
             tree["stores"] = Said({self.broker: broker}, "stands for your broker: a queue for each consumer")
         tree["services"] = Said({service: self._service(service) for service in self.endpoints}, is_block=True)
         tree["traffic"] = Said(

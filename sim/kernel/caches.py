@@ -56,11 +56,10 @@ def find(S, row, key):
     return entry
 
 
-@kernel(void, STATE, i8, i8)
-def drop(S, row, entry):
-    """Forget an answer."""
+@kernel(void, STATE, i8, i8, inline=True)
+def erase(S, row, entry):
+    """Take an entry out of the hash table. It stands in no list."""
     cache, entries, buckets = S.cache[row], entries_of(S), buckets_of(S)
-    unlink(cache, entries, entry)
     bucket = bucket_of(S, row, entries[entry].key)
     buckets[bucket] = without(buckets[bucket], entries, entry)
     cache.held -= entries[entry].size
@@ -68,14 +67,10 @@ def drop(S, row, entry):
     cache.free = entry
 
 
-@kernel(void, STATE, i8, u8, f8)
-def keep(S, row, key, size):
-    """Keep the answer about a key that the cache does not have. An answer larger than the cache is not kept."""
+@kernel(i8, STATE, i8, u8, f8, inline=True)
+def insert(S, row, key, size):
+    """A new entry in the hash table, for a key that it does not have. The entry stands in no list yet."""
     cache, entries, buckets = S.cache[row], entries_of(S), buckets_of(S)
-    if size > cache.limit:
-        return
-    while cache.held + size > cache.limit:
-        drop(S, row, invoke(cache.evict, address_of(S), row, _ZERO, NONE, 0.0, NONE))
     entry = cache.free
     if entry != 0:
         cache.free = entries[entry].next
@@ -91,7 +86,25 @@ def keep(S, row, key, size):
     kept.next = buckets[bucket]
     buckets[bucket] = entry
     cache.held += size
-    link(cache, entries, entry)
+    return entry
+
+
+@kernel(void, STATE, i8, i8)
+def drop(S, row, entry):
+    """Forget an answer."""
+    unlink(S.cache[row], entries_of(S), entry)
+    erase(S, row, entry)
+
+
+@kernel(void, STATE, i8, u8, f8)
+def keep(S, row, key, size):
+    """Keep the answer about a key that the cache does not have. An answer larger than the cache is not kept."""
+    cache = S.cache[row]
+    if size > cache.limit:
+        return
+    while cache.held + size > cache.limit:
+        drop(S, row, invoke(cache.evict, address_of(S), row, _ZERO, NONE, 0.0, NONE))
+    link(cache, entries_of(S), insert(S, row, key, size))
 
 
 @kernel(void, STATE, i8)

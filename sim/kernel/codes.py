@@ -103,21 +103,11 @@ PROPOSE, READ_INDEX, FLUSHED, LEAD, FOLLOW, REQUIRE, COMMAND, READ, HAND_OVER = 
 flush is done; a member has been elected, or has learnt who leads; so many standbys must confirm its commits; to have a
 command of the control plane committed, to let it read; a leader hands over, or does not any more."""
 
-COMMIT_OFF, COMMIT_LOCAL, COMMIT_WRITE, COMMIT_FLUSH, COMMIT_APPLY = range(5)
-"""What a commit in a streamed log waits for: nothing; the primary's disk; and that standbys have written it, have it on
-their disks, have replayed it."""
-
-STATUS, CONNECT = 1, 2
-"""What a standby says to its primary: how far it is; that it begins anew from there."""
-
-PUBLISH, ACKNOWLEDGE, REQUESTED, ANSWERED, WRITTEN, LOOK, ADD_UP, SEND_OFF, SIGN_OFF = range(32, 41)
+PUBLISH, ACKNOWLEDGE, REQUESTED, ANSWERED, WRITTEN, LOOK, ADD_UP, SEND_OFF, SIGN_OFF, WATCH, DISPATCH = range(32, 43)
 """What else queues are asked for: to take a task's message; to hear how a delivery ended; that a request begins, that
 it has its outcome; that a broker's write is done; to see who lives; to bring the ages of their messages up to date; to
-send a message for a task that does not wait; to let an instance that is about to end tell its brokers."""
-
-NO_COMMAND, PUT, SETTLE, PUT_BACK, DISCARD = range(5)
-"""What a broker's log says of a message: nothing new; it is in its queue; it is handled; it returns to its queue; it is
-given up."""
+send a message for a task that does not wait; to let an instance that is about to end tell its brokers. And
+brokers besides: to see whether a consumer lives; to deliver what waits in a queue."""
 
 SEATED, TAKEN_UP, LEFT, SENT, LIVES = range(32, 37)
 """What else reports are asked for: to note that an instance lets a task run or wait for a worker, that a worker takes

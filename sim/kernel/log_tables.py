@@ -18,12 +18,12 @@ EPOCH = row(
 )
 
 GROUP = row(
-    ("rules", "u8"),  # address of what its members run: `sim.kernel.log.log`, or `sim.kernel.wal.wal`
+    ("rules", "u8"),  # address of what its members run: `sim.kernel.log.log`, or a store's (`sim.model.Log`)
     ("broken_after", "f8"),  # s without an acknowledgement after which a connection between members is given up
     ("first", "i4"),  # replica row of its first
     ("count", "i4"),  # replicas
     ("primary", "i4"),  # of a streamed log: the replica that was promoted last
-    ("commit", "i4"),  # what a commit waits for: codes.COMMIT_OFF …
+    ("commit", "i4"),  # of a streamed log: what a commit waits for, in the codes of its rules
     ("asks_again", "i4"),  # for the index of a read, where the question or its answer was lost
     ("replay", "f8"),  # s that a standby takes for each write
     ("heartbeat", "f8"),  # s
@@ -53,7 +53,7 @@ REPLICA = row(
     ("hangs", "i4"),  # the control plane was told that it does
     ("turning", "i4"),  # its loop is about to turn
     ("ticking", "i4"),  # its next heartbeat is scheduled
-    ("round_at", "f8"),  # s, when its WAL writer wakes, or last did
+    ("round_at", "f8"),  # s, when the writer of a streamed log wakes, or last did
     ("sweeping", "i4"),  # it will look whether requests have waited for too long
     ("led_since", "f8"),  # s
     ("commit", POSITION),  # the last entry that it knows to be committed
@@ -137,7 +137,7 @@ NOTE = row(
     ("context", "i8"),
     ("echo", "i4"),
     ("echoed", "i8"),
-    ("ask", "i4"),  # 1: asks for the read index; a standby: for all behind `previous` (codes.STATUS, CONNECT)
+    ("ask", "i4"),  # 1: asks for the read index; a standby: for all behind `previous`, or says how far it is
     ("ask_round", "i8"),
     ("answer", "i4"),
     ("answer_round", "i8"),

@@ -6,16 +6,8 @@ from sim.compiled.row_types import row
 
 BROKER = row(
     ("instance", "i4"),
-    ("up", "i4"),  # its process lives
-    ("working", "i4"),  # codes.IDLE …: its log is being written, or what was written is being carried out
-    ("writing", "i4"),  # first message of the present write, linked by `log_next`
-    ("pending_head", "i4"),  # of the next one
-    ("pending_tail", "i4"),
-    ("writes", "i8"),  # so far
-    ("key", "u8"),
-    ("died", "f8"),  # s
-    ("heartbeat", "f8"),  # s of silence after which either side gives a connection up
-    ("reconnect", "f8"),  # s between two attempts of a consumer to connect
+    ("own", "i4"),  # word of the arena at which the record begins that its kind keeps
+    ("rules", "u8"),  # address of the function that is asked as `sim.kernel.queues` says
 )
 
 QUEUE = row(
@@ -64,7 +56,7 @@ MESSAGE = row(
     ("after", "i4"),  # messages that a consumer has
     ("before", "i4"),
     ("queue", "i4"),
-    ("command", "i4"),  # codes.PUT …: what the log will say of it
+    ("command", "i4"),  # what its broker is about to do with it, in the broker's own codes; 0: nothing
     ("present", "i4"),  # 1: in its queue or at a consumer; 0: not yet, or no more
     ("consumer", "i4"),  # that has it; -1
     ("epoch", "i4"),  # of that consumer's subscription

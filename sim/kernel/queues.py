@@ -1,30 +1,29 @@
-"""Queues of messages between services, as RabbitMQ's quorum queues keep them on one node. The kernel's entry to them.
+"""Queues of messages between services: what is the same with all brokers, and how the kernel asks each for the rest.
 
 Compiled apart from the main loop, which knows it by its address only: scenarios without a queue neither compile it nor
-pay for it.
+pay for it. A broker's `rules` are one function of the signature HOOK, known by its address too. It is told:
 
-Read in RabbitMQ 4.3, deps/rabbit/src/rabbit_fifo.erl. All that happens to a message is first written to the broker's
-log and flushed, as one write with whatever else came during the last one: that it was published, handled, or put back.
-Then it takes effect: the publisher is told, or the consumer has room for another message (`checkout`). Messages that
-were put back are delivered before the others (`take_next_msg`); consumers with room take turns (`service_queue`).
-
-A broker that dies keeps what is in its log. What consumers had then is put back, as it is when a consumer is gone. What
-their handlers go on to finish is done twice, since nobody takes their word for it.
-
-Departures: one member a queue, so no quorum; a consumer's deliveries travel as calls of their own, not on one stream.
+    what                 row       value
+    PUBLISH              message             a new one, whose `task` waits until the broker wakes it
+    SEND_OFF             call                to be started: it carries a message that no task waits for
+    ACKNOWLEDGE          message   outcome   its latest delivery has ended
+    WRITTEN              broker              its errand at the disk (QUEUE_PC) is done
+    LAPSED … SILENCED    consumer  its own   an event that it has scheduled
+    SIGN_OFF             consumer            its instance is about to end
+    LOOK                 broker              somebody has died, come back, been paused, cut off, or gone on;
+    WATCH                consumer            then this for each consumer,
+    DISPATCH             queue               and then this for each queue
+    ADD_UP               queue               the age of its oldest message is about to be read
 """
 
 from __future__ import annotations
 
 from sim.compiled.jit import Unit, i8, kernel, void
 from sim.kernel import codes
-from sim.kernel.calls import call_of_step, start_call
+from sim.kernel.calls import call_of_step
 from sim.kernel.codes import NONE, OK
-from sim.kernel.consumers import give_up, look, lose_consumer, sign_off, subscribe, subscribe_later
-from sim.kernel.deliveries import add_up_age
 from sim.kernel.hooks import HOOK, ask, state_at
 from sim.kernel.origins import answer_origin, end_part, find_origin, free_message, open_origin
-from sim.kernel.queue_log import end_write, log_command
 from sim.kernel.rows import take
 from sim.kernel.tables import CAPACITY, STATE
 from sim.kernel.traces import PUBLISHED
@@ -35,9 +34,15 @@ KIN = 1000
 """Among so many of a request's newest messages a twin is looked for. Consumers that publish may make millions."""
 
 
+@kernel(void, STATE, i8, i8, i8, i8, inline=True)
+def ask_queue(S, q, what, row, value):
+    """Let the broker of a queue do something."""
+    ask(S, S.broker[S.queue[q].broker].rules, what, row, value)
+
+
 @kernel(void, STATE, i8)
 def publish(S, task_row):
-    """A request of a publisher has come to its queue; it waits for the log."""
+    """A request of a publisher has come to its queue; it waits for the confirmation."""
     task = S.task[task_row]
     m = take(S.messages, S.message)
     message = S.message[m]
@@ -66,7 +71,7 @@ def publish(S, task_row):
         message.kin = origin.messages
         origin.messages = m
     task.pc += 1
-    log_command(S, m, codes.PUT)
+    ask_queue(S, message.queue, codes.PUBLISH, m, 0)
 
 
 @kernel(void, STATE, i8)
@@ -79,7 +84,9 @@ def send_off(S, task_row):
     origin = find_origin(S, task.source, task.index)
     if origin != NONE:
         S.origin[origin].open += 1
-    start_call(S, row)
+    for b in range(S.brokers):
+        if S.instance[S.broker[b].instance].service == S.edge[S.call[row].edge].service:
+            ask(S, S.broker[b].rules, codes.SEND_OFF, row, 0)
 
 
 @kernel(void, STATE, i8)
@@ -118,18 +125,17 @@ def acknowledge(S, call_row, outcome):
         free_message(S, m)
         return
     message.call = NONE
-    consumer = S.consumer[message.consumer]
-    if outcome == OK:
-        log_command(S, m, codes.SETTLE)
-    elif outcome == codes.RESET or outcome == codes.REFUSED:
-        lost = message.consumer
-        consumer.subscribed = 0
-        log_command(S, m, codes.PUT_BACK)
-        lose_consumer(S, lost)
-        if consumer.dialling == 0:
-            subscribe_later(S, lost, S.broker[S.queue[consumer.queue].broker].reconnect)
-    else:
-        log_command(S, m, codes.PUT_BACK if consumer.puts_back and outcome != codes.TOO_DEEP else codes.DISCARD)
+    ask_queue(S, message.queue, codes.ACKNOWLEDGE, m, outcome)
+
+
+@kernel(void, STATE)
+def look(S):
+    for b in range(S.brokers):
+        ask(S, S.broker[b].rules, codes.LOOK, b, 0)
+    for c in range(S.consumers):
+        ask_queue(S, S.consumer[c].queue, codes.WATCH, c, 0)
+    for q in range(S.queue_count):
+        ask_queue(S, q, codes.DISPATCH, q, 0)
 
 
 QUEUES = Unit("queues")
@@ -138,7 +144,7 @@ QUEUES = Unit("queues")
 @QUEUES.entry(*HOOK)
 def queues(address, row, key, value, unused, what):
     """The kernel's one way in. `row` is a task that publishes; a call that delivers, or that is a request, with its
-    outcome as `value`; a broker whose write is done; or a consumer, with the number of its connection."""
+    outcome as `value`; a broker whose write is done; an instance that signs off; or the consumer of an event."""
     S = state_at(address)
     if what == codes.PUBLISH:
         publish(S, row)
@@ -151,22 +157,16 @@ def queues(address, row, key, value, unused, what):
     elif what == codes.ANSWERED:
         answer_origin(S, row, value)
     elif what == codes.WRITTEN:
-        end_write(S, row)
-    elif what == codes.SUBSCRIBED:
-        subscribe(S, row, value)
-    elif what == codes.LAPSED:
-        if S.consumer[row].epoch == value:
-            lose_consumer(S, row)
-    elif what == codes.SILENCED:
-        give_up(S, row, value)
+        ask(S, S.broker[row].rules, what, row, 0)
     elif what == codes.SIGN_OFF:
-        sign_off(S, row)
-    elif what == codes.SIGNED_OFF:
-        if S.consumer[row].epoch == value:
-            S.consumer[row].subscribed = 0
+        for c in range(S.consumers):
+            if S.consumer[c].instance == row:
+                ask_queue(S, S.consumer[c].queue, what, c, 0)
     elif what == codes.LOOK:
         look(S)
     elif what == codes.ADD_UP:
         for q in range(S.queue_count):
-            add_up_age(S, q)
+            ask_queue(S, q, what, q, 0)
+    else:
+        ask_queue(S, S.consumer[row].queue, what, row, value)
     return 0

@@ -13,7 +13,7 @@ import simpy
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
-from sim.registries.store import Election, Holding, Locks, Steps
+from sim.registries.locks import Election, Holding, Locks, Steps
 
 RETRY_S = 1.0
 

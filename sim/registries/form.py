@@ -19,6 +19,8 @@ from sim.forms.parameters import read_settings, settings_part
 from sim.forms.schemas import Schema, any_of, choices_schema, one_key, part
 from sim.model import Balance, CallPolicy, Component, Endpoint, Probe, Service
 from sim.parameters import Settings
+from sim.steps.leads import Leads
+from sim.steps.lock import locks_in
 from sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -27,7 +29,7 @@ if TYPE_CHECKING:
 REGISTRIES: dict[str, type[Registry]] = {}
 """What may stand under `registry`, by the name of the kind."""
 STORES: dict[str, type[Registry]] = {}
-"""What may stand under `stores`. `redis` is another kind there."""
+"""What may stand under `stores`: the kinds of `sim.stores`, and registries that keep locks."""
 MOST_SERVERS = 100
 """Far more than any of these systems is run with; each server talks to all others."""
 
@@ -89,12 +91,12 @@ class Registry(Settings, Component):
     is_store: ClassVar[bool] = False
     """May it stand under `stores`?"""
     is_cache: ClassVar[bool] = False
-    """Can calls keep their answers in it (`cache: {shared: {in: …}}`)? Then it has the endpoints `get` and `set`."""
+    """Can calls keep their answers in it (`cache: {shared: {in: …}}`)? See `sim.stores.CacheStore`."""
     of_discovery: ClassVar[tuple[str, ...]] = ()
     """Keys that mean nothing in a store, in which nothing is found."""
     has_locks: ClassVar[bool] = False
     """Can steps have locks of it? Then what `start` puts into `cluster.components` has `locks`
-    (`sim.registries.store`)."""
+    (`sim.registries.locks`)."""
     keeps_alive: ClassVar[bool] = False
     """Does a process keep its locks for as long as it lives, and hear when it has lost one (`Holding.lose`)?"""
     shortest_lease_s: ClassVar[float] = 0.0
@@ -113,14 +115,14 @@ class Registry(Settings, Component):
     keeps: ClassVar[str] = "keys"
     """What its servers keep, for sentences."""
     has_queues: ClassVar[bool] = False
-    """Are its endpoints queues, to which steps publish?"""
+    """Are its endpoints queues, to which steps publish? See `sim.stores.BrokerStore`."""
     probed_as: ClassVar[str] = ""
     """Words between its name and a service's in the name of a probe."""
 
     def __init_subclass__(cls, **kwargs: Any) -> None:
         super().__init_subclass__(**kwargs)
         for kinds, may_stand in ((REGISTRIES, cls.is_registry), (STORES, cls.is_store)):
-            if may_stand:
+            if may_stand and hasattr(cls, "kind"):
                 kinds[cls.kind] = cls
 
     @classmethod
@@ -139,6 +141,22 @@ class Registry(Settings, Component):
     def serving(self, servers: Service) -> Service:
         """The first service that it adds, once somebody calls it."""
         return replace(servers, endpoints=self.endpoints())
+
+    def use(self) -> str:
+        """What a service writes to use it as a store."""
+        if self.has_locks:
+            return f"lock: {{store: {self.name}, key: orders, steps: [{{cpu: 5ms}}]}}"
+        return f"call: {self.name}"
+
+    def objections(self, services: Sequence[Service]) -> Iterator[str]:
+        """Mistakes in how the services of the file use it, a sentence each."""
+        for service in services:
+            for lock in locks_in(service.steps):
+                if lock.store == self.name and lock.lease_s < self.shortest_lease_s:
+                    least, asked = format_duration(self.shortest_lease_s), format_duration(lock.lease_s)
+                    use = "to elect its leader" if isinstance(lock, Leads) else f"in its lock {lock.key}"
+                    text = f"{service.name} asks for a lease of {asked} {use}"
+                    yield f"{text}; must be at least {least}, as {self.kind} demands"
 
     def start(self, cluster: Cluster) -> None:
         """Start the daemons that it has, before time 0."""

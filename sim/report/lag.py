@@ -15,6 +15,7 @@ from sim.report import style
 from sim.report.faults import episodes
 from sim.report.groups import Group
 from sim.report.through_time import AROUND_IN, ROW_IN, shade
+from sim.stores import BrokerStore, usual
 
 
 @style.styled
@@ -22,7 +23,7 @@ def lag(results: Results) -> style.Picture:
     """A row a queue of each variant, with the mean of all runs. Shaded: the warm-up and the faults."""
     found = [(variant, queue) for variant in results.variants for queue in queues_in(results.of(variant)[0])]
     if not found:
-        raise DsimError("no variant has a queue; write e.g. stores: {jobs: {rabbitmq: {queues: {mail: {}}}}}")
+        raise DsimError(f"no variant has a queue; write e.g. stores: {{jobs: {usual(BrokerStore).example}}}")
     figure = style.Picture(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(found)), layout="constrained")
     grid = figure.subplots(len(found), 2, squeeze=False, sharex=True, sharey="col")
     until_s = max(run.duration_s for run in results.runs)

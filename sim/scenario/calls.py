@@ -19,6 +19,7 @@ from sim.scenario.services import EVERY_CALLEE, INLINE, EndpointParts, ServiceFo
 from sim.steps.cached import Cached
 from sim.steps.call import Call
 from sim.steps.step import EndpointName, Step, calls_in
+from sim.stores import BrokerStore, CacheStore, usual
 from sim.words import listed
 
 MAIN = "main"
@@ -77,7 +78,7 @@ class Callees:
                 raise MistakeError(f"got {reference}, without its broker; write {broker}.{reference}")
         service, endpoint = self.find(reference)
         if service not in self.brokers:
-            broker = "stores: {jobs: {rabbitmq: {queues: {mail: {}}}}}"
+            broker = f"stores: {{jobs: {usual(BrokerStore).example}}}"
             raise MistakeError(f"got {reference}, which is no queue; write e.g. {broker}, and here jobs.mail")
         return service, endpoint
 
@@ -235,7 +236,7 @@ class Policies:
             if store not in self.caches:
                 known = f"must be {listed(self.caches, 'or')}" if self.caches else "there is none"
                 text = f"got {store}, which is no store that keeps answers; {known}"
-                way = f"write e.g. stores: {{{store}: {{redis: {{memory: 100MB, evict: allkeys-lru}}}}}}"
+                way = f"write e.g. stores: {{{store}: {usual(CacheStore).example}}}"
                 place = ("cache", "shared", "in")
                 self.findings.add(_last_with("cache", layers), place, f"{text}; {way}", ("stores", store))
 

@@ -12,7 +12,7 @@ from sim.failures.system import System
 from sim.forms import MistakeError, MistakesError
 from sim.forms.scalar import written
 from sim.model import Chaos, Fault, Network, Once, Renewal, RunPlan, Service, Source, Tcp
-from sim.registries import REGISTRIES
+from sim.registries import REGISTRIES, STORES
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
@@ -50,6 +50,7 @@ def system_of(
         *(*world, services, sources, network, calls, clients_in, dialled, added.clusters),
         registry_kinds=frozenset(REGISTRIES),
         wall_clocks=added.wall_clocks,
+        clock_readers=[of.kind for of in (*REGISTRIES.values(), *STORES.values()) if of.reads_wall_clocks],
     )
 
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from sim.filters.locality_weights import EnvoyWeighted
 from sim.filters.zone_aware import ZoneAware
 from sim.forms import CallPolicyForm
-from sim.model import Node, Service, Source, StreamedLog, Use, zones_of
+from sim.model import Node, Service, Source, Use, zones_of
 from sim.scenario.calls import Policies, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -27,9 +27,7 @@ def weigh_localities(
     """`registered`: services whose clients hear from a registry who is healthy."""
     hosts = {service.name: [placement.nodes[i.node] for i in service.all_instances] for service in services}
     calls = list(calls_of(services, sources))
-    primaries = {
-        (s.name, e.name) for s in services if isinstance(s.log, StreamedLog) for e in s.endpoints if not e.role
-    }
+    primaries = {(s.name, e.name) for s in services if s.has_primary for e in s.endpoints if not e.role}
     for place, callee, policy in calls:
         giver = policies.giver("locality", place, callee)
         for use in policy.filters.get("locality", ()) if giver else ():

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from sim.forms import MistakeError, MistakesError
 from sim.forms.policy import DEFAULT_BALANCE
-from sim.messaging import Consumption
+from sim.messaging import Broker, Consumption
 from sim.model import Balance, CallPolicy, Endpoint, Service
 from sim.scenario.calls import MAIN, Callees
 from sim.scenario.document import ScenarioForm
@@ -19,9 +19,6 @@ from sim.steps.step import calls_in
 
 CONNECTION = CallPolicy(Balance(DEFAULT_BALANCE))
 """Of deliveries: the broker picks the consumer, and waits for its acknowledgement as long as it lives."""
-
-ENDLESS = 1_000_000
-"""Deliveries of a message that always fails, where the broker never gives it up."""
 
 
 def consumptions(name: str, form: ServiceForm, callees: Callees, findings: Findings) -> tuple[Consumption, ...]:
@@ -51,7 +48,7 @@ def connect(
 def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Service], findings: Findings) -> Service:
     assert broker.broker is not None
     published = {call.endpoint for of in services for call in calls_in(of.steps) if call.service == broker.name}
-    last_resorts = {queue.dead_letters for queue in broker.broker.queues.values()}
+    last_resorts = set(broker.broker.last_resorts())
     endpoints = []
     for endpoint in broker.endpoints:
         consumers = [
@@ -65,16 +62,13 @@ def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Serv
             text = "nobody consumes it, so its messages would stay there for ever; write e.g. "
             way = f"consume: {{{broker.name}.{endpoint.name}: {{prefetch: 20}}}} in a service"
             findings.add(form, ("stores", broker.name), f"queue {endpoint.name}: {text}{way}", ("services",))
-        endpoints.append(_delivering(endpoint, consumers, broker.broker.queues[endpoint.name].delivery_limit))
+        endpoints.append(_delivering(endpoint, consumers, broker.broker))
     return replace(broker, endpoints=tuple(endpoints))
 
 
-def _delivering(endpoint: Endpoint, consumers: Sequence[tuple[Service, Consumption]], limit: int | None) -> Endpoint:
-    """Its messages are shared by all instances that consume them, evenly while there are enough."""
-    count = sum(len(service.instances) for service, _ in consumers)
-    most = ENDLESS if limit is None else limit + 1
-    deliveries = tuple(
-        (Call(s.name, c.endpoint, CONNECTION), len(s.instances) / count, most if c.how.failed == "requeue" else 1)
-        for s, c in consumers
-    )
-    return replace(endpoint, steps=(*endpoint.steps[:-1], Enqueue(deliveries)))
+def _delivering(endpoint: Endpoint, consumers: Sequence[tuple[Service, Consumption]], broker: Broker) -> Endpoint:
+    shares = broker.deliveries(endpoint.name, [(len(service.instances), one.how) for service, one in consumers])
+    calls = [Call(service.name, one.endpoint, CONNECTION) for service, one in consumers]
+    deliveries = tuple((call, *share) for call, share in zip(calls, shares, strict=True))
+    steps = (replace(step, deliveries=deliveries) if isinstance(step, Enqueue) else step for step in endpoint.steps)
+    return replace(endpoint, steps=tuple(steps))

@@ -15,12 +15,10 @@ from sim.scenario.calls import Policies, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
-from sim.steps.cached import Cached
 from sim.steps.guard import Guard
 from sim.steps.leads import Leads
 from sim.steps.lock import Lock, locks_in
 from sim.steps.step import calls_in, walk
-from sim.units import format_duration, format_size
 from sim.words import listed
 
 STATIC = "static"
@@ -93,7 +91,7 @@ class Added:
             self.components.append(replace(registry, hosts=hosts, agents=agents))
         self.clusters[registry.name] = hosts if registry.has_leader else ()
         if own:
-            what = registry.kind, registry.version, registry.registered, hosts, registry.keeps
+            what = registry.kind, registry.version, registry.registered, hosts, registry.keeps, registry
             self.directories.append(Directory(registry.name, *what))
         if registry.looks_up_names:
             self.looked_up |= called & set(registry.registered)
@@ -134,61 +132,17 @@ def registries(
             continue
         added.probes += probed
         added.add(registry, own, called)
-        locks = [(s.name, k) for s in services for k in locks_in(s.steps) if k.store == name]
-        for text in _short_leases(registry, locks):
-            findings.add(form, at, text)
-        for text in _large_answers(registry, own, services):
+        for text in registry.objections(services):
             findings.add(form, at, text, ("services",))
-        users = list(dict.fromkeys(user for user, _ in locks))
+        users = [s.name for s in services if any(lock.store == name for lock in locks_in(s.steps))]
         clients = [*(concerned if is_registry else ()), *users, *(service.name for service in own)]
         added.talks += [(one, other.name) for one in clients for other in own]
         if not is_registry:
-            text = f"nobody uses it; remove it, or write e.g. {_use_of(registry)}"
+            text = f"nobody uses it; remove it, or write e.g. {registry.use()}"
             findings.weigh(form, at, bool(users) or name in called, text)
     _weigh(form, called, registered, findings)
     _check_checks(form, services, findings)
     return added
-
-
-def _use_of(store: Registry) -> str:
-    """How a service may use it."""
-    if store.is_cache:
-        return f"calls: {{db: {{cache: {{shared: {{in: {store.name}}}}}}}}}"
-    if store.has_queues:
-        return f"publish: {store.name}.{store.endpoints()[0].name}"
-    if store.has_locks:
-        return f"lock: {{store: {store.name}, key: orders, steps: [{{cpu: 5ms}}]}}"
-    return f"call: {store.name}"
-
-
-def _short_leases(store: Registry, locks: Sequence[tuple[str, Lock | Leads]]) -> Iterator[str]:
-    """Mistakes of those who lock something there."""
-    for user, lock in locks:
-        if lock.lease_s < store.shortest_lease_s:
-            least, asked = format_duration(store.shortest_lease_s), format_duration(lock.lease_s)
-            use = "to elect its leader" if isinstance(lock, Leads) else f"in its lock {lock.key}"
-            yield f"{user} asks for a lease of {asked} {use}; must be at least {least}, as {store.kind} demands"
-
-
-def _large_answers(cache: Registry, own: Sequence[Service], services: Sequence[Service]) -> Iterator[str]:
-    """Mistakes of those whose answers are kept there."""
-    room = own[0].cache_bytes if cache.is_cache else None
-    if room is None:
-        return
-    for size, endpoint in _kept_in(cache.name, services):
-        if size > room:
-            text = f"got {cache.name}, which has no room for an answer of {endpoint}: {format_size(size)}"
-            yield f"{text}; must be below {format_size(room)}; raise the memory of {cache.name}"
-
-
-def _kept_in(cache: str, services: Sequence[Service]) -> Iterator[tuple[float, str]]:
-    """The endpoints whose answers are kept in a shared cache, with the size of one."""
-    steps = [step for service in services for step in walk(service.steps)]
-    kept = {step.call.callee for step in steps if isinstance(step, Cached) and step.ask.service == cache}
-    for service in services:
-        for endpoint in service.endpoints:
-            if (service.name, endpoint.name) in kept:
-                yield endpoint.response_bytes, f"{service.name}.{endpoint.name}"
 
 
 def answering(form: ScenarioForm) -> dict[str, tuple[tuple[str, ...], int]]:

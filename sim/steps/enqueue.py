@@ -1,4 +1,4 @@
-"""What a broker does with a message: it writes it to its log, and then confirms it (`sim.kernel.queues`)."""
+"""A broker takes a message. The publisher's request waits until the broker's rules confirm it (`sim.kernel.queues`)."""
 
 from __future__ import annotations
 
@@ -16,15 +16,17 @@ from sim.steps.step import Demand, Step
 @dataclass(frozen=True, slots=True)
 class Enqueue(Step):
     """`deliveries`: the calls by which consumers get the message, each with the share of messages that takes it, and
-    the most deliveries of one that fails."""
+    the most deliveries of one that fails. `uncounted`: what `explain` leaves out of the broker's work, as a note."""
 
     deliveries: tuple[tuple[Call, float, int], ...] = ()
+    uncounted: str = ""
 
     def calls_made(self) -> tuple[Call, ...]:
         return tuple(call for call, *_ in self.deliveries)
 
     def demand(self, to: Demand, reached: float) -> None:
-        to.note("the flushes of its log are not counted: each takes all messages that wait for it")
+        if self.uncounted:
+            to.note(self.uncounted)
         for call, share, most in self.deliveries:
             to.call(call, reached * share * attempts(to.failing[call.callee], most))
 

@@ -54,7 +54,7 @@ class Lock(Step):
         return at.steps(self.steps)
 
     def handle(self, request: Any) -> Generator[Any, Any, None]:
-        """Acquire, run the steps, release: by the store's own rules (`sim.registries.store`)."""
+        """Acquire, run the steps, release: by the store's own rules (`sim.registries.locks`)."""
         locks = request.cluster.component(self.store).locks
         holding = yield from locks.acquire(request.instance, self.key, self.lease_s, self.wait_s)
         if holding is None:

@@ -1,6 +1,9 @@
-"""Ready-made servers, for the section `stores`. A new one is one file, and a name in the import here."""
+"""Ready-made servers, for the section `stores`. A new one is a folder here, with a subclass of `Store`."""
 
+from sim.plugins import import_all
 from sim.registries import STORES
-from sim.stores import postgres, rabbitmq, redis
+from sim.stores.store import BrokerStore, CacheStore, Store, usual
 
-__all__ = ["STORES", "postgres", "rabbitmq", "redis"]
+import_all(__name__)
+
+__all__ = ["STORES", "BrokerStore", "CacheStore", "Store", "usual"]

@@ -17,14 +17,13 @@ from typing import Any
 
 from sim.engine.traces import Traced
 from sim.model import Model
+from sim.stores import Store
 from sim.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER
 
 EPOCH_NS = 1_767_225_600 * 10**9
 """Time 0: the beginning of 2026."""
 BATCH = 512
 """Spans of a line, as the batch processor's default."""
-DATABASES = {"postgres": "postgresql", "redis": "redis"}
-BROKERS = ("rabbitmq",)
 _dense = json.JSONEncoder(separators=(",", ":")).encode
 Span = dict[str, Any]
 
@@ -56,7 +55,9 @@ def _spans(traced: Traced, model: Model) -> Iterator[tuple[tuple[str, str], Span
     """Each with its service and instance. Those that had not ended with the run are missing, as in any recording.
     Attempt n is span 2n + 1 at its client, and 2n + 2 at its server."""
     service_of = {instance.name: service.name for service in model.services for instance in service.all_instances}
-    stores = {of.name: of.kind for of in model.directories}
+    stores = {of.name: of.settings for of in model.directories if isinstance(of.settings, Store)}
+    systems = {name: store.traced_as for name, store in stores.items() if store.traced_as}
+    brokers = {name for name in systems if stores[name].has_queues}
     columns = {name: values.tolist() for name, values in traced.span_columns.items()}
     salt, one_in = f"{model.scenario} {model.variant} {model.run.seed}", traced.tracing.one_in
     state = {"traceState": f"ot=th:{2**56 - 2**56 // one_in:014x}".rstrip("0")} if one_in > 1 else {}
@@ -64,21 +65,23 @@ def _spans(traced: Traced, model: Model) -> Iterator[tuple[tuple[str, str], Span
         of = dict(zip(columns, values, strict=True))
         trace = hashlib.md5(f"{salt} {of['request']}".encode(), usedforsecurity=False).hexdigest()
         (service, _, endpoint), caller = of["endpoint"].partition("."), service_of.get(of["caller"], of["caller"])
-        store, parent = stores.get(service, ""), 2 * of["parent"] + 2
+        parent = 2 * of["parent"] + 2
         about = {"rpc.system": "dsim", "rpc.service": service, "rpc.method": endpoint}
         head = {"traceId": trace, **state, "name": of["endpoint"]}
-        is_delivery = of["parent"] >= 0 and stores.get(caller) in BROKERS
+        is_delivery = of["parent"] >= 0 and caller in brokers
         if is_delivery:
-            about = _queue(stores[caller], columns["endpoint"][of["parent"]])
+            about = _queue(systems[caller], columns["endpoint"][of["parent"]])
         elif of["attempt"] and not math.isnan(of["back_s"]):
-            said = _queue(store, of["endpoint"]) if store in BROKERS else about | {"server.address": service}
-            if store in DATABASES:
-                said = {"db.system.name": DATABASES[store], "db.operation.name": endpoint, "peer.service": service}
+            said = about | {"server.address": service}
+            if service in brokers:
+                said = _queue(systems[service], of["endpoint"])
+            elif service in systems:
+                said = {"db.system.name": systems[service], "db.operation.name": endpoint, "peer.service": service}
                 said["server.address"] = of["instance"]
-            kind = PRODUCER if store in BROKERS else CLIENT
+            kind = PRODUCER if service in brokers else CLIENT
             sent = _span(2 * row + 1, parent, kind, of["sent_s"], of["back_s"], of["outcome"], said)
             yield (caller, of["caller"]), head | sent
-        if store not in (*DATABASES, *BROKERS) and not math.isnan(of["begun_s"] + of["ended_s"]):
+        if service not in systems and not math.isnan(of["begun_s"] + of["ended_s"]):
             above, kind = (parent - 1, CONSUMER) if is_delivery else (2 * row + 1, SERVER)
             served = _span(2 * row + 2, above, kind, of["begun_s"], of["ended_s"], of["at_server"], about)
             yield (service, of["instance"]), head | served

@@ -8,7 +8,7 @@ import pytest
 
 from sim.registries.etcd.locks import EtcdAttempt
 from sim.registries.etcd.state import Create, Result, Store
-from sim.registries.store import SessionHolding
+from sim.registries.locks import SessionHolding
 from sim.steps.guard import Seen
 from tests.coordination.system import Turns, model_of
 

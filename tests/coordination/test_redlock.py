@@ -8,8 +8,8 @@ from itertools import pairwise
 import pytest
 
 from sim.engine import Simulation
-from sim.registries.redlock import Redlock
-from sim.registries.redlock.locks import Redlocks, SetIfAbsent
+from sim.stores.redlock import Redlock
+from sim.stores.redlock.locks import Redlocks, SetIfAbsent
 from tests.coordination.system import REDLOCK, Turns, model_of
 
 GC = "{at: 2.1s, pause: worker-1, for: 10s}"
@@ -137,7 +137,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], ob
     "nothing is given back": (
         lambda patch: (
             patch.setattr(Redlocks, "give_back", lambda *_: None)
-            or patch.setattr("sim.registries.redlock.locks.DeleteIfEqual", lambda key, value: _nothing(key))
+            or patch.setattr("sim.stores.redlock.locks.DeleteIfEqual", lambda key, value: _nothing(key))
         ),
         test_one_at_a_time,
     ),
@@ -145,7 +145,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], ob
 
 
 def _nothing(key: str) -> object:
-    from sim.registries.redlock.locks import SetIfAbsent
+    from sim.stores.redlock.locks import SetIfAbsent
 
     return SetIfAbsent(key, "nobody", 0.0)
 

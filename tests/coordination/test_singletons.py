@@ -230,7 +230,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], No
         test_a_leader_that_is_killed_is_followed_when_its_lease_is_over,
     ),
     "who lost does not hear of it": (
-        lambda patch: patch.setattr("sim.registries.store.Holding.lose", lambda self: None),
+        lambda patch: patch.setattr("sim.registries.locks.Holding.lose", lambda self: None),
         test_a_leader_that_is_cut_off_stops_when_its_lease_may_be_over,
     ),
 }

@@ -29,7 +29,7 @@ def lost_writes() -> None:
     databases.test_what_the_new_primary_has_not_is_lost("local", 0, 2)
 
 
-LOG, REPLICAS, WAL = "sim.kernel.log", "sim.kernel.replicas", "sim.kernel.wal"
+LOG, REPLICAS, WAL = "sim.kernel.log", "sim.kernel.replicas", "sim.stores.postgres.wal"
 ONE_ENTRY = """put(replica.writing, replica.last)
     replica.writing.index = replica.stable.index + 1"""
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {

@@ -13,8 +13,8 @@ from tests.engine import test_queues as stories
 from tests.engine.planting import plant_all
 from tests.reference.kernel_mutants import Mutant
 
-QUEUES, LOG, DELIVERIES = "sim.kernel.queues", "sim.kernel.queue_log", "sim.kernel.deliveries"
-CONSUMERS = "sim.kernel.consumers"
+QUEUES, LOG, DELIVERIES = "sim.kernel.queues", "sim.stores.rabbitmq.log", "sim.stores.rabbitmq.deliveries"
+CONSUMERS = "sim.stores.rabbitmq.consumers"
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "a request is done when it is answered": (
         Mutant(QUEUES, "publish", "origin.open += 1", "pass"),
@@ -37,7 +37,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_consumers_take_turns,
     ),
     "a dead consumer's messages are forgotten": (
-        Mutant(CONSUMERS, "lose_consumer", "log_command(S, m, codes.PUT_BACK)", "pass"),
+        Mutant(CONSUMERS, "lose_consumer", "log_command(S, m, PUT_BACK)", "pass"),
         stories.test_a_dead_consumers_messages_go_to_another_before_new_ones,
     ),
     "a dead host is missed at once": (

@@ -13,7 +13,8 @@ import numpy as np
 import pytest
 
 from sim.distributions import Constant
-from sim.model import Commit, Node, StreamedLog
+from sim.model import Node
+from sim.stores.postgres import Commit, StreamedLog
 from tests.engine.groups import SIZE, Act, group_of, name, requests, told
 from tests.reference.build import crash, story
 

@@ -14,7 +14,6 @@ from sim.compiled.histogram import bin_edges
 from sim.engine import Simulation
 from sim.engine.run import Counts, Run, Scope
 from sim.kernel.codes import FLYING
-from sim.model import StreamedLog
 from tests.swarm.snapshot import ROUNDING, Snapshot
 
 CLIENT_KINDS = ("source", "request", "call")
@@ -135,7 +134,7 @@ def edges_and_endpoints(a: Accounts) -> Iterator[str]:
         for edge in edges
         if edge.policy.filters.keys() & {"filters", "breaker", "limit"}
     }
-    proxied = {s.name for s in a.simulation.tables.model.services if isinstance(s.log, StreamedLog)}
+    proxied = {s.name for s in a.simulation.tables.model.services if s.has_primary}
     for name, scope in a.of("endpoint").items():
         if name in filtered:
             continue  # what a filter refused never left

@@ -17,8 +17,9 @@ from typing import Any
 import numpy as np
 
 from sim.engine import Simulation
-from sim.kernel.codes import NONE, PUT
+from sim.kernel.codes import NONE
 from sim.kernel.queues import UNCONFIRMED
+from sim.stores.rabbitmq.tables import PUT
 from tests.swarm.conservation import accounts_of, unbalanced
 from tests.swarm.registries import is_possible, model_of, numbered
 

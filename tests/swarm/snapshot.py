@@ -26,7 +26,6 @@ from sim.kernel.codes import (
     NONE,
     ON_CPU,
     OVERDUE,
-    PUT,
     QUEUED,
     READY,
     REPLY,
@@ -36,6 +35,7 @@ from sim.kernel.codes import (
 from sim.kernel.events import READY_MASK
 from sim.kernel.filters import HEDGES
 from sim.kernel.tables import ATTEMPTS
+from sim.stores.rabbitmq.tables import PUT
 
 WAITING = {HELD_BACK, QUEUED, INTERRUPTED, CPU_WAIT}
 RESIDENT = WAITING | {READY, ON_CPU, IN_IO, IN_CALL, IN_JOIN, IN_BEHAVIOUR, AT_PIPE, IN_WORK}

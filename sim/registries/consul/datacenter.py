@@ -21,8 +21,8 @@ from sim.registries.consul.catalog import Catalog, Command, Deregister, Entry, N
 from sim.registries.consul.locks import ConsulLocks
 from sim.registries.consul.server import Found, Query, Server
 from sim.registries.gossip_member import Pool
+from sim.registries.locks import users_of
 from sim.registries.raft_group import RaftGroup, hashicorp_timers
-from sim.registries.store import users_of
 
 RETRY_S, RETRY_MOST_S = 5.0, 180.0
 REGISTER_TIMEOUT_S = 10.0

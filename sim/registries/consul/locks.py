@@ -16,7 +16,7 @@ from sim.checks.events import UNKNOWN, Lease
 from sim.registries.consul.calls import Failed
 from sim.registries.consul.catalog import Acquire, CreateSession, DestroySession, Release
 from sim.registries.consul.server import KeyFound, KeyQuery, RenewSession, Write
-from sim.registries.store import Attempt, SessionLocks
+from sim.registries.locks import Attempt, SessionLocks
 
 if TYPE_CHECKING:
     from sim.registries.consul.datacenter import Client, Datacenter

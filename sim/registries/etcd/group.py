@@ -20,8 +20,8 @@ from sim.registries.etcd.locks import EtcdLocks
 from sim.registries.etcd.renewals import LOOK_EVERY_S
 from sim.registries.etcd.server import Ranged, Server
 from sim.registries.etcd.state import Command, Event, Grant, Put, Result, Revoke
+from sim.registries.locks import users_of
 from sim.registries.raft_group import RaftGroup, etcd_timers
-from sim.registries.store import users_of
 
 PREFIX = "services"
 

@@ -16,7 +16,7 @@ from sim.checks.events import UNKNOWN, Lease
 from sim.registries.etcd.client import Client, Session, Watched
 from sim.registries.etcd.server import Ranged
 from sim.registries.etcd.state import Create, Delete, Event, KeyValue, Result
-from sim.registries.store import Attempt, SessionLocks
+from sim.registries.locks import Attempt, SessionLocks
 
 if TYPE_CHECKING:
     from sim.registries.etcd.group import Group

@@ -1,6 +1,6 @@
 """`postgres`: a primary, its replicas, and Patroni, which promotes one of them when the primary is gone.
 
-PostgreSQL 17 commits as `sim.kernel.wal` says. It has no failover of its own: here Patroni 4.1 decides, with its
+PostgreSQL 17 commits as `wal.py` says. It has no failover of its own: here Patroni 4.1 decides, with its
 defaults. Clients find the primary as its `haproxy.cfg` does, each by an HAProxy on its own host. `synchronous` is
 Patroni's `synchronous_mode: quorum`: commits wait for any `quorum` replicas, and a replica is promoted only if it has
 all confirmed writes.
@@ -15,16 +15,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, ClassVar, Literal
+from typing import TYPE_CHECKING, Any, ClassVar, Literal, get_args
 
 from sim.distributions import Constant, Distribution
 from sim.forms.base import Mistake
 from sim.machines import Threads
-from sim.model import Endpoint, Service, StreamedLog
+from sim.model import Endpoint, Log, Service
 from sim.parameters import SIZE, choice, setting
-from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
+from sim.registries.form import MOST_SERVERS, RegistryScope
 from sim.steps.cpu import Cpu
 from sim.steps.replicate import Replicate
+from sim.stores.postgres import wal
+from sim.stores.store import Store
 from sim.units import format_duration
 
 if TYPE_CHECKING:
@@ -34,16 +36,31 @@ REPLICA = "replica"
 """What clients' lists of those are called."""
 REPLAY_S = 20e-6
 """Of one write by a replica's startup process."""
+Commit = Literal["off", "local", "remote_write", "on", "remote_apply"]
+
+
+@dataclass(frozen=True, slots=True)
+class StreamedLog(Log):
+    """A primary and its standbys, which follow its log. `commit` is what a commit waits for: nothing, the primary's
+    disk, or that standbys have written, flushed or replayed it. A standby replays a write in `replay_s`."""
+
+    commit: Commit = "local"
+    replay_s: float = 0.0
+
+    has_primary = True
+
+    def lower(self, group: Any) -> None:
+        group.rules, group.broken_after = wal.WAL.address(wal.wal), wal.SILENT_S
+        group.commit, group.replay = get_args(Commit).index(self.commit), self.replay_s
 
 
 @dataclass(frozen=True)
-class Postgres(Registry):
+class Postgres(Store):
     """One primary at a time takes reads and writes."""
 
     kind = "postgres"
     versions: ClassVar = {"17": {}}
-    is_registry = False
-    is_store = True
+    traced_as = "postgresql"
     has_leader = True
     uses_disk = True
     keeps = "rows"

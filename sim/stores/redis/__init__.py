@@ -10,35 +10,33 @@ share of the kernel's network code: servers without pipelining do about 100,000/
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Literal
 
 from sim.distributions import Constant
 from sim.forms.base import Mistake
 from sim.machines import Threads
-from sim.model import Endpoint, Service
+from sim.model import Service
 from sim.parameters import SIZE, choice, setting
-from sim.registries.form import Registry, RegistryScope
+from sim.registries.form import RegistryScope
 from sim.steps.cpu import Cpu
 from sim.steps.hooked import Hooked
+from sim.steps.step import Step
 from sim.stores.redis.commands import Get, Set
+from sim.stores.store import CacheStore
 from sim.units import format_size
 
 LEAST_ROOM = 10_000.0
 """Bytes beside the server's own. With less it holds next to nothing."""
-SHORT = 50.0
-"""Bytes of a message without a value."""
 
 
 @dataclass(frozen=True)
-class RedisCache(Registry):
+class RedisCache(CacheStore):
     kind = "redis"
     versions: ClassVar = {"7.4": {}, "8.8": {"own_bytes": 0.785e6, "entry_bytes": 40.0, "expiry_bytes": 12.0}}
-    is_registry = False
-    is_store = True
-    is_cache = True
-    keeps = "answers"
+    traced_as = "redis"
+    example = "{redis: {memory: 100MB, evict: allkeys-lru}}"
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
     memory_bytes: float = setting("size", "how much it may use (`maxmemory`)", 1e9, **SIZE)
@@ -60,7 +58,11 @@ class RedisCache(Registry):
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         return (replace(scope.servers(1, self.nodes), concurrency=Threads(workers=1)),)
 
-    def endpoints(self) -> tuple[Endpoint, ...]:
+    @property
+    def room_bytes(self) -> float:
+        return self.memory_bytes - self.own_bytes
+
+    def commands(self) -> tuple[Sequence[Step], Sequence[Step]]:
         memory = {
             "memory": self.memory_bytes,
             "evicts": int(self.evict == "allkeys-lru"),
@@ -70,8 +72,5 @@ class RedisCache(Registry):
             "buckets": 4,
             "expiring_buckets": 4,
         }
-        get, put = ((Cpu(Constant(self.command_s)), Hooked(command.name, memory)) for command in (Get, Set))
-        return Endpoint("get", get, request_bytes=SHORT), Endpoint("set", put, response_bytes=SHORT)
-
-    def serving(self, servers: Service) -> Service:
-        return replace(super().serving(servers), cache_bytes=self.memory_bytes - self.own_bytes)
+        work = Cpu(Constant(self.command_s))
+        return (work, Hooked(Get.name, memory)), (work, Hooked(Set.name, memory))

@@ -11,15 +11,12 @@ import math
 import numpy as np
 
 from sim.compiled.draws import derive, uniform
-from sim.compiled.jit import f8, i8, kernel, u8
+from sim.compiled.jit import f8, kernel
 from sim.kernel import hooked
 from sim.kernel.caches import drop, find, keep
-from sim.kernel.codes import NONE
-from sim.kernel.hooked import FOUND, Hook
 from sim.kernel.hooks import buckets_of, entries_of
-from sim.kernel.requests import key_of, size_of
-from sim.kernel.tables import STATE
-from sim.steps.hooked import STEPS, HookedStep
+from sim.steps.hooked import STEPS
+from sim.stores.commands import Command, expiry_of, memory_row, name_of, tell_found, value_bytes
 
 SAMPLES, POOL = 5, 16
 """`maxmemory-samples`, and `EVPOOL_SIZE`: keys drawn at a time, and the best candidates so far."""
@@ -148,34 +145,9 @@ def begin(S, row, memory, seed):
         make_room(S, row, memory, seed)
 
 
-@kernel(u8, STATE, i8)
-def name_of(S, task):
-    """The key of a command: what the request is about, with the endpoint whose answer it is."""
-    about = S.edge[S.task[task].edge].about
-    key = key_of(S, S.task[task].source, S.task[task].index)
-    return key if about == NONE else derive(key, np.uint64(S.edge[about].service << 32 | S.edge[about].endpoint))
-
-
-@kernel(i8, STATE, i8)
-def memory_row(S, task):
-    """The row of the instance's entries."""
-    host = S.task[task].instance
-    service = S.service[S.instance[host].service]
-    return service.cache + host - service.first_instance
-
-
-class Command(HookedStep):
-    """A command; all of an instance share its memory."""
-
-    hooks = {"enter": Hook(float, ("S", "task", "memory", "seed"))}
-    found = {**FOUND, "S": "S", "task": "row", "memory": FOUND["client"]}
-    record = "redis"
-    client_state = MEMORY
-    takes_time = False
-
-
 class Get(Command):
     name = "redis_get"
+    client_state = MEMORY
 
     def enter(S, task, memory, seed):
         """Tells its caller whether there was an answer."""
@@ -187,14 +159,13 @@ class Get(Command):
             entry = 0
         if entry != 0:
             entries_of(S)[entry].visited = int(S.now)
-        call = S.task[task].call
-        if call != NONE and S.call[call].task != NONE:
-            S.task[S.call[call].task].found = entry != 0
+        tell_found(S, task, entry != 0)
         return 0.0
 
 
 class Set(Command):
     name = "redis_set"
+    client_state = MEMORY
 
     def enter(S, task, memory, seed):
         """Fails where the memory is full and nothing may go."""
@@ -202,21 +173,21 @@ class Set(Command):
         begin(S, row, memory, seed)
         if memory.used > memory.memory:
             return -1.0
-        key, edge = name_of(S, task), S.edge[S.task[task].edge]
+        key = name_of(S, task)
         entry = find(S, row, key)
         if entry != 0:
             forget(S, row, memory, entry)
-        size, entries = size_of(S, S.task[task].source, S.task[task].index, edge.request_bytes), entries_of(S)
+        size, entries = value_bytes(S, task), entries_of(S)
         keep(S, row, key, size)
         kept = entries[S.cache[row].newest]
         kept.visited = int(S.now)
-        kept.expires = S.now + edge.ttl
+        kept.expires = expiry_of(S, task)
         memory.used += bytes_of(memory, size, kept.expires)
         memory.count += 1
         if memory.count > memory.buckets:
             memory.used += 8.0 * memory.buckets
             memory.buckets *= 2
-        memory.expiring += edge.ttl < np.inf
+        memory.expiring += kept.expires < np.inf
         if memory.expiring > memory.expiring_buckets:
             memory.used += 8.0 * memory.expiring_buckets
             memory.expiring_buckets *= 2

@@ -16,6 +16,7 @@ from sim.kernel.processors import settle
 from sim.kernel.rows import new_call
 from sim.kernel.tables import STATE
 from sim.kernel.traces import DELIVERED
+from sim.stores.rabbitmq.tables import node_of
 
 append_ready, take_ready = first_in_first_out("ready_head", "ready_tail", "next")
 append_returned, take_returned = first_in_first_out("returned_head", "returned_tail", "next")
@@ -129,7 +130,7 @@ def hand_over(S, m, c):
 def check_out(S, q):
     """Deliver for as long as there are messages, and consumers with room."""
     queue = S.queue[q]
-    broker = S.broker[queue.broker]
+    broker = node_of(S, queue.broker)
     if broker.up == 0 or (S.paused and is_paused(S, broker.instance)):
         return
     while queue.returned_head != NONE or queue.ready_head != NONE:

@@ -10,8 +10,8 @@ from typing import Any, NamedTuple
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.registries.redlock import Redlock
-from sim.registries.store import Holding, Locks, Steps, users_of
+from sim.registries.locks import Holding, Locks, Steps, users_of
+from sim.stores.redlock import Redlock
 
 
 class SetIfAbsent(NamedTuple):

@@ -14,26 +14,28 @@ Not modelled: several members, classic queues and transient messages, exchanges,
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
 from sim.distributions import Constant
 from sim.forms.base import Mistake
-from sim.messaging import Broker, MessageQueue
 from sim.model import Endpoint, Service
 from sim.parameters import needed, setting
-from sim.registries.form import Registry, RegistryScope
+from sim.registries.form import RegistryScope
+from sim.steps.cpu import Cpu
+from sim.steps.enqueue import Enqueue
+from sim.stores.rabbitmq.rules import MessageQueue, QuorumQueues
+from sim.stores.store import BrokerStore
 
 
 @dataclass(frozen=True, kw_only=True)
-class Rabbitmq(Registry):
+class Rabbitmq(BrokerStore):
     kind = "rabbitmq"
     versions: ClassVar = {"4.3": {}, "4.2": {}}
-    is_registry, is_store = False, True
-    keeps = "messages"
     uses_disk = True
-    has_queues = True
+    traced_as = "rabbitmq"
+    example = "{rabbitmq: {queues: {mail: {}}}}"
 
     nodes: tuple[str, ...] | None = setting("names", "group of nodes that it runs on", None)
     queues: Mapping[str, MessageQueue] = needed("named", "its queues", of=MessageQueue)
@@ -54,10 +56,13 @@ class Rabbitmq(Registry):
         return (scope.servers(1, self.nodes),)
 
     def endpoints(self) -> tuple[Endpoint, ...]:
-        from sim.steps.cpu import Cpu
-        from sim.steps.enqueue import Enqueue
-
-        return tuple(Endpoint(name, (Cpu(Constant(self.cpu_s)), Enqueue())) for name in self.queues)
+        enqueue = Enqueue(uncounted="the flushes of its log are not counted: each takes all messages that wait for it")
+        return tuple(Endpoint(name, (Cpu(Constant(self.cpu_s)), enqueue)) for name in self.queues)
 
     def serving(self, servers: Service) -> Service:
-        return replace(super().serving(servers), broker=Broker(self.queues, self.heartbeat_s, self.reconnect_s))
+        return replace(super().serving(servers), broker=QuorumQueues(self.queues, self.heartbeat_s, self.reconnect_s))
+
+    @classmethod
+    def stand_in(cls, queues: Sequence[str], is_busy: bool) -> dict[str, Any]:
+        fast: dict[str, Any] = {"cpu": "1us"} if is_busy else {}
+        return {cls.kind: {"queues": {queue: {} for queue in queues}} | fast}

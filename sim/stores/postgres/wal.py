@@ -19,6 +19,8 @@ a standby tells how far it is every 5 s, which is also how soon it connects agai
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import numpy as np
 
 from sim.compiled.draws import derive, uniform
@@ -30,6 +32,13 @@ from sim.kernel.events import schedule
 from sim.kernel.hooks import HOOK, state_at
 from sim.kernel.rows import is_up
 from sim.kernel.tables import STATE
+
+COMMIT_OFF, COMMIT_LOCAL, COMMIT_WRITE, COMMIT_FLUSH, COMMIT_APPLY = range(5)
+"""What a commit in a streamed log waits for: nothing; the primary's disk; and that standbys have written it, have it on
+their disks, have replayed it."""
+
+STATUS, CONNECT = 1, 2
+"""What a standby says to its primary: how far it is; that it begins anew from there."""
 
 WRITER_DELAY_S = 0.2
 """wal_writer_delay."""
@@ -64,7 +73,7 @@ def write(S, task):
     S.proposal[p].index = replica.last.index
     notes.mark_appended(S, p, replica.last.epoch)
     replicas.stir(S, r)
-    if S.group[replica.group].commit == codes.COMMIT_OFF:
+    if S.group[replica.group].commit == COMMIT_OFF:
         acknowledge(S, p)
 
 
@@ -136,7 +145,7 @@ def say(S, r, what):
     replica = S.replica[r]
     if replica.leader == NONE or replica.leading:
         return
-    if what == codes.CONNECT:
+    if what == CONNECT:
         notes.close_stream(S, r, replica.leader)
     n = notes.new_note(S, r, replica.leader)
     S.note[n].ask = what
@@ -152,9 +161,9 @@ def confirm(S, r):
         return
     level, peer = S.group[replica.group].commit, S.peer[notes.peer_of(S, r, replica.leader)]
     reached = replica.stable
-    if level == codes.COMMIT_WRITE:
+    if level == COMMIT_WRITE:
         reached = replica.last
-    elif level == codes.COMMIT_APPLY:
+    elif level == COMMIT_APPLY:
         reached = replica.commit
     if is_same(peer.acked, reached):
         return
@@ -188,7 +197,7 @@ def may_flush(S, r):
     """Without waiting commits, a primary leaves the flush to its WAL writer. Only the first entry of its timeline it
     flushes itself (`CreateEndOfRecoveryRecord`)."""
     replica = S.replica[r]
-    if replica.leading == 0 or S.group[replica.group].commit != codes.COMMIT_OFF:
+    if replica.leading == 0 or S.group[replica.group].commit != COMMIT_OFF:
         return True
     if replica.stable.index <= S.epoch[replica.last.epoch].origin.index:
         return True
@@ -271,7 +280,7 @@ def look(S, r):
     replica = S.replica[r]
     replica.sweeping = 0
     if replica.leading == 0:
-        say(S, r, codes.CONNECT if replica.asking else codes.STATUS)
+        say(S, r, CONNECT if replica.asking else STATUS)
     for row in range(replica.peers, replica.peers + S.group[replica.group].count):
         if replica.leading and S.peer[row].heard_at + SILENT_S <= S.now:
             S.peer[row].probing = 1
@@ -287,7 +296,7 @@ def hear_standby(S, r, n):
     note = S.note[n]
     replica, peer = S.replica[r], S.peer[notes.peer_of(S, r, note.sender)]
     peer.heard_at = S.now
-    if note.ask == codes.CONNECT or (note.ask and peer.probing):
+    if note.ask == CONNECT or (note.ask and peer.probing):
         notes.close_stream(S, r, note.sender)
         peer.probing = 0
         peer.force = 1
@@ -412,7 +421,7 @@ def follow(S, r, leader, term):
     replicas.adopt(S, r, term)
     replica.leader = leader
     replica.asking = 1
-    say(S, r, codes.CONNECT)
+    say(S, r, CONNECT)
     look_later(S, r)
 
 
@@ -426,7 +435,7 @@ def require(S, r, needed, names):
     answer_commits(S, r)
 
 
-WAL = Unit("wal")
+WAL = Unit("wal", Path(__file__).read_bytes())
 
 
 @WAL.entry(*HOOK)

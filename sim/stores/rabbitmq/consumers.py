@@ -15,14 +15,15 @@ from sim.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel import codes
 from sim.kernel.calls import drop_call
 from sim.kernel.codes import DATA, NONE
-from sim.kernel.deliveries import check_out, line_up_consumer, unhand
 from sim.kernel.events import schedule
 from sim.kernel.network import instance_latency
 from sim.kernel.packets import has_way
 from sim.kernel.pauses import is_paused
-from sim.kernel.queue_log import log_command, lose_unwritten, put_back
 from sim.kernel.rows import is_up
 from sim.kernel.tables import STATE
+from sim.stores.rabbitmq.deliveries import check_out, line_up_consumer, unhand
+from sim.stores.rabbitmq.log import log_command, lose_unwritten, put_back
+from sim.stores.rabbitmq.tables import DISCARD, NO_COMMAND, PUT_BACK, SETTLE, broker_of, node_of
 
 CONSUMER = np.uint64(2**40)
 """Salt by which a broker's key is derived into those of its consumers."""
@@ -59,7 +60,7 @@ def lose_consumer(S, c):
         following = S.message[m].after
         if S.message[m].call != NONE:
             hang_up(S, m)
-            log_command(S, m, codes.PUT_BACK)
+            log_command(S, m, PUT_BACK)
         m = following
 
 
@@ -67,7 +68,7 @@ def lose_consumer(S, c):
 def subscribe_later(S, c, wait_s):
     """A consumer that lives connects after so many seconds; its first message takes its time."""
     consumer = S.consumer[c]
-    broker = S.broker[S.queue[consumer.queue].broker]
+    broker = broker_of(S, c)
     if consumer.up and broker.up:
         consumer.dialling = 1
         consumer.dials += 1
@@ -78,7 +79,7 @@ def subscribe_later(S, c, wait_s):
 @kernel(f8, STATE, i8)
 def delay_to_broker(S, c):
     consumer = S.consumer[c]
-    broker = S.broker[S.queue[consumer.queue].broker]
+    broker = broker_of(S, c)
     key = derive(derive(broker.key, CONSUMER + np.uint64(c)), np.uint64(consumer.dials))
     return instance_latency(S, consumer.instance, broker.instance, key)
 
@@ -87,7 +88,7 @@ def delay_to_broker(S, c):
 def subscribe(S, c, dial):
     """A consumer's connection is there. One of an earlier life is given up first."""
     consumer = S.consumer[c]
-    if consumer.dials != dial or consumer.up == 0 or S.broker[S.queue[consumer.queue].broker].up == 0:
+    if consumer.dials != dial or consumer.up == 0 or broker_of(S, c).up == 0:
         return
     consumer.dialling = 0
     if consumer.silent:
@@ -101,11 +102,10 @@ def subscribe(S, c, dial):
 
 
 @kernel(void, STATE, i8)
-def sign_off(S, host):
-    """An instance that is told to end cancels its subscriptions (basic.cancel). It still handles what it has."""
-    for c in range(S.consumers):
-        if S.consumer[c].instance == host and S.consumer[c].up:
-            schedule(S, S.now + delay_to_broker(S, c), DATA, codes.SIGNED_OFF, c, S.consumer[c].epoch)
+def sign_off(S, c):
+    """An instance that is told to end cancels its subscription (basic.cancel). It still handles what it has."""
+    if S.consumer[c].up:
+        schedule(S, S.now + delay_to_broker(S, c), DATA, codes.SIGNED_OFF, c, S.consumer[c].epoch)
 
 
 @kernel(void, STATE, i8)
@@ -121,7 +121,7 @@ def watch_consumer(S, c):
     if up:
         subscribe_later(S, c, 0.0)
         return
-    broker = S.broker[S.queue[consumer.queue].broker]
+    broker = broker_of(S, c)
     wait_s = broker.heartbeat * (2.0 + uniform(derive(broker.key, SILENCE + np.uint64(c)), consumer.dials))
     if S.node[S.instance[consumer.instance].node].down == 0:
         wait_s = delay_to_broker(S, c)
@@ -131,7 +131,7 @@ def watch_consumer(S, c):
 @kernel(b1, STATE, i8)
 def is_silent(S, c):
     """Does nothing pass between a consumer and its broker, because one of them stands still, or the network is cut?"""
-    host, broker = S.consumer[c].instance, S.broker[S.queue[S.consumer[c].queue].broker].instance
+    host, broker = S.consumer[c].instance, broker_of(S, c).instance
     if S.paused and (is_paused(S, host) or is_paused(S, broker)):
         return True
     here, there = S.instance[host].node, S.instance[broker].node
@@ -142,7 +142,7 @@ def is_silent(S, c):
 def watch_silence(S, c):
     """Nothing passes any more between a consumer and its broker, or something does again."""
     consumer = S.consumer[c]
-    broker, silent = S.broker[S.queue[consumer.queue].broker], is_silent(S, c)
+    broker, silent = broker_of(S, c), is_silent(S, c)
     if silent == (consumer.silent > 0):
         return
     consumer.silent = 1 if silent else 0
@@ -160,7 +160,7 @@ def watch_silence(S, c):
 def give_up(S, c, silence):
     """A silence has lasted for too long: who is awake closes the connection."""
     consumer = S.consumer[c]
-    broker_sleeps = is_paused(S, S.broker[S.queue[consumer.queue].broker].instance)
+    broker_sleeps = is_paused(S, broker_of(S, c).instance)
     if consumer.silences != silence or (broker_sleeps and is_paused(S, consumer.instance)):
         return
     consumer.lapsed = 1
@@ -171,7 +171,7 @@ def give_up(S, c, silence):
 @kernel(void, STATE, i8)
 def watch_broker(S, b):
     """A broker's process has died, or lives again."""
-    broker = S.broker[b]
+    broker = node_of(S, b)
     up = is_up(S, broker.instance)
     if up == broker.up:
         return
@@ -201,17 +201,22 @@ def disconnect(S, c):
         m = consumer.first
         S.message[m].call = NONE
         unhand(S, m)
-        if S.message[m].command == codes.NO_COMMAND:
+        if S.message[m].command == NO_COMMAND:
             put_back(S, m)
 
 
-@kernel(void, STATE)
-def look(S):
-    """Somebody has died, come back, been paused or gone on."""
-    for b in range(S.brokers):
-        watch_broker(S, b)
-    for c in range(S.consumers):
-        watch_consumer(S, c)
-        watch_silence(S, c)
-    for q in range(S.queue_count):
-        check_out(S, q)
+@kernel(void, STATE, i8, i8)
+def acknowledge(S, m, outcome):
+    """The delivery of a message has ended, well or not."""
+    c = S.message[m].consumer
+    consumer = S.consumer[c]
+    if outcome == codes.OK:
+        log_command(S, m, SETTLE)
+    elif outcome == codes.RESET or outcome == codes.REFUSED:
+        consumer.subscribed = 0
+        log_command(S, m, PUT_BACK)
+        lose_consumer(S, c)
+        if consumer.dialling == 0:
+            subscribe_later(S, c, broker_of(S, c).reconnect)
+    else:
+        log_command(S, m, PUT_BACK if consumer.puts_back and outcome != codes.TOO_DEEP else DISCARD)

@@ -17,7 +17,8 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from sim.forms.base import Mistake
 from sim.model import Service
 from sim.parameters import setting
-from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
+from sim.registries.form import MOST_SERVERS, RegistryScope
+from sim.stores.store import Store
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
@@ -31,13 +32,11 @@ RETRIES, FOR_EVER = 3, -1
 
 
 @dataclass(frozen=True)
-class Redlock(Registry):
+class Redlock(Store):
     """Servers that are independent of each other."""
 
     kind = "redlock"
     versions: ClassVar = {"1.3": {}}
-    is_registry = False
-    is_store = True
     has_locks = True
     reads_wall_clocks = True
     checks = ("fencing",)
@@ -74,6 +73,6 @@ class Redlock(Registry):
         return (scope.servers(self.members, self.nodes),)
 
     def start(self, cluster: Cluster) -> None:
-        from sim.registries.redlock.locks import Redlocks
+        from sim.stores.redlock.locks import Redlocks
 
         cluster.components[self.name] = Redlocks(cluster, self)

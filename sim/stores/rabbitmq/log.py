@@ -11,13 +11,21 @@ from sim.compiled.draws import derive
 from sim.compiled.jit import i8, kernel, void
 from sim.kernel import codes
 from sim.kernel.codes import NONE, OK
-from sim.kernel.deliveries import append_ready, append_returned, check_out, count_waiting, line_up_consumer, unhand
 from sim.kernel.errands import disk_time, occupy
 from sim.kernel.events import wake
 from sim.kernel.lists import first_in_first_out
 from sim.kernel.measure import count_offered, count_outcome
 from sim.kernel.origins import release_origin
 from sim.kernel.tables import STATE
+from sim.stores.rabbitmq.deliveries import (
+    append_ready,
+    append_returned,
+    check_out,
+    count_waiting,
+    line_up_consumer,
+    unhand,
+)
+from sim.stores.rabbitmq.tables import DISCARD, NO_COMMAND, PUT, SETTLE, node_of
 
 NO_SLO = np.inf
 ENTRY_BYTES = 100.0
@@ -86,8 +94,8 @@ def carry_out(S, m):
     """What the log says of a message is on the disk, and takes effect."""
     message = S.message[m]
     q, command = message.queue, message.command
-    message.command = codes.NO_COMMAND
-    if command == codes.PUT:
+    message.command = NO_COMMAND
+    if command == PUT:
         enter_queue(S, m)
         confirm(S, m)
         check_out(S, q)
@@ -96,9 +104,9 @@ def carry_out(S, m):
     if c != NONE and message.epoch == S.consumer[c].epoch:
         S.consumer[c].room += 1
     unhand(S, m)
-    if command == codes.SETTLE:
+    if command == SETTLE:
         leave_queue(S, m, OK)
-    elif command == codes.DISCARD:
+    elif command == DISCARD:
         give_up(S, m)
     else:
         put_back(S, m)
@@ -112,7 +120,7 @@ def carry_out(S, m):
 @kernel(void, STATE, i8)
 def carry_out_all(S, b):
     """All that the present write holds."""
-    broker = S.broker[b]
+    broker = node_of(S, b)
     m = broker.writing
     broker.writing = NONE
     while m != NONE:
@@ -124,7 +132,7 @@ def carry_out_all(S, b):
 @kernel(void, STATE, i8)
 def write_log(S, b):
     """Write what has come since the last write, and flush it; then go on with what came meanwhile."""
-    broker = S.broker[b]
+    broker = node_of(S, b)
     node = S.instance[broker.instance].node
     while broker.working == codes.IDLE and broker.pending_head != NONE:
         broker.writing = broker.pending_head
@@ -137,7 +145,7 @@ def write_log(S, b):
         size_bytes, m = 0.0, broker.writing
         while m != NONE:
             size_bytes += ENTRY_BYTES
-            if S.message[m].command == codes.PUT:
+            if S.message[m].command == PUT:
                 size_bytes += S.message[m].bytes
             m = S.message[m].log_next
         broker.writes += 1
@@ -151,14 +159,14 @@ def log_command(S, m, command):
     message = S.message[m]
     b = S.queue[message.queue].broker
     message.command = command
-    append_pending(S.broker[b], S.message, m)
+    append_pending(node_of(S, b), S.message, m)
     write_log(S, b)
 
 
 @kernel(void, STATE, i8)
 def lose_unwritten(S, b):
     """The broker has died: what it had not begun to write is lost, and so is the present write if its host is dead."""
-    broker = S.broker[b]
+    broker = node_of(S, b)
     if S.node[S.instance[broker.instance].node].down:
         broker.working = codes.IDLE
         forget_commands(S, broker.writing)
@@ -173,8 +181,8 @@ def forget_commands(S, m):
     while m != NONE:
         message = S.message[m]
         following, was = message.log_next, message.command
-        message.command = codes.NO_COMMAND
-        if was == codes.PUT:  # it never came to be: nobody has confirmed it, and no request waits for it
+        message.command = NO_COMMAND
+        if was == PUT:  # it never came to be: nobody has confirmed it, and no request waits for it
             release_origin(S, m, 1)
         m = following
 
@@ -183,5 +191,5 @@ def forget_commands(S, m):
 def end_write(S, b):
     """What was written is on the disk."""
     carry_out_all(S, b)
-    S.broker[b].working = codes.IDLE
+    node_of(S, b).working = codes.IDLE
     write_log(S, b)

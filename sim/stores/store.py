@@ -1,0 +1,108 @@
+"""What a store declares, and what caches and brokers declare besides. All other code knows stores only by this."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, ClassVar, TypeVar
+
+from sim.model import Endpoint, Service
+from sim.registries.form import STORES, Registry
+from sim.steps.cached import Cached
+from sim.steps.step import Step, walk
+from sim.units import format_size
+
+SHORT = 50.0
+"""Bytes of a message to or from a cache that carries no answer."""
+
+
+@dataclass(frozen=True)
+class Store(Registry):
+    """A server that comes ready-made, and in which no services are registered.
+
+    Its fields are its keys, and the first paragraph of its module is its line in `dsim list stores`. `services` places
+    it on nodes, `endpoints` has its servers' steps, and `start` begins the daemons by which it fails over.
+    """
+
+    is_registry, is_store = False, True
+    traced_as: ClassVar[str] = ""
+    """Its `db.system.name` or `messaging.system` in OpenTelemetry. Then only its clients write spans."""
+    example: ClassVar[str] = ""
+    """As messages suggest it to somebody who lacks a cache, or a broker. One kind of each has it."""
+
+
+@dataclass(frozen=True)
+class CacheStore(Store):
+    """Calls keep their answers in it: `cache: {shared: {in: …}}`. Its commands build on `sim.stores.commands`."""
+
+    is_cache = True
+    keeps = "answers"
+
+    @property
+    def room_bytes(self) -> float:
+        """What the answers in one server take together, at most."""
+        raise NotImplementedError
+
+    def commands(self) -> tuple[Sequence[Step], Sequence[Step]]:
+        """The steps of `get` and of `set`."""
+        raise NotImplementedError
+
+    def answers(self, size_bytes: float) -> float:
+        """How many answers of one size it holds, for `explain`."""
+        return self.room_bytes / size_bytes
+
+    def largest(self) -> tuple[float, str]:
+        """Bytes of the largest answer that it keeps, and the key that raises them."""
+        return self.room_bytes, "memory"
+
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        get, put = map(tuple, self.commands())
+        return Endpoint("get", get, request_bytes=SHORT), Endpoint("set", put, response_bytes=SHORT)
+
+    def serving(self, servers: Service) -> Service:
+        return replace(super().serving(servers), cache_bytes=self.room_bytes)
+
+    def use(self) -> str:
+        return f"calls: {{db: {{cache: {{shared: {{in: {self.name}}}}}}}}}"
+
+    def objections(self, services: Sequence[Service]) -> Iterator[str]:
+        steps = [step for service in services for step in walk(service.steps)]
+        kept = {step.call.callee for step in steps if isinstance(step, Cached) and step.ask.service == self.name}
+        most_bytes, key = self.largest()
+        for service in services:
+            for endpoint in service.endpoints:
+                if (service.name, endpoint.name) in kept and endpoint.response_bytes > most_bytes:
+                    answer = f"{service.name}.{endpoint.name}: {format_size(endpoint.response_bytes)}"
+                    text = f"got {self.name}, which has no room for an answer of {answer}"
+                    yield f"{text}; must be below {format_size(most_bytes)}; raise the {key} of {self.name}"
+
+
+@dataclass(frozen=True)
+class BrokerStore(Store):
+    """Its endpoints are queues: steps `publish` to them, and services `consume` them.
+
+    Each endpoint has the step `Enqueue`, and `serving` gives the service a `sim.messaging.Broker` with its rules.
+    """
+
+    has_queues = True
+    keeps = "messages"
+
+    @classmethod
+    def stand_in(cls, queues: Sequence[str], is_busy: bool) -> dict[str, Any]:
+        """What `dsim fit` writes for a broker of which traces tell only the queues. Needed where it has an `example`.
+
+        Args:
+            is_busy: so many messages pass that its own work must not count.
+        """
+        raise NotImplementedError
+
+    def use(self) -> str:
+        return f"publish: {self.name}.{self.endpoints()[0].name}"
+
+
+Role = TypeVar("Role", bound=Store)
+
+
+def usual(role: type[Role]) -> type[Role]:
+    """The kind of cache, or of broker, that is suggested to somebody who has none."""
+    return next(kind for kind in STORES.values() if issubclass(kind, role) and kind.example)

@@ -1,0 +1,54 @@
+"""A store is one folder: no code outside it knows its name."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterator
+from typing import TypeGuard
+
+import pytest
+
+from sim.stores import STORES, Store
+from tests.tidy.sources import ROOT, modules, tree_of
+
+FOLDERS = sorted(path.parent.name for path in (ROOT / "sim" / "stores").glob("*/__init__.py"))
+ALSO = {"postgres": ("postgresql", "patroni", "wal"), "rabbitmq": ("rabbit",)}
+"""Other words that give a store away."""
+MAY_NAME = {"sim.moved", "sim.registries", "sim.registries.redis"}
+"""The old names of modules; and the registry `redis`, which is another kind with a folder of its own."""
+
+
+def _is_prose(node: ast.AST) -> TypeGuard[ast.Expr]:
+    return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
+
+
+def words_in(tree: ast.AST) -> Iterator[str]:
+    """Of names, imports and texts. Docstrings and comments may cite any system."""
+    prose = {id(node.value) for node in ast.walk(tree) if _is_prose(node)}
+    for node in ast.walk(tree):
+        for _, value in ast.iter_fields(node):
+            if isinstance(value, str) and id(node) not in prose:
+                yield from (word.lower() for word in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", value))
+
+
+def test_no_code_outside_its_folder_names_a_store() -> None:
+    owners = {word: name for name in FOLDERS for word in (name, *ALSO.get(name, ()))}
+    hits = [
+        f"{module} names {word}; declare it in sim/stores/{owners[word]}, and ask for it through sim.stores.Store"
+        for module, path in modules().items()
+        if module not in MAY_NAME and not module.startswith("sim.registries.redis.")
+        for word in sorted(set(words_in(tree_of(path))) & owners.keys())
+        if not f"{module}.".startswith(f"sim.stores.{owners[word]}.")
+    ]
+    assert not hits, "\n".join(hits)
+
+
+@pytest.mark.parametrize("code", ["kind == 'redis'", "from sim.stores.redis import x", "RedisCache()", "x.REDIS_PORT"])
+def test_a_name_is_seen(code: str) -> None:
+    assert "redis" in words_in(ast.parse(code))
+
+
+def test_each_folder_is_the_store_of_its_name() -> None:
+    own = {name: kind.__module__ for name, kind in STORES.items() if issubclass(kind, Store)}
+    assert {name: of for name, of in own.items() if of.startswith("sim.")} == {n: f"sim.stores.{n}" for n in FOLDERS}
