@@ -1,8 +1,8 @@
 """The kernel's whole state: one nested record of tables at fixed capacities.
 
 Each field is declared once, here, in `wire_tables.py`, `log_tables.py` or `queue_tables.py`, with unit and meaning. Row
-numbers refer to rows of the table named; -1 is none. Untouched pages cost nothing: the record is about 1.9 GB of
-address space and a few MB of memory.
+numbers refer to rows of the table named; -1 is none. Untouched pages cost nothing: the record takes much address
+space and little memory (docs/performance.md).
 Tables that would overflow stop the kernel before the event that needs the room (status FULL), never in its middle.
 """
 

@@ -44,6 +44,13 @@ def dead_names(pattern: re.Pattern[str], exists: Callable[[str], bool]) -> list[
     return [f"{text} names {name}" for text, name in named if not exists(name)]
 
 
+def test_the_order_of_call_policies_is_that_of_the_code() -> None:
+    from sim.filters import FILTERS
+
+    told = (ROOT / "docs/semantics.md").read_text().partition("**Order**")[2].partition("balancer")[0]
+    assert re.findall(r"`(\w+)`", told) == ["deadline", *FILTERS]
+
+
 def _exists(path: str) -> bool:
     """A path, a pattern, or `a/{b,c}/`."""
     choice = re.search(r"\{([^}]*)\}", path)
