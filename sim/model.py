@@ -305,9 +305,8 @@ def clients_site(region: str) -> str:
     return f"region {region}"
 
 
-def crowds_of(caller: str) -> list[str]:
-    """Names of the clients who send the requests of `users`, or of `users in eu`."""
-    source, _, region = caller.partition(" in ")
+def crowds_of(source: str, region: str = "") -> list[str]:
+    """Names of the clients who send the requests of a source, or those from one of its regions."""
     return [f"source:{source}@{region}-{n}" for n in range(1, RESOLVERS + 1)] if region else [f"source:{source}"]
 
 
@@ -351,7 +350,7 @@ class Source:
         return tuple(
             Crowd(name, clients_site(region), region, share / RESOLVERS)
             for region, share in self.regions
-            for name in crowds_of(f"{self.name} in {region}")
+            for name in crowds_of(self.name, region)
         )
 
     @property

@@ -80,12 +80,23 @@ def measured(of: Measured, kind: Kind = "count", *, spread: bool = True) -> str:
     if kind == "share" and of.value in (0.0, 1.0):  # only the bound is known
         return f"> {_bound(of.low)} %" if of.value else f"< {write(max(of.high, LEAST_SHARE), 'share', 1)}"
     unit, scale = unit_of(kind, of.value)
+    text, width = _fixed(of.value / scale, _known_decimals(of, kind)), spread_of(of, kind)
+    return _joined(f"{text} ±{width}" if spread and width else text, unit)
+
+
+def spread_of(of: Measured, kind: Kind) -> str:
+    """Half the width of an interval, as `measured` has it after ±; nothing where it rounds to 0, or there is none."""
+    if not 0.0 < of.half_width < math.inf:
+        return ""
+    width = _fixed(of.half_width / unit_of(kind, of.value).scale, _known_decimals(of, kind))
+    return width if float(width.replace(",", "")) > 0.0 else ""
+
+
+def _known_decimals(of: Measured, kind: Kind) -> int:
+    scale = unit_of(kind, of.value).scale
     half_width, size = of.half_width / scale, _apart(kind, of.value) / scale
     least = _decimals(size, 1) if size < of.value / scale else 0  # 99.6 % must not read 100 %
-    decimals = max(least, min(-math.floor(math.log10(half_width)), _decimals(size, MOST_DIGITS)))
-    text, width = _fixed(of.value / scale, decimals), _fixed(half_width, decimals)
-    shown = spread and float(width.replace(",", "")) > 0.0
-    return _joined(f"{text} ±{width}" if shown else text, unit)
+    return max(least, min(-math.floor(math.log10(half_width)), _decimals(size, MOST_DIGITS)))
 
 
 def in_percent(share: Measured) -> str:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from sim.analysis import words
 from sim.model import Directory, Model
+from sim.names import client_of
 from sim.numbers import declared_time
 from sim.registries.health import HealthChecks, Watch
 from sim.words import listed
@@ -40,7 +41,7 @@ def _of_directory(directory: Directory, node_of: dict[str, str]) -> str:
 
 def _of_watch(watch: Watch) -> str:
     check = watch.check
-    client = watch.client.removeprefix("source:")
+    client = client_of(watch.client)
     how = f"asks {watch.service}.{check.endpoint}" if check.endpoint else f"connects to {watch.service}"
     times = f"every {declared_time(check.interval_s)}, for at most {declared_time(check.timeout_s)}"
     return f"{check.system}: {client} {how} {times}; out after {check.fall}, in after {check.rise}."

@@ -11,6 +11,7 @@ from sim.analysis.handlers import Handler
 from sim.analysis.spread import is_known
 from sim.filters import FILTERS
 from sim.model import Model, Tcp
+from sim.names import Endpoint
 from sim.numbers import declared_time
 from sim.steps.step import EndpointName, calls_in
 from sim.traffic import Renewal
@@ -136,8 +137,8 @@ def _circular(found: Explanation) -> Iterator[str]:
         while left:
             reached.add(name := left.pop())
             left += [callee for callee in callees.get(name, ()) if callee not in reached]
-        service = call.caller.partition(".")[0]
-        inner = sorted(name for name in reached if name.partition(".")[0] == service)
+        service = Endpoint.read(call.caller).service
+        inner = sorted(name for name in reached if Endpoint.read(name).service == service)
         if service in workers and inner and call.timeout_s is None:
             many = f"{workers[service]:,.0f}"
             yield (

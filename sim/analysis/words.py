@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from itertools import groupby
 
 from sim.model import Renewal, When
+from sim.names import Numbered
 from sim.units import format_duration
 from sim.words import listed
 
@@ -59,17 +60,17 @@ def first_few(parts: Sequence[str]) -> str:
 
 def several(names: Sequence[str]) -> str:
     """`app-1…9 and db-1`; where that would be long, `app-1 and 5 more`."""
-    kinds = groupby(names, key=lambda name: name.rpartition("-")[0])
+    kinds = groupby(names, key=lambda name: Numbered.read(name).group)
     parts = [part for _, kind in kinds for part in _numbered(list(kind))]
     return listed(parts) if len(parts) <= MOST_NAMES else f"{names[0]} and {len(names) - 1} more"
 
 
 def _numbered(names: Sequence[str]) -> Sequence[str]:
     """Three or more names whose numbers follow each other as one."""
-    numbers = [name.rpartition("-")[2] for name in names]
-    if len(names) < 3 or not numbers[0].isdecimal():
+    numbers = [Numbered.read(name).number for name in names]
+    if len(names) < 3 or numbers[0] is None:
         return names
-    follow = [str(int(numbers[0]) + step) for step in range(len(names))]
+    follow = list(range(numbers[0], numbers[0] + len(names)))
     return [f"{names[0]}…{numbers[-1]}"] if numbers == follow else names
 
 

@@ -24,6 +24,7 @@ from sim.experiment.estimates import scope_estimates
 from sim.experiment.fates import Fates
 from sim.measures import MEASURES
 from sim.measures.instance_hours import mean_instances, running_instances
+from sim.names import Stop
 from sim.numbers import measured
 from sim.observed.outline import ServiceOutline
 from sim.statistics import Estimate
@@ -206,8 +207,8 @@ def _alerts(
     runs = results.of(variant)
     stopped = [run.stopped for run in runs if run.stopped is not None]
     if stopped:
-        when = stopped[0].rstrip(".").removeprefix("stopped ")
-        yield f"Stopped in {len(stopped)} of {len(runs)} runs, {when}"
+        first = ": ".join(filter(None, Stop.read(stopped[0])))
+        yield f"Stopped in {len(stopped)} of {len(runs)} runs, {first.rstrip('.')}"
     if results.caveat:
         yield f"{results.caveat[:1].upper()}{results.caveat[1:]}"
     deadlocks = [deadlock for run in runs if (deadlock := deadlock_of(run))]

@@ -13,8 +13,9 @@ from sim.answer.queues import read_queues
 from sim.engine.run import Run
 from sim.experiment import Results
 from sim.forms.base import first_few
+from sim.names import Call
 from sim.numbers import write
-from sim.observed.windows import ARROW, Windows, windows_of
+from sim.observed.windows import Windows, windows_of
 from sim.words import listed
 
 PARTS = 4
@@ -25,10 +26,9 @@ SAME_LOAD = 1.2
 """Times as many requests at the end as at the beginning: what then fails is load, not a lack of recovery."""
 GROWTH = 1.5
 """Times as many requests in progress in the last part as in the first, growing from part to part: overload."""
-HANGING = "calls", "unanswered"
-"""Component and event of the journal's lines about calls that nobody will answer."""
 MANY_HANGING = 0.01
-"""Share of such calls, with what closed users did not ask because of them, from which on they are told."""
+"""Share of calls that nobody will answer, with what closed users did not ask because of them, from which
+on they are told."""
 LEAST_GROWTH = 20.0
 """Requests in progress."""
 
@@ -47,11 +47,18 @@ class Stuck:
     """Which runs."""
 
     @property
-    def sentence(self) -> str:
-        """`In 7 of 12 runs it never recovers: from 61 s on 0.3 % of the requests are answered`"""
-        which = "It never recovers" if self.runs == self.of else f"In {self.runs} of {self.of} runs it never recovers"
+    def which(self) -> str:
+        return "It never recovers" if self.runs == self.of else f"In {self.runs} of {self.of} runs it never recovers"
+
+    @property
+    def then(self) -> str:
         answered = "no request is" if self.good_share < 5e-4 else f"only {write(self.good_share, 'share', 2)} are"
-        return f"{which}: from {write(self.since_s, 'time', 2)} on {answered} answered well"
+        return f"from {write(self.since_s, 'time', 2)} on {answered} answered well"
+
+    @property
+    def sentence(self) -> str:
+        """`In 7 of 12 runs it never recovers: from 61 s on only 0.3 % are answered well`"""
+        return f"{self.which}: {self.then}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,10 +111,10 @@ def _since(run: Run, sources: Sequence[str]) -> tuple[float, float] | None:
 
 def deadlock_of(run: Run) -> str:
     """`calls shop.main → shop.main …`, or nothing."""
-    calls = [call for _, _, event, call, _ in run.journal if event == "deadlock"]
+    calls = [line.subject for line in run.logged("deadlock")]
     if calls:
         return f"calls {' and '.join(calls)} about the same key wait for each other. A timeout would end that"
-    stuck = [instance for _, component, event, instance, _ in run.journal if (component, event) == ("calls", "stuck")]
+    stuck = [line.subject for line in run.logged("stuck", "calls")]
     if not stuck:
         return ""
     return (
@@ -118,21 +125,20 @@ def deadlock_of(run: Run) -> str:
 
 def hanging(results: Results, variant: str) -> str:
     """Calls that wait for ever for a dead host, where there are many; or nothing."""
-    counts = Counter[str]()
+    counts = Counter[Call]()
     runs = results.of(variant)
     for run in runs:
-        counts.update({c: int(n) for _, component, event, c, n in run.journal if (component, event) == HANGING})
+        counts.update({Call.read(line.subject): line.number for line in run.logged("unanswered", "calls")})
     if not counts:
         return ""
     call, count = counts.most_common(1)[0]
     sources = [scope for run in runs for scope in run.scopes if scope.kind == "source"]
     if count + sum(scope.unasked for scope in sources) < MANY_HANGING * sum(scope.wanted for scope in sources):
         return ""
-    caller, _, callee = call.partition(ARROW)
+    caller = call.caller._replace(handler="")
     return (
-        f"{round(count / len(runs)):,} calls{' a run' if len(runs) > 1 else ''} from {caller.partition('.')[0]} to "
-        f"{callee.partition('.')[0]} wait for ever: a dead host gives no answer, and they have no timeout. Give them "
-        "one"
+        f"{round(count / len(runs)):,} calls{' a run' if len(runs) > 1 else ''} from {caller} to "
+        f"{call.to.service} wait for ever: a dead host gives no answer, and they have no timeout. Give them one"
     )
 
 

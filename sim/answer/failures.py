@@ -6,14 +6,15 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from sim.engine.run import Run, Scope
+from sim.engine.run import CALLS, Run, Scope
 from sim.experiment import Results
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck
 from sim.forms.base import first_few
+from sim.names import Caller
 from sim.numbers import write
 from sim.observed.outline import FaultOutline, Outline
-from sim.observed.windows import ARROW, CALLS, callee, windows_of
+from sim.observed.windows import windows_of
 from sim.words import listed
 
 WORDS = {
@@ -111,13 +112,13 @@ def failures_of(results: Results, variant: str) -> Failures:
 
 def _reasons(run: Run, outline: Outline) -> Counter[tuple[str, str]]:
     """How the requests of one run failed, and which service did not answer them."""
-    calls: dict[tuple[str, str], list[Scope]] = {}
+    calls: dict[tuple[str, Caller], list[Scope]] = {}
     for scope in run.scopes:
         if scope.kind in CALLS:
-            calls.setdefault((scope.kind, scope.name.partition(ARROW)[0].partition(" in ")[0]), []).append(scope)
+            calls.setdefault((scope.kind, scope.call.caller._replace(region="")), []).append(scope)
     found: Counter[tuple[str, str]] = Counter()
     for source in (scope for scope in run.scopes if scope.kind == "source"):
-        asked = calls.get(("request", source.name), [])
+        asked = calls.get(("request", Caller(source.name)), [])
         for ended, count in failed(source).items():
             found[_root(run, outline, calls, [of for of in asked if ended in failed(of)] or asked, ended, count)] += (
                 count
@@ -126,18 +127,23 @@ def _reasons(run: Run, outline: Outline) -> Counter[tuple[str, str]]:
 
 
 def _root(
-    run: Run, outline: Outline, calls: Mapping[tuple[str, str], list[Scope]], asked: list[Scope], ended: str, count: int
+    run: Run,
+    outline: Outline,
+    calls: Mapping[tuple[str, Caller], list[Scope]],
+    asked: list[Scope],
+    ended: str,
+    count: int,
 ) -> tuple[str, str]:
     """What an error came from: the failure of the call that most of them can be laid to, as deep as that is known."""
-    targets = {callee(scope.name) for scope in asked}
+    targets = {scope.call.to.service for scope in asked}
     seen = {at := targets.pop() if len(targets) == 1 else ""}
     while ended == "error":
         below: dict[tuple[str, str], list[Scope]] = {}
-        for endpoint in dict.fromkeys(scope.name.rpartition(ARROW)[2] for scope in asked):
-            for call in calls.get(("call", endpoint), ()):
-                if (endpoint.partition(".")[0], callee(call.name)) not in outline.dispensable:
-                    for how in failed(call).keys() - {"unfinished"}:
-                        below.setdefault((how, callee(call.name)), []).append(call)
+        for endpoint in dict.fromkeys(scope.call.to for scope in asked):
+            for scope in calls.get(("call", Caller(*endpoint)), ()):
+                if (endpoint.service, scope.call.to.service) not in outline.dispensable:
+                    for how in failed(scope).keys() - {"unfinished"}:
+                        below.setdefault((how, scope.call.to.service), []).append(scope)
         counts = {key: sum(failed(call)[key[0]] for call in of) for key, of in sorted(below.items())}
         first = max(counts, key=counts.__getitem__, default=None)
         if first is None or counts[first] < MOSTLY * count or first[1] in seen:

@@ -17,7 +17,7 @@ def idle_faults(outline: Outline, runs: Sequence[Run]) -> Iterator[str]:
         by_cause.setdefault(fault.cause, []).append(fault)
     for cause, faults in by_cause.items():
         names = {fault.name for fault in faults}
-        if any(event == "not_struck" and who in names for run in runs for _, _, event, who, _ in run.journal):
+        if any(line.subject in names for run in runs for line in run.logged("not_struck")):
             continue  # it was for a leader, and nobody led
         if not any(name in names for run in runs for name, *_ in run.faults):
             yield f"“{cause}” never struck in the simulated time"

@@ -11,7 +11,6 @@ import numpy as np
 from sim.engine.run import Run
 from sim.experiment import Results
 from sim.numbers import write
-from sim.observed.windows import ARROW
 
 BACKLOG = 20.0
 """Messages from which on it is worth a word when the queue was empty again."""
@@ -94,4 +93,4 @@ def _empty_after_s(run: Run, waiting: np.ndarray) -> float:
 
 def read_queues(run: Run) -> set[str]:
     """Queues whose messages go to a service."""
-    return {scope.name.partition(ARROW)[0] for scope in run.scopes if scope.kind == "call"}
+    return {str(scope.call.caller) for scope in run.scopes if scope.kind == "call"}

@@ -7,13 +7,12 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from sim.engine.journal import Line
 from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.blast import impacts
 from sim.numbers import write
 
-RELEASED = ("rollouts", "released")
-"""Component and event of the line in the journal that begins a roll-out; its detail is the name."""
 ENDS = {"rolled_back": "rolled back", "completed": "complete"}
 """Events of the journal that end a roll-out, in words."""
 WELL = ("ok", "cancelled")
@@ -53,14 +52,19 @@ class Release:
         return "; ".join(text for text in (f"{self.name}: {end}", cost, numbers) if text)
 
 
+def released(run: Run) -> list[Line]:
+    """The lines of the journal that begin roll-outs: the subject is the service, the detail the name."""
+    return run.logged("released", "rollouts")
+
+
 def releases(results: Results, variant: str) -> Iterator[Release]:
     """In the order in which they were released."""
     runs = results.of(variant)
-    released = [line for line in runs[0].journal if line[1:3] == RELEASED]
+    begun = released(runs[0])
     costs: dict[str, float] = {}
-    for impact in impacts(results.only([variant])) if released else ():
+    for impact in impacts(results.only([variant])) if begun else ():
         costs[impact.fault] = costs.get(impact.fault, 0.0) + impact.failed / len(runs)
-    for at_s, _, _, service, name in released:
+    for at_s, _, _, service, name in begun:
         new = next(of.new for of in results.models[variant].services if of.name == service)
         counts = [_counts(run, {place.name for place in new}) for run in runs]
         ends = [_end(run, service) for run in runs]

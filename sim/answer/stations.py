@@ -17,9 +17,9 @@ from sim.experiment import Results
 from sim.experiment.coordination import handoffs
 from sim.experiment.registry import journals_of
 from sim.measures.instance_hours import running_instances
+from sim.names import Endpoint, Numbered
 from sim.numbers import write
 from sim.observed.outline import Outline, ServiceOutline
-from sim.observed.windows import callee
 
 FULL = 0.98
 """Utilization from which on a station is called full."""
@@ -114,8 +114,10 @@ def _answered_per_s(runs: Sequence[Run], kind: ScopeKind = "source") -> float:
 def _behind_queues(run: Run) -> set[str]:
     """Services that do what messages ask for, and those that they call: while a queue grows, requests are answered
     faster than these work."""
-    calls = [(s.name.partition(".")[0], callee(s.name)) for s in run.scopes if s.kind == "call"]
-    brokers = {scope.name.partition(".")[0] for scope in run.scopes if scope.kind == "queue"}
+    calls = [
+        (s.call.caller.client, s.call.to.service) for s in run.scopes if s.kind == "call" and s.call.caller.handler
+    ]
+    brokers = {Endpoint.read(scope.name).service for scope in run.scopes if scope.kind == "queue"}
     found, before = {called for caller, called in calls if caller in brokers}, set[str]()
     while found != before:
         before = found
@@ -267,7 +269,7 @@ def _pools(results: Results, variant: str) -> Iterator[Station]:
 def _locks(results: Results, variant: str) -> Iterator[Station]:
     """The share of the time in which somebody held each."""
     held: dict[str, list[tuple[float, float]]] = {}
-    has_locks = any(line[2] == "acquired" for run in results.of(variant) for line in run.journal)
+    has_locks = any(run.logged("acquired") for run in results.of(variant))
     journals = journals_of(results, variant) if has_locks else []
     for journal in journals:
         by_key: dict[str, list[tuple[float, float]]] = {}
@@ -341,9 +343,9 @@ def _full_s(
 
 def together(names: Sequence[str]) -> str:
     """`app-1…4`, or each name, or the first and how many more."""
-    stems = {name.rpartition("-")[0] for name in names}
-    if len(names) > 2 and len(stems) == 1 and all(name.rpartition("-")[2].isdigit() for name in names):
-        numbers = sorted(int(name.rpartition("-")[2]) for name in names)
-        if numbers[-1] - numbers[0] == len(numbers) - 1:
-            return f"{stems.pop()}-{numbers[0]}…{numbers[-1]}"
+    read = [Numbered.read(name) for name in names]
+    numbers = sorted(of.number for of in read if of.number is not None)
+    is_one_group = len({of.group for of in read}) == 1 and len(numbers) == len(names)
+    if len(names) > 2 and is_one_group and numbers[-1] - numbers[0] == len(numbers) - 1:
+        return f"{read[0].group}-{numbers[0]}…{numbers[-1]}"
     return ", ".join(names) if len(names) < 4 else f"{names[0]} and {len(names) - 1} more"

@@ -38,7 +38,7 @@ def lower_caches(S: Any, edges: Sequence[Edge], model: Model) -> tuple[np.ndarra
     S["edge"]["cache"][: len(edges)] = NONE
     for row, edge in enumerate(edges):
         for use in edge.policy.filters.get("cache", ()):
-            owner = edge.client if edge.client in rows else edge.caller
+            owner = edge.client if edge.client in rows else str(edge.caller)
             key = (owner, edge.service, edge.endpoint, repr(use))
             if key not in known:
                 known[key] = int(S.caches)

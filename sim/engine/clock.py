@@ -17,6 +17,7 @@ from sim.engine import loop
 from sim.engine.lowered import Lowered
 from sim.errors import DsimError, PluginError
 from sim.kernel.codes import DUE, OUTBOX, RECALLED, SLICE, SPOOL
+from sim.names import Stop
 
 SLICE_EVENTS = 1 << 20
 """Events between two looks at the world outside at most."""
@@ -188,10 +189,11 @@ class Environment(simpy.Environment):
         self._still = self._still + self.slice_events if self._now == self._slice_at_s else 0
         self._slice_at_s = self._now
         if self._still >= STANDSTILL_EVENTS:
-            self.standstill = (
-                f"stopped at {self._now:.9g} s: time stands still, {self._still:,} events without progress; something "
-                "loops and takes no time (users who do not think, a service without cpu, io or latency); give it some"
+            why = (
+                f"time stands still, {self._still:,} events without progress; something loops and takes no time "
+                "(users who do not think, a service without cpu, io or latency); give it some"
             )
+            self.standstill = str(Stop(f"at {self._now:.9g} s", why))
             raise StopSimulation(SLICE)
 
     def control(

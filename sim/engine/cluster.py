@@ -19,7 +19,8 @@ from sim.engine.calm import Calm
 from sim.engine.clock import Environment
 from sim.engine.daemons import Daemon, operation_key
 from sim.engine.groups import Groups
-from sim.engine.hosts import SOURCE, Hosts
+from sim.engine.hosts import Hosts
+from sim.engine.journal import Line
 from sim.engine.mail import Mail
 from sim.engine.memory import Fillings, OutOfMemory
 from sim.engine.monitor import Load, Monitor
@@ -31,6 +32,7 @@ from sim.engine.wires import Change, Interference
 from sim.errors import DsimError
 from sim.kernel.codes import NONE
 from sim.model import TargetKind, Undo
+from sim.names import SOURCE
 
 
 class Route(NamedTuple):
@@ -95,7 +97,7 @@ class Cluster:
         """By address."""
         self.checks = [CHECKS[name]() for name in env.tables.model.checks]
         """Safety checkers that watch the run. Where there are none, nobody need make events for them."""
-        self.journal: list[tuple[float, str, str, str, str]] = []
+        self.journal: list[Line] = []
         """What the control plane did: (time in s, component, event, subject, detail)."""
         self._published: dict[tuple[str, str], tuple[str, ...]] = {}
         self._left_out: dict[tuple[str, str], frozenset[str]] = {}
@@ -143,9 +145,9 @@ class Cluster:
 
     def record(self, component: str, event: str, subject: str, detail: str = "", at_s: float | None = None) -> None:
         """Add a line to the control plane's journal; of `at_s`, where only now it can be said what happened then."""
-        line = (self.env.now if at_s is None else at_s, component, event, subject, detail)
+        line = Line(self.env.now if at_s is None else at_s, component, event, subject, detail)
         place = len(self.journal)
-        while place and self.journal[place - 1][0] > line[0]:
+        while place and self.journal[place - 1].time_s > line.time_s:
             place -= 1
         self.journal.insert(place, line)
 

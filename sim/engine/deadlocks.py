@@ -15,6 +15,7 @@ import numpy as np
 from sim.engine.lowered import Lowered
 from sim.kernel.caches import LEADS
 from sim.kernel.codes import NONE
+from sim.names import Call
 
 
 def deadlock(tables: Lowered) -> list[str]:
@@ -33,7 +34,7 @@ def deadlock(tables: Lowered) -> list[str]:
         TopologicalSorter(before).prepare()
     except CycleError as error:
         edges = [tables.edges[calls["edge"][call]] for call in error.args[1][1:]]
-        return list(dict.fromkeys(f"{edge.caller} → {edge.service}.{edge.endpoint}" for edge in edges))
+        return list(dict.fromkeys(str(Call(edge.caller, edge.to)) for edge in edges))
     return []
 
 

@@ -20,7 +20,6 @@ if TYPE_CHECKING:
     from sim.engine.beats import Beat
     from sim.engine.daemons import Daemon
 
-SOURCE = "source:"
 HOSTS_MOST = 1 << 24
 
 

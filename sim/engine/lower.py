@@ -33,6 +33,7 @@ from sim.kernel.reports import REPORTS, reports
 from sim.kernel.tables import CAPACITY, REPORT, VITALS, new_state
 from sim.limits.limit import LIMITS
 from sim.model import Balance, CallPolicy, Crowd, EventLoop, Ideal, Mirror, Model, Service, Source, Threads, Transport
+from sim.names import Call, Caller, Endpoint, client_of
 from sim.steps.program import Program
 from sim.traffic import Closed, Trace, lower_arrivals
 from sim.traffic.labels import bits_of_labels
@@ -100,11 +101,11 @@ class Lowering:
         return self.laws.add(distribution)
 
     def edge(self, call: Any, caller: str, **cached: Any) -> int:
-        client = caller.partition(".")[0]
-        return self._edge(Edge(caller, call.service, call.endpoint, call.policy, "", NONE, **cached), client)
+        who = Caller(*Endpoint.read(caller))
+        return self._edge(Edge(who, call.service, call.endpoint, call.policy, "", NONE, **cached), who.client)
 
     def cell(self, kind: type[Hooked], params: Mapping[str, Any], service: str = "") -> int:
-        service = service or self.program.endpoint.partition(".")[0]
+        service = service or Endpoint.read(self.program.endpoint).service
         of = self.cells.setdefault(service, [])
         record = getattr(kind, "record", "")
         if record and (service, record) in self.shared_cells:
@@ -126,14 +127,12 @@ class Lowering:
         return len(self.behaviours) - 1
 
     def _edge(self, edge: Edge, client: str) -> int:
-        name = f"{edge.caller} → {edge.service}.{edge.endpoint}"
-        if edge.about != NONE:
-            name += f" ({self.edges[edge.about].service}.{self.edges[edge.about].endpoint})"
-        twins = self.edge_rows.setdefault(name, {})
+        call = Call(edge.caller, edge.to, None if edge.about == NONE else self.edges[edge.about].to)
+        twins = self.edge_rows.setdefault(str(call), {})
         policy = repr((edge.policy, edge.about, edge.ttl_s))
         if policy in twins:
             return twins[policy]
-        edge.name = name if not twins else f"{name} ({len(twins) + 1})"
+        edge.name = str(call._replace(twin=len(twins) + 1))
         twins[policy] = len(self.edges)
         edge.client = client
         view = self.views.get((edge.service, edge.endpoint), edge.service)
@@ -395,7 +394,7 @@ class Lowering:
     def _crowd(self, row: int, crowd: Crowd, number: int) -> None:
         """Some clients of a source: what is their own, beside what its row says of all."""
         S, source = self.state, self.model.sources[number]
-        to, caller = S.source[row], f"{source.name} in {crowd.region}" if crowd.region else source.name
+        to, caller = S.source[row], Caller(source.name, region=crowd.region or "")
         if row != number:
             S.source[row] = S.source[number]
         to.zone = NONE if crowd.site is None else self.zone[crowd.site]
@@ -441,8 +440,8 @@ class Lowering:
 
     def _probes(self) -> None:
         for probe in self.model.probes:
-            caller = f"{probe.client.removeprefix('source:')} ({probe.name})"
-            edge = Edge(caller, probe.service, probe.endpoint, probe.policy, "", NONE, probe=probe.name)
+            caller = Caller(client_of(probe.client), probe=probe.name)
+            edge = Edge(caller, probe.service, probe.endpoint, probe.policy, "", NONE)
             self.probe_row[probe.name] = self._edge(edge, probe.client)
 
     def _counters(self) -> int:
@@ -451,10 +450,10 @@ class Lowering:
         first = len(self.endpoint_rows) + len(self.edges)
         counted = [("done", source.name, source.targets[0]) for source in self.model.sources] if self.queue_row else []
         for kind, name, target in counted:
-            self.edges.append(Edge(name, target.service, target.endpoint, UNUSED, name, 0, counts=kind))
+            self.edges.append(Edge(Caller(name), target.service, target.endpoint, UNUSED, name, 0, counts=kind))
         for name in self.queue_row:
-            broker, _, queue = name.partition(".")
-            self.edges.append(Edge(name, broker, queue, UNUSED, name, 0, counts="queue"))
+            broker, queue = Endpoint.read(name)
+            self.edges.append(Edge(Caller(broker, queue), broker, queue, UNUSED, name, 0, counts="queue"))
         return first
 
     # Balancers

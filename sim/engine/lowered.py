@@ -17,13 +17,14 @@ from sim.kernel.hooks import set_array
 from sim.kernel.tables import NODES, SIGNAL
 from sim.kernel.wire import WIRE, wire
 from sim.model import CallPolicy, Crowd, Model
+from sim.names import Caller, Endpoint
 
 
 @dataclass
 class Edge:
     """An edge under construction: one caller endpoint (or source) to one callee endpoint with one policy."""
 
-    caller: str
+    caller: Caller
     service: str
     endpoint: str
     policy: CallPolicy
@@ -33,8 +34,6 @@ class Edge:
     is_root: bool = False
     client: str = ""
     """The service or `source:NAME` that calls along it."""
-    probe: str = ""
-    """Of the control plane: the probe's name."""
     counts: str = ""
     """Nothing goes along it, it only counts: for a scope of this kind (`done`, `queue`) and of its name."""
     about: int = NONE
@@ -43,6 +42,15 @@ class Edge:
     """Does it ask for one, rather than keep it?"""
     ttl_s: float = float("inf")
     """How long it is to be kept."""
+
+    @property
+    def to(self) -> Endpoint:
+        return Endpoint(self.service, self.endpoint)
+
+    @property
+    def probe(self) -> str:
+        """Of the control plane: the probe's name."""
+        return self.caller.probe
 
 
 @dataclass
@@ -131,7 +139,7 @@ class Lowered:
     def calls_of(self, client: str) -> dict[str, int]:
         """The edges of what a service, or `source:NAME`, calls by itself, by `service.endpoint`."""
         rows = reversed([row for row, edge in enumerate(self.edges) if edge.client == client and not edge.probe])
-        return {f"{self.edges[row].service}.{self.edges[row].endpoint}": row for row in rows}
+        return {str(self.edges[row].to): row for row in rows}
 
     def add_law(self, law: Distribution) -> int:
         """The row of a distribution that may not have been known before."""

@@ -11,15 +11,14 @@ from typing import TYPE_CHECKING, Literal
 import numpy as np
 
 from sim.compiled.histogram import BINS, quantile
+from sim.engine.journal import Line
 from sim.engine.series import Series
+from sim.names import Call
 
 if TYPE_CHECKING:
     import pandas as pd
 
     from sim.engine.traces import Traced
-
-CONTROL = ("time_s", "component", "event", "subject", "detail")
-"""Columns of the control plane's journal."""
 
 ScopeKind = Literal[
     "source",
@@ -36,6 +35,8 @@ ScopeKind = Literal[
     "queue",
     "workers",
 ]
+CALLS = ("request", "call")
+"""The kinds that are named after a `Call`: what callers see of a service."""
 
 
 @dataclass
@@ -104,6 +105,11 @@ class Scope:
     """Closed sources only: requests that users did not send because they waited for ever. They count as not good."""
 
     @property
+    def call(self) -> Call:
+        """Of the kinds in `CALLS`: who calls what."""
+        return Call.read(self.name)
+
+    @property
     def wanted(self) -> int:
         """Requests of the cohort, with those that would have been sent."""
         return self.cohort.offered + round(self.unasked)
@@ -167,9 +173,8 @@ class Run:
     wall_s: float
     faults: list[tuple[str, float, float]] = field(default_factory=list)
     """(name, start_s, end_s) of each fault episode."""
-    journal: Sequence[tuple[float, str, str, str, str]] = ()
-    """What the control plane did, a line an event, in order; its columns are CONTROL (docs/registries.md says which
-    words there are). Of the component `truth`: when instances were down, up, paused, resumed, stopping."""
+    journal: Sequence[Line] = ()
+    """What the control plane did, a line an event, in order."""
     violations: list[str] = field(default_factory=list)
     """What the model's safety checkers found, a sentence each."""
     traced: Traced | None = None
@@ -201,7 +206,7 @@ class Run:
         """The journal as a table."""
         import pandas as pd
 
-        return pd.DataFrame(self.journal, columns=list(CONTROL))
+        return pd.DataFrame(self.journal, columns=list(Line._fields))
 
     @cached_property
     def scope_of(self) -> dict[tuple[str, str], Scope]:
@@ -212,6 +217,10 @@ class Run:
     def gauge_of(self) -> dict[tuple[str, str], Gauge]:
         """The gauges by kind and name."""
         return {(gauge.kind, gauge.name): gauge for gauge in self.gauges}
+
+    def logged(self, event: str, component: str | None = None) -> list[Line]:
+        """The journal's lines of one event, of one component or of any."""
+        return [line for line in self.journal if line.event == event and component in (None, line.component)]
 
     def scope(self, kind: ScopeKind, name: str) -> Scope:
         if (kind, name) not in self.scope_of:

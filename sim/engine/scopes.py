@@ -12,6 +12,7 @@ import numpy as np
 from sim.engine.lowered import Lowered
 from sim.engine.run import ScopeKind
 from sim.model import prefetch_of
+from sim.names import Endpoint
 
 
 @dataclass
@@ -57,11 +58,11 @@ def stat_groupings(tables: Lowered) -> list[Grouping]:
     no_server: list[Any] = [None] * len(served)
     no_edge: list[Any] = [None] * len(edges)
     return [
-        _grouping("source", [*no_server, *(e.client.removeprefix("source:") if e.is_root else None for e in edges)]),
+        _grouping("source", [*no_server, *(e.caller.client if e.is_root else None for e in edges)]),
         _grouping("request", [*no_server, *(e.name if e.is_root else None for e in edges)]),
         _grouping("call", [*no_server, *(None if e.is_root or e.counts else e.name for e in edges)]),
         _grouping("endpoint", [*(endpoint for _, endpoint in served), *no_edge]),
-        _grouping("service", [*(endpoint.partition(".")[0] for _, endpoint in served), *no_edge]),
+        _grouping("service", [*(Endpoint.read(endpoint).service for _, endpoint in served), *no_edge]),
         _grouping("instance", [*(instance for instance, _ in served), *no_edge]),
         _grouping("node", [*(node_of[instance] for instance, _ in served), *no_edge], [n.name for n in model.nodes]),
         _grouping("done", [*no_server, *(e.name if e.counts == "done" else None for e in edges)]),

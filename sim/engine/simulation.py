@@ -30,6 +30,7 @@ from sim.engine.unanswered import never_answered, stuck_pools, unasked
 from sim.errors import DsimError, PluginError
 from sim.kernel.codes import BROKEN, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model
+from sim.names import Stop
 
 GARBAGE = 5_000, 5, 3
 """When Python looks for garbage (`gc.set_threshold`). Its defaults, 700, 10 and 10, take a tenth of the time of a run
@@ -174,12 +175,11 @@ class Simulation:
         """The sentence for a status that ended the run early."""
         now, state = self.env.now, self.tables.state
         if status == LIMIT:
-            return (
-                f"stopped at {now:.6g} s: more than {self.model.run.max_in_flight:,} requests in flight "
-                f"(run.max_in_flight), most of them {self._fullest('queue')}; more load is offered than can be served"
-            )
+            most = f"more than {self.model.run.max_in_flight:,} requests in flight (run.max_in_flight)"
+            why = f"{most}, most of them {self._fullest('queue')}; more load is offered than can be served"
+            return str(Stop(f"at {now:.6g} s", why))
         if status == FULL:
-            return f"stopped at {now:.6g} s: {self._piled_up()}"
+            return str(Stop(f"at {now:.6g} s", self._piled_up()))
         if status == BROKEN:
             policy = self.tables.policies[int(state["bad_policy"]) - 1]
             raise PluginError(

@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from sim.engine.run import Run
+from sim.engine.run import CALLS, Run
 from sim.errors import DsimError
 from sim.experiment.downtime import DOWN_BELOW, NO_FAULT, Course, course
 from sim.experiment.estimates import stop_caveat, with_caveats
 from sim.experiment.tables import frame, row_of
 from sim.observed.outline import Outline
-from sim.observed.windows import CALLS, Thing, Windows, callee, windows_by_thing
+from sim.observed.windows import Thing, Windows, windows_by_thing
 from sim.statistics import Estimate, availability, burn_rate, exact_rate, mean_estimate, nines, ratio_estimate
 from sim.statistics.availability import FEW
 from sim.statistics.estimate import withheld
@@ -229,7 +229,7 @@ def _good_and_all(runs: Sequence[Run], thing: Thing) -> tuple[list[int], list[in
         scopes = (
             [run.scope("source", thing[1])]
             if thing[0] == "source"
-            else [scope for scope in run.scopes if scope.kind in CALLS and callee(scope.name) == thing[1]]
+            else [scope for scope in run.scopes if scope.kind in CALLS and scope.call.to.service == thing[1]]
         )
         good.append(sum(scope.cohort.good for scope in scopes))
         offered.append(sum(scope.wanted - scope.cohort.outcomes.get("cancelled", 0) for scope in scopes))

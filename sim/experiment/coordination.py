@@ -20,7 +20,8 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from sim.observed.control import TRUTH, Journal, Line
+from sim.engine.journal import TRUTH, Line
+from sim.observed.control import Journal
 
 FREES = ("released", "lost", "expired")
 
@@ -93,7 +94,7 @@ def counts(journal: Journal) -> Counts:
     events = [line.event for line in journal.of_registries()]
     elected = [line for line in journal.of_registries() if line.event == "elected"]
     words = ("acquired", "accepted", "stale", "fenced")
-    lost_writes = sum(int(line.detail) for line in journal.of_registries() if line.event == "lost_writes")
+    lost_writes = sum(line.number for line in journal.of_registries() if line.event == "lost_writes")
     return Counts(
         sum(line.time_s > 0.0 for line in elected),
         _changes(elected),
@@ -104,20 +105,15 @@ def counts(journal: Journal) -> Counts:
 
 def handoffs(journal: Journal) -> list[Handoff]:
     """In order of the time at which the lock became free."""
-    keys = dict.fromkeys((line.component, key_of(line)) for line in journal.of_registries() if line.event == "acquired")
+    keys = dict.fromkeys((line.component, line.key) for line in journal.of_registries() if line.event == "acquired")
     found = [handoff for component, key in keys for handoff in _of_lock(journal, component, key)]
     return sorted(found, key=lambda handoff: handoff.free_s)
-
-
-def key_of(line: Line) -> str:
-    """A lock's line says its key first, then its token."""
-    return line.detail.split()[0].rstrip(",:") if line.detail.split() else ""
 
 
 def _of_lock(journal: Journal, component: str, key: str) -> Iterator[Handoff]:
     holder, free_s, how = "", math.nan, ""
     for line in journal.lines:
-        about_it = line.component == component and key_of(line) == key
+        about_it = line.component == component and line.key == key
         if line.component == TRUTH:
             if line.event == "down" and line.subject == holder and not how:
                 free_s, how = line.time_s, "death"

@@ -35,6 +35,7 @@ from dataclasses import dataclass
 from itertools import chain
 from typing import NamedTuple
 
+from sim.engine.journal import Line
 from sim.observed.control import (
     HEALTHY,
     IN,
@@ -42,7 +43,6 @@ from sim.observed.control import (
     REGISTERED,
     UNHEALTHY,
     Journal,
-    Line,
     common,
     length_s,
     merged,

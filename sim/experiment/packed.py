@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.engine.journal import Line
 from sim.engine.run import Counts, Gauge, Latency, Run, Scope
 from sim.engine.series import Block, Series
 
@@ -63,7 +64,7 @@ def unpacked(content: bytes | memoryview) -> Run:
         if not isinstance(run, Run):
             raise ValueError("no run")
         run.faults = [(name, start_s, end_s) for name, start_s, end_s in run.faults]
-        run.journal = [(time_s, who, event, subject, detail) for time_s, who, event, subject, detail in run.journal]
+        run.journal = [Line(*line) for line in run.journal]
     except (AttributeError, KeyError, MemoryError, OverflowError, RecursionError, TypeError) as error:
         raise ValueError(f"no run: {error!r}") from error
     return run

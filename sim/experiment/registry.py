@@ -12,12 +12,13 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import TYPE_CHECKING, Any
 
+from sim.engine.journal import TRUTH
 from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment import coordination, knowledge
 from sim.experiment.estimates import stop_caveat, with_caveats
 from sim.experiment.tables import frame
-from sim.observed.control import TRUTH, Journal, read_journal
+from sim.observed.control import Journal, read_journal
 from sim.observed.outline import Outline
 from sim.statistics import Estimate, mean_estimate, ratio_estimate
 from sim.statistics.estimate import withheld
@@ -62,7 +63,7 @@ def tells_clients(results: Results) -> bool:
 
 def is_logged(results: Results) -> bool:
     """Did anything happen in the control plane that is told: of registries, or of stores and locks?"""
-    return tells_clients(results) or any(line[1] != TRUTH for run in results.runs for line in run.journal)
+    return tells_clients(results) or any(line.component != TRUTH for run in results.runs for line in run.journal)
 
 
 def knowledge_of(results: Results) -> list[Knowledge]:
@@ -178,15 +179,14 @@ def _sums(run: Run, journal: Journal) -> dict[str, float]:
 
 
 def _requests_to_dead(run: Run, service: tuple[str, Sequence[str]]) -> int:
-    """What dead servers were sent, but for health probes: those are calls of `CALLER (NAME)`."""
+    """What dead servers were sent, but for health probes."""
     name, instances = service
     met: dict[str, int] = dict.fromkeys(MET_THE_DEAD, 0)
     for scope in run.scopes:
-        caller, _, callee = scope.name.partition(" → ")
         if scope.kind == "instance" and scope.name in instances:
             for outcome in MET_THE_DEAD:
                 met[outcome] += scope.total.outcomes.get(outcome, 0)
-        elif scope.kind == "call" and caller.endswith(")") and callee.partition(".")[0] == name:
+        elif scope.kind == "call" and scope.call.caller.probe and scope.call.to.service == name:
             for outcome, seen_as in MET_THE_DEAD.items():
                 met[outcome] -= scope.attempts.get(seen_as, 0)
     return sum(max(count, 0) for count in met.values())

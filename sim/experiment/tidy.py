@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from sim.engine.journal import Line
 from sim.engine.run import Counts, Gauge, Latency, Run, Scope
 from sim.engine.series import series_of
 from sim.experiment.tables import COUNTS, LATENCIES, RATES, frame, scope_numbers, stacked
@@ -20,7 +21,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
 METRICS = ("variant", "replication", "kind", "name", "metric", "value")
-CONTROL = ("variant", "replication", "time_s", "component", "event", "subject", "detail")
+CONTROL = ("variant", "replication", *Line._fields)
 HISTOGRAMS = ("variant", "replication", "kind", "name", "bin", "count")
 TEXTS = ("variant", "kind", "name", "metric", "component", "event", "subject", "detail")
 AVERAGES = ("in_system_mean", "queue_mean", "busy_cores_mean", "utilization")
@@ -58,9 +59,13 @@ def measured(
             "scopes": [_scope(it, of, bins.get((key, it), NO_BINS)) for it, of in things.items() if "offered" in of],
             "gauges": [_gauge(it, of) for it, of in things.items() if "utilization" in of],
             "windows": series_of(series[key].drop(columns=["variant", "replication"])),
-            "journal": list(lines[key][list(CONTROL[2:])].itertuples(index=False, name=None)) if key in lines else [],
+            "journal": _journal(lines[key]) if key in lines else [],
         }
     return found
+
+
+def _journal(lines: pd.DataFrame) -> list[Line]:
+    return [Line(*row) for row in lines[list(Line._fields)].itertuples(index=False, name=None)]
 
 
 def _metrics(runs: Sequence[Run]) -> pd.DataFrame:

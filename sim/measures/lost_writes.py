@@ -47,4 +47,4 @@ class LostWrites(Measure):
 
 def lost_writes(run: Run, span: tuple[float, float] = (0.0, math.inf)) -> int:
     """Those that were found to be lost in a `span` of the run, in seconds."""
-    return sum(int(line[4]) for line in run.journal if line[2] == EVENT and span[0] <= line[0] < span[1])
+    return sum(line.number for line in run.logged(EVENT) if span[0] <= line.time_s < span[1])

@@ -9,31 +9,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from sim.engine.run import Run
+from sim.engine.journal import TRUTH, VIEW, Line
+from sim.engine.run import CALLS, Run
 from sim.model import crowds_of
 
-TRUTH, VIEW, SOURCE = "truth", "view", "source:"
 REGISTERED, HEALTHY, UNHEALTHY = "registered", "healthy", "unhealthy"
 OUT = (UNHEALTHY, "expired", "evicted", "deregistered")
 """A registry's words for: it is no longer to be listed."""
 IN = (REGISTERED, HEALTHY)
 
 Span = tuple[float, float]
-
-
-@dataclass(frozen=True, slots=True)
-class Line:
-    time_s: float
-    component: str
-    event: str
-    subject: str
-    detail: str
-
-    @property
-    def is_of_lock(self) -> bool:
-        """Does its detail say a key and a token, such as `jobs 17`?"""
-        key, _, token = self.detail.partition(" ")
-        return bool(key) and token.isdecimal()
 
 
 @dataclass(slots=True)
@@ -90,18 +75,12 @@ def read_journal(run: Run, instances: Mapping[str, Sequence[str]]) -> Journal:
     otherwise a client's view is full.
     """
     end_s = run.end_s
-    lines = [Line(*of) for of in run.journal if of[0] <= end_s]
+    lines = [line for line in run.journal if line.time_s <= end_s]
     views = _views(lines, _clients(run, instances), instances, end_s)
     seen = {view.service for view in views}
     return Journal(
         lines, _fates(lines, end_s), views, {s: tuple(of) for s, of in instances.items() if s in seen}, end_s
     )
-
-
-def members_of(detail: str) -> tuple[str, list[str]]:
-    """Service and instances of a view's line: `cart: cart-1 cart-2`."""
-    service, _, members = detail.partition(":")
-    return service.strip(), members.split()
 
 
 def outside(spans: Iterable[Span], end_s: float) -> list[Span]:
@@ -143,12 +122,10 @@ def _clients(run: Run, instances: Mapping[str, Sequence[str]]) -> list[tuple[str
     """Clients and the services that they call, from the names of what was measured."""
     found: dict[tuple[str, str], None] = {}
     for scope in run.scopes:
-        caller, _, callee = scope.name.partition(" → ")
-        service = callee.partition(".")[0]
-        if scope.kind == "request":
-            found |= dict.fromkeys((client, service) for client in crowds_of(caller))
-        elif scope.kind == "call":
-            found |= dict.fromkeys((client, service) for client in instances.get(caller.partition(".")[0], ()))
+        if scope.kind in CALLS and not (caller := scope.call.caller).probe:
+            is_source = scope.kind == "request"
+            clients = crowds_of(caller.client, caller.region) if is_source else instances.get(caller.client, ())
+            found |= dict.fromkeys((client, scope.call.to.service) for client in clients)
     return list(found)
 
 
@@ -186,7 +163,7 @@ def _views(
     views = {key: _Watched(*key, set(instances.get(key[1], ()))) for key in clients}
     for line in lines:
         if line.event == VIEW:
-            service, members = members_of(line.detail)
+            service, members = line.view
             key = line.subject, service
             if key not in views:
                 views[key] = _Watched(*key, set(instances.get(service, members)))

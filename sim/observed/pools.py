@@ -15,7 +15,6 @@ from sim.engine.run import Run, Scope
 from sim.filters.filter import Bound, bounds
 from sim.model import RESOLVERS
 from sim.observed.patience import calls_of
-from sim.observed.windows import ARROW
 
 MANY = 1000
 """Places, with which hardly a call waits until all are taken."""
@@ -37,7 +36,7 @@ class Pool:
 
     @property
     def name(self) -> str:
-        return f"{self.client}{ARROW}{self.service}"
+        return f"{self.client} → {self.service}"
 
     @property
     def kind(self) -> str:
@@ -46,9 +45,11 @@ class Pool:
     def calls(self, run: Run) -> Iterator[tuple[Scope, float]]:
         """Those that pass it, each with its answered attempts a second."""
         for scope in run.scopes:
-            caller, _, called = scope.name.rpartition(ARROW)
-            is_mine = scope.kind == self.scopes and caller.partition(".")[0] == self.client
-            if is_mine and called in self.endpoints and scope.latency.count:
+            if scope.kind != self.scopes or not scope.latency.count:
+                continue
+            caller, to, about, twin = scope.call
+            is_plain = not (caller.region or caller.probe or about) and twin == 1
+            if is_plain and caller.client == self.client and str(to) in self.endpoints:
                 yield scope, (scope.attempts["ok"] + scope.attempts["error"]) / run.end_s
 
     def used(self, run: Run, clients: float) -> float:
@@ -60,14 +61,10 @@ class Pool:
             return min(sum(per_s for _, per_s in calls) / (clients * self.bound.most), 1.0)
         sizes = [run.scope("instance", name).total.offered for name in self.servers]
         share = (max(sizes) / sum(sizes) if self.bound.is_per_server else 1.0) / clients
-        at_servers = sum(per_s * run.scope("endpoint", _called(of)).latency.mean_s for of, per_s in calls)
+        at_servers = sum(per_s * run.scope("endpoint", str(of.call.to)).latency.mean_s for of, per_s in calls)
         with_waiting = sum(of.throughput_per_s * of.latency.mean_s for of, _ in calls)
         places = round(self.bound.most)
         return min(max(share * at_servers, _in_service(share * with_waiting, places)) / places, 1.0)
-
-
-def _called(scope: Scope) -> str:
-    return scope.name.rpartition(ARROW)[2]
 
 
 def _in_service(present: float, places: int) -> float:

@@ -11,12 +11,10 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.engine.run import Run
+from sim.engine.run import CALLS, Run
+from sim.names import Call
 
 COLUMNS = ("offered", "ok", "good", "failed", "cancelled", "unanswered")
-CALLS = ("request", "call")
-"""Kinds of series that are named `caller → service.endpoint`: what callers see of a service."""
-ARROW = " → "
 
 Thing = tuple[str, str]
 """Kind and name."""
@@ -90,15 +88,10 @@ def windows_by_thing(run: Run) -> dict[Thing, Windows]:
     found = {(kind, name): _windows(run, of) for kind in ("source", "request") for name, of in run.windows.of(kind)}
     calls: dict[str, dict[str, np.ndarray]] = {}
     for name, of in (call for kind in CALLS for call in run.windows.of(kind)):
-        service = calls.setdefault(callee(name), dict.fromkeys(COLUMNS, np.zeros(len(run.windows))))
+        service = calls.setdefault(Call.read(name).to.service, dict.fromkeys(COLUMNS, np.zeros(len(run.windows))))
         for column in COLUMNS:
             service[column] = service[column] + of.get(column, 0.0)
     return found | {("service", name): _windows(run, calls[name]) for name in sorted(calls)}
-
-
-def callee(call: str) -> str:
-    """The service of `caller → service.endpoint`."""
-    return call.rpartition(ARROW)[2].partition(".")[0]
 
 
 def _windows(run: Run, columns: Mapping[str, np.ndarray] | None) -> Windows:

@@ -15,6 +15,7 @@ from sim.forms import unknown
 from sim.forms.named_files import only_files
 from sim.forms.scalar import written
 from sim.model import Model, Source
+from sim.names import Call
 from sim.page.labels import AS_IT_IS, label_of
 from sim.scenario import Scenario
 from sim.scenario.patch import OPTION
@@ -149,13 +150,17 @@ def _to_zone(model: Model, do: str, zone: str) -> Entry:
 def _to_call(model: Model, do: str, target: str) -> tuple[str, Entry]:
     """Messages are lost or late between machines, since that is what networks do: other calls on the same way suffer
     too, and then the fault is not named after this one."""
-    caller, callee = (end.partition(".")[0] for end in target.split(" → "))
+    try:
+        call = Call.read(target)
+    except ValueError:
+        raise DsimError(f"There is no call {target} in this variant.") from None
+    caller, callee = call.caller.client, call.to.service
     hosts = {service.name: [i.node for i in service.all_instances] for service in model.services}
     source = next((source for source in model.sources if source.name == caller), None)
     if callee not in hosts or (source is None and caller not in hosts):
         raise DsimError(f"There is no call {target} in this variant.")
     groups: list[dict[str, Any]]
-    if source is not None and "." not in target.partition(" → ")[0]:
+    if source is not None and not call.caller.handler:
         groups, is_alone = _from_source(source, callee, hosts), {t.service for t in source.targets} == {callee}
     else:
         groups = _between(hosts[caller], hosts[callee], target)
@@ -199,5 +204,5 @@ def _plain(message: str) -> str:
     if not message.startswith(f"{OPTION} "):
         return message
     key, _, text = message.removeprefix(f"{OPTION} ").partition(": ")
-    section, _, rest = key.partition(".")
-    return f"{rest.rpartition('.')[0] or rest if section == 'failures' else label_of(key)}: {text}"
+    section, _, inner_key = key.partition(".")
+    return f"{inner_key.rpartition('.')[0] or inner_key if section == 'failures' else label_of(key)}: {text}"

@@ -10,6 +10,7 @@ import numpy as np
 
 from sim.engine.run import Run
 from sim.engine.series import Block, Series
+from sim.names import Endpoint
 from sim.observed.control import Span
 from sim.page.structure import Structure
 
@@ -74,7 +75,7 @@ def cells(run: Run, system: Structure, out: Mapping[str, Sequence[Span]]) -> Fig
         if block.kind == "instance":
             _add(found, block, [cell_of[name] for name in block.names])
         elif block.kind == "queue":
-            _add(found, block, [first_of[broker_of[name.partition(".")[0]]] for name in block.names])
+            _add(found, block, [first_of[broker_of[Endpoint.read(name).service]] for name in block.names])
     busy = found["utilization"] / np.maximum(running, 0.01)
     return {
         "present": _rounded(found["in_system"]),

@@ -14,7 +14,8 @@ from sim.experiment import Results
 from sim.experiment.estimates import Estimates
 from sim.measures import MEASURES
 from sim.measures.availability import good_share
-from sim.numbers import in_percent, measured, write
+from sim.names import Stop
+from sim.numbers import in_percent, measured, spread_of, write
 from sim.observed.outline import SourceOutline
 from sim.statistics import Estimate
 
@@ -33,6 +34,8 @@ class Trouble:
 
     one: str
     """What such a run does: `it never recovers`."""
+    short: str
+    """The same after the run's name: `never recovers`."""
     many: str
     """The same of several: `never recover`."""
     runs: frozenset[int]
@@ -40,10 +43,10 @@ class Trouble:
 
 
 TROUBLES = {
-    "stopped": ("it stops at a limit", "stop at a limit"),
-    STUCK: ("it never recovers", "never recover"),
-    "fared worse": ("many more requests fail", "fail many more requests"),
-    "were much slower": ("it is much slower", "are much slower"),
+    "stopped": ("it stops at a limit", "stops at a limit", "stop at a limit"),
+    STUCK: ("it never recovers", "never recovers", "never recover"),
+    "fared worse": ("many more requests fail", "many more requests fail", "fail many more requests"),
+    "were much slower": ("it is much slower", "is much slower", "are much slower"),
 }
 
 
@@ -124,17 +127,18 @@ def _of_trouble(look: Look, found: Trouble) -> dict[str, Any]:
         text = f"In {len(found.runs)} of {len(runs)} runs {found.one}"
         return _line(text, aside=f"in the others {share} {rest.well}", tone="bad")
     if look.answer.stuck:
-        return _line("It never recovers", aside=look.answer.stuck.sentence.partition(": ")[2], tone="bad")
-    when, _, why = str(runs[0].stopped).partition(": ")
-    return _line(f"{when[:1].upper()}{when[1:]}", aside=why.partition(" (")[0], tone="bad")
+        return _line(look.answer.stuck.which, aside=look.answer.stuck.then, tone="bad")
+    stop = Stop.read(str(runs[0].stopped))
+    return _line(f"Stopped {stop.when}", aside=stop.in_short, tone="bad")
 
 
 def alerts(look: Look, told: Mapping[str, Any]) -> Iterator[str]:
     """What has to be known besides, without what the headline has told."""
     yield from filter(None, (MEASURES[name].alert(of.estimate) for name, of in look.answer.extras.items()))
+    stuck = look.answer.stuck
     for alert in look.answer.alerts:
-        rest = alert.removeprefix(told["text"]).lstrip(":, ")
-        if rest not in ("", told["aside"]):
+        rest = stuck.then if stuck and (alert, told["text"]) == (stuck.sentence, stuck.which) else alert
+        if rest != told["aside"]:
             yield f"{rest[:1].upper()}{rest[1:]}"
 
 
@@ -146,11 +150,8 @@ def share_and_spread(share: Estimate, requests: int) -> tuple[str, str]:
     """`99.49 %` and `± 0.02`. Of a share that no run differs from, how many requests say so."""
     if share.value in (0.0, 1.0):
         return in_percent(share), f"{'none' if share.value == 0.0 else 'all'} of {requests:,} requests"
-    number, _, width = measured(share, "share").partition(" ±")
-    width, _, unit = width.partition(" ")
-    if not width:
-        return number, ""
-    return f"{number} {unit}", f"± {width}" if share.half_width <= WIDE else "not exact yet"
+    number, width = measured(share, "share", spread=False), spread_of(share, "share")
+    return number, width and (f"± {width}" if share.half_width <= WIDE else "not exact yet")
 
 
 def tone_of(share: float, look: Look) -> Tone:
@@ -168,6 +169,6 @@ def squares(look: Look) -> list[dict[str, Any]]:
         share = good_share([run])
         text, tone = f"run {run.replication + 1}: {write(share, 'share')} {answered}", tone_of(share, look)
         if look.trouble and run.replication in look.trouble.runs:
-            text, tone = f"{text}, {look.trouble.one.removeprefix('it ')}", "bad"
+            text, tone = f"{text}, {look.trouble.short}", "bad"
         found.append({"replication": run.replication, "tone": tone, "text": text})
     return found

@@ -6,10 +6,11 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import reduce
 from typing import Any
 
-from sim.answer.releases import RELEASED
+from sim.answer.releases import released
 from sim.engine.run import Run
 from sim.model import Fault
-from sim.observed.control import Line, Span, common, merged, states
+from sim.names import cause_of
+from sim.observed.control import Span, common, merged, states
 from sim.page.structure import Structure
 
 MOST_EVENTS = 200
@@ -54,7 +55,7 @@ class Outages:
         """Those in which an autoscaler or a roll-out did not want it."""
         self.of_machine: dict[str, list[Span]] = {}
         """Those in which the whole machine was down."""
-        lines = [Line(*of) for of in run.journal if of[0] < run.end_s]
+        lines = [line for line in run.journal if line.time_s < run.end_s]
         for instance, state, (start_s, end_s), detail in states(lines, BEGINS, ENDS, run.end_s):
             span = round(start_s, DECIMALS), round(end_s, DECIMALS)
             self.spans.setdefault(instance, []).append(span)
@@ -103,11 +104,11 @@ def hurt(run: Run, system: Structure, faults: Iterable[Fault]) -> list[tuple[int
 
 def shaded(run: Run) -> list[dict[str, Any]]:
     """Faults and roll-outs; what strikes several targets at once is one."""
-    released = {line[4] for line in run.journal if line[1:3] == RELEASED}
+    rollouts = {line.detail for line in released(run)}
     struck = {}
     for name, start_s, end_s in run.faults:
-        kind = "release" if name in released else "fault"
-        bare = name if name in released else name.partition(" (")[0]
+        kind = "release" if name in rollouts else "fault"
+        bare = name if name in rollouts else cause_of(name)
         struck[bare, round(start_s, DECIMALS), round(min(end_s, run.end_s), DECIMALS)] = kind
     return [
         {"name": name, "from_s": start_s, "to_s": end_s, "kind": kind}
@@ -126,9 +127,6 @@ def events(run: Run) -> list[tuple[float, str]]:
 
 
 def _told(run: Run, words: Mapping[str, str]) -> Iterator[tuple[float, str]]:
-    for of in run.journal:
-        if of[2] in words and 0.0 < of[0] <= run.end_s and not (line := Line(*of)).is_of_lock:
-            of_registry = line.detail.startswith(f"{line.component}-")  # one of its servers
-            parts = {name: getattr(line, name) for name in ("component", "subject", "detail")}
-            text = words[line.event].format(**parts, who=line.detail if of_registry else line.component)
-            yield round(line.time_s, 1), text.strip()
+    for line in run.journal:
+        if line.event in words and 0.0 < line.time_s <= run.end_s and not line.is_of_lock:
+            yield round(line.time_s, 1), words[line.event].format(**line._asdict(), who=line.decided_by).strip()

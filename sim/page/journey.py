@@ -10,6 +10,7 @@ import numpy as np
 
 from sim.engine.traces import Traced, Tracing, in_sample
 from sim.model import Model
+from sim.names import Endpoint, cause_of
 from sim.page.structure import Structure
 from sim.page.way import Span, Way, sentence
 from sim.traffic import Closed
@@ -104,7 +105,7 @@ def _drawn(span: Span, started_s: float) -> dict[str, Any]:
     times = {name: getattr(span, name) for name in ("sent_s", "arrived_s", "begun_s", "ended_s", "back_s")}
     return {
         "parent": span.parent,
-        "who": span.instance or (span.endpoint.partition(".")[0] if span.attempt else f"cache of {span.caller}"),
+        "who": span.instance or (Endpoint.read(span.endpoint).service if span.attempt else f"cache of {span.caller}"),
         "what": span.endpoint,
         "attempt": int(span.attempt) or 1,
         "outcome": span.outcome,
@@ -120,7 +121,7 @@ def _short(seconds: float) -> float | None:
 def _faults(traced: Traced, from_s: float, to_s: float) -> list[str]:
     """Those in force in a time; what strikes several targets at once is one."""
     in_force = (name for name, start_s, end_s in traced.faults if start_s < to_s and end_s > from_s)
-    return list(dict.fromkeys(name.partition(" (")[0] for name in in_force))
+    return list(dict.fromkeys(cause_of(name) for name in in_force))
 
 
 # All messages -------------------------------------------------------------------------------------------------------

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from sim.model import Directory, Instance, Model, Node, Service
+from sim.names import Numbered
 from sim.scenario.machines import DEFAULT_ZONE
 from sim.steps.step import calls_in
 
@@ -224,7 +225,7 @@ def _cells_by(size: int, groups: Iterable[tuple[int, int]]) -> int:
 def _row(nodes: Sequence[Node]) -> Row:
     zones, regions = {node.zone for node in nodes} - {DEFAULT_ZONE}, {node.region or "" for node in nodes}
     zone, region = (found.pop() if len(found) == 1 else "" for found in (zones, regions))
-    name = nodes[0].name if len(nodes) == 1 else nodes[0].name.rpartition("-")[0] or nodes[0].name
+    name = nodes[0].name if len(nodes) == 1 else Numbered.read(nodes[0].name).group or nodes[0].name
     return Row(name, len(nodes), zone, region, sum(node.cores for node in nodes))
 
 

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from sim.answer.failures import WORDS
+from sim.names import Endpoint
 from sim.numbers import write
 
 
@@ -170,7 +171,7 @@ def _reason(spans: Sequence[Span], outcome: str) -> str:
         return ""
     span = spans[failed]
     how = "barred" if span.outcome == "shed" and not span.instance else span.outcome
-    return f" ({WORDS[how].format(span.endpoint.partition('.')[0])})" if how in WORDS else ""
+    return f" ({WORDS[how].format(Endpoint.read(span.endpoint).service)})" if how in WORDS else ""
 
 
 def _last_failed(spans: Sequence[Span], parent: int) -> int:

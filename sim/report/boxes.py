@@ -11,6 +11,7 @@ import networkx as nx
 from sim.analysis import Explanation, words
 from sim.analysis.explanation import StationLoad
 from sim.model import EventLoop, Fault, Model, Node, Renewal, Service, Threads
+from sim.names import Endpoint
 from sim.steps.behaviour import Behaviour
 from sim.units import format_duration
 
@@ -58,8 +59,9 @@ def call_graph(model: Model, found: Explanation) -> nx.DiGraph:
     graph.add_nodes_from(source_key(source.name) for source in model.sources)
     graph.add_nodes_from(service_key(service.name) for service in model.services)
     for call in found.calls:
-        caller = service_key(call.caller.partition(".")[0]) if "." in call.caller else source_key(call.caller)
-        _add(graph, caller, service_key(call.callee.partition(".")[0]), call.attempts_per_s)
+        caller, callee = Endpoint.read(call.caller), Endpoint.read(call.callee)
+        key = service_key(caller.service) if caller.name else source_key(call.caller)
+        _add(graph, key, service_key(callee.service), call.attempts_per_s)
     for service in model.services:
         for step in (step for endpoint in service.endpoints for step in endpoint.steps):
             if isinstance(step, Behaviour):

@@ -7,9 +7,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from sim.answer.releases import RELEASED
+from sim.answer.releases import released
 from sim.experiment import Results
 from sim.experiment.downtime import causes_of
+from sim.names import drawn_kind
 
 MOST_TOLD = 3
 """Episodes of one fault, and faults of one entry of `failures`, that are told one by one."""
@@ -130,8 +131,8 @@ def _several(those: list[Episode], results: Results) -> str:
 
 def _called(name: str, results: Results) -> str:
     """`Fault “app dies”`, or `Roll-out “version 2”`."""
-    released = {line[4] for run in results.runs for line in run.journal if line[1:3] == RELEASED}
-    return f"{'Roll-out' if name in released else 'Fault'} “{name}”"
+    rollouts = {line.detail for run in results.runs for line in released(run)}
+    return f"{'Roll-out' if name in rollouts else 'Fault'} “{name}”"
 
 
 def _what(those: list[Episode], results: Results) -> str:
@@ -139,7 +140,7 @@ def _what(those: list[Episode], results: Results) -> str:
     chaos = _chaos(results, those[0].variants[0])
     if those[0].name != CHAOS or not chaos:
         return _called(those[0].name, results)
-    kinds = Counter(episode.fault.rpartition(", ")[2] for episode in those)
+    kinds = Counter(drawn_kind(episode.fault) for episode in those)
     drawn = ", ".join(f"{count} {kind}" for kind, count in kinds.most_common())
     return f"Chaos with seed {chaos['seed']} ({drawn})"
 

@@ -18,6 +18,7 @@ from sim.engine.run import Run
 from sim.experiment import Results
 from sim.measures import MEASURES
 from sim.measures.instance_hours import lives
+from sim.names import cause_of
 from sim.numbers import declared_time, in_percent, write
 from sim.observed.control import merged
 from sim.observed.windows import windows_of
@@ -77,7 +78,7 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
             _draw_instances(instances, course.group, results)
         for axes in (rates, latencies, *more):
             shade(axes, results.runs[0].warmup_s, until_s, course.faults)
-        new = {_bare(of): of.start_s for of in reversed(course.faults) if _bare(of) not in named}
+        new = {cause_of(of.name): of.start_s for of in reversed(course.faults) if cause_of(of.name) not in named}
         _name_faults(latencies, until_s, new, 0.72 * style.WIDTH_IN / grid.shape[1])
         named |= new.keys()
     grid[0][0].set_xlim(0, until_s)
@@ -179,11 +180,6 @@ def shade(axes: Axes, warmup_s: float, until_s: float, struck: Sequence[Episode]
     for colour, spans in ((style.PALE, [(0.0, warmup_s)]), (style.FAULT, faults)):
         lengths = [(start_s, end_s - start_s) for start_s, end_s in spans]
         axes.broken_barh(lengths, (0, 1), color=colour, transform=axes.get_xaxis_transform(), zorder=0.5, linewidth=0)
-
-
-def _bare(episode: Episode) -> str:
-    """`stalls` for `stalls (work-3)`."""
-    return episode.name.partition(" (")[0]
 
 
 def _name_faults(axes: Axes, until_s: float, starts_s: Mapping[str, float], width_in: float) -> None:

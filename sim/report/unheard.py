@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from sim.engine.run import Run
+from sim.engine.run import CALLS, Run
 from sim.experiment import Results
 from sim.numbers import measured
-from sim.observed.windows import CALLS, callee
 from sim.statistics import Shares
 
 FINISHED = ("ok", "error")
@@ -22,7 +21,7 @@ def unheard(run: Run, service: str) -> tuple[int, int]:
     for scope in run.scopes:
         if scope.kind == "service" and scope.name == service:
             finished = sum(scope.total.outcomes.get(outcome, 0) for outcome in FINISHED)
-        elif scope.kind in CALLS and callee(scope.name) == service:
+        elif scope.kind in CALLS and scope.call.to.service == service:
             taken += sum(scope.attempts.get(outcome, 0) for outcome in (*FINISHED, "unfinished"))
     return max(0, finished - taken), finished
 

@@ -17,6 +17,7 @@ from typing import Any
 
 from sim.engine.traces import Traced
 from sim.model import Model
+from sim.names import Endpoint
 from sim.stores import Store
 from sim.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER
 
@@ -64,7 +65,7 @@ def _spans(traced: Traced, model: Model) -> Iterator[tuple[tuple[str, str], Span
     for row, values in enumerate(zip(*columns.values(), strict=True)):
         of = dict(zip(columns, values, strict=True))
         trace = hashlib.md5(f"{salt} {of['request']}".encode(), usedforsecurity=False).hexdigest()
-        (service, _, endpoint), caller = of["endpoint"].partition("."), service_of.get(of["caller"], of["caller"])
+        (service, endpoint), caller = Endpoint.read(of["endpoint"]), service_of.get(of["caller"], of["caller"])
         parent = 2 * of["parent"] + 2
         about = {"rpc.system": "dsim", "rpc.service": service, "rpc.method": endpoint}
         head = {"traceId": trace, **state, "name": of["endpoint"]}
@@ -102,4 +103,4 @@ def _span(
 
 
 def _queue(system: str, endpoint: str) -> dict[str, str]:
-    return {"messaging.system": system, "messaging.destination.name": endpoint.partition(".")[2]}
+    return {"messaging.system": system, "messaging.destination.name": Endpoint.read(endpoint).name}

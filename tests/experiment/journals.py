@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from sim.engine.journal import Line
 from sim.engine.run import Run
 from sim.experiment import Results
 from sim.observed.control import Journal, read_journal
@@ -13,12 +14,12 @@ from tests.experiment import fakes
 INSTANCES = {"api": ("api-1", "api-2"), "db": ("db-1",)}
 
 
-def lines(text: str) -> list[tuple[float, str, str, str, str]]:
+def lines(text: str) -> list[Line]:
     """Of lines such as `10 truth down api-1` and `12 etcd view web-1 api: api-2`; a semicolon ends a line too."""
     rows = []
     for line in text.replace(";", "\n").strip().splitlines():
         time_s, component, event, subject, *detail = line.split(maxsplit=4)
-        rows.append((float(time_s), component, event, subject, detail[0] if detail else ""))
+        rows.append(Line(float(time_s), component, event, subject, detail[0] if detail else ""))
     return rows
 
 

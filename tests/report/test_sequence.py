@@ -8,8 +8,8 @@ from matplotlib.colors import to_hex
 from matplotlib.patches import Rectangle
 
 from sim.engine.daemons import Answer
+from sim.engine.journal import Line
 from sim.engine.mail import Letter
-from sim.engine.run import CONTROL
 from sim.errors import DsimError
 from sim.protocols.raft.messages import Heartbeat, VoteReply, VoteRequest
 from sim.report.sequence import ROLES, kind_of, label_of, sequence
@@ -37,7 +37,7 @@ def said(sent_s: float, sender: str, receiver: str, message: object, lost: bool 
     return Letter(sent_s, sender, receiver, message, None if lost else sent_s + 0.002)
 
 
-CONTROL_LOG = pd.DataFrame([(0.5, "truth", "down", "etcd-1", "")], columns=list(CONTROL))
+CONTROL_LOG = pd.DataFrame([(0.5, "truth", "down", "etcd-1", "")], columns=list(Line._fields))
 
 
 def bars(lane: int, **options: object) -> list[str]:

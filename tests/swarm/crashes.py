@@ -91,7 +91,7 @@ class CrashWitness:
             self._say(f"call {call}: its task {row} was killed, and is in state {state} with result {OUTCOMES[OK]}")
         edge = self.simulation.tables.edges[before.call.edge[call]]
         if edge.is_root and edge.policy.retry is None and not edge.policy.filters:
-            self.doomed.add((edge.caller, before.call.index[call]))
+            self.doomed.add((str(edge.caller), before.call.index[call]))
 
     # What they need
 

@@ -12,7 +12,7 @@ from typing import Any
 from sim.checks.events import Registration
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.engine.hosts import SOURCE
+from sim.names import SOURCE
 from sim.protocols.swim import SERF
 from sim.registries.consul import Consul
 from sim.registries.consul.agent import Agent

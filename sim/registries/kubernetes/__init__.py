@@ -99,7 +99,7 @@ class Kubernetes(Registry):
         self._make_proxies(cluster, agents)
 
     def _make_proxies(self, cluster: Cluster, agents: Mapping[str, str]) -> None:
-        from sim.engine.hosts import SOURCE
+        from sim.names import SOURCE
         from sim.registries.kubernetes.node import Proxy
 
         clients: dict[str, dict[str, list[str]]] = {}

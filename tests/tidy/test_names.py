@@ -1,0 +1,40 @@
+"""Names of what was measured are taken apart in one place."""
+
+from __future__ import annotations
+
+import ast
+import re
+
+import pytest
+
+from tests.tidy.sources import modules, name_of, tree_of
+
+READERS = ("analysis", "answer", "checks", "cli", "engine", "experiment", "measures", "observed", "page", "report")
+"""Folders that deal with results. Others read what people wrote, or what other programs did."""
+CUTS = {"partition", "rpartition", "split", "rsplit", "endswith", "removeprefix"}
+JOINTS = {".", "-", "→", " → ", " (", ")", " in ", "source:", "stopped "}
+NO_NAMES = re.compile(r"key|__module__")
+"""Keys of scenarios and modules of Python have dots too."""
+
+
+def cuts_in(tree: ast.AST) -> list[str]:
+    """Where a name is cut at one of its joints, or a line of the journal is read by position."""
+    found = []
+    for node in ast.walk(tree):
+        match node:
+            case ast.Call(ast.Attribute(text, method), [ast.Constant(joint), *_]) if method in CUTS and joint in JOINTS:
+                found += [] if NO_NAMES.search(ast.unparse(text)) else [ast.unparse(node)]
+            case ast.Subscript(ast.Name("line"), ast.Constant(int())):
+                found.append(ast.unparse(node))
+    return found
+
+
+def test_nobody_cuts_names_apart() -> None:
+    files = [path for module, path in modules().items() if module.split(".")[1:2] in ([name] for name in READERS)]
+    hits = [f"{name_of(path)}: {cut}" for path in files for cut in cuts_in(tree_of(path))]
+    assert not hits, "\n".join([*hits, "Read names with sim.names, and lines by the fields of Line."])
+
+
+@pytest.mark.parametrize("code", ["scope.name.partition('.')", "call.split(' → ')", "who.endswith(')')", "line[4]"])
+def test_cuts_are_found(code: str) -> None:
+    assert cuts_in(ast.parse(code)) == [code]
