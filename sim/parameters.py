@@ -44,6 +44,7 @@ Structured = Literal[
     "pods",
     "settings",
     "named",
+    "offset",
     "backoff",
     "delay",
     "list[quantity]",
@@ -53,8 +54,9 @@ Structured = Literal[
 ]
 Kind = Literal[Measured, Plain, Structured]
 """`quantity`: in the distribution's own unit, which its place decides (seconds for a duration, bytes for a size).
-`duration`: seconds. `rate`: per second. `size`: bytes. `ratio`: without unit, percent allowed; `percentage`: nothing
-else. `cores`: a number, in thousandths too. `name`: an identifier; `names`: one or several. `word`: one of `words`.
+`duration`: seconds; `offset`: above or below 0. `rate`: per second. `size`: bytes.
+`ratio`: without unit, percent allowed; `percentage`: nothing else.
+`cores`: a number, in thousandths too. `name`: an identifier; `names`: one or several. `word`: one of `words`.
 `outcomes`: ways in which an attempt fails; `failures`: the same, with `connect_timeout`. `label`: one that traffic
 has, as its bit. `unit`: the size of the unit that a file's numbers are in, in base units (milliseconds: 0.001).
 `file`: a path. `distribution`: of the same own unit; in arrival processes of durations. `health`: how servers are

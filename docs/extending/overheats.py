@@ -2,28 +2,19 @@
 
 from dataclasses import dataclass
 
-from pydantic import Field
-
-from sim.failures.slowness import Slowness, SlownessForm
-from sim.failures.targets import NodesField
-from sim.model import all_of
+from sim.failures import NodesForm, fault
+from sim.model import Fault, all_of
+from sim.parameters import needed
 
 
+@fault("overheats", NodesForm, "the node throttles itself", "app-2")
 @dataclass(frozen=True, slots=True)
-class Overheats(Slowness):
+class Overheats(Fault):
+    factor: float = needed("number", "to this fraction of its speed", above=0, below=1, example="0.3")
+
     @property
     def condition(self):
         return f"throttled to {self.factor:g} of its speed"
 
     def start(self, cluster):
         return all_of([cluster.slow_node(self.target, self.factor), cluster.stress_node(self.target, 1.0)])
-
-
-class OverheatsForm(SlownessForm):
-    kind = "overheats"
-    example = "{at: 40s, overheats: app-2, factor: 0.3, for: 20s}"
-
-    overheats: NodesField = Field(examples=["app-2"])
-
-    def made(self, target_kind, target, system, cause):
-        return Overheats(cause, cause, target_kind, target, self.when, self.factor)

@@ -1,13 +1,10 @@
-"""What may break. A fault is one file: its machine form, its human form, and what it does to the running system.
-
-A new fault is one file, imported here.
-"""
+"""What may break. A fault is one file, imported here: its keys, and what it does to the running system."""
 
 from sim.failures.clock_jump import ClockJump
 from sim.failures.common_cause import Together
 from sim.failures.crash import Crash
 from sim.failures.dns_outage import DnsOutage
-from sim.failures.form import FAULT_FORMS, FaultForm, Faults
+from sim.failures.form import FAULT_FORMS, FaultForm, Faults, fault
 from sim.failures.latency import Latency
 from sim.failures.link_down import LinkDown
 from sim.failures.link_slow import LinkSlow
@@ -21,6 +18,7 @@ from sim.failures.rolling_restart import RollingRestart
 from sim.failures.slow import Slow
 from sim.failures.slow_disk import SlowDisk
 from sim.failures.stress import Stress
+from sim.failures.targets import MachinesForm, NodesForm
 
 __all__ = [
     "FAULT_FORMS",
@@ -33,7 +31,9 @@ __all__ = [
     "LinkDown",
     "LinkSlow",
     "Loss",
+    "MachinesForm",
     "MemoryPressure",
+    "NodesForm",
     "Outage",
     "Partition",
     "Pause",
@@ -43,4 +43,5 @@ __all__ = [
     "SlowDisk",
     "Stress",
     "Together",
+    "fault",
 ]

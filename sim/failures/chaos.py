@@ -8,9 +8,10 @@ Kind, place and length of fault number n depend on the seed and n only; so do th
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
+from collections.abc import Mapping
+from typing import Annotated, Any, NamedTuple
 
+from sim.failures.dice import Dice, Places, draws
 from sim.failures.form import FAULT_FORMS, FaultForm, Strike
 from sim.failures.overlaps import Dead
 from sim.failures.system import Group, System
@@ -21,10 +22,6 @@ from sim.forms.declared import PositiveDistribution
 from sim.forms.fields import Seed, declare, read_by, read_number, require
 from sim.forms.schemas import WEIGHT, any_of, choices_schema, part, some_keys
 from sim.units import format_duration
-
-if TYPE_CHECKING:
-    from sim.distributions import Distribution
-    from sim.failures.dice import Places
 
 MIXES: dict[str, dict[str, float]] = {
     "everything": {
@@ -127,8 +124,8 @@ class ChaosForm(Form):
                 raise MistakeError(f"got {self.mix.name}, whose faults are all impossible here; write another mix")
         if not weights:
             raise MistakesError([Mistake(("mix", kind), NO_TARGET.format(kind)) for kind in impossible])
-        times = _times(self.every, seed, "every")
-        lengths = _times(self.lasting, seed, "lasting")
+        times = draws(self.every, seed, "every")
+        lengths = draws(self.lasting, seed, "lasting")
         found: list[Drawn] = []
         at_s = next(times)
         number = 0
@@ -142,14 +139,10 @@ class ChaosForm(Form):
 
     def impossible(self, seed: int, system: System) -> list[str]:
         """The kinds of its mix that cannot strike here."""
-        from sim.failures.dice import Dice
-
         places = self._places(system)
         return [kind for kind in self.mix.weights if FAULT_FORMS[kind].drawn(Dice(seed, "possible"), places) is None]
 
     def _places(self, system: System) -> Places:
-        from sim.failures.dice import Places
-
         return Places(system, frozenset(system.nodes) if self.targets is None else _nodes(self.targets, system))
 
 
@@ -161,22 +154,10 @@ def _nodes(group: Group, system: System) -> frozenset[str]:
     return nodes
 
 
-def _times(law: Distribution, seed: int, which: str) -> Iterator[float]:
-    from sim.compiled.draws import stream_key
-    from sim.distributions import draw_many
-
-    key, first, many = stream_key(seed, 0, f"chaos:{which}"), 0, 64
-    while True:
-        yield from draw_many(law, key, many, first).tolist()
-        first += many
-
-
 def _one(
     number: int, seed: int, weights: Mapping[str, float], when: Mapping[str, str], places: Places, dead: Dead
 ) -> Drawn | None:
     """Fault number `number`, or nothing where all tries could not happen."""
-    from sim.failures.dice import Dice
-
     kind = Dice(seed, "kind", number).choice(list(weights), list(weights.values()))
     name = f"chaos {number + 1}, {kind}"
     dice = Dice(seed, "where", number)

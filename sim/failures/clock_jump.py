@@ -11,26 +11,26 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
-
+from sim.failures.dice import Dice, Places
+from sim.failures.form import fault
 from sim.failures.system import System
-from sim.failures.targets import MachinesForm, NodesField
-from sim.forms.fields import Offset
-from sim.model import Fault, TargetKind, Undo
+from sim.failures.targets import NodesForm
+from sim.model import Fault, Undo
+from sim.parameters import needed
 from sim.steps.behaviour import Behaviour
 from sim.units import format_duration
 from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
+@fault("clock_jump", NodesForm, "its wall clock jumps, and jumps back at the end", "app-2")
 @dataclass(frozen=True, slots=True)
 class ClockJump(Fault):
     """A node's wall clock is `by_s` ahead of what it was (below 0: behind); several add up."""
 
-    by_s: float
+    by_s: float = needed("offset", "so far ahead, or below 0 back")
 
     @property
     def condition(self) -> str:
@@ -45,31 +45,19 @@ class ClockJump(Fault):
         clock.jump(self.by_s)
         return lambda: clock.jump(-self.by_s)
 
-
-class ClockJumpForm(MachinesForm):
-    kind = "clock_jump"
-    example = "{at: 40s, clock_jump: app-2, by: -500ms, for: 20s}"
-    target_kinds = ("node",)
-
-    clock_jump: NodesField = Field(examples=["app-2"])
-    by: Offset = Field(examples=["-500ms"])
-
-    @classmethod
-    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
         """By up to a second, either way."""
         seen = [node.name for node in places.nodes if _is_seen(node.name, places.system)]
         if not seen:
             return None
         return {"clock_jump": dice.choice(seen), "by": f"{dice.choice((-1, 1)) * (1 + int(999 * dice.number()))}ms"}
 
-    def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> ClockJump:
-        return ClockJump(cause, cause, target_kind, target, self.when, self.by)
-
-    def idle(self, fault: Fault, system: System) -> str:
-        if _is_seen(fault.target, system):
+    def idle(self, system: System) -> str:
+        if _is_seen(self.target, system):
             return ""
         readers = f"behaviours and servers of {listed(system.clock_readers)}"
-        return f"nothing on {fault.target} reads a wall clock, as {readers} do; name another, or remove it"
+        return f"nothing on {self.target} reads a wall clock, as {readers} do; name another, or remove it"
 
 
 def _is_seen(node: str, system: System) -> bool:

@@ -10,17 +10,16 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
-
-from sim.failures.system import System
-from sim.failures.targets import MachinesForm, TargetsField
+from sim.failures.dice import Dice, Places
+from sim.failures.form import fault
+from sim.failures.targets import MachinesForm
 from sim.model import Fault, TargetKind, Undo
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
+@fault("crash", MachinesForm, "the host, or the process, is dead", "app-2")
 @dataclass(frozen=True, slots=True)
 class Crash(Fault):
     """A node (host) or an instance (process) is down."""
@@ -35,16 +34,6 @@ class Crash(Fault):
     def start(self, cluster: Cluster) -> Undo:
         return cluster.crash(self.target_kind, self.target)
 
-
-class CrashForm(MachinesForm):
-    kind = "crash"
-    example = "{at: 40s, crash: app-2, for: 20s}"
-
-    crash: TargetsField = Field(examples=["app-2"])
-
-    @classmethod
-    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
         return {"crash": dice.choice(places.machines)} if places.machines else None
-
-    def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> Crash:
-        return Crash(cause, cause, target_kind, target, self.when)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import cached_property
+from itertools import count
 from typing import Any, TypeVar
 
-from sim.compiled.draws import stream_key
-from sim.distributions import Uniform, draw_many
+from sim.distributions import Distribution, Uniform
 from sim.failures.system import System
 from sim.model import Node
 
@@ -16,16 +16,24 @@ NUMBERS = 128
 _Item = TypeVar("_Item")
 
 
+def draws(law: Distribution, seed: int, stream: str, first: int = 0) -> Iterator[float]:
+    """Values number `first`, first + 1 … of a seed's stream."""
+    from sim.compiled.draws import stream_key  # most scenarios are read without compiled code
+    from sim.distributions import draw_many
+
+    for start in count(first, NUMBERS):
+        yield from draw_many(law, stream_key(seed, 0, f"chaos:{stream}"), NUMBERS, start).tolist()
+
+
 class Dice:
     """Uniform numbers number `first`, first + 1 … of a seed's stream."""
 
     def __init__(self, seed: int, stream: str, first: int = 0) -> None:
-        key = stream_key(seed, 0, f"chaos:{stream}")
-        self._numbers = iter(draw_many(Uniform(0.0, 1.0), key, NUMBERS, first * NUMBERS).tolist())
+        self._numbers = draws(Uniform(0.0, 1.0), seed, stream, first * NUMBERS)
 
     def number(self) -> float:
         """In (0, 1)."""
-        return float(next(self._numbers))
+        return next(self._numbers)
 
     def between(self, low: float, high: float) -> float:
         return low + (high - low) * self.number()

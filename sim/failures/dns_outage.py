@@ -10,21 +10,20 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
-from pydantic import Field, PlainValidator, WithJsonSchema
-
-from sim.failures.form import TargetsForm
+from sim.failures.dice import Dice, Places
+from sim.failures.form import ON_THE_NETWORK, TargetsForm
 from sim.failures.system import System
 from sim.failures.targets import list_of
 from sim.forms import MistakeError
 from sim.forms.base import unknown
-from sim.forms.fields import read_identifier
+from sim.forms.fields import read_by, read_identifier, require
 from sim.forms.parameters import IDENTIFIER_SCHEMA
+from sim.forms.schemas import one_or_several
 from sim.model import Fault, Undo
 from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,26 +36,15 @@ class DnsOutage(Fault):
         return cluster.hide_address(self.target)
 
 
-Services = Annotated[
-    tuple[str, ...],
-    PlainValidator(list_of(read_identifier, "service")),
-    WithJsonSchema(
-        {
-            "anyOf": [
-                IDENTIFIER_SCHEMA,
-                {"type": "array", "items": IDENTIFIER_SCHEMA, "minItems": 1, "uniqueItems": True},
-            ]
-        }
-    ),
-]
+Services = Annotated[tuple[str, ...], *read_by(list_of(read_identifier, "service"), one_or_several(IDENTIFIER_SCHEMA))]
 
 
 class DnsOutageForm(TargetsForm):
     kind = "dns_outage"
     example = "{at: 40s, dns_outage: db, for: 20s}"
-    needs = (("nodes",), ("services",), ("traffic",), ("network",))
+    needs = ON_THE_NETWORK
 
-    dns_outage: Services = Field(examples=["db"])
+    dns_outage: Services = require("with `tcp`, dials get no address", "db")
 
     @classmethod
     def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:

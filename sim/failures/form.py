@@ -1,34 +1,39 @@
 """The human side of faults: when one strikes, and how an entry of `failures` is read.
 
-A kind's form subclasses FaultForm in the kind's own file, which registers it; the key that names the kind is a field
-and says whom the fault strikes.
+A kind is a dataclass under `@fault`: its fields that `needed` and `setting` make are its keys. A kind that reads its
+entry in a way of its own subclasses a form instead, in which the key that names the kind is a field.
 """
 
 from __future__ import annotations
 
+import sys
 from abc import ABC, abstractmethod
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
+from typing import Annotated, Any, ClassVar, NamedTuple, TypeVar
 
-from pydantic import Field, ValidationInfo
+from pydantic import ValidationInfo
 
 from sim.failures.common_cause import split
+from sim.failures.dice import Dice, Places
+from sim.failures.leader import AtLeader
 from sim.failures.system import System
-from sim.forms import DistributionField, Form, MistakeError, MistakesError, inside, show, suggestion
-from sim.forms.base import Location, Mistake, keys_of, read_as, rename_keys
-from sim.forms.fields import Duration, DurationOrZero, Probability, read_by
-from sim.forms.schemas import any_of, part
+from sim.forms import Form, MistakeError, MistakesError, inside, show, suggestion
+from sim.forms.base import Location, Mistake, example_of, keys_of, read_as, rename_keys
+from sim.forms.declared import PositiveDistribution
+from sim.forms.fields import Duration, DurationOrZero, Probability, declare, fields_of, form_with, read_by, require
+from sim.forms.schemas import Rules, any_of, one_way_of, part, some_of
 from sim.model import Fault, Once, Renewal, When
+from sim.parameters import parameters_of
 from sim.words import listed
-
-if TYPE_CHECKING:
-    from sim.failures.dice import Dice, Places
 
 FAULT_FORMS: dict[str, type[FaultForm]] = {}
 """By the key that names the kind."""
+ON_THE_NETWORK = (("nodes",), ("services",), ("traffic",), ("network",))
+"""The `needs` of faults that strike messages."""
 SCHEDULES = "keep at and for on a schedule, or mtbf and mttr at random"
 SHAPE = "a mapping such as {at: 40s, crash: app-2, for: 20s}"
+_Kind = TypeVar("_Kind", bound=type[Fault])
 
 
 class Strike(NamedTuple):
@@ -49,12 +54,15 @@ class FaultForm(Form, ABC):
     example: ClassVar[str]
     needs: ClassVar[tuple[Location, ...]] = (("nodes",), ("services",), ("registry",), ("stores",))
     """Sections that its names refer to."""
-    rules: ClassVar[Sequence[Mapping[str, Any]]] = ({"required": ["at"]},)
-
+    whom: ClassVar[Any] = None
+    """The type of the key that names the kind, where that says whom the fault strikes."""
+    some_of: ClassVar[tuple[str, ...]] = ()
+    """Keys of which an entry has to give at least one, if there are any."""
+    rules: ClassVar[Rules] = ({"required": ["at"]},)
     also: ClassVar[Mapping[str, str]] = {"duration": "for"}
 
-    at: DurationOrZero | None = Field(None, examples=["40s"])
-    for_: Duration | None = Field(None, alias="for", examples=["20s"])
+    at: DurationOrZero | None = declare("when it strikes", "40s")
+    for_: Duration | None = declare("how long it lasts", "20s", left_out="until the end", alias="for")
 
     @classmethod
     def __pydantic_init_subclass__(cls, **kwargs: Any) -> None:
@@ -84,39 +92,29 @@ class FaultForm(Form, ABC):
 class RandomFaultForm(FaultForm):
     """Strikes on a schedule or at random."""
 
-    rules: ClassVar[Sequence[Mapping[str, Any]]] = (
-        {
-            "oneOf": [
-                {"required": ["at"], "properties": {"mtbf": False, "mttr": False}},
-                {"required": ["mtbf", "mttr"], "properties": {"at": False, "for": False}},
-            ]
-        },
-    )
+    rules: ClassVar[Rules] = (one_way_of((("at",), ("for",)), (("mtbf", "mttr"), ())),)
 
-    mtbf: DistributionField | None = Field(None, examples=["exponential(10min)"])
-    mttr: DistributionField | None = Field(None, examples=["exponential(30s)"])
+    mtbf: PositiveDistribution | None = declare(
+        "a distribution: from the end of one episode to the next", "exponential(10min)"
+    )
+    mttr: PositiveDistribution | None = declare("a distribution: how long an episode lasts", "exponential(30s)")
 
     def problems(self) -> Iterator[Mistake]:
-        if self.mtbf is None and self.mttr is None:
-            if self.at is None:
-                random = "mtbf: exponential(10min) and mttr: exponential(30s)"
-                yield Mistake((), f"the key at is missing; write e.g. at: 40s, or for a fault at random {random}")
-            return
+        random = listed(key for key in ("mtbf", "mttr") if key in self.model_fields_set)
+        if not random and self.at is None:
+            laws = "mtbf: exponential(10min) and mttr: exponential(30s)"
+            yield Mistake((), f"the key at is missing; write e.g. at: 40s, or for a fault at random {laws}")
         for key, value in (("at", self.at), ("for", self.for_)):
-            if value is not None:
-                yield Mistake((key,), f"got {key} beside {self._random_keys()}; must be one of both; {SCHEDULES}")
-        for key, law in (("mtbf", self.mtbf), ("mttr", self.mttr)):
-            example = type(self).model_fields[key].examples
-            assert example
-            if law is None:
-                yield Mistake(
-                    (), f"the key {key} is missing beside {self._random_keys()}; write e.g. {key}: {example[0]}"
-                )
-            elif law.mean() <= 0.0:
-                yield Mistake((key,), f"got a mean of 0s; must be above 0s; write e.g. {key}: {example[0]}")
-
-    def _random_keys(self) -> str:
-        return listed(key for key in ("mtbf", "mttr") if getattr(self, key) is not None)
+            if random and value is not None:
+                yield Mistake((key,), f"got {key} beside {random}; must be one of both; {SCHEDULES}")
+        if random in ("mtbf", "mttr"):
+            key = "mttr" if random == "mtbf" else "mtbf"
+            yield Mistake(
+                (), f"the key {key} is missing beside {random}; write e.g. {key}: {example_of(type(self), key)}"
+            )
+        if self.some_of and not self.model_fields_set.intersection(self.some_of):
+            ways = ", or ".join(f"{key}: {example_of(type(self), key)}" for key in self.some_of)
+            yield Mistake((), f"the key {listed(self.some_of, 'or')} is missing; write e.g. {ways}")
 
     @property
     def when(self) -> When:
@@ -130,9 +128,9 @@ class RandomFaultForm(FaultForm):
 class TargetsForm(RandomFaultForm):
     """Strikes each of its targets, of which there may be several; at random independently, but for a shared cause."""
 
-    rules: ClassVar[Sequence[Mapping[str, Any]]] = (*RandomFaultForm.rules,)
-
-    common_cause: Probability | None = Field(None, examples=["10%"])
+    common_cause: Probability | None = declare(
+        "the share of each target's failures that strike all targets at once", "10%"
+    )
 
     @property
     def targets(self) -> tuple[Any, ...]:
@@ -172,15 +170,25 @@ class TargetsForm(RandomFaultForm):
                 continue
             seen.add((fault.target_kind, fault.target))
             fault = replace(fault, name=f"{cause} ({fault.target})") if several else fault
-            struck = getattr(fault, "part", fault)  # of the leader of a cluster, as one of its members would feel it
-            unfelt = "" if struck is None else self.unfelt(struck, system)
-            found.append(Strike(where, fault, unfelt or self.idle(fault, system), not unfelt))
+            found.append(self._strike(where, fault, system))
         if mistakes:
             raise MistakesError(mistakes)
         if self.common_cause is None:
             return found
         parts = split([strike.fault for strike in found], cause, self.common_cause)
         return list(_placed(found, parts))
+
+    def _strike(self, where: Location, fault: Fault, system: System) -> Strike:
+        """The leader of a cluster feels it as one of its members would."""
+        struck = fault
+        if isinstance(fault, AtLeader):
+            if fault.part is None:
+                return Strike(
+                    where, fault, f"{fault.component} has no leader; remove it, or use a registry that has one"
+                )
+            struck = fault.part
+        unfelt = self.unfelt(struck, system)
+        return Strike(where, fault, unfelt or self.idle(struck, system), not unfelt)
 
     @abstractmethod
     def fault(self, target: Any, system: System, cause: str) -> Fault:
@@ -195,6 +203,34 @@ class TargetsForm(RandomFaultForm):
         if fault.instances or not fault.nodes or any(node in system.occupied for node in fault.nodes):
             return ""
         return f"nothing runs on {fault.target}; name another {fault.target_kind}, or remove it"
+
+
+def fault(kind: str, base: Any, meaning: str = "", example: str = "") -> Callable[[_Kind], _Kind]:
+    """Makes a dataclass a kind of fault. `base` is the form for what it strikes, `example` is such a target.
+
+    Where the class has `drawn`, `unfelt(system)`, `idle(system)` or `some_of`, they stand for those of the form.
+    """
+
+    def register(cls: _Kind) -> _Kind:
+        own: dict[str, Any] = {name: getattr(cls, name) for name in ("drawn", "some_of") if hasattr(cls, name)}
+        own |= {name: staticmethod(getattr(cls, name)) for name in ("unfelt", "idle") if hasattr(cls, name)}
+        keys = {kind: (base.whom, require(meaning, example))} if example else {}
+        keys |= fields_of(cls)
+        written = ", ".join(f"{key}: {info.examples[0]}" for key, (_, info) in keys.items())
+
+        def made(self: FaultForm, target_kind: str, target: str, system: System, cause: str, **more: Any) -> Fault:
+            more |= {rule.attribute: getattr(self, key) for key, rule in parameters_of(cls).items()}
+            return cls(cause, cause, target_kind, target, self.when, **more)  # type: ignore[arg-type]
+
+        own |= {"kind": kind, "example": f"{{at: 40s, {written}, for: 20s}}", "made": made}
+        own |= {"rules": (*base.rules, some_of(*own["some_of"]))} if "some_of" in own else {}
+        form = form_with(
+            keys, f"{cls.__name__}Form", base, own | {"__module__": cls.__module__, "__doc__": cls.__doc__}
+        )
+        setattr(sys.modules[cls.__module__], form.__name__, form)  # where pickle looks for it
+        return cls
+
+    return register
 
 
 def _placed(strikes: Sequence[Strike], faults: Sequence[Fault]) -> Iterator[Strike]:

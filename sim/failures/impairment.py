@@ -11,14 +11,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from pydantic import Field
-
-from sim.failures.form import RandomFaultForm, Strike
+from sim.failures.form import ON_THE_NETWORK, RandomFaultForm, Strike
 from sim.failures.system import Group, System
 from sim.failures.targets import GroupField, GroupsField
 from sim.forms import MistakeError, inside
 from sim.forms.base import Location, Mistake
-from sim.model import Fault, Undo, all_of
+from sim.forms.fields import declare
+from sim.forms.schemas import Rules
+from sim.model import Fault, TargetKind, Undo, all_of
 from sim.words import listed
 
 MOST_GROUPS_NAMED = 4
@@ -52,6 +52,10 @@ class Impairment(Fault):
         return all_of(
             cluster.impair(frozenset(way.senders), frozenset(way.receivers), **self.harm()) for way in self.ways
         )
+
+    def idle(self, system: System) -> str:
+        crossed = any(system.exchange(frozenset(way.senders), frozenset(way.receivers)) for way in self.ways)
+        return "" if crossed else f"no message goes {self.target}; name other places, or remove it"
 
 
 def between(groups: Sequence[Group], system: System, key: str) -> tuple[str, tuple[Way, ...]]:
@@ -105,16 +109,16 @@ def _overlap(shared: frozenset[str], other: Group) -> str:
 class WaysForm(RandomFaultForm):
     """Base of what strikes messages: `between` groups both ways, or `from` some `to` others, or all of them."""
 
-    needs = (("nodes",), ("services",), ("traffic",), ("network",))
-    rules: ClassVar[Sequence[Mapping[str, Any]]] = (
+    needs = ON_THE_NETWORK
+    rules: ClassVar[Rules] = (
         *RandomFaultForm.rules,
         {"not": {"required": ["between", "from"]}},
         {"not": {"required": ["between", "to"]}},
     )
 
-    between: GroupsField | None = Field(None, examples=["[{zone: a}, {zone: b}]"])
-    from_: GroupField | None = Field(None, alias="from", examples=["{zone: a}"])
-    to: GroupField | None = Field(None, examples=["{zone: b}"])
+    between: GroupsField | None = declare("groups of places, both ways", "[{zone: a}, {zone: b}]")
+    from_: GroupField | None = declare("whose messages", "{zone: a}", left_out="all", alias="from")
+    to: GroupField | None = declare("to whom", "{zone: b}", left_out="all")
 
     def problems(self) -> Iterator[Mistake]:
         yield from super().problems()
@@ -124,17 +128,12 @@ class WaysForm(RandomFaultForm):
             yield Mistake(("between",), f"{text}, or {one_way}")
 
     def strikes(self, cause: str, system: System) -> list[Strike]:
-        text, ways = self.where(system)
-        fault = self.fault(cause, text, ways)
-        crossed = any(system.exchange(frozenset(way.senders), frozenset(way.receivers)) for way in ways)
-        idle = "" if crossed else f"no message goes {text}; name other places, or remove it"
-        return [Strike((self.kind,), fault, idle)]
-
-    def where(self, system: System) -> tuple[str, tuple[Way, ...]]:
-        """In words, and as ways."""
-        if self.between is not None:
-            return between(self.between, system, "between")
-        return one_way(self.from_, self.to, system, (), apart=False)
+        if self.between is None:
+            text, ways = one_way(self.from_, self.to, system, (), apart=False)
+        else:
+            text, ways = between(self.between, system, "between")
+        fault = self.made("traffic", text, system, cause, ways=ways)
+        return [Strike((self.kind,), fault, fault.idle(system))]
 
     @abstractmethod
-    def fault(self, cause: str, target: str, ways: tuple[Way, ...]) -> Impairment: ...
+    def made(self, target_kind: TargetKind, target: str, system: System, cause: str, **more: Any) -> Impairment: ...

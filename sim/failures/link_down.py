@@ -9,17 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from pydantic import Field
-
-from sim.failures.links import LinkFault, LinkNameForm, LinksField, LinksForm
-from sim.failures.system import System
-
-if TYPE_CHECKING:
-    from sim.failures.dice import Dice, Places
+from sim.failures.dice import Dice, Places
+from sim.failures.form import fault
+from sim.failures.links import LinkFault, LinksForm
 
 
+@fault("link_down", LinksForm, "it carries nothing; in a graph, messages take another path", "{between: [a, b]}")
 @dataclass(frozen=True, slots=True)
 class LinkDown(LinkFault):
     """Links carry nothing."""
@@ -29,16 +26,6 @@ class LinkDown(LinkFault):
     def change(self) -> Mapping[str, Any]:
         return {"down": True}
 
-
-class LinkDownForm(LinksForm):
-    kind = "link_down"
-    example = "{at: 40s, link_down: {between: [a, b]}, for: 20s}"
-
-    link_down: LinksField = Field(examples=["{between: [a, b]}"])
-
-    @classmethod
-    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
         return {"link_down": dice.choice(places.links)} if places.links else None
-
-    def made(self, target: LinkNameForm, system: System, cause: str) -> LinkDown:
-        return LinkDown(cause, cause, "link", str(target), self.when, target.pairs())

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from itertools import product
 from typing import Annotated, Any, ClassVar
 
-from sim.failures.form import TargetsForm
+from sim.failures.form import ON_THE_NETWORK, TargetsForm
 from sim.failures.system import System
 from sim.failures.targets import list_of
 from sim.forms import MistakeError, inside
@@ -16,7 +16,7 @@ from sim.forms.base import read_as, unknown
 from sim.forms.fields import declare, read_by
 from sim.forms.names import EndsForm, Vertex, Vertices, ends_rules
 from sim.forms.schemas import one_or_several
-from sim.model import Fault, Undo, all_of
+from sim.model import Fault, TargetKind, Undo, all_of
 from sim.words import listed
 
 MOST_LINKS_NAMED = 6
@@ -63,7 +63,8 @@ def _links_between(ends: tuple[str, str], system: System) -> list[tuple[str, str
 class LinksForm(TargetsForm):
     """Strikes links."""
 
-    needs = (("nodes",), ("services",), ("traffic",), ("network",))
+    needs = ON_THE_NETWORK
+    whom = LinksField
 
     def fault(self, target: LinkNameForm, system: System, cause: str) -> LinkFault:
         links = system.network.links
@@ -78,7 +79,7 @@ class LinksForm(TargetsForm):
                 there = listed(ends[:MOST_LINKS_NAMED]) + (" …" if len(ends) > MOST_LINKS_NAMED else "")
                 raise MistakeError(f"got {pair[0]} → {pair[1]}, between which there is no link; there are {there}")
         pairs = tuple(link for pair in target.pairs() for link in _links_between(pair, system))
-        return replace(self.made(target, system, cause), pairs=tuple(dict.fromkeys(pairs)))
+        return self.made("link", str(target), system, cause, pairs=tuple(dict.fromkeys(pairs)))
 
     def idle(self, fault: Fault, system: System) -> str:
         """Ways in a graph may lead over any link."""
@@ -88,5 +89,4 @@ class LinksForm(TargetsForm):
         return f"no message goes over the link {fault.target}; name another link, or remove it"
 
     @abstractmethod
-    def made(self, target: LinkNameForm, system: System, cause: str) -> LinkFault:
-        """The machine form for links that exist. Raises MistakeError for one that cannot feel it."""
+    def made(self, target_kind: TargetKind, target: str, system: System, cause: str, **more: Any) -> LinkFault: ...

@@ -10,24 +10,24 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
-
+from sim.failures.dice import Dice, Places
+from sim.failures.form import fault
 from sim.failures.system import System
-from sim.failures.targets import MachinesForm, TargetsField
-from sim.forms.fields import Size
-from sim.model import Fault, TargetKind, Undo
+from sim.failures.targets import MachinesForm
+from sim.model import Fault, Undo
+from sim.parameters import SIZE, needed
 from sim.units import format_size
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
+@fault("memory_pressure", MachinesForm, "another program or a leak takes memory", "app-2")
 @dataclass(frozen=True, slots=True)
 class MemoryPressure(Fault):
     """`size_bytes` are taken from a node's memory, or held by an instance beside what it needs; several add up."""
 
-    size_bytes: float
+    size_bytes: float = needed("size", "so much of it", key="bytes", example="2GB", **SIZE)
 
     @property
     def condition(self) -> str:
@@ -36,16 +36,8 @@ class MemoryPressure(Fault):
     def start(self, cluster: Cluster) -> Undo:
         return cluster.fill_memory("node" if self.target_kind == "node" else "instance", self.target, self.size_bytes)
 
-
-class MemoryPressureForm(MachinesForm):
-    kind = "memory_pressure"
-    example = "{at: 40s, memory_pressure: app-2, bytes: 2GB, for: 20s}"
-
-    memory_pressure: TargetsField = Field(examples=["app-2"])
-    bytes: Size = Field(examples=["2GB"])
-
-    @classmethod
-    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
         """Half to nine tenths of a node's memory."""
         limited = [node for node in places.nodes if node.memory_bytes is not None]
         if not limited:
@@ -54,14 +46,11 @@ class MemoryPressureForm(MachinesForm):
         taken = (node.memory_bytes or 0.0) * dice.between(0.5, 0.9)
         return {"memory_pressure": {"node": node.name}, "bytes": format_size(taken, 2)}
 
-    def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> MemoryPressure:
-        return MemoryPressure(cause, cause, target_kind, target, self.when, self.bytes)
-
-    def unfelt(self, fault: Fault, system: System) -> str:
-        is_node = fault.target_kind == "node"
-        host = system.nodes[fault.target if is_node else system.node_of[fault.target]]
-        own = None if is_node else system.services[system.service_of[fault.target]].memory
+    def unfelt(self, system: System) -> str:
+        is_node = self.target_kind == "node"
+        host = system.nodes[self.target if is_node else system.node_of[self.target]]
+        own = None if is_node else system.services[system.service_of[self.target]].memory
         if host.memory_bytes is not None or (own is not None and own.limit_bytes is not None):
             return ""
         way = "memory: 8GB in nodes" if is_node else "memory: {limit: 512MB, base: 200MB} in its service"
-        return f"the memory of {fault.target} is not limited; write e.g. {way}"
+        return f"the memory of {self.target} is not limited; write e.g. {way}"

@@ -10,17 +10,16 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
-
+from sim.failures.dice import Dice, Places
 from sim.failures.form import TargetsForm
 from sim.failures.system import GroupName, System
 from sim.failures.targets import AreasField
 from sim.forms import inside
+from sim.forms.fields import require
 from sim.model import Fault, TargetKind, Undo, all_of
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +47,7 @@ class OutageForm(TargetsForm):
     kind = "outage"
     example = "{at: 40s, outage: {zone: a}, for: 20s}"
 
-    outage: AreasField = Field(examples=["{zone: a}"])
+    outage: AreasField = require("all hosts there are dead at once", "{zone: a}")
 
     @classmethod
     def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:

@@ -10,11 +10,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
 
-from pydantic import Field, ValidationInfo
+from pydantic import ValidationInfo
 
-from sim.failures.form import RandomFaultForm, Strike
+from sim.failures.dice import Dice, Places
+from sim.failures.form import ON_THE_NETWORK, RandomFaultForm, Strike
 from sim.failures.impairment import Impairment, between, one_way
 from sim.failures.system import Group, System
 from sim.failures.targets import GROUPS_SCHEMA, GroupField, read_groups
@@ -22,9 +23,6 @@ from sim.forms import Form, MistakeError, show
 from sim.forms.base import read_as
 from sim.forms.fields import read_by, require
 from sim.forms.schemas import any_of
-
-if TYPE_CHECKING:
-    from sim.failures.dice import Dice, Places
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,9 +62,9 @@ Parts = Annotated[
 class PartitionForm(RandomFaultForm):
     kind = "partition"
     example = "{at: 40s, partition: [{zone: a}, {zone: b}], for: 20s}"
-    needs = (("nodes",), ("services",), ("traffic",), ("network",))
+    needs = ON_THE_NETWORK
 
-    partition: Parts = Field(examples=["[{zone: a}, {zone: b}]"])
+    partition: Parts = require("no message passes between the groups", "[{zone: a}, {zone: b}]")
 
     @classmethod
     def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
@@ -82,6 +80,5 @@ class PartitionForm(RandomFaultForm):
             text, ways = one_way(ends.from_, ends.to, system, (self.kind,), apart=True)
         else:
             text, ways = between(self.partition, system, self.kind)
-        crossed = any(system.exchange(frozenset(way.senders), frozenset(way.receivers)) for way in ways)
-        idle = "" if crossed else f"no message goes {text}; name other places, or remove it"
-        return [Strike((self.kind,), Partition(cause, cause, "traffic", text, self.when, ways), idle)]
+        fault = Partition(cause, cause, "traffic", text, self.when, ways)
+        return [Strike((self.kind,), fault, fault.idle(system))]

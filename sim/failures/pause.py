@@ -9,17 +9,16 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
-
-from sim.failures.system import System
-from sim.failures.targets import MachinesForm, TargetsField
+from sim.failures.dice import Dice, Places
+from sim.failures.form import fault
+from sim.failures.targets import MachinesForm
 from sim.model import Fault, TargetKind, Undo
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
+@fault("pause", MachinesForm, "it stands still, then continues", "api-1")
 @dataclass(frozen=True, slots=True)
 class Pause(Fault):
     """A node (host) or an instance (process) stands still."""
@@ -33,16 +32,6 @@ class Pause(Fault):
     def start(self, cluster: Cluster) -> Undo:
         return cluster.pause(self.target_kind, self.target)
 
-
-class PauseForm(MachinesForm):
-    kind = "pause"
-    example = "{at: 40s, pause: api-1, for: 500ms}"
-
-    pause: TargetsField = Field(examples=["api-1"])
-
-    @classmethod
-    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
         return {"pause": dice.choice(places.machines)} if places.machines else None
-
-    def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> Pause:
-        return Pause(cause, cause, target_kind, target, self.when)

@@ -12,22 +12,21 @@ Engineering, 2016, chapter 20).
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from pydantic import Field
-
+from sim.failures.dice import Dice, Places
 from sim.failures.system import System
 from sim.failures.targets import InstancesField, MachinesForm
 from sim.forms import MistakeError
 from sim.forms.base import Mistake
-from sim.forms.fields import Flag
+from sim.forms.fields import Flag, declare, require
+from sim.forms.schemas import Rules
 from sim.model import Fault, Once, TargetKind, Undo, When
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,23 +64,18 @@ def down_s(for_s: float | None, service: str, system: System) -> float:
     return 0.0
 
 
-def drain_of(service: str, system: System) -> float:
-    """How long a process that is told to stop serves on; none if nothing says it."""
-    return system.services[service].drain_s
-
-
 class RestartForm(MachinesForm):
     kind = "restart"
     example = "{at: 40s, restart: api-1, for: 5s}"
     target_kinds = ("instance",)
 
-    rules: ClassVar[Sequence[Mapping[str, Any]]] = (
+    rules: ClassVar[Rules] = (
         *MachinesForm.rules,
         {"if": {"required": ["graceful"]}, "then": {"required": ["at"]}},
     )
 
-    restart: InstancesField = Field(examples=["api-1"])
-    graceful: Flag = Field(False, examples=["true"])
+    restart: InstancesField = require("the process is killed and started again", "api-1")
+    graceful: Flag = declare("each instance is told to stop first", "true", False)
 
     def problems(self) -> Iterator[Mistake]:
         yield from super().problems()
@@ -98,6 +92,6 @@ class RestartForm(MachinesForm):
         drain_s = None
         if isinstance(when, Once):
             service = system.service_of[target]
-            drain_s = drain_of(service, system) if self.graceful else None
+            drain_s = system.services[service].drain_s if self.graceful else None
             when = Once(when.at_s, (drain_s or 0.0) + down_s(when.for_s, service, system))
         return Restart(cause, cause, target_kind, target, when, drain_s)

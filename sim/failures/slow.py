@@ -9,20 +9,33 @@ provider that answers late.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
-
-from sim.failures.slowness import LEAST_DRAWN, MOST_DRAWN, Slowness, SlownessForm
+from sim.failures.dice import Dice, Places
+from sim.failures.form import fault
+from sim.failures.slowness import Slowness, drawn_factor
 from sim.failures.system import LeaderName, System, TargetName
-from sim.failures.targets import TargetsField
-from sim.model import Fault, TargetKind, Undo, all_of
+from sim.failures.targets import MachinesForm
+from sim.model import Fault, Undo, all_of
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
+class MachinesOrServicesForm(MachinesForm):
+    """Strikes whole services too."""
+
+    def fault(self, target: TargetName | LeaderName, system: System, cause: str) -> Fault:
+        """`db` alone is the only node of that group, or else the service."""
+        if isinstance(target, TargetName) and target.kind is None:
+            if target.name in system.nodes or len(system.pools.get(target.name, ())) == 1:
+                return super().fault(target._replace(kind="node"), system, cause)
+            if target.name in system.instances:
+                return self.made("service", target.name, system, cause)
+        return super().fault(target, system, cause)
+
+
+@fault("slow", MachinesOrServicesForm, "its cores are slow: a gray failure", "app-2")
 @dataclass(frozen=True, slots=True)
 class Slow(Slowness):
     """A node, an instance or all of a service runs at `factor` times its speed, in (0, 1); factors of faults that
@@ -38,29 +51,6 @@ class Slow(Slowness):
         names = cluster.instances_of(self.target) if self.target_kind == "service" else [self.target]
         return all_of([cluster.slow_instance(name, self.factor) for name in names])
 
-
-class SlowForm(SlownessForm):
-    kind = "slow"
-    example = "{at: 40s, slow: app-2, factor: 0.2, for: 20s}"
-
-    target_kinds: ClassVar[tuple[TargetKind, ...]] = ("node", "instance")
-
-    slow: TargetsField = Field(examples=["app-2"])
-
-    def fault(self, target: TargetName | LeaderName, system: System, cause: str) -> Fault:
-        """`db` alone is the only node of that group, or else the service."""
-        if isinstance(target, TargetName) and target.kind is None:
-            if target.name in system.nodes or len(system.pools.get(target.name, ())) == 1:
-                return super().fault(target._replace(kind="node"), system, cause)
-            if target.name in system.instances:
-                return self.made("service", target.name, system, cause)
-        return super().fault(target, system, cause)
-
-    @classmethod
-    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
-        if not places.nodes:
-            return None
-        return {"slow": dice.choice(places.nodes).name, "factor": round(dice.between(LEAST_DRAWN, MOST_DRAWN), 2)}
-
-    def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> Slow:
-        return Slow(cause, cause, target_kind, target, self.when, self.factor)
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
+        return {"slow": dice.choice(places.nodes).name, "factor": drawn_factor(dice)} if places.nodes else None

@@ -9,18 +9,18 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
-
-from sim.failures.slowness import LEAST_DRAWN, MOST_DRAWN, Slowness, SlownessForm
+from sim.failures.dice import Dice, Places
+from sim.failures.form import fault
+from sim.failures.slowness import Slowness, drawn_factor
 from sim.failures.system import System
-from sim.failures.targets import NodesField
-from sim.model import Fault, TargetKind, Undo
+from sim.failures.targets import NodesForm
+from sim.model import Undo
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
+@fault("slow_disk", NodesForm, "its disk is slow", "db-1")
 @dataclass(frozen=True, slots=True)
 class SlowDisk(Slowness):
     """A node's disk runs at `factor` times its speed, in (0, 1); factors of faults that overlap multiply."""
@@ -32,26 +32,12 @@ class SlowDisk(Slowness):
     def start(self, cluster: Cluster) -> Undo:
         return cluster.slow_disk(self.target, self.factor)
 
-
-class SlowDiskForm(SlownessForm):
-    kind = "slow_disk"
-    example = "{at: 40s, slow_disk: db-1, factor: 0.2, for: 20s}"
-
-    slow_disk: NodesField = Field(examples=["db-1"])
-
-    @classmethod
-    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
         disks = [node.name for node in places.nodes if node.disk is not None]
-        return (
-            {"slow_disk": dice.choice(disks), "factor": round(dice.between(LEAST_DRAWN, MOST_DRAWN), 2)}
-            if disks
-            else None
-        )
+        return {"slow_disk": dice.choice(disks), "factor": drawn_factor(dice)} if disks else None
 
-    def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> SlowDisk:
-        return SlowDisk(cause, cause, target_kind, target, self.when, self.factor)
-
-    def unfelt(self, fault: Fault, system: System) -> str:
-        if all(system.nodes[node].disk is not None for node in fault.nodes):
+    def unfelt(self, system: System) -> str:
+        if all(system.nodes[node].disk is not None for node in self.nodes):
             return ""
-        return f"{fault.target} has no disk; give its nodes disk: {{access: 5ms}}, or remove it"
+        return f"{self.target} has no disk; give its nodes disk: {{access: 5ms}}, or remove it"

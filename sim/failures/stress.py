@@ -10,23 +10,22 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from pydantic import Field
-
-from sim.failures.system import System
-from sim.failures.targets import MachinesForm, NodesField
-from sim.forms.fields import Cores
-from sim.model import Fault, TargetKind, Undo
+from sim.failures.dice import Dice, Places
+from sim.failures.form import fault
+from sim.failures.targets import NodesForm
+from sim.model import Fault, Undo
+from sim.parameters import needed
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-    from sim.failures.dice import Dice, Places
 
 
+@fault("stress", NodesForm, "a neighbour takes CPU time", "app-2")
 @dataclass(frozen=True, slots=True)
 class Stress(Fault):
     """Somebody else on a node wants `cores` all the time; those of several such faults add up."""
 
-    cores: float
+    cores: float = needed("cores", "it wants so many cores", above=0.0, example="2")
 
     @property
     def condition(self) -> str:
@@ -35,21 +34,9 @@ class Stress(Fault):
     def start(self, cluster: Cluster) -> Undo:
         return cluster.stress_node(self.target, self.cores)
 
-
-class StressForm(MachinesForm):
-    kind = "stress"
-    example = "{at: 40s, stress: app-2, cores: 2, for: 20s}"
-    target_kinds = ("node",)
-
-    stress: NodesField = Field(examples=["app-2"])
-    cores: Cores = Field(examples=[2])
-
-    @classmethod
-    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
         if not places.nodes:
             return None
         node = dice.choice(places.nodes)
         return {"stress": node.name, "cores": node.cores}
-
-    def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> Stress:
-        return Stress(cause, cause, target_kind, target, self.when, self.cores)

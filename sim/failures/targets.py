@@ -115,6 +115,7 @@ class MachinesForm(TargetsForm):
     """Strikes nodes or instances."""
 
     target_kinds: ClassVar[tuple[TargetKind, ...]] = ("node", "instance")
+    whom = TargetsField
 
     def fault(self, target: TargetName | LeaderName, system: System, cause: str) -> Fault:
         if isinstance(target, TargetName):
@@ -128,11 +129,13 @@ class MachinesForm(TargetsForm):
         when = self.when if part is None else part.when
         return AtLeader(cause, cause, "several", f"the leader of {target.cluster}", when, component, part)
 
-    def idle(self, fault: Fault, system: System) -> str:
-        if isinstance(fault, AtLeader) and fault.part is None:
-            return f"{fault.component} has no leader; remove it, or use a registry that has one"
-        return super().idle(fault, system)
-
     @abstractmethod
     def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> Fault:
         """The machine form for a target that exists. Raises MistakeError for one that cannot feel it."""
+
+
+class NodesForm(MachinesForm):
+    """Strikes nodes."""
+
+    target_kinds: ClassVar[tuple[TargetKind, ...]] = ("node",)
+    whom = NodesField

@@ -27,7 +27,7 @@ from pydantic_core import ErrorDetails
 
 from sim.errors import Location as Location
 from sim.errors import Mistake as Mistake
-from sim.forms.schemas import Schema, schema_of
+from sim.forms.schemas import Rules, Schema, schema_of
 from sim.forms.spellings import note
 from sim.readings import meant
 from sim.words import listed
@@ -78,7 +78,7 @@ class Form(BaseModel):
     """What stands here, for the sentence about a value that is no mapping."""
     shorthand: ClassVar[dict[str, Any] | None] = None
     """JSON schema of what `expand` takes beside the mapping."""
-    rules: ClassVar[Sequence[Mapping[str, Any]]] = ()
+    rules: ClassVar[Rules] = ()
     """JSON schema of what `problems` refuses, as far as it can be said there."""
     later: ClassVar[frozenset[str]] = frozenset()
     """Keys that the language will have and this version does not."""

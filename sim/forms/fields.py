@@ -9,7 +9,8 @@ The type says how a value is read and what the schema allows; most types are a p
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import MISSING, fields
 from functools import partial
 from pathlib import Path
 from typing import Annotated, Any, Literal
@@ -17,16 +18,15 @@ from typing import Annotated, Any, Literal
 from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 
 from sim.distributions import Parameter
-from sim.forms.base import MistakeError, show
-from sim.forms.parameters import IDENTIFIER, LARGEST_NUMBER, LONGEST_TIME_S, read_value, value_schema
+from sim.forms.base import Form, MistakeError, show
+from sim.forms.parameters import IDENTIFIER, LARGEST_NUMBER, example, read_value, value_schema
 from sim.forms.schemas import Schema
-from sim.parameters import Settings, words
+from sim.parameters import Settings, parameters_of, words
 
 LEFT_OUT = "x-left-out"
 LARGEST_SEED = 2**63 - 1
 MOST_LOAD = 1000.0
 DURATION_OR_ZERO = Parameter("duration", at_least=0.0)
-OFFSET = Parameter("duration", at_least=-LONGEST_TIME_S, at_most=LONGEST_TIME_S)
 _REFERENCE = re.compile(rf"{IDENTIFIER.pattern}(\.{IDENTIFIER.pattern})?")
 PROBABILITY = Parameter("percentage", at_least=0.0, at_most=1.0)
 
@@ -63,6 +63,21 @@ def field_of(rule: Parameter) -> Any:
     return read_by(lambda value, info: read_value(rule, value, folder_in(info)), value_schema(rule))
 
 
+def fields_of(cls: Any) -> dict[str, tuple[Any, Any]]:
+    """The parameters of a dataclass as keys of a form: the type and the declaration of each."""
+    defaults = {of.name: ... if of.default is MISSING else of.default for of in fields(cls)}
+    return {
+        key: (Annotated[Any, *field_of(rule)], declare(rule.meaning, example(rule), defaults[rule.attribute]))
+        for key, rule in parameters_of(cls).items()
+    }
+
+
+def form_with(keys: Mapping[str, tuple[Any, Any]], name: str, base: type[Form], body: Mapping[str, Any]) -> Any:
+    """A form with more keys, as `class name(base)` makes it with this `body`."""
+    types = {key: kind for key, (kind, _) in keys.items()}
+    return type(name, (base,), {**body, **{key: info for key, (_, info) in keys.items()}, "__annotations__": types})
+
+
 def count_field(least: int, most: int | None = None) -> Any:
     return field_of(Parameter("integer", at_least=least, at_most=most))
 
@@ -81,13 +96,6 @@ def choice_field(*allowed: str) -> Any:
 
 def settings_field(cls: type[Settings]) -> Any:
     return field_of(Parameter("settings", of=cls))
-
-
-def _read_offset(value: Any) -> float:
-    offset: float = read_value(OFFSET, value)
-    if offset == 0.0:
-        raise MistakeError(f"got {show(value)}, which changes nothing; must be above or below 0")
-    return offset
 
 
 def read_label(value: Any) -> str:
@@ -121,7 +129,6 @@ DurationOrZero = Annotated[float, *field_of(DURATION_OR_ZERO)]
 TimeoutField = Annotated[float | None, *field_of(Parameter("duration", above=0.0, words={"none": None}))]
 Size = Annotated[float, *field_of(Parameter("size", at_least=1.0, at_most=LARGEST_NUMBER))]
 BitRate = Annotated[float, *field_of(Parameter("bit_rate", at_least=1.0, at_most=LARGEST_NUMBER))]
-Offset = Annotated[float, *read_by(_read_offset, value_schema(OFFSET))]
 Load = Annotated[float, *field_of(Parameter("percentage", above=0.0, at_most=MOST_LOAD))]
 Probability = Annotated[float, *field_of(PROBABILITY)]
 PositiveNumber = Annotated[float, *field_of(Parameter("number", above=0.0))]

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator
 from typing import Annotated, Any, ClassVar
 
 from sim.distributions import Parameter
 from sim.forms.base import Form, Location, Mistake, MistakeError, inside
 from sim.forms.fields import LABEL_SCHEMA, field_of, read_by, read_identifier, read_label
 from sim.forms.parameters import IDENTIFIER_SCHEMA, READERS, Reader
-from sim.forms.schemas import one_or_several, one_way_of
+from sim.forms.schemas import Rules, one_or_several, one_way_of
 from sim.words import listed
 
 
@@ -45,7 +45,7 @@ Vertex = Annotated[str, *read_by(read_vertex, VERTEX_SCHEMA)]
 Vertices = Annotated[tuple[str, ...], *read_by(lambda value: _names(value, read_vertex), one_or_several(VERTEX_SCHEMA))]
 
 
-def ends_rules(both: str) -> Sequence[Mapping[str, Any]]:
+def ends_rules(both: str) -> Rules:
     """The `rules` of an `EndsForm`."""
     two = {"properties": {both: {"type": "array", "minItems": 2, "maxItems": 2}}}
     return one_way_of(((both,), ()), (("from", "to"), ())), two

@@ -172,6 +172,7 @@ def parameters_schema(parameters: Mapping[str, Parameter], required: Iterable[st
 
 MEASURED = {**MEASURES, "quantity": MEASURES["duration"]}
 """By the kind of parameter."""
+_OFFSET = Parameter("duration", at_least=-LONGEST_TIME_S, at_most=LONGEST_TIME_S)
 _SIGNS: dict[Sign, str] = {"any": "[+-]?", "zero or above": r"\+?", "above zero": r"\+?(?=[0-9_.]*[1-9])"}
 _NUMBER = r"(?:[0-9][0-9_]*(?:\.[0-9]*)?|\.[0-9]+)(?:[eE](?:-[0-9]{1,3}|\+?[0-9]{1,2}))?"
 _PERCENTAGE = r"\+?(?:0*(?:100(?:\.0*)?|[0-9]{1,2}(?:[.,][0-9]*)?)|\.[0-9]+|[0-9.]*[eE_][0-9eE_.+-]*)\s*%"
@@ -229,6 +230,13 @@ def _measured(kind: str, most: float = math.inf) -> Reader:
         return {"anyOf": [{"type": "number", "minimum": 0, "not": unclear}, text]}
 
     return Reader(measure.example, read, schema, measure.show)
+
+
+def _offset(rule: Parameter, value: Any, folder: Path | None) -> float:
+    offset_s: float = read_value(_OFFSET, value)
+    if offset_s == 0.0:
+        raise MistakeError(f"got {show(value)}, which changes nothing; must be above or below 0")
+    return offset_s
 
 
 def _within(
@@ -425,6 +433,7 @@ READERS: dict[str, Reader] = {
     **{kind: _measured(kind) for kind in MEASURES},
     "duration": _measured("duration", LONGEST_TIME_S)._replace(example="1s"),
     "quantity": _measured("duration", LONGEST_TIME_S)._replace(example="8ms"),
+    "offset": Reader("-500ms", _offset, lambda _: value_schema(_OFFSET)),
     "ratio": Reader("0.3", _number, _ratio_schema, "{:g}".format),
     "number": Reader("1.5", _number, lambda rule: _number_schema(rule, LARGEST_NUMBER), "{:g}".format),
     "cores": Reader("1.5", _number, _cores_schema, "{:g}".format),

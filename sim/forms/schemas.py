@@ -6,6 +6,8 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 Schema = dict[str, Any]
+Rules = Sequence[Mapping[str, Any]]
+"""What holds between the keys of a mapping."""
 PARTS: dict[str, Callable[[], Schema]] = {}
 """What the schema has once, by name. Each is made when it is asked for: by then the registries are full."""
 ONLY_PATCHES = "x-only-patches"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator
 from typing import Annotated, Any, ClassVar, Literal
 
 from sim.forms import DistributionField, Form, MistakeError
@@ -10,9 +10,9 @@ from sim.forms.base import Mistake
 from sim.forms.fields import PROBABILITY, BitRate, Identifier, choice_field, declare, read_by, require
 from sim.forms.names import EndsForm, Names, Vertex, Vertices, ends_rules
 from sim.forms.parameters import read_value, value_schema
+from sim.forms.schemas import Rules
 from sim.model import Link
 
-Rules = Sequence[Mapping[str, Any]]
 Sharing = Annotated[Literal["first_come", "fair"], *choice_field("first_come", "fair")]
 
 

@@ -14,11 +14,11 @@ from sim.forms.base import Mistake, not_one, read_as
 from sim.forms.fields import LABEL_SCHEMA, Identifier, count_field, declare, folder_in, read_by, require
 from sim.forms.named_files import named_file
 from sim.forms.names import read_vertex
-from sim.forms.schemas import one_key, only_one_of
+from sim.forms.schemas import Rules, one_key, only_one_of
 from sim.model import Link
 from sim.network import EDGE_KEYS, VERTEX_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
 from sim.network.graphs import check_simple, edges_of
-from sim.scenario.links import EdgeForm, LinkForm, LinkKeys, Rules, link_of
+from sim.scenario.links import EdgeForm, LinkForm, LinkKeys, link_of
 from sim.scenario.reader import parse
 from sim.words import listed
 

@@ -12,6 +12,7 @@ from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
 from sim.compiled.addresses import address_of, invoke
 from sim.compiled.jit import i8, kernel
 from sim.forms import StepForm, StepScope
+from sim.forms.fields import form_with
 from sim.forms.hooked import canonical, read_use
 from sim.kernel import hooked
 from sim.kernel.codes import DATA, FAILED_PC, IN_IO, NONE, STEP
@@ -59,8 +60,8 @@ def register(kind: type[HookedStep]) -> type[HookedStep]:
 
     parameters = Annotated[Any, PlainValidator(read), WithJsonSchema({"type": "object"})]
     example = canonical(STEPS, kind.name).removeprefix(f"{{{kind.name}: ").removesuffix("}")
-    declared = {"kind": kind.name, kind.name: Field(examples=[example]), "__annotations__": {kind.name: parameters}}
-    type(f"{kind.__name__}Form", (HookedForm,), declared | {"__module__": kind.__module__, "__doc__": kind.__doc__})
+    body = {"kind": kind.name, "__module__": kind.__module__, "__doc__": kind.__doc__}
+    form_with({kind.name: (parameters, Field(examples=[example]))}, f"{kind.__name__}Form", HookedForm, body)
     return kind
 
 

@@ -1,4 +1,4 @@
-# expect: 12: failures.x.factor: got 1.5; must be above 0 and below 1; write e.g. factor: 0.2
+# expect: 12: failures.x.factor: got 1.5; must be a number above 0 and below 1; write e.g. factor: 0.2
 scenario: s
 nodes: {app: {count: 3, zones: [a, b, c]}, db: {zones: [a], disk: {access: 1ms}}}
 network: {across_zones: {latency: 1ms}}
