@@ -11,7 +11,6 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from sim.answer.claims import claim_sentence
 from sim.answer.failures import failures_of
@@ -22,11 +21,9 @@ from sim.experiment.judging import Judgement, judge
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.forms import MistakeError
+from sim.scenario import Scenario, scenario_of
 from sim.scenario.expectations import parse_claims
-
-if TYPE_CHECKING:
-    from sim.scenario import Scenario
-    from sim.scenario.ranges import Range
+from sim.scenario.ranges import Range, read_ranges
 
 MANY = 0.01
 """Share of failed requests from which on they are the reason, not the bottleneck."""
@@ -101,9 +98,6 @@ def find_least(
         progress: called with each value that is tried.
     Raises: DsimError for a claim or a range that cannot be read.
     """
-    from sim.scenario import scenario_of
-    from sim.scenario.ranges import read_ranges
-
     scenario = scenario_of(scenario)
     (of,) = read_ranges([over])
     key, values = of.key, _every(of)

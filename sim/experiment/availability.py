@@ -17,6 +17,7 @@ from sim.engine.run import CALLS, Run
 from sim.errors import DsimError
 from sim.experiment.downtime import DOWN_BELOW, NO_FAULT, Course, course
 from sim.experiment.estimates import stop_caveat, with_caveats
+from sim.experiment.replications import Replications
 from sim.experiment.tables import frame, row_of
 from sim.observed.outline import Outline
 from sim.observed.windows import Thing, Windows, windows_by_thing
@@ -27,7 +28,6 @@ from sim.statistics.estimate import withheld
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim.experiment.results import Results
 
 BURN_WINDOW_S = 300.0
 """The shortest alerting window of the Site Reliability Workbook (2018), chapter 5."""
@@ -71,7 +71,7 @@ class Account:
         return nines(self.availability)
 
 
-def accounts(results: Results, down_below: float = DOWN_BELOW) -> list[Account]:
+def accounts(results: Replications, down_below: float = DOWN_BELOW) -> list[Account]:
     """Sources, then services, variant by variant. Raises: DsimError for a threshold that is no share."""
     check_share("down_below", down_below)
     return [account for variant in results.variants for account in _of_variant(results, variant, down_below)]
@@ -82,7 +82,7 @@ def accounts_table(found: Sequence[Account]) -> pd.DataFrame:
     return frame(map(_row, found)).set_index(["variant", "kind", "name"])
 
 
-def downtime_table(results: Results, down_below: float = DOWN_BELOW) -> pd.DataFrame:
+def downtime_table(results: Replications, down_below: float = DOWN_BELOW) -> pd.DataFrame:
     """A row an episode of downtime."""
     check_share("down_below", down_below)
     columns = ("variant", "replication", "kind", "name", "start_s", "end_s", "down_s", "failed", "causes", "lasts")
@@ -96,7 +96,7 @@ def downtime_table(results: Results, down_below: float = DOWN_BELOW) -> pd.DataF
     return frame(rows, columns)
 
 
-def burn_table(results: Results, over_s: float | None = None) -> pd.DataFrame:
+def burn_table(results: Replications, over_s: float | None = None) -> pd.DataFrame:
     """Burn rates over the `over_s` before each end of a window, of the sources with an availability objective."""
     if over_s is not None and not over_s > 0.0:
         raise DsimError(f"over_s: got {over_s!r}; must be a time in seconds above 0; give e.g. 300")
@@ -137,7 +137,7 @@ def check_share(name: str, given: float) -> None:
         raise DsimError(f"{name}: got {given!r}; must be a share above 0 and at most 1; give e.g. 0.9 for 90 %")
 
 
-def _of_variant(results: Results, variant: str, down_below: float) -> Iterator[Account]:
+def _of_variant(results: Replications, variant: str, down_below: float) -> Iterator[Account]:
     model = results.models[variant]
     seen = [of for _, of in _seen(results, variant, down_below)]
     things = [("source", source.name) for source in model.sources] + [("service", s.name) for s in model.services]
@@ -147,7 +147,7 @@ def _of_variant(results: Results, variant: str, down_below: float) -> Iterator[A
             yield _account(results, variant, thing, objectives.get(thing), [of[thing] for of in seen])
 
 
-def _seen(results: Results, variant: str, down_below: float) -> Iterator[tuple[Run, dict[Thing, Course]]]:
+def _seen(results: Replications, variant: str, down_below: float) -> Iterator[tuple[Run, dict[Thing, Course]]]:
     """By source and service, run by run. An objective that is lower than `down_below` is the threshold."""
     model = results.models[variant]
     objectives = _objectives(model)
@@ -171,7 +171,7 @@ def lag_of(model: Outline) -> float:
 
 
 def _account(
-    results: Results,
+    results: Replications,
     variant: str,
     thing: Thing,
     objective: float | None,

@@ -21,6 +21,7 @@ from sim.errors import DsimError
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck, causes_of
 from sim.experiment.estimates import with_caveats
+from sim.experiment.replications import Replications
 from sim.experiment.tables import frame, row_of
 from sim.observed.outline import Outline
 from sim.observed.windows import Windows, windows_by_thing
@@ -30,7 +31,6 @@ from sim.statistics.availability import exact_share
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim.experiment.results import Results
 
 Kind = Literal["source", "request", "service"]
 KINDS: tuple[Kind, ...] = ("source", "request", "service")
@@ -91,7 +91,7 @@ class Blast:
     """Episodes during whose blast another fault was in force. Where there are others, the averages leave them out."""
 
 
-def impacts(results: Results, calm: Results | None = None, kind: Kind = "source") -> list[Impact]:
+def impacts(results: Replications, calm: Replications | None = None, kind: Kind = "source") -> list[Impact]:
     """In order of variant, replication and time. Faults that end before the measured interval are left out.
 
     Raises: DsimError for another kind, or a calm run that does not fit.
@@ -149,7 +149,7 @@ def _blast(key: tuple[str, str, str], of: Sequence[Impact], replications: int) -
     )
 
 
-def _calm(results: Results, calm: Results, variant: str) -> dict[int, Run]:
+def _calm(results: Replications, calm: Replications, variant: str) -> dict[int, Run]:
     """The calm runs of a variant by replication."""
     if variant not in calm.models:
         raise DsimError(f"calm: got results without the variant {variant}; must have run the same variants; run it too")

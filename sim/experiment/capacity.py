@@ -22,13 +22,13 @@ from sim.experiment.load_search import EveryLoadError, LoadSearch, NoLoadError, 
 from sim.experiment.runner import Progress, check_plan, check_workers, run_scenario
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model
+from sim.scenario import Scenario, scenario_of
 from sim.statistics import Estimate
 from sim.statistics.crossing import Excess, crossing
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim.scenario import Scenario
 
 REPLICATIONS = 5
 """At least so many at first, for an interval."""
@@ -174,8 +174,6 @@ def find_capacity(
         progress: called again and again.
     Raises: DsimError for a claim that cannot be searched for, and where no variant has an answer.
     """
-    from sim.scenario import scenario_of
-
     check_plan(replications, seed)
     check_workers(workers, executor)
     scenario = scenario_of(scenario)

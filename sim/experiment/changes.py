@@ -4,17 +4,15 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from sim.errors import DsimError
 from sim.experiment.comparison import Comparison, compare
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.experiment.store import is_results, load_results
+from sim.scenario import Scenario
 from sim.words import listed
-
-if TYPE_CHECKING:
-    from sim.scenario import Scenario
 
 BEFORE, NOW = "before", "now"
 Compared: TypeAlias = "Results | Scenario | str | Path"

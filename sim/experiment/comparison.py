@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Literal
 from sim.errors import DsimError
 from sim.experiment.estimates import Estimates, stop_caveat
 from sim.experiment.fates import Fates
+from sim.experiment.replications import Replications
 from sim.experiment.tables import frame, row_of
 from sim.measures import MEASURES, Measure, measures_of
 from sim.measures.measure import MARGIN
@@ -31,7 +32,6 @@ from sim.statistics.means import CONFIDENCE
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim.experiment.results import Results
 
 KEYS = ("variant", "source", "metric")
 Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
@@ -131,7 +131,7 @@ class Pair:
 
 
 def compare(
-    results: Results, baseline: str | None = None, *, margin: float = MARGIN, confidence: float = CONFIDENCE
+    results: Replications, baseline: str | None = None, *, margin: float = MARGIN, confidence: float = CONFIDENCE
 ) -> Comparison:
     """Hold every variant against the baseline.
 
@@ -174,7 +174,7 @@ def _changes(measure: Measure, measured: Mapping[str, Estimates], baseline: str)
             yield measure.meaning(own[name].value - base[name].value), variant, text
 
 
-def _baseline(results: Results, baseline: str | None) -> str:
+def _baseline(results: Replications, baseline: str | None) -> str:
     if len(results.variants) < 2:
         raise DsimError(
             f"comparison: got the results of variant {results.variants[0]} alone; must be at least two; "
@@ -186,7 +186,7 @@ def _baseline(results: Results, baseline: str | None) -> str:
     return baseline
 
 
-def _pairs(results: Results, baseline: str) -> Iterator[Pair]:
+def _pairs(results: Replications, baseline: str) -> Iterator[Pair]:
     """Every other variant, with each source that both have."""
     for variant in results.variants:
         for source in results.sources:
@@ -194,7 +194,7 @@ def _pairs(results: Results, baseline: str) -> Iterator[Pair]:
                 yield _pair(results, variant, baseline, source)
 
 
-def _pair(results: Results, variant: str, baseline: str, source: str) -> Pair:
+def _pair(results: Replications, variant: str, baseline: str, source: str) -> Pair:
     numbers = [sorted(run.replication for run in results.of(name)) for name in (baseline, variant)]
     if numbers[0] != numbers[1]:
         raise DsimError(
@@ -212,7 +212,7 @@ def _pair(results: Results, variant: str, baseline: str, source: str) -> Pair:
     return Pair(variant, source, base, other, contrasts)
 
 
-def _stopped(results: Results, *variants: str) -> str:
+def _stopped(results: Replications, *variants: str) -> str:
     """Why variants cannot be compared, if one of them stopped at a limit."""
     caveats = [(variant, stop_caveat(results.of(variant))) for variant in variants]
     return "; ".join(f"{variant} is unstable, {caveat}" for variant, caveat in caveats if caveat)
@@ -225,7 +225,7 @@ def _missing(estimates: Mapping[str, Estimate]) -> str:
     return "; ".join(f"in {v}, {e.reason}" for v, e in estimates.items() if math.isnan(e.value))
 
 
-def _notes(results: Results, baseline: str) -> Iterator[str]:
+def _notes(results: Replications, baseline: str) -> Iterator[str]:
     for source in results.sources:
         having = results.variants_with(source)
         lacking = [variant for variant in results.variants if variant not in having]

@@ -10,7 +10,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Literal
+from typing import Literal
 
 import numpy as np
 
@@ -18,12 +18,10 @@ from sim.claims import Claim, Expectation, Op
 from sim.compiled.histogram import quantile
 from sim.engine.run import Run
 from sim.experiment.estimates import Estimates
+from sim.experiment.replications import Replications
 from sim.measures import CLAIMED, Measure
 from sim.statistics import Estimate, Latencies, Samples, slower_share
 from sim.statistics.means import CONFIDENCE
-
-if TYPE_CHECKING:
-    from sim.experiment.results import Results
 
 Status = Literal["holds", "fails", "undecided"]
 Interval = tuple[float, float]
@@ -45,7 +43,7 @@ class Judgement:
     """Why a claim fails whatever was measured, or why no interval decides it."""
 
 
-def judge_all(results: Results) -> list[Judgement]:
+def judge_all(results: Replications) -> list[Judgement]:
     """Every claim of the scenario's `expect:`, for each variant that it is about and that was run."""
     lines = lines_of(results.origin.expectations, results.variants)
     return [judge(results, claim, variant) for claim, variant in lines]
@@ -62,7 +60,7 @@ def lines_of(expectations: Iterable[Expectation], variants: Sequence[str]) -> li
     ]
 
 
-def judge(results: Results, claim: Claim, variant: str, *, confidence: float = CONFIDENCE) -> Judgement:
+def judge(results: Replications, claim: Claim, variant: str, *, confidence: float = CONFIDENCE) -> Judgement:
     """Hold one claim against the results of one variant; an interval of this `confidence` decides.
 
     Whatever is claimed of a variant fails where a run of it stopped at a limit, being overloaded, or broke a rule of
@@ -162,7 +160,7 @@ def _reaching(value: Estimate, limit: float) -> Estimate:
     return replace(value, low=min(value.low, limit), high=max(value.high, limit))
 
 
-def _measured(results: Results, claim: Claim, variant: str) -> Estimates:
+def _measured(results: Replications, claim: Claim, variant: str) -> Estimates:
     """Of the traffic and the part of the run that the claim is about."""
     span = results.models[variant].run.span(claim.after_s, claim.before_s)
     return results.measured(variant, *filter(None, [claim.source]), span=span)

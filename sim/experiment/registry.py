@@ -17,6 +17,7 @@ from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment import coordination, knowledge
 from sim.experiment.estimates import stop_caveat, with_caveats
+from sim.experiment.replications import Replications
 from sim.experiment.tables import frame
 from sim.observed.control import Journal, read_journal
 from sim.observed.outline import Outline
@@ -26,7 +27,6 @@ from sim.statistics.estimate import withheld
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim.experiment.results import Results
 
 MET_THE_DEAD = {"lost": "timeout", "refused": "refused"}
 """A server's words for requests that reached a dead host, or a dead process on a living one, and their callers'."""
@@ -56,28 +56,28 @@ class Knowledge:
     unwritable, elections, leader_changes, acquired, accepted, stale, fenced, lost_writes."""
 
 
-def tells_clients(results: Results) -> bool:
+def tells_clients(results: Replications) -> bool:
     """Does a registry, or do health checks, tell clients whom to call, in any variant?"""
     return any(model.tells_clients for model in results.models.values())
 
 
-def is_logged(results: Results) -> bool:
+def is_logged(results: Replications) -> bool:
     """Did anything happen in the control plane that is told: of registries, or of stores and locks?"""
     return tells_clients(results) or any(line.component != TRUTH for run in results.runs for line in run.journal)
 
 
-def knowledge_of(results: Results) -> list[Knowledge]:
+def knowledge_of(results: Replications) -> list[Knowledge]:
     """Variant by variant."""
     return [_of_variant(results, variant) for variant in results.variants]
 
 
-def journals_of(results: Results, variant: str) -> list[Journal]:
+def journals_of(results: Replications, variant: str) -> list[Journal]:
     """A replication each."""
     instances = results.models[variant].instances
     return [read_journal(run, instances) for run in results.of(variant)]
 
 
-def journal_of(results: Results, variant: str, replication: int) -> Journal:
+def journal_of(results: Replications, variant: str, replication: int) -> Journal:
     """Raises: DsimError for a replication that was not run."""
     return read_journal(results.run_of(variant, replication), results.models[variant].instances)
 
@@ -117,7 +117,7 @@ EVENTS: dict[str, tuple[Callable[[Journal], Iterable[Any]], Sequence[str]]] = {
 """What happened to what clients knew, one by one: how to find it in a journal, and the columns of its table."""
 
 
-def events_table(results: Results, each: str) -> pd.DataFrame:
+def events_table(results: Replications, each: str) -> pd.DataFrame:
     """A row an event of one kind of `EVENTS`; a death has the `fault` that it came from. Raises: DsimError."""
     if each not in EVENTS:
         raise DsimError(f"each: got {each!r}; must be one of {', '.join(EVENTS)}, or None")
@@ -135,7 +135,7 @@ def events_table(results: Results, each: str) -> pd.DataFrame:
     return table.assign(fault=[cause_of(run, results.models[run.variant], end) for run, end in found])
 
 
-def _of_variant(results: Results, variant: str) -> Knowledge:
+def _of_variant(results: Replications, variant: str) -> Knowledge:
     runs, journals = results.of(variant), journals_of(results, variant)
     deaths = [[end for end in knowledge.ends(journal) if end.kind == "death"] for journal in journals]
     returns = [knowledge.returns(journal) for journal in journals]

@@ -23,6 +23,7 @@ from sim.experiment.states import State, States
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model, Once
 from sim.observed.outline import outline
+from sim.scenario.resolved import plain
 from sim.statistics import Estimate
 from sim.statistics.means import student_factor
 
@@ -120,8 +121,6 @@ def _weighted(states: States, runs: Sequence[StateRun], shares: Sequence[Estimat
 
 
 def _notes(states: States, chosen: Sequence[State]) -> list[str]:
-    from sim.scenario.resolved import plain
-
     found = list(states.notes)
     left_out = 1.0 - sum(state.probability.value for state in chosen)
     if len(chosen) < len(states.states) and left_out > 1.0 - COVERED:

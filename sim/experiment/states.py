@@ -23,13 +23,13 @@ from sim.errors import DsimError
 from sim.experiment.runner import check_plan
 from sim.experiment.tables import frame, row_of
 from sim.model import Fault, Model, Renewal
+from sim.scenario import Scenario, scenario_of
 from sim.statistics import Estimate, exact_rate, mean_estimate, ratio_estimate
 from sim.statistics.availability import FEW
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim.scenario import Scenario
 
 YEAR_S = 365.0 * 86400.0
 EPISODES = 1_000_000
@@ -164,8 +164,6 @@ def failure_states(
         seed: instead of the scenario's own.
     Raises: DsimError where no fault strikes at random and takes instances down, and for numbers out of range.
     """
-    from sim.scenario import scenario_of
-
     check_plan(replications, seed)
     if replications < 2:
         raise DsimError(f"replications: got {replications}; must be at least 2, so that there are intervals")

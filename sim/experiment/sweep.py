@@ -26,13 +26,12 @@ from sim.experiment.runner import (
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model
 from sim.observed.outline import SourceOutline
+from sim.scenario import Scenario, scenario_of
+from sim.scenario.ranges import Range, about_ranges, read_ranges
 from sim.statistics import Estimate
 
 if TYPE_CHECKING:
     import pandas as pd
-
-    from sim.scenario import Scenario
-    from sim.scenario.ranges import Range
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,9 +113,6 @@ def run_sweep(
         variants, replications, seed, workers, executor, progress: as for `sim.run`.
     Raises: DsimError for what cannot be run at any point.
     """
-    from sim.scenario import scenario_of
-    from sim.scenario.ranges import read_ranges
-
     check_plan(replications, seed)
     crew = check_workers(workers, executor)
     ranges = read_ranges(over)
@@ -146,8 +142,6 @@ def _resolved(
     scenario: Scenario, ranges: Sequence[Range], variants: Sequence[str], replications: int | None, seed: int | None
 ) -> tuple[list[Point], dict[int, list[Model]]]:
     """All points, and the models of those that can be run. Raises: ScenarioErrors where none can."""
-    from sim.scenario.ranges import about_ranges
-
     points: list[Point] = []
     groups: dict[int, list[Model]] = {}
     errors = []

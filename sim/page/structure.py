@@ -6,15 +6,13 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass
 from math import ceil
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 from sim.model import Directory, Instance, Model, Node, Service
 from sim.names import Numbered
+from sim.scenario import Scenario, scenario_of
 from sim.scenario.machines import DEFAULT_ZONE
 from sim.steps.step import calls_in
-
-if TYPE_CHECKING:
-    from sim.scenario import Scenario
 
 Kind = Literal["service", "store", "queue", "registry"]
 MOST_CELLS = 200
@@ -95,8 +93,6 @@ class Structure:
 
 def structure_of(scenario: Scenario | str | Path, variant: str | None = None) -> Structure:
     """The structure of a variant, by default the baseline. Raises DsimError for a name that is none."""
-    from sim.scenario import scenario_of
-
     scenario = scenario_of(scenario)
     return system(scenario.resolve(variant or scenario.baseline))
 
