@@ -9,6 +9,9 @@ from types import ModuleType
 
 MOVED = {
     "sim.distributions.parameters": "sim.parameters",
+    "sim.engine.run": "sim.observed.run",
+    "sim.engine.series": "sim.observed.series",
+    "sim.engine.traces": "sim.observed.traces",
     "sim.experiment.control": "sim.observed.control",
     "sim.experiment.costs": "sim.measures.instance_hours",
     "sim.experiment.losses": "sim.measures.lost_writes",

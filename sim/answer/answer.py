@@ -18,7 +18,6 @@ from sim.answer.ranking import in_order
 from sim.answer.releases import Release, releases
 from sim.answer.stations import Station, cores_busy, mean_use, stations, workers_busy
 from sim.answer.traffic import Traffic, classes, complete, total
-from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.estimates import scope_estimates
 from sim.experiment.fates import Fates
@@ -27,6 +26,7 @@ from sim.measures.instance_hours import mean_instances, running_instances
 from sim.names import Stop
 from sim.numbers import measured
 from sim.observed.outline import ServiceOutline
+from sim.observed.run import Run
 from sim.statistics import Estimate
 from sim.units import format_duration
 

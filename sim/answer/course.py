@@ -10,11 +10,11 @@ from dataclasses import dataclass
 import numpy as np
 
 from sim.answer.queues import read_queues
-from sim.engine.run import Run
 from sim.experiment import Results
 from sim.forms.base import first_few
 from sim.names import Call
 from sim.numbers import write
+from sim.observed.run import Run
 from sim.observed.windows import Windows, windows_of
 from sim.words import listed
 

@@ -10,9 +10,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.engine.run import Run
 from sim.numbers import write
 from sim.observed.outline import FaultOutline, Outline
+from sim.observed.run import Run
 
 BEFORE_S = 30.0
 """The level before a fault is that of so many seconds at most."""

@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from sim.engine.run import CALLS, Run, Scope
 from sim.experiment import Results
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck
@@ -14,6 +13,7 @@ from sim.forms.base import first_few
 from sim.names import Caller
 from sim.numbers import write
 from sim.observed.outline import FaultOutline, Outline
+from sim.observed.run import CALLS, Run, Scope
 from sim.observed.windows import windows_of
 from sim.words import listed
 

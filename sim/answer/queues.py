@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.engine.run import Run
 from sim.experiment import Results
 from sim.numbers import write
+from sim.observed.run import Run
 
 BACKLOG = 20.0
 """Messages from which on it is worth a word when the queue was empty again."""

@@ -12,7 +12,6 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from sim.engine.run import Gauge, Run, ScopeKind
 from sim.experiment import Results
 from sim.experiment.coordination import handoffs
 from sim.experiment.registry import journals_of
@@ -20,6 +19,7 @@ from sim.measures.instance_hours import running_instances
 from sim.names import Endpoint, Numbered
 from sim.numbers import write
 from sim.observed.outline import Outline, ServiceOutline
+from sim.observed.run import Gauge, Run, ScopeKind
 
 FULL = 0.98
 """Utilization from which on a station is called full."""

@@ -20,7 +20,6 @@ from sim.engine.clock import Environment
 from sim.engine.daemons import Daemon, operation_key
 from sim.engine.groups import Groups
 from sim.engine.hosts import Hosts
-from sim.engine.journal import Line
 from sim.engine.mail import Mail
 from sim.engine.memory import Fillings, OutOfMemory
 from sim.engine.monitor import Load, Monitor
@@ -33,6 +32,7 @@ from sim.errors import DsimError
 from sim.kernel.codes import NONE
 from sim.model import TargetKind, Undo
 from sim.names import SOURCE
+from sim.observed.journal import Line
 
 
 class Route(NamedTuple):

@@ -9,9 +9,9 @@ import numpy as np
 from sim.engine.histograms import Histograms
 from sim.engine.lowered import Lowered
 from sim.engine.observe import Observer, Totals
-from sim.engine.run import Counts, Gauge, Latency, Scope
 from sim.engine.scopes import Grouping
 from sim.kernel.codes import ALL, COHORT, OK, OUTCOMES
+from sim.observed.run import Counts, Gauge, Latency, Scope
 
 CLIENT_CODES = range(OUTCOMES.index("killed"))
 SERVER_CODES = [OUTCOMES.index(name) for name in ("ok", "error", "shed", "refused", "lost", "killed", "cancelled")]

@@ -15,10 +15,10 @@ from sim.compiled.jit import KERNEL
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.scopes import Grouping, place_groupings, stat_groupings
-from sim.engine.series import Block, Series
 from sim.engine.unanswered import unanswered
 from sim.kernel.codes import ALL
 from sim.kernel.windows import AREAS, BOOK, COUNTS, QUANTILES, end_last_window
+from sim.observed.series import Block, Series
 
 FLOW_KINDS = ("source", "request", "call", "service", "done")
 TOTALS = {"in_system": ("in_system",), "queue": ("queue_length", "held_back"), "busy": ("share",)}

@@ -10,9 +10,9 @@ from typing import Any
 import numpy as np
 
 from sim.engine.lowered import Lowered
-from sim.engine.run import ScopeKind
 from sim.model import prefetch_of
 from sim.names import Endpoint
+from sim.observed.run import ScopeKind
 
 
 @dataclass

@@ -21,16 +21,17 @@ from sim.engine.episodes import episodes
 from sim.engine.limits_seen import log_limits
 from sim.engine.lower import lower
 from sim.engine.observe import Observer
-from sim.engine.run import Run
 from sim.engine.scopes import places
 from sim.engine.spans import Spans
 from sim.engine.spool import Spool
-from sim.engine.traces import Tracer, Tracing
+from sim.engine.tracer import Tracer
 from sim.engine.unanswered import never_answered, stuck_pools, unasked
 from sim.errors import DsimError, PluginError
 from sim.kernel.codes import BROKEN, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model
 from sim.names import Stop
+from sim.observed.run import Run
+from sim.observed.traces import Tracing
 
 GARBAGE = 5_000, 5, 3
 """When Python looks for garbage (`gc.set_threshold`). Its defaults, 700, 10 and 10, take a tenth of the time of a run

@@ -14,8 +14,8 @@ from sim.compiled.histogram import BINS
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.observe import Observer
-from sim.engine.run import Counts, Latency, Scope, span_name
 from sim.kernel.codes import ALL, OUTCOMES
+from sim.observed.run import Counts, Latency, Scope, span_name
 
 
 class _Counted(NamedTuple):

@@ -16,7 +16,6 @@ from typing import TYPE_CHECKING, Literal
 
 import numpy as np
 
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck, causes_of
@@ -24,6 +23,7 @@ from sim.experiment.estimates import with_caveats
 from sim.experiment.replications import Replications
 from sim.experiment.tables import frame, row_of
 from sim.observed.outline import Outline
+from sim.observed.run import Run
 from sim.observed.windows import Windows, windows_by_thing
 from sim.statistics import Estimate, ratio_estimate
 from sim.statistics.availability import exact_share

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from sim.analysis.explanation import StationLoad
-from sim.engine.run import Run
 from sim.observed.pools import Pool
+from sim.observed.run import Run
 
 ALIKE = 0.95
 """Stations that are at least this share as busy as the busiest are full together with it."""

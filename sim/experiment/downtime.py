@@ -13,8 +13,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.engine.run import Run
 from sim.observed.outline import FaultOutline
+from sim.observed.run import Run
 from sim.observed.windows import Windows
 
 DOWN_BELOW = 0.9

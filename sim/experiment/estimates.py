@@ -6,9 +6,9 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 
-from sim.engine.run import Gauge, Run, ScopeKind
 from sim.measures import MEASURES, Seen, measures_of
 from sim.measures.measure import Table
+from sim.observed.run import Gauge, Run, ScopeKind
 from sim.statistics import Estimate, Samples, mean_estimate
 from sim.statistics.means import CONFIDENCE
 

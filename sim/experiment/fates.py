@@ -10,8 +10,8 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from sim.engine.run import Run
 from sim.measures.availability import good_share
+from sim.observed.run import Run
 from sim.observed.windows import windows_of
 from sim.statistics import two_groups
 

@@ -12,11 +12,11 @@ from dataclasses import dataclass
 
 from sim.analysis import words
 from sim.claims import Claim
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.forms import MistakeError, unknown
 from sim.measures import CLAIMED, Seen
 from sim.numbers import declared_time, write
+from sim.observed.run import Run
 from sim.observed.windows import windows_of
 from sim.scenario.expectations import parse_claims
 from sim.words import listed

@@ -11,12 +11,12 @@ from hashlib import sha256
 from pathlib import Path
 from threading import Lock
 
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment.fingerprint import code_digest, engine_digest, model_digest
 from sim.experiment.pool import Report, Take, Watch, run_jobs
 from sim.experiment.run_store import open_store
 from sim.model import Model
+from sim.observed.run import Run
 from sim.plugins import Plugin, load_plugin, loaded_plugins
 
 WORTH_PROCESSES_S = 4.0

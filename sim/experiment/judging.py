@@ -16,10 +16,10 @@ import numpy as np
 
 from sim.claims import Claim, Expectation, Op
 from sim.compiled.histogram import quantile
-from sim.engine.run import Run
 from sim.experiment.estimates import Estimates
 from sim.experiment.replications import Replications
 from sim.measures import CLAIMED, Measure
+from sim.observed.run import Run
 from sim.statistics import Estimate, Latencies, Samples, slower_share
 from sim.statistics.means import CONFIDENCE
 

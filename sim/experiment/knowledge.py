@@ -35,7 +35,6 @@ from dataclasses import dataclass
 from itertools import chain
 from typing import NamedTuple
 
-from sim.engine.journal import Line
 from sim.observed.control import (
     HEALTHY,
     IN,
@@ -48,6 +47,7 @@ from sim.observed.control import (
     merged,
     outside,
 )
+from sim.observed.journal import Line
 
 NOTHING = math.nan
 NOT_SEEN = math.inf

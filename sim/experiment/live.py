@@ -8,12 +8,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from sim.engine.run import Run
-from sim.engine.series import Series
 from sim.engine.simulation import Simulation
-from sim.engine.traces import Tracing
 from sim.experiment.pool import Cancelled
 from sim.model import Model
+from sim.observed.run import Run
+from sim.observed.series import Series
+from sim.observed.traces import Tracing
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

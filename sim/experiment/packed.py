@@ -11,9 +11,9 @@ from typing import Any
 
 import numpy as np
 
-from sim.engine.journal import Line
-from sim.engine.run import Counts, Gauge, Latency, Run, Scope
-from sim.engine.series import Block, Series
+from sim.observed.journal import Line
+from sim.observed.run import Counts, Gauge, Latency, Run, Scope
+from sim.observed.series import Block, Series
 
 KINDS: dict[str, type[Any]] = {kind.__name__: kind for kind in (Run, Scope, Counts, Latency, Gauge, Series, Block)}
 FIELDS = {kind: [field.name for field in fields(kind)] for kind in KINDS.values()}

@@ -12,15 +12,15 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import TYPE_CHECKING, Any
 
-from sim.engine.journal import TRUTH
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment import coordination, knowledge
 from sim.experiment.estimates import stop_caveat, with_caveats
 from sim.experiment.replications import Replications
 from sim.experiment.tables import frame
 from sim.observed.control import Journal, read_journal
+from sim.observed.journal import TRUTH
 from sim.observed.outline import Outline
+from sim.observed.run import Run
 from sim.statistics import Estimate, mean_estimate, ratio_estimate
 from sim.statistics.estimate import withheld
 

@@ -8,7 +8,6 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Self
 
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment.estimates import Estimates
 from sim.experiment.fates import Fates, fates_of
@@ -17,6 +16,7 @@ from sim.experiment.warmup import Warmup
 from sim.measures import Measure, Seen, measures_of
 from sim.measures.measure import WINDOW_TARGET
 from sim.observed.outline import Outline
+from sim.observed.run import Run
 from sim.statistics import Estimate
 
 if TYPE_CHECKING:

@@ -14,9 +14,9 @@ from contextlib import suppress
 from pathlib import Path
 
 from sim.compiled.jit import CHECKED, INTERPRETED, cache_root
-from sim.engine.run import Run
 from sim.experiment.packed import packed, unpacked
 from sim.experiment.unfinished import ABANDONED_S
+from sim.observed.run import Run
 
 VARIABLE = "DSIM_STORE"
 OFF = "off"

@@ -11,7 +11,6 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment.folder import new_folder
 from sim.experiment.jobs import Workers, counting_on, run_groups
@@ -23,6 +22,7 @@ from sim.experiment.unfinished import Scratch
 from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
 from sim.observed.outline import outline
+from sim.observed.run import Run
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment.estimates import scope_estimates
 from sim.experiment.jobs import run_groups
@@ -23,6 +22,7 @@ from sim.experiment.states import State, States
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model, Once
 from sim.observed.outline import outline
+from sim.observed.run import Run
 from sim.scenario.resolved import plain
 from sim.statistics import Estimate
 from sim.statistics.means import student_factor

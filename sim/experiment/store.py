@@ -18,7 +18,6 @@ from pathlib import Path
 from typing import Any
 
 from sim.claims import Claim, Expectation
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment import tidy
 from sim.experiment.migrations import OLDEST, migrated
@@ -27,6 +26,7 @@ from sim.experiment.results import Results
 from sim.experiment.tables import read_table
 from sim.experiment.warmup import Warmup
 from sim.observed.outline import outline
+from sim.observed.run import Run
 
 FORMAT = 5
 """Of the folder. It grows with every change that an older reader would misread. Then `migrations` gets a step."""

@@ -7,9 +7,9 @@ from dataclasses import fields
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sim.engine.run import Run, Scope
 from sim.errors import DsimError
 from sim.measures.latency import QUANTILES
+from sim.observed.run import Run, Scope
 from sim.statistics import Estimate
 
 if TYPE_CHECKING:

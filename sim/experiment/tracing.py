@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sim.engine import simulate
-from sim.engine.traces import Traced, Tracing
 from sim.errors import DsimError
+from sim.observed.traces import Traced, Tracing
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.engine.run import Run
 from sim.model import RunPlan
+from sim.observed.run import Run
 from sim.statistics.mser import BATCH, mser_cut
 from sim.units import format_duration
 

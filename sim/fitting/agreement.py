@@ -8,9 +8,9 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from sim.engine import simulate
-from sim.engine.run import Run
 from sim.fitting.scenario import Draft
 from sim.numbers import write
+from sim.observed.run import Run
 from sim.scenario import Scenario
 
 APART = 0.2

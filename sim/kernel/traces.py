@@ -1,4 +1,4 @@
-"""Notes about traced requests: what happened to which attempt, and when. `sim.engine.traces` makes spans of them.
+"""Notes about traced requests: what happened to which attempt, and when. `sim.observed.traces` makes spans of them.
 
 A traced request's calls and attempts are numbered as they begin, from 1. The number is their mark; a branch, and a
 message in a queue, have the mark of the attempt that made them. All this stands in a record of its own. The kernel

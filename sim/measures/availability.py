@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from sim.engine.run import Run, Scope
 from sim.measures.measure import MARGIN, WINDOW_TARGET, Better, Measure, Seen, Table, register
+from sim.observed.run import Run, Scope
 from sim.observed.windows import windows_of
 from sim.statistics import Shares
 

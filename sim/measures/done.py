@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from sim.engine.run import Scope
 from sim.measures.availability import Share
 from sim.measures.latency import QUANTILES, Quantile
 from sim.measures.measure import register
+from sim.observed.run import Scope
 
 
 @register

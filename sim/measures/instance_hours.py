@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from sim.engine.journal import TRUTH
-from sim.engine.run import Run
 from sim.measures.measure import Measure, Seen, register
 from sim.numbers import write
 from sim.observed.control import Span
+from sim.observed.journal import TRUTH
 from sim.observed.outline import ServiceOutline
+from sim.observed.run import Run
 from sim.statistics import Estimate, Samples
 
 HOUR_S = 3600.0

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from sim.engine.run import Run
 from sim.measures.measure import Measure, Seen, Table, register
+from sim.observed.run import Run
 from sim.statistics import Latencies
 from sim.statistics.quantiles import count_below
 

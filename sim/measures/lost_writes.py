@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import math
 
-from sim.engine.run import Run
 from sim.measures.measure import Measure, Seen, register
 from sim.numbers import write
+from sim.observed.run import Run
 from sim.statistics import Estimate, Samples
 
 EVENT = "lost_writes"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 
-from sim.engine.run import Run
 from sim.measures.measure import Measure, Seen, register
+from sim.observed.run import Run
 
 
 @register

@@ -1,1 +1,1 @@
-"""Ways to read what a run recorded: the outline of its model, its windows, its journal."""
+"""What a run recorded, and ways to read it: its windows, its journal, its traces, the outline of its model."""

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from sim.engine.journal import TRUTH, VIEW, Line
-from sim.engine.run import CALLS, Run
 from sim.model import crowds_of
+from sim.observed.journal import TRUTH, VIEW, Line
+from sim.observed.run import CALLS, Run
 
 REGISTERED, HEALTHY, UNHEALTHY = "registered", "healthy", "unhealthy"
 OUT = (UNHEALTHY, "expired", "evicted", "deregistered")

@@ -11,10 +11,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from sim.engine.run import Run, Scope
 from sim.filters.filter import Bound, bounds
 from sim.model import RESOLVERS
 from sim.observed.patience import calls_of
+from sim.observed.run import Run, Scope
 
 MANY = 1000
 """Places, with which hardly a call waits until all are taken."""

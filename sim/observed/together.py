@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 
 import numpy as np
 
-from sim.engine.run import Counts, Latency, Scope
+from sim.observed.run import Counts, Latency, Scope
 
 
 def taken_together(scopes: Sequence[Scope]) -> Scope:

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.engine.run import CALLS, Run
 from sim.names import Call
+from sim.observed.run import CALLS, Run
 
 COLUMNS = ("offered", "ok", "good", "failed", "cancelled", "unanswered")
 

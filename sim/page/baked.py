@@ -11,12 +11,12 @@ from pathlib import Path
 from typing import Any
 
 from sim.engine import simulate
-from sim.engine.traces import Traced, Tracing
 from sim.errors import DsimError
 from sim.experiment import Results
 from sim.experiment.runner import Experiment
 from sim.experiment.unfinished import Scratch
 from sim.model import Model
+from sim.observed.traces import Traced, Tracing
 from sim.page.acts import changed
 from sim.page.journey import journey, one_in_for
 from sim.page.knobs import Knob, knob_of

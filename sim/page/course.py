@@ -8,10 +8,10 @@ from typing import Any
 
 import numpy as np
 
-from sim.engine.run import Run
-from sim.engine.series import Block, Series
 from sim.names import Endpoint
 from sim.observed.control import Span
+from sim.observed.run import Run
+from sim.observed.series import Block, Series
 from sim.page.structure import Structure
 
 Figures = dict[str, Any]

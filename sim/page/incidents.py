@@ -7,10 +7,10 @@ from functools import reduce
 from typing import Any
 
 from sim.answer.releases import released
-from sim.engine.run import Run
 from sim.model import Fault
 from sim.names import cause_of
 from sim.observed.control import Span, common, merged, states
+from sim.observed.run import Run
 from sim.page.structure import Structure
 
 MOST_EVENTS = 200

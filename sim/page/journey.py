@@ -8,9 +8,9 @@ from typing import Any
 
 import numpy as np
 
-from sim.engine.traces import Traced, Tracing, in_sample
 from sim.model import Model
 from sim.names import Endpoint, cause_of
+from sim.observed.traces import Traced, Tracing, in_sample
 from sim.page.structure import Structure
 from sim.page.way import Span, Way, sentence
 from sim.traffic import Closed

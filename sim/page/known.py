@@ -8,9 +8,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from sim.engine.run import Run
 from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
+from sim.observed.run import Run
 from sim.page.acts import changed
 from sim.page.knobs import Knob, knobs
 from sim.page.point import Seen

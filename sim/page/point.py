@@ -6,13 +6,13 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
-from sim.engine.run import Run
-from sim.engine.series import Series
 from sim.experiment import Results
 from sim.experiment.warmup import Warmup
 from sim.model import Model
 from sim.observed.outline import Outline
 from sim.observed.outline import outline as outline_of
+from sim.observed.run import Run
+from sim.observed.series import Series
 from sim.page.course import cells, course, good
 from sim.page.difference import changed
 from sim.page.gesture import what_changed

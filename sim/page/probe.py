@@ -12,11 +12,11 @@ from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.forms.policy import RETRY
 from sim.forms.scalar import written
 from sim.model import Model, Once
+from sim.observed.run import Run
 from sim.page.knobs import LOAD, MOST, Knob, is_near, knob_of, knobs, own_value
 from sim.page.labels import plain_value
 from sim.scenario import Scenario

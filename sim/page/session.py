@@ -14,10 +14,10 @@ from collections.abc import AsyncIterator, Callable
 from itertools import takewhile
 from typing import Any
 
-from sim.engine.series import Series
-from sim.engine.traces import Tracing
 from sim.errors import DsimError
 from sim.model import Model
+from sim.observed.series import Series
+from sim.observed.traces import Tracing
 from sim.page.acts import acts
 from sim.page.journey import around, journey, one_in_for
 from sim.page.known import Known, Shared, State

@@ -12,11 +12,11 @@ from contextlib import suppress
 from threading import Thread
 from typing import Any
 
-from sim.engine.run import Run
-from sim.engine.series import Series
-from sim.engine.traces import Tracing
 from sim.errors import DsimError
 from sim.model import Model
+from sim.observed.run import Run
+from sim.observed.series import Series
+from sim.observed.traces import Tracing
 from sim.page.worker import Answer, Job
 from sim.plugins import loaded_plugins
 from sim.scenario import load_text

@@ -11,11 +11,11 @@ from matplotlib.axes import Axes
 
 from sim.answer.ranking import MOST_IN_ORDER, in_order
 from sim.compiled.histogram import quantile
-from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.fates import Fates
 from sim.measures.latency import QUANTILES
 from sim.numbers import in_percent, measured
+from sim.observed.run import Run
 from sim.report import style
 from sim.report.against_load import against_load, load_alone
 from sim.report.groups import chosen_sources

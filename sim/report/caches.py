@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from sim.engine.run import Scope
 from sim.experiment import Results
 from sim.grid import Grid
 from sim.numbers import measured
+from sim.observed.run import Scope
 from sim.statistics import Estimate, Shares
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment import Results
+from sim.observed.run import Run
 
 
 @dataclass(frozen=True, slots=True)

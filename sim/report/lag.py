@@ -6,10 +6,10 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from sim.engine.run import Run
 from sim.errors import DsimError
 from sim.experiment import Results
 from sim.numbers import write
+from sim.observed.run import Run
 from sim.observed.windows import windows_of
 from sim.report import style
 from sim.report.faults import episodes

@@ -14,9 +14,9 @@ import numpy as np
 from matplotlib.axes import Axes
 
 from sim.compiled.histogram import bin_edges
-from sim.engine.run import Scope
 from sim.experiment import Results
 from sim.numbers import write
+from sim.observed.run import Scope
 from sim.report import style
 from sim.report.groups import chosen_sources, groups_of
 

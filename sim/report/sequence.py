@@ -17,9 +17,9 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch, Rectangle
 
 from sim.engine.daemons import Answer
-from sim.engine.journal import TRUTH
 from sim.engine.mail import Letter
 from sim.errors import DsimError
+from sim.observed.journal import TRUTH
 from sim.protocols.raft.messages import FromLeader, VoteRequest
 from sim.report import style
 

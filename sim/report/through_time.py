@@ -14,13 +14,13 @@ from matplotlib.axes import Axes
 from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator, NullLocator
 
-from sim.engine.run import Run
 from sim.experiment import Results
 from sim.measures import MEASURES
 from sim.measures.instance_hours import lives
 from sim.names import cause_of
 from sim.numbers import declared_time, in_percent, write
 from sim.observed.control import merged
+from sim.observed.run import Run
 from sim.observed.windows import windows_of
 from sim.report import style
 from sim.report.faults import Episode, at_random, episodes

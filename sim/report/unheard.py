@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from sim.engine.run import CALLS, Run
 from sim.experiment import Results
 from sim.numbers import measured
+from sim.observed.run import CALLS, Run
 from sim.statistics import Shares
 
 FINISHED = ("ok", "error")

@@ -8,12 +8,12 @@ from dataclasses import dataclass, replace
 import numpy as np
 from matplotlib.axes import Axes
 
-from sim.engine.run import Run
 from sim.experiment import Results
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import DOWN_BELOW, course
 from sim.observed.control import Span, merged
 from sim.observed.outline import FaultOutline, Outline
+from sim.observed.run import Run
 from sim.observed.windows import windows_of
 from sim.report import style
 from sim.report.groups import chosen_sources

@@ -9,12 +9,12 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.lines import Line2D
 
-from sim.engine.journal import Line
 from sim.errors import DsimError
 from sim.experiment import Results
 from sim.experiment.coordination import outages
 from sim.experiment.registry import journal_of, journals_of, tells_clients
 from sim.observed.control import IN, OUT, Fate, Journal, Span, common, outside
+from sim.observed.journal import Line
 from sim.report import style
 from sim.report.lanes import TRUTHS, UNWRITABLE, draw_spans, open_lanes, truths_seen
 

@@ -15,9 +15,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from sim.engine.traces import Traced
 from sim.model import Model
 from sim.names import Endpoint
+from sim.observed.traces import Traced
 from sim.stores import Store
 from sim.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER
 

@@ -10,7 +10,7 @@ import pytest
 
 from sim.balancing.stale_least_loaded import StaleLeastLoaded
 from sim.engine import simulate
-from sim.engine.run import Run
+from sim.observed.run import Run
 from sim.scenario import load_text
 
 

@@ -26,8 +26,8 @@ import pyarrow.parquet as pq
 from sim.balancing import POLICIES
 from sim.engine import Simulation
 from sim.engine.clock import SLICE_EVENTS
-from sim.engine.run import Run
 from sim.model import Model
+from sim.observed.run import Run
 from sim.scenario import Scenario, load
 from tests.reference.generate import random_model
 from tests.swarm.swarm import usual_balance

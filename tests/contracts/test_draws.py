@@ -16,7 +16,7 @@ import pandas as pd
 import pytest
 
 from sim.engine import simulate
-from sim.engine.run import Run
+from sim.observed.run import Run
 from sim.scenario.loader import load_text
 
 BASE = """

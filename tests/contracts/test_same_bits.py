@@ -12,8 +12,9 @@ import pytest
 from sim.compiled.jit import INTERPRETED
 from sim.distributions import DISTRIBUTIONS
 from sim.engine import Simulation
-from sim.engine.traces import Tracer, Tracing
+from sim.engine.tracer import Tracer
 from sim.experiment import run_scenario
+from sim.observed.traces import Tracing
 from sim.steps import KINDS
 from sim.steps.guard import Guard
 from sim.steps.leads import Leads

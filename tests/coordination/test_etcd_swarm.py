@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 import pytest
 
 from sim.engine import Simulation
-from sim.engine.run import Run
+from sim.observed.run import Run
 from sim.registries.etcd.locks import EtcdAttempt
 from sim.registries.etcd.state import Lessor
 from sim.scenario import load_text

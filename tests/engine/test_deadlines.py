@@ -12,7 +12,7 @@ import pytest
 
 import sim
 from sim.engine import Simulation
-from sim.engine.run import Run
+from sim.observed.run import Run
 from sim.plugins import load_plugin
 from sim.scenario import load_text
 

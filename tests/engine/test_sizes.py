@@ -13,10 +13,10 @@ from sim.compiled.histogram import BINS
 from sim.engine import simulate
 from sim.engine.histograms import new_bins
 from sim.engine.lower import lower
-from sim.engine.series import Block, Series
 from sim.errors import DsimError, ScenarioErrors
 from sim.kernel.tables import CAPACITY
 from sim.model import Instance
+from sim.observed.series import Block, Series
 from sim.scenario import Scenario, document, load_text, topologies
 from sim.scenario.network import MOST_SITES
 

@@ -12,8 +12,8 @@ import pandas as pd
 import pytest
 
 from sim.engine import Run, simulate
-from sim.engine.traces import Traced, Tracing, in_sample
 from sim.kernel.traces import NOTED
+from sim.observed.traces import Traced, Tracing, in_sample
 from sim.scenario import load_text
 from tests.contracts.fingerprint import columns_of, everything
 

@@ -11,8 +11,6 @@ import pandas as pd
 
 from sim.claims import Claim, Expectation
 from sim.compiled.histogram import bin_edges
-from sim.engine.run import Counts, Gauge, Latency, Run, Scope, ScopeKind
-from sim.engine.series import series_of
 from sim.errors import DsimError
 from sim.model import (
     Balance,
@@ -29,6 +27,8 @@ from sim.model import (
     Target,
 )
 from sim.observed.outline import Outline, outline
+from sim.observed.run import Counts, Gauge, Latency, Run, Scope, ScopeKind
+from sim.observed.series import series_of
 from sim.scenario.resolved import plain
 from sim.traffic import Poisson
 

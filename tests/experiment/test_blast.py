@@ -10,11 +10,11 @@ import pandas as pd
 import pytest
 
 from sim.engine import Run
-from sim.engine.series import series_of
 from sim.errors import DsimError
 from sim.experiment import Results, run_scenario
 from sim.experiment.blast import blasts, impacts
 from sim.observed.outline import FaultOutline
+from sim.observed.series import series_of
 from sim.scenario import load_text
 from tests.experiment import fakes
 

@@ -7,10 +7,10 @@ import pytest
 
 import sim
 from sim.engine import simulate
-from sim.engine.series import Series
 from sim.experiment.live import follow
 from sim.experiment.pool import Cancelled
 from sim.model import Model
+from sim.observed.series import Series
 from tests.contracts.fingerprint import fingerprint
 
 OVERLOADED = """

@@ -13,9 +13,9 @@ import pytest
 
 import sim
 from sim.engine import Run
-from sim.engine.series import Series, series_of
 from sim.experiment import Progress
 from sim.experiment.warmup import NO_STEADY_STATE, WINDOWS, Warmup, find_warmup
+from sim.observed.series import Series, series_of
 from sim.scenario import Scenario
 from sim.scenario.loader import load_text
 from sim.statistics import Estimate

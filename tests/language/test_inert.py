@@ -22,12 +22,12 @@ import pytest
 from sim import balancing, distributions, traffic
 from sim.distributions import Parameter
 from sim.engine import Simulation
-from sim.engine.run import Run
 from sim.experiment import run_scenario
 from sim.filters import FILTERS
 from sim.forms import Form
 from sim.limits import LIMITS
 from sim.model import Model
+from sim.observed.run import Run
 from sim.parameters import Settings
 from sim.plugins import load_plugin
 from sim.rollouts import STRATEGIES

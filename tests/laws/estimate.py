@@ -15,7 +15,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sim.engine import Run
-from sim.engine.run import Gauge, ScopeKind
+from sim.observed.run import Gauge, ScopeKind
 from sim.statistics.quantiles import interpolated_quantile
 
 RELATIVE_TOLERANCE = 0.01

@@ -9,7 +9,7 @@ import pytest
 
 import sim
 from sim.engine import simulate
-from sim.engine.traces import Traced, Tracing
+from sim.observed.traces import Traced, Tracing
 from sim.page.journey import _spans, around, journey, moving, one_in_for
 from sim.page.structure import system
 from sim.page.way import Way

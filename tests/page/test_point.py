@@ -9,7 +9,7 @@ from statistics import fmean
 
 import pytest
 
-from sim.engine.series import Block, Series
+from sim.observed.series import Block, Series
 from sim.page.course import cells, course
 from sim.page.incidents import Outages
 from sim.page.point import Seen, growing, point

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from sim.engine import simulate
-from sim.engine.run import Run
 from sim.model import Model
+from sim.observed.run import Run
 from sim.page.knobs import MOST, knobs
 from sim.page.probe import probe
 from sim.scenario import Scenario, load_text

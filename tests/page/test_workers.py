@@ -14,11 +14,11 @@ import pytest
 
 import sim
 from sim.engine import simulate
-from sim.engine.run import Run
-from sim.engine.series import Series
-from sim.engine.traces import Tracing
 from sim.errors import DsimError
 from sim.model import Model
+from sim.observed.run import Run
+from sim.observed.series import Series
+from sim.observed.traces import Tracing
 from sim.page.workers import Workers
 from tests.contracts.fingerprint import fingerprint
 

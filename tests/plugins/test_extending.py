@@ -9,7 +9,7 @@ from typer.testing import CliRunner
 
 from sim.cli import app
 from sim.engine import Simulation
-from sim.engine.run import Run
+from sim.observed.run import Run
 from sim.plugins import load_plugin
 from sim.scenario import load_text
 

@@ -13,7 +13,7 @@ from typer.testing import CliRunner
 
 from sim.cli import app
 from sim.engine import simulate
-from sim.engine.run import Run
+from sim.observed.run import Run
 from sim.scenario import load
 
 FOLDER = Path(__file__).resolve().parents[2] / "scenarios" / "plugins"

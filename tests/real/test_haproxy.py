@@ -16,8 +16,8 @@ import pandas as pd
 import pytest
 
 from sim.engine import Run, simulate
-from sim.engine.run import Latency
 from sim.model import Model
+from sim.observed.run import Latency
 from sim.scenario import load
 
 FOLDER = Path(__file__).parent

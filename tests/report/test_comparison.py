@@ -10,11 +10,11 @@ import pytest
 from rich.console import Console
 
 from sim.answer import not_compared, verdicts
-from sim.engine.journal import Line
 from sim.experiment import Results
 from sim.experiment.origin import Origin
 from sim.grid import Grid, to_html, within
 from sim.measures import MEASURES
+from sim.observed.journal import Line
 from sim.report import print_comparison
 from sim.report.comparison import differences
 from tests.experiment import fakes

@@ -8,9 +8,9 @@ from matplotlib.colors import to_hex
 from matplotlib.patches import Rectangle
 
 from sim.engine.daemons import Answer
-from sim.engine.journal import Line
 from sim.engine.mail import Letter
 from sim.errors import DsimError
+from sim.observed.journal import Line
 from sim.protocols.raft.messages import Heartbeat, VoteReply, VoteRequest
 from sim.report.sequence import ROLES, kind_of, label_of, sequence
 

@@ -10,8 +10,8 @@ import pandas as pd
 import pytest
 from matplotlib.colors import to_hex
 
-from sim.engine.series import series_of
 from sim.experiment import Results
+from sim.observed.series import series_of
 from sim.report import style
 from sim.report.groups import groups_of
 from sim.report.through_time import POINTS, Course, _together, course_of, time_series

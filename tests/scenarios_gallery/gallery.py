@@ -8,8 +8,8 @@ from pathlib import Path
 import numpy as np
 
 import sim
-from sim.engine.run import Run
 from sim.experiment import Results
+from sim.observed.run import Run
 from sim.statistics import Estimate, mean_estimate
 
 FOLDER = Path(__file__).parents[2] / "scenarios"

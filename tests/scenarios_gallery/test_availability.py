@@ -10,10 +10,10 @@ import pytest
 from scipy import stats
 
 import sim
-from sim.engine.run import Run
 from sim.experiment.state_runs import WeightedStates
 from sim.experiment.states import States
 from sim.observed.outline import FaultOutline
+from sim.observed.run import Run
 from sim.statistics import Estimate, mean_estimate
 from tests.scenarios_gallery.gallery import FOLDER, available, results
 

@@ -7,8 +7,8 @@ from math import comb
 import numpy as np
 import pytest
 
-from sim.engine.run import Run
 from sim.experiment import Results
+from sim.observed.run import Run
 from tests.scenarios_gallery.gallery import latency_s, results
 
 SIZES = {"one": 1, "three": 3, "five": 5, "seven": 7}

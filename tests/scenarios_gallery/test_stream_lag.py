@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from sim.engine.run import Run
+from sim.observed.run import Run
 from tests.scenarios_gallery.gallery import results
 
 USUAL, BURST, BURST_S, START_S = 200.0, 500.0, 30.0, 30.0

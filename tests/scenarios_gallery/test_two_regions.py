@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sim.engine.run import Run
+from sim.observed.run import Run
 from tests.scenarios_gallery.gallery import available, results
 
 DIES_S, CHECKED_S, TTL_S = 60.0, (32.0, 42.0), 30.0

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sim.engine import simulate
-from sim.engine.run import Run
+from sim.observed.run import Run
 from sim.scenario import load_text
 
 SHOP = """

@@ -12,8 +12,8 @@ import pandas as pd
 
 from sim.compiled.histogram import bin_edges
 from sim.engine import Simulation
-from sim.engine.run import Counts, Run, Scope
 from sim.kernel.codes import FLYING
+from sim.observed.run import Counts, Run, Scope
 from tests.swarm.snapshot import ROUNDING, Snapshot
 
 CLIENT_KINDS = ("source", "request", "call")

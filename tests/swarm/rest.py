@@ -19,8 +19,8 @@ from typing import Any
 import numpy as np
 
 from sim.engine import Simulation, calm
-from sim.engine.run import Run
 from sim.model import Model
+from sim.observed.run import Run
 from sim.scenario import load_text
 from tests.swarm.registries import KINDS as REGISTRIES
 

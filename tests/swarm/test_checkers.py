@@ -14,10 +14,10 @@ from typing import Any
 import pytest
 
 from sim.engine import Simulation
-from sim.engine.run import Run
 from sim.kernel import codes
 from sim.kernel.events import KIND_MASK
 from sim.kernel.tables import CAPACITY
+from sim.observed.run import Run
 from tests.contracts.fingerprint import everything
 from tests.swarm.conservation import Accounts, accounts_of, unbalanced
 from tests.swarm.crashes import CrashWitness

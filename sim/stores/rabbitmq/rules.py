@@ -21,7 +21,6 @@ from typing import Any
 import numpy as np
 
 from sim.compiled.jit import Unit
-from sim.engine.devices import store
 from sim.kernel import codes
 from sim.kernel.calls import start_call
 from sim.kernel.codes import NONE
@@ -77,6 +76,8 @@ class QuorumQueues(Broker):
         return [(count / everybody, most if how.failed == "requeue" else 1) for count, how in consumers]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> None:
+        from sim.engine.devices import store  # reading a scenario needs no engine
+
         node = np.zeros(1, NODE)
         node["instance"], node["up"], node["key"] = S.broker[row].instance, 1, key
         node["writing"] = node["pending_head"] = node["pending_tail"] = NONE

@@ -8,16 +8,12 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.compiled.addresses import address_in_python, forget
 from sim.compiled.draws import GOLDEN, MASK
-from sim.compiled.jit import KERNEL
 from sim.kernel import traces
 from sim.kernel.codes import CANCELLED, LOST, NONE, OK, OUTCOMES, REFUSED, SHED
 
 if TYPE_CHECKING:
     import pandas as pd
-
-    from sim.engine.lowered import Lowered
 
 OUTCOME = np.array([*OUTCOMES, ""], dtype=object)
 """Names by code; of -1, which is none yet, nothing."""
@@ -38,38 +34,6 @@ def in_sample(index: np.ndarray, one_in: int) -> np.ndarray:
     """Which requests, by their numbers, are chosen by `one_in`. A smaller sample is a part of a larger one."""
     chosen: np.ndarray = index.astype(np.uint64) * GOLDEN <= MASK // one_in
     return chosen
-
-
-class Tracer:
-    """Tells the kernel what to note, and collects the notes."""
-
-    def __init__(self, tables: Lowered, tracing: Tracing) -> None:
-        self.tables, self.tracing = tables, tracing
-        self._notes: list[np.ndarray] = []
-        self._trace = np.zeros(1, traces.TRACE)[0]
-        self._trace["from_s"], self._trace["to_s"] = tracing.from_s, tracing.to_s
-        self._trace["most"] = MASK // tracing.one_in
-        tables.state["tracing"] = address_in_python(self._trace)
-        tables.state["tracer"] = KERNEL.address(traces.take_note)
-
-    def drain(self) -> None:
-        self._notes.append(self._trace["moment"][: int(self._trace["length"])].copy())
-        self._trace["length"] = 0
-
-    def finish(self, end_s: float, faults: list[tuple[str, float, float]]) -> Traced:
-        self.drain()
-        forget(self._trace)
-        tables = self.tables
-        return Traced(
-            self.tracing,
-            end_s,
-            np.concatenate(self._notes),
-            list(tables.instance_row),
-            [tables.model.sources[number].name for _, number in tables.crowds],
-            [f"{edge.service}.{edge.endpoint}" for edge in tables.edges],
-            np.array([edge.slo_s for edge in tables.edges]),
-            faults,
-        )
 
 
 @dataclass

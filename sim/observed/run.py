@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING, Literal
 import numpy as np
 
 from sim.compiled.histogram import BINS, quantile
-from sim.engine.journal import Line
-from sim.engine.series import Series
 from sim.names import Call
+from sim.observed.journal import Line
+from sim.observed.series import Series
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim.engine.traces import Traced
+    from sim.observed.traces import Traced
 
 ScopeKind = Literal[
     "source",
