@@ -71,28 +71,19 @@ class Tcp(Settings):
         "nginx@1.24": {"max_idle": 0, "idle_timeout_s": 60.0, "connect_timeout_s": 60.0},
     }
 
-    streams: int | None = setting(
-        "integer",
-        "requests that a connection carries at once (1: HTTP/1.1; more: HTTP/2; none: no limit)",
-        1,
-        at_least=1,
-        words=NEVER,
+    streams: int | None = setting("integer", "requests at once on one connection", 1, at_least=1, words=NEVER)
+    max_connections: int | None = setting(
+        "integer", "from one client instance to one server", None, at_least=1, example="10", left_out="unlimited"
     )
-    max_connections: int | None = setting("integer", "connections to one server", None, at_least=1, example="10")
     max_idle: int | None = setting(
-        "integer", "connections that are kept without a request", None, at_least=0, example="2"
+        "integer", "open connections kept without a request", None, at_least=0, example="2", left_out="unlimited"
     )
-    idle_timeout_s: float = setting("duration", "for how long they are", 90.0, above=0)
+    idle_timeout_s: float = setting("duration", "how long they are kept", 90.0, above=0)
     connect_timeout_s: float | None = setting(
-        "duration",
-        "how long a dial may take; none: until its retries are used up",
-        None,
-        above=0,
-        words=NEVER,
-        example="1s",
+        "duration", "how long a dial may take", None, above=0, words=NEVER, example="1s"
     )
-    tls: bool = setting("flag", "dial with a TLS handshake", False)
-    segment_bytes: float = setting("size", "how much one segment carries", 1460.0, **SIZE)
+    tls: bool = setting("flag", "one more round trip to dial (TLS 1.3)", False)
+    segment_bytes: float = setting("size", "bytes of a message in one packet", 1460.0, **SIZE)
     initial_window: int = setting("integer", "segments that may be on their way at first", 10, at_least=1)
     receive_window_bytes: float = setting("size", "most bytes that may be on their way", 6291456.0, **SIZE)
     rto_min_s: float = setting("duration", "least wait before a segment is sent again", 0.2, above=0)
@@ -144,22 +135,18 @@ class HealthCheck(Settings):
     system: str
     interval_s: float = setting("duration", "from the end of one probe to the next", 2.0, above=0)
     fast_interval_s: float = setting(
-        "duration",
-        "the same while a change is being counted; as interval where left out",
-        None,
-        above=0,
-        example="500ms",
+        "duration", "the same while a change is being counted", None, above=0, example="500ms", left_out="`interval`"
     )
     down_interval_s: float = setting(
-        "duration", "the same while the server is out; as interval where left out", None, above=0, example="5s"
+        "duration", "while the server is out", None, above=0, example="5s", left_out="`interval`"
     )
     timeout_s: float = setting(
-        "duration", "how long a probe may take; as interval where left out", None, above=0, example="1s"
+        "duration", "how long a probe may take", None, above=0, example="1s", left_out="`interval`"
     )
     fall: int = setting("integer", "failures in a row that take a server out", 3, at_least=1)
     rise: int = setting("integer", "successes in a row that bring it back", 2, at_least=1)
     endpoint: str | None = setting(
-        "name", "what a probe asks for; a connection is enough where left out", None, example="health"
+        "name", "the endpoint to call; without it, a probe only opens a connection", None, example="health"
     )
 
     def __post_init__(self) -> None:

@@ -112,14 +112,16 @@ class Retry(Settings):
     `another` than the one that has just failed, or to an `untried` one, if there is one; or to each only `once`, and
     then it fails. `usual` is what the balancer's own system does."""
 
-    attempts: int = needed("integer", "how many, the first included", at_least=2, at_most=1000, example="3")
+    attempts: int = needed("integer", "all attempts, the first included", at_least=2, at_most=1000, example="3")
     initial_s: float = setting("duration", "before the second attempt", 0.025, above=0, example="10ms")
     factor: float = setting("number", "how much longer each wait is than the one before", 2.0, at_least=1)
     max_s: float = setting("duration", "the longest wait", 1.0, above=0)
     jitter: str | float = setting(
         "percentage", "how waits are drawn", "full", at_least=0.0, at_most=1.0, words=words(*JITTERS, "decorrelated")
     )
-    on: tuple[Failure, ...] = setting("failures", "after which another follows", RETRIED, example="[timeout, refused]")
+    on: tuple[Failure, ...] = setting(
+        "failures", "failures after which another attempt follows", RETRIED, example="[timeout, refused]"
+    )
     server: str = choice("which server a retry may go to", "usual", "any", "another", "untried", "once")
 
     @property

@@ -231,7 +231,8 @@ def _parameters(parameters: Mapping[str, Parameter], one_of: Sequence[str] = ())
     for name, parameter in parameters.items():
         inner = ", ".join(f"{key} ({rule.meaning})" for key, rule in parameter.item.items())
         has_default = parameter.default is not None and (parameter.default or parameter.admits(0.0))
-        default = f"; {written_default(parameter)} if left out" if has_default and name not in one_of else ""
+        usual = parameter.left_out or (written_default(parameter) if has_default and name not in one_of else "")
+        default = f"; {usual} if left out" if usual else ""
         found[name] = parameter.meaning + (f": {inner}" if inner else "") + default
     return found
 

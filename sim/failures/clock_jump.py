@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 class ClockJump(Fault):
     """A node's wall clock is `by_s` ahead of what it was (below 0: behind); several add up."""
 
-    by_s: float = needed("offset", "so far ahead, or below 0 back")
+    by_s: float = needed("offset", "how far ahead")
 
     @property
     def condition(self) -> str:

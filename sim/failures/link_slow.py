@@ -21,13 +21,13 @@ from sim.parameters import setting
 from sim.words import listed
 
 
-@fault("link_slow", LinksForm, "it is slow", "{between: [a, b]}")
+@fault("link_slow", LinksForm, "it is slower", "{between: [a, b]}")
 @dataclass(frozen=True, slots=True)
 class LinkSlow(LinkFault):
     """Latency times `latency_factor` (at least 1), bandwidth times `bandwidth_factor` (in (0, 1])."""
 
-    latency_factor: float = setting("number", "a factor on its latency", 1.0, above=1.0, example="10")
-    bandwidth_factor: float = setting("number", "one on its bandwidth", 1.0, above=0.0, below=1.0, example="0.1")
+    latency_factor: float = setting("number", "times its latency", 1.0, above=1.0, example="10")
+    bandwidth_factor: float = setting("number", "times its bandwidth", 1.0, above=0.0, below=1.0, example="0.1")
 
     some_of = ("latency_factor", "bandwidth_factor")
 

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 class MemoryPressure(Fault):
     """`size_bytes` are taken from a node's memory, or held by an instance beside what it needs; several add up."""
 
-    size_bytes: float = needed("size", "so much of it", key="bytes", example="2GB", **SIZE)
+    size_bytes: float = needed("size", "how much", key="bytes", example="2GB", **SIZE)
 
     @property
     def condition(self) -> str:

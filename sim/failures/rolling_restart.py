@@ -27,7 +27,7 @@ class RollingRestartForm(FaultForm):
     example = "{at: 40s, rolling_restart: api, every: 30s, for: 5s}"
 
     rolling_restart: Identifier = require("its instances restart one after the other", "api")
-    every: Duration = require("so long from one to the next", "30s")
+    every: Duration = require("time from one to the next", "30s")
     graceful: Flag = declare("each instance is told to stop first", "true", False)
 
     def strikes(self, cause: str, system: System) -> list[Strike]:

@@ -15,7 +15,7 @@ from sim.parameters import needed
 class Slowness(Fault):
     """Something of a node runs at `factor` times its speed, in (0, 1); factors of faults that overlap multiply."""
 
-    factor: float = needed("number", "it runs at this fraction of its speed", above=0.0, below=1.0, example="0.2")
+    factor: float = needed("number", "the fraction of its speed that is left", above=0.0, below=1.0, example="0.2")
 
 
 SlownessForm = form_with(fields_of(Slowness), "SlownessForm", NodesForm, {"__module__": __name__})

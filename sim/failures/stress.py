@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 class Stress(Fault):
     """Somebody else on a node wants `cores` all the time; those of several such faults add up."""
 
-    cores: float = needed("cores", "it wants so many cores", above=0.0, example="2")
+    cores: float = needed("cores", "how many cores it wants", above=0.0, example="2")
 
     @property
     def condition(self) -> str:

@@ -342,7 +342,10 @@ READERS["buckets"] = Reader(
     lambda rule: {"type": "object", "additionalProperties": {"type": "number", "minimum": 0}, "minProperties": 2},
 )
 READERS["distribution"] = Reader(
-    DISTRIBUTION.example, _read_distribution, lambda rule: part("Distribution", lambda: _schema(DISTRIBUTION))
+    DISTRIBUTION.example,
+    _read_distribution,
+    lambda rule: part("Distribution", lambda: _schema(DISTRIBUTION)),
+    lambda law: format_duration(law.mean()) + ("" if law.variance() == 0.0 else " on average"),
 )
 DistributionField = Annotated[Distribution, *field_of(Parameter("distribution"))]
 PositiveDistribution = Annotated[Distribution, *field_of(Parameter("distribution", above=0.0))]

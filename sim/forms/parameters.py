@@ -28,7 +28,18 @@ from sim.forms.spellings import is_none, is_noting, note
 from sim.model import CONNECT_TIMEOUT, RETRIED
 from sim.parameters import Settings, plain_limit, words
 from sim.readings import tidy, times
-from sim.units import CORES, COUNT, DURATIONS, MEASURES, NUMBER, PREFIXES, QuestionError, UnitError, parse_count
+from sim.units import (
+    CORES,
+    COUNT,
+    DURATIONS,
+    MEASURES,
+    NUMBER,
+    PREFIXES,
+    QuestionError,
+    UnitError,
+    format_size,
+    parse_count,
+)
 from sim.words import listed
 
 _LETTER = "A-Za-z_À-ÖØ-öø-\u1fff\u3040-\ud7ff"
@@ -232,6 +243,10 @@ def _measured(kind: str, most: float = math.inf) -> Reader:
     return Reader(measure.example, read, schema, measure.show)
 
 
+def _size(size_bytes: float) -> str:
+    return f"{size_bytes / 2**20:g}MiB" if size_bytes and size_bytes % 2**20 == 0 else format_size(size_bytes)
+
+
 def _offset(rule: Parameter, value: Any, folder: Path | None) -> float:
     offset_s: float = read_value(_OFFSET, value)
     if offset_s == 0.0:
@@ -433,6 +448,7 @@ READERS: dict[str, Reader] = {
     **{kind: _measured(kind) for kind in MEASURES},
     "duration": _measured("duration", LONGEST_TIME_S)._replace(example="1s"),
     "quantity": _measured("duration", LONGEST_TIME_S)._replace(example="8ms"),
+    "size": _measured("size")._replace(show=_size),
     "offset": Reader("-500ms", _offset, lambda _: value_schema(_OFFSET)),
     "ratio": Reader("0.3", _number, _ratio_schema, "{:g}".format),
     "number": Reader("1.5", _number, lambda rule: _number_schema(rule, LARGEST_NUMBER), "{:g}".format),

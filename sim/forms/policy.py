@@ -275,7 +275,7 @@ class CallPolicyForm(create_model("StagesForm", __base__=Form, **{stage: _field(
     )
     mirror: MirrorField = declare("copies of calls go to another endpoint too", "{to: next_api, share: 10%}")
     balance_by: Annotated[str | None, *choice_field("request", "connection")] = declare(
-        "whether a server is picked for each `request`, or for each `connection`", "connection", left_out="`request`"
+        "a server is picked for each `request`, or each `connection`", "connection", left_out="`request`"
     )
     timeout: TimeoutField = declare("of one attempt", "250ms")
     deadline: TimeoutField = declare("of the call with all its attempts, and of all calls made for it", "1s")

@@ -217,8 +217,8 @@ class ServiceForm(Form):
     consume: dict[Reference, Annotated[Consume, *settings_field(Consume)]] = declare(
         "queues whose messages it handles", "{jobs.mail: {prefetch: 20}}", {}
     )
-    request: Size | None = declare("the size of a request", "2kB", left_out="`1kB`")
-    response: Size | None = declare("the size of an answer", "10kB", left_out="`1kB`")
+    request: Size | None = declare("size of requests", "2kB", left_out="`1kB`")
+    response: Size | None = declare("size of answers", "10kB", left_out="`1kB`")
     memory: Annotated[Memory | None, *settings_field(Memory)] = declare(
         "what an instance uses and may use", "{per_request: 2MB}"
     )

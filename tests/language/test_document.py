@@ -13,6 +13,7 @@ from sim.forms import STEP_FORMS, Form
 from sim.scenario import load_text
 from sim.scenario.document import ScenarioForm
 from sim.traffic import ARRIVALS
+from tests.language import tables
 
 TEXT = (Path(__file__).parents[2] / "docs" / "language.md").read_text()
 REST = {
@@ -55,3 +56,15 @@ def test_keys_called_unsupported_are_refused_so() -> None:
     for key in ("sweep",):
         assert f"`{key}`" in told
         assert key in ScenarioForm.later
+
+
+def test_the_tables_are_those_of_the_declarations() -> None:
+    assert tables.rewritten(TEXT) == TEXT, "write them anew: python -m tests.language.tables"
+
+
+def test_a_key_that_the_page_lacks_gets_its_row() -> None:
+    page = "| key<!-- keys: ChannelForm MirrorForm --> | default | meaning |\n| --- | --- | --- |\n"
+    assert tables.rewritten(f"{page}| `share`, `buffer` | 7 | stale. The page's own |\n") == (
+        f"{page}| `share`, `buffer` | `100%`, 0 | of the calls; how much work fits into it. The page's own |\n"
+        "| `to` | required | the endpoint that gets the copies |\n"
+    )

@@ -54,7 +54,7 @@ class Consul(Registry):
     uses_disk = True
     probed_as = "check of "
 
-    servers: int = setting("integer", "how many servers there are", 3, at_least=1, at_most=MOST_SERVERS)
+    servers: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MOST_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     check: bool = setting("flag", "agents check the instances on their nodes", True)
     interval_s: float = setting("duration", "from the end of one check to the next", 10.0, above=0)

@@ -37,12 +37,12 @@ class Dns(Registry):
     }
     looks_up_names = True
 
-    members: int = setting("integer", "how many servers there are", 1, at_least=1, at_most=MOST_SERVERS)
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
+    members: int = setting("integer", "authoritative servers", 1, at_least=1, at_most=MOST_SERVERS)
+    nodes: tuple[str, ...] | None = setting("names", "where they and a shared resolver run", None)
     ttl_s: float = setting("duration", "time to live of a record", 60.0, above=0)
     negative_ttl_s: float = setting("duration", "time to live of an empty answer (RFC 2308)", 60.0, at_least=0)
     minimum_ttl_s: float = setting("duration", "resolvers keep every answer for at least this time", 0.0, at_least=0)
-    cache: Literal["node", "shared"] = choice("a resolver on each node, or one shared by all", "node", "shared")
+    cache: Literal["node", "shared"] = choice("a resolver on each `node`, or one `shared` by all", "node", "shared")
     keep_s: float | None = setting(
         "duration",
         "how long clients keep an answer",

@@ -52,12 +52,12 @@ class Etcd(Registry):
     has_leader = True
     uses_disk = True
 
-    members: int = setting("integer", "members of the cluster", 3, at_least=1, at_most=MOST_SERVERS)
+    members: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MOST_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
-    lease_s: float = setting("duration", "time to live that registrations ask for", 10.0, above=0)
-    heartbeat_s: float = setting("duration", "from one heartbeat of the leader to the next", 0.1, above=0)
+    lease_s: float = setting("duration", "time to live of an instance's key", 10.0, above=0)
+    heartbeat_s: float = setting("duration", "the leader's period", 0.1, above=0)
     election_s: float = setting("duration", "silence after which members start an election", 1.0, above=0)
-    pre_vote: bool = setting("flag", "members ask whether they could win before they start an election", True)
+    pre_vote: bool = setting("flag", "a member first asks whether it could win", True)
     reads: Literal["linearizable", "serializable"] = choice("how clients read", "linearizable", "serializable")
     keep_alive_s: float | None = setting(
         "duration", "silence after which clients ping a connection", None, above=0, words=NEVER, example="2s"

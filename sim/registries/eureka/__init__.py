@@ -38,10 +38,10 @@ class Eureka(Registry):
     versions: ClassVar = {"1.10": {}, "spring-4.1": SPRING}
     reads_wall_clocks = True
 
-    servers: int = setting("integer", "how many servers there are", 3, at_least=1, at_most=MOST_SERVERS)
+    servers: int = setting("integer", "equal servers that inform each other", 3, at_least=1, at_most=MOST_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     renew_s: float = setting("duration", "how often an instance renews its lease", 30.0, above=0)
-    lease_s: float = setting("duration", "how long a lease lasts without a renewal", 90.0, above=0)
+    lease_s: float = setting("duration", "how long a renewal is said to hold", 90.0, above=0)
     fetch_s: float = setting("duration", "how often clients fetch the registry", 30.0, above=0)
     register_after_s: float = setting("duration", "from an instance's start to its registration", 40.0, at_least=0)
     balancer_refresh_s: float = setting("duration", "how often a client's balancer copies the list", 30.0, above=0)
@@ -55,7 +55,9 @@ class Eureka(Registry):
     )
     threshold_update_s: float = setting("duration", "how often they update what they expect", 900.0, above=0)
     expected_renewal_s: float = setting("duration", "how often they expect each instance to renew", 30.0, above=0)
-    wait_when_empty_s: float = setting("duration", "how long a server that started alone is silent", 300.0, at_least=0)
+    wait_when_empty_s: float = setting(
+        "duration", "how long a server that started alone answers no fetch", 300.0, at_least=0
+    )
     open_for: int = 0
     """How many clients a server that starts alone and empty expects."""
 

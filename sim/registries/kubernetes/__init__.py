@@ -48,7 +48,7 @@ class Kubernetes(Registry):
     uses_disk = True
     probed_as = "readiness of "
 
-    servers: int = setting("integer", "how many API servers there are", 3, at_least=1, at_most=MOST_SERVERS)
+    servers: int = setting("integer", "API servers", 3, at_least=1, at_most=MOST_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
     period_s: float = setting("duration", "from one readiness probe to the next", 10.0, above=0)
     timeout_s: float = setting("duration", "how long a probe waits for an answer", 1.0, above=0)
@@ -57,11 +57,11 @@ class Kubernetes(Registry):
     relist_s: float | None = setting(
         "duration", "how often kubelets check that containers are alive", 1.0, above=0, words=NEVER
     )
-    status_sync_s: float = setting("duration", "how often kubelets report all that has changed", 10.0, above=0)
+    status_sync_s: float = setting("duration", "how often a kubelet repeats a report that failed", 10.0, above=0)
     lease_s: float = setting("duration", "how often a node renews its lease", 10.0, above=0)
     monitor_s: float = setting("duration", "how often the controller checks the nodes' leases", 5.0, above=0)
     grace_s: float = setting("duration", "how long a node without renewal counts as ready", 50.0, above=0)
-    endpoint_batch_s: float = setting("duration", "how long changes of a list are collected", 0.0, at_least=0)
+    endpoint_batch_s: float = setting("duration", "how long changes of endpoints are collected", 0.0, at_least=0)
     proxy_sync_s: float = setting(
         "duration", "least time from one change of a proxy's rules to the next", 1.0, at_least=0
     )

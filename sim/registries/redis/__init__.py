@@ -39,8 +39,8 @@ class Redis(Registry):
 
     servers: int = setting("integer", "the primary and its replicas", 3, at_least=1, at_most=MOST_SERVERS)
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
-    sentinels: int = setting("integer", "how many sentinels there are", 3, at_least=1, at_most=MOST_SERVERS)
-    sentinel_nodes: tuple[str, ...] | None = setting("names", "groups of nodes that those run on", None)
+    sentinels: int = setting("integer", "the sentinels that watch them", 3, at_least=1, at_most=MOST_SERVERS)
+    sentinel_nodes: tuple[str, ...] | None = setting("names", "where these run", None, left_out="`nodes`")
     quorum: int = setting("integer", "sentinels that must agree that the primary is down", 2, at_least=1)
     down_after_s: float = setting("duration", "silence after which a sentinel considers it down", 30.0, above=0)
     failover_timeout_s: float = setting("duration", "how long a failover may take", 180.0, above=0)

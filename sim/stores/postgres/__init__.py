@@ -66,22 +66,24 @@ class Postgres(Store):
     keeps = "rows"
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that its servers run on", None)
-    replicas: int = setting("integer", "how many follow the primary", 1, at_least=0, at_most=MOST_SERVERS - 1)
+    replicas: int = setting("integer", "servers that follow the primary", 1, at_least=0, at_most=MOST_SERVERS - 1)
     synchronous: Literal["off", "remote_write", "on", "remote_apply"] = choice(
         "what commits wait for at replicas", "off", "remote_write", "on", "remote_apply"
     )
     quorum: int = setting("integer", "replicas that must confirm a commit", 1, at_least=1, needs="synchronous")
     strict: bool = setting("flag", "commits wait even when all replicas are gone", False, needs="synchronous")
     wait_for_disk: bool = setting("flag", "commits wait for the primary's disk", True)
-    read_cpu: Distribution = setting("distribution", "work of a read", Constant(50e-6), example="50us")
-    write_cpu: Distribution = setting("distribution", "work of a write", Constant(100e-6), example="100us")
+    read_cpu: Distribution = setting("distribution", "CPU work of a read", Constant(50e-6), example="50us")
+    write_cpu: Distribution = setting("distribution", "CPU work of a write", Constant(100e-6), example="100us")
     wal_bytes: float = setting("size", "what a write adds to the log", 1000.0, **SIZE)
     max_connections: int = setting("integer", "requests that a server works on at once", 100, at_least=1)
     ttl_s: float = setting("duration", "how long the primary's lock lasts", 30.0, above=0)
     loop_wait_s: float = setting("duration", "how often Patroni looks, and renews the lock", 10.0, above=0)
     retry_timeout_s: float = setting("duration", "how long it tries to reach the DCS", 10.0, above=0)
-    maximum_lag_bytes: float = setting("size", "how far behind a new primary may be", float(1 << 20), **SIZE)
-    dcs_nodes: tuple[str, ...] | None = setting("names", "groups of nodes that the DCS runs on", None)
+    maximum_lag_bytes: float = setting(
+        "size", "a replica that is further behind is not promoted", float(1 << 20), **SIZE
+    )
+    dcs_nodes: tuple[str, ...] | None = setting("names", "where the lock is kept (the DCS)", None)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "members", 1 + self.replicas)

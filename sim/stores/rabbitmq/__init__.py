@@ -39,11 +39,11 @@ class Rabbitmq(BrokerStore):
 
     nodes: tuple[str, ...] | None = setting("names", "group of nodes that it runs on", None)
     queues: Mapping[str, MessageQueue] = needed("named", "its queues", of=MessageQueue)
-    cpu_s: float = setting("duration", "CPU time that a message takes it, in all", 0.0001, above=0, example="100us")
+    cpu_s: float = setting("duration", "CPU time that each message takes the broker", 0.0001, above=0, example="100us")
     heartbeat_s: float = setting(
         "duration", "a consumer from which nothing comes is given up after two to three times this", 60.0, above=0
     )
-    reconnect_s: float = setting("duration", "how often consumers that lost it try again", 5.0, above=0)
+    reconnect_s: float = setting("duration", "how often consumers try to reach a broker that is gone", 5.0, above=0)
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
         for name, queue in self.queues.items():

@@ -41,14 +41,15 @@ class Redlock(Store):
     reads_wall_clocks = True
     checks = ("fencing",)
 
-    members: int = setting("integer", "how many servers there are", 5, at_least=1, at_most=MOST_SERVERS)
-    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
+    members: int = setting("integer", "independent servers", 5, at_least=1, at_most=MOST_SERVERS)
+    nodes: tuple[str, ...] | None = setting("names", "where they run", None)
     request_timeout_s: float = setting("duration", "how long clients wait for one server", 0.1, above=0)
     drift: float = setting("percentage", "share of a lease by which clocks may differ", 0.01, at_least=0, at_most=1)
     retry_limit: int | None = setting(
         "integer",
-        "how often clients try again before they give up; 3 where left out, unless the step `lock` has a `wait`",
+        "how often clients try again before they give up",
         None,
+        left_out="3, unless the step has a `wait`",
         at_least=0,
         words={"none": FOR_EVER},
         example="3",
