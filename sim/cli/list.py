@@ -309,7 +309,7 @@ def _print_gallery(found: list[Listed], console: Console) -> None:
     for listed in found:
         table.add_row(listed.scenario, listed.title)
     console.print(table)
-    console.print(f"\nRun one: dsim run {found[0].scenario}. Copy one: dsim new shop --from {found[0].scenario}")
+    console.print(f"Run one: dsim run {found[0].scenario}. Copy one: dsim new shop --from {found[0].scenario}")
 
 
 def _print_files(found: list[Listed], console: Console) -> None:
