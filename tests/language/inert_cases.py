@@ -735,6 +735,7 @@ ARRIVALS: dict[str, tuple[tuple[dict[str, str], dict[str, str]], ...]] = {
     ),
 }
 TABLES = {
+    "large.csv": "at,who,bytes\n0.1,1,1500000\n0.4,1,1500000\n",
     "two.csv": "wait,work,at,then,who,whose,bytes,kilobytes,where,whither\n"
     "5,3,0.1,0.2,1,2,10,1,api.main,db.main\n7,9,0.4,0.6,2,3,20,2,db.main,db.main\n",
     "three.csv": "wait,work,at,then,who,whose,bytes,kilobytes\n"

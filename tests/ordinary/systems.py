@@ -37,6 +37,10 @@ OF_SERVICES: tuple[Tree, ...] = (
     {"cores": 4},
     {"registry": "static"},
 )
+CACHES: tuple[tuple[str, Tree], ...] = (
+    ("redis", {"memory": "1GB", "evict": "allkeys-lru"}),
+    ("memcached", {"memory": "2MiB"}),
+)
 CANARY = {"flagger": {"step": "50%", "interval": "10s", "while": "errors < 1%"}}
 
 SELDOM = 20
@@ -48,6 +52,7 @@ class System:
 
     def __init__(self, seed: int) -> None:
         self.dice = random.Random(f"ordinary {seed}")
+        self.cache = CACHES[seed % len(CACHES)]
         self.zones = ["a", "b", "c"][: self.dice.choice((1, 2, 2, 3))]
         self.regions = self._regions() if len(self.zones) > 1 and self.chance(0.35) else {}
         self.rate = self.pick(SELDOM, 50, 100, 200)
@@ -107,7 +112,8 @@ class System:
             more |= {"ttl": "4s", "loop_wait": "1s", "retry_timeout": "1s"} if self.chance(0.5) else {}
             stores["db"] = {"postgres": {**self.on("data"), **more}}
         if self.chance(0.45):
-            stores["cache"] = {"redis": {**self.on("data"), "memory": "1GB", "evict": "allkeys-lru"}}
+            kind, more = self.cache
+            stores["cache"] = {kind: {**self.on("data"), **more}}
         if self.chance(0.55):
             queues: Tree = {"mail": {}}
             if self.chance(0.4):

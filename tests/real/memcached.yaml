@@ -1,0 +1,10 @@
+scenario: memcached
+title: A memcached server, as it was measured
+run: {duration: 60s, warmup: 0s, window: 10s, replications: 1}
+nodes: {cache: {}, app: {count: 2}}
+stores: {hot: {memcached@1.6: {nodes: cache, memory: 2MiB}}}
+services:
+  app: {nodes: app, steps: [{call: db}], calls: {db: {cache: {shared: {in: hot}}}}}
+  db: {nodes: app, io: 10us, response: 500B}
+traffic:
+  shoppers: {to: app, arrivals: constant(1000/s), key: zipf(100000)}
