@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal
 
+from sim.moved import keep_old_classes
 from sim.parameters import Settings, choice, setting
 
 MOST_PREFETCH = 2000
@@ -39,7 +40,7 @@ class Consumption:
     how: Consume
 
 
-class Broker(ABC):
+class BrokerRules(ABC):
     """What makes a service a broker: its queues, each of which is an endpoint too, and its rules for them.
 
     The kernel has the tables, and follows each request until its messages are done (`sim.kernel.queues`). When a
@@ -63,3 +64,6 @@ class Broker(ABC):
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> None:
         """Give its row of the kernel's brokers its `rules` and its `own` record, and complete the rows of its `queues`
         and their consumers. `key` is that of its random numbers."""
+
+
+keep_old_classes(__name__)

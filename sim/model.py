@@ -28,8 +28,9 @@ from sim.machines import Memory as Memory
 from sim.machines import Start as Start
 from sim.machines import Threads as Threads
 from sim.machines import WarmUp as WarmUp
-from sim.messaging import Broker as Broker
+from sim.messaging import BrokerRules
 from sim.messaging import Consumption as Consumption
+from sim.moved import keep_old_classes
 from sim.parameters import Settings, choice, needed, setting, words
 from sim.traffic import Arrivals, Keys
 
@@ -242,7 +243,7 @@ class Service:
     slowdown: tuple[tuple[int, float], ...] = ()
     """Points of a curve that begins at (0, 1): with so many requests present, work takes so many times as long. It is
     straight between them, and level after the last."""
-    broker: Broker | None = None
+    broker: BrokerRules | None = None
     """Its queues, where it is a broker."""
     consumes: tuple[Consumption, ...] = ()
     version: Service | None = None
@@ -589,3 +590,6 @@ def prefetch_of(services: Iterable[Service], with_spare: bool = False) -> dict[s
                 service.all_instances if with_spare else service.instances
             )
     return found
+
+
+keep_old_classes(__name__)

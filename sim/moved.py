@@ -1,4 +1,4 @@
-"""Modules that have moved since a release are still found by their old names."""
+"""Modules and classes that have moved since a release are still found by their old names."""
 
 from __future__ import annotations
 
@@ -41,6 +41,25 @@ MOVED = {
     "sim.scenario.quick_yaml": "sim.scenario.syntax",
     "sim.scenario.schema_parts": "sim.forms.schemas",
 }
+MOVED_CLASSES = {
+    "sim.messaging.Broker": "sim.stores.rabbitmq.rules.QuorumQueues",
+    "sim.messaging.MessageQueue": "sim.stores.rabbitmq.rules.MessageQueue",
+    "sim.model.Broker": "sim.stores.rabbitmq.rules.QuorumQueues",
+    "sim.model.Commit": "sim.stores.postgres.Commit",
+    "sim.model.StreamedLog": "sim.stores.postgres.StreamedLog",
+}
+
+
+def keep_old_classes(module: str) -> None:
+    """Let a module still offer the classes that have left it."""
+
+    def find(name: str) -> object:
+        home, _, new = MOVED_CLASSES.get(f"{module}.{name}", "").rpartition(".")
+        if not home:
+            raise AttributeError(f"module {module!r} has no attribute {name!r}")
+        return getattr(import_module(home), new)
+
+    vars(sys.modules[module])["__getattr__"] = find
 
 
 class OldNames:

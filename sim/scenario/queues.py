@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from sim.forms import MistakeError, MistakesError
 from sim.forms.policy import DEFAULT_BALANCE
-from sim.messaging import Broker, Consumption
+from sim.messaging import BrokerRules, Consumption
 from sim.model import Balance, CallPolicy, Endpoint, Service
 from sim.scenario.calls import MAIN, Callees
 from sim.scenario.document import ScenarioForm
@@ -66,7 +66,7 @@ def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Serv
     return replace(broker, endpoints=tuple(endpoints))
 
 
-def _delivering(endpoint: Endpoint, consumers: Sequence[tuple[Service, Consumption]], broker: Broker) -> Endpoint:
+def _delivering(endpoint: Endpoint, consumers: Sequence[tuple[Service, Consumption]], broker: BrokerRules) -> Endpoint:
     shares = broker.deliveries(endpoint.name, [(len(service.instances), one.how) for service, one in consumers])
     calls = [Call(service.name, one.endpoint, CONNECTION) for service, one in consumers]
     deliveries = tuple((call, *share) for call, share in zip(calls, shares, strict=True))

@@ -81,7 +81,7 @@ class CacheStore(Store):
 class BrokerStore(Store):
     """Its endpoints are queues: steps `publish` to them, and services `consume` them.
 
-    Each endpoint has the step `Enqueue`, and `serving` gives the service a `sim.messaging.Broker` with its rules.
+    Each endpoint has the step `Enqueue`, and `serving` gives the service a `sim.messaging.BrokerRules` with its rules.
     """
 
     has_queues = True

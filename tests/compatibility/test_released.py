@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from sim.moved import MOVED
+from sim.engine import simulate
+from sim.moved import MOVED, MOVED_CLASSES
 from sim.plugins import load_plugin
 from sim.scenario import load_text
 from tests.compatibility.surface import surface
@@ -15,6 +16,32 @@ from tests.compatibility.surface import surface
 HERE = Path(__file__).parent
 SCENARIOS = [text.partition("\n") for text in (HERE / "scenarios.yaml").read_text().split("\n---\n")]
 NEEDS = " needs "
+BROKER = """
+from dataclasses import dataclass, replace
+from sim.messaging import Broker, MessageQueue
+from sim.model import Endpoint
+from sim.registries import Registry
+from sim.steps.enqueue import Enqueue
+
+@dataclass(frozen=True)
+class Post(Registry):
+    kind, is_registry, is_store, has_queues = "post", False, True, True
+
+    def services(self, scope):
+        return (scope.servers(1, None),)
+
+    def endpoints(self):
+        return (Endpoint("mail", (Enqueue(),)),)
+
+    def serving(self, servers):
+        return replace(super().serving(servers), broker=Broker({"mail": MessageQueue()}))
+"""
+MAILER = """
+run: {duration: 1s, warmup: 0s}
+stores: {jobs: post}
+services: {api: {steps: [{publish: jobs.mail}]}, mailer: {io: 5ms, consume: {jobs.mail: {}}}}
+traffic: {users: {to: api, arrivals: constant(10/s)}}
+"""
 
 
 @pytest.mark.parametrize("text", [text for _, _, text in SCENARIOS], ids=[name[2:] for name, _, _ in SCENARIOS])
@@ -36,6 +63,15 @@ def test_every_public_name_is_still_there() -> None:
 def test_modules_that_moved_are_found_by_their_old_names(old: str) -> None:
     with pytest.warns(DeprecationWarning, match=f"is now {MOVED[old]}"):
         assert import_module(old) is import_module(MOVED[old])
+
+
+def test_a_broker_written_as_the_released_one_runs(tmp_path: Path) -> None:
+    """With the flags of `Registry`, and the classes of RabbitMQ where they were."""
+    (tmp_path / "released_broker.py").write_text(BROKER)
+    load_plugin(tmp_path / "released_broker.py")
+    run = simulate(load_text(MAILER, "mailer.yaml").resolve("baseline"))
+    assert run.scope("queue", "jobs.mail").attempts["deliveries"] == run.scope("source", "users").total.offered > 0
+    assert all(hasattr(import_module(module), name) for module, _, name in (o.rpartition(".") for o in MOVED_CLASSES))
 
 
 def test_plugins() -> None:

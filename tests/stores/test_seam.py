@@ -29,7 +29,7 @@ from sim.kernel.events import wake
 from sim.kernel.hooks import HOOK, state_at
 from sim.kernel.origins import release_origin
 from sim.measures import Measure, register
-from sim.messaging import Broker
+from sim.messaging import BrokerRules
 from sim.model import Endpoint
 from sim.steps.enqueue import Enqueue
 from sim.stores import BrokerStore
@@ -47,7 +47,7 @@ def rules(address, row, key, value, unused, what):
 
 
 @dataclass(frozen=True)
-class Heaps(Broker):
+class Heaps(BrokerRules):
     queues: dict
 
     def last_resorts(self):

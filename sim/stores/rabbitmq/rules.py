@@ -25,7 +25,7 @@ from sim.kernel import codes
 from sim.kernel.calls import start_call
 from sim.kernel.codes import NONE
 from sim.kernel.hooks import HOOK, state_at
-from sim.messaging import Broker, Consume
+from sim.messaging import BrokerRules, Consume
 from sim.parameters import NEVER, Settings, setting
 from sim.stores.rabbitmq.consumers import (
     acknowledge,
@@ -59,12 +59,12 @@ class MessageQueue(Settings):
 
 
 @dataclass(frozen=True, slots=True)
-class QuorumQueues(Broker):
+class QuorumQueues(BrokerRules):
     """After `heartbeat_s` of silence it gives a consumer up; consumers that lost it try again every `reconnect_s`."""
 
     queues: Mapping[str, MessageQueue]
-    heartbeat_s: float
-    reconnect_s: float
+    heartbeat_s: float = 60.0
+    reconnect_s: float = 5.0
 
     def last_resorts(self) -> Collection[str]:
         return {queue.dead_letters for queue in self.queues.values() if queue.dead_letters is not None}
