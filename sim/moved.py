@@ -35,6 +35,7 @@ MOVED = {
     "sim.kernel.queue_log": "sim.stores.rabbitmq.log",
     "sim.kernel.row_types": "sim.compiled.row_types",
     "sim.kernel.wal": "sim.stores.postgres.wal",
+    "sim.registries.dns.operator": "sim.registries.dns.lookups",
     "sim.registries.redlock": "sim.stores.redlock",
     "sim.registries.redlock.locks": "sim.stores.redlock.locks",
     "sim.registries.store": "sim.registries.locks",

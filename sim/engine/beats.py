@@ -11,9 +11,9 @@ from math import ceil, inf
 from typing import TYPE_CHECKING
 
 from sim.engine import calm
+from sim.engine.clock import Environment
 
 if TYPE_CHECKING:
-    from sim.engine.clock import Environment
     from sim.engine.hosts import Host
 
 

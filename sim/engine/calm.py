@@ -9,10 +9,9 @@ under way are the same as without a rest.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from sim.engine.cluster import Cluster
+from sim.engine.clock import Environment
 
 ENABLED = True
 """False: nothing rests. The results are the same, and take longer. For tests."""
@@ -21,17 +20,16 @@ ENABLED = True
 class Calm:
     """The exchanges that rest. `resting` holds for each the function that puts its last rounds into the agenda."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self.env = cluster.env
+    def __init__(self, env: Environment, is_traced: Callable[[], bool]) -> None:
+        self.env, self._is_traced = env, is_traced
         self.resting: dict[Any, Callable[[], object]] = {}
         self.disturbed, self.disturbed_s = 0, -1.0
         """How often the system has been disturbed, and when last."""
-        self._cluster = cluster
 
     @property
     def may_rest(self) -> bool:
         """Exchanges may not rest while messages are traced, because a trace has to contain all of them."""
-        return ENABLED and not (self.env.is_in_past or self._cluster.mail.trace is not None)
+        return ENABLED and not (self.env.is_in_past or self._is_traced())
 
     def disturb(self) -> None:
         """End all rest. Call this before you change anything that a resting exchange may depend on."""

@@ -80,8 +80,8 @@ class Cluster:
         self._clocks = {node.name: NodeClock(env, node.clock) for node in env.tables.model.nodes}
         self.episodes: list[tuple[str, float, float]] = []
         """What happened to the system: (name, start in s, end in s)."""
-        self._fillings = Fillings(self)
-        self._out_of_memory = OutOfMemory(self)
+        self._fillings = Fillings(env)
+        env.on_full_memory = OutOfMemory(env, partial(self.crash, "instance"), self.episodes).kill
         self.groups = Groups(env)
         """What members of replicated logs are told: `cluster.groups.leads("etcd-1", term=3)`."""
         self._network = Interference(
@@ -89,7 +89,7 @@ class Cluster:
         )
         self._routes: dict[tuple[str, str, str | None], Route] = {}
         self._monitors: dict[str, Monitor] = {}
-        self.calm = Calm(self)
+        self.calm = Calm(env, lambda: self.mail.trace is not None)
         """Exchanges between daemons that rest."""
         self.components: dict[str, Any] = {}
         """What the model's components run as, by their names."""
@@ -246,7 +246,7 @@ class Cluster:
         """What a monitor knows of the instances of a service: those that answered it last, and how long ago that was.
         It begins to ask them with the first call."""
         if service not in self._monitors:
-            self._monitors[service] = Monitor(self, service)
+            self._monitors[service] = Monitor(self.env, self.hosts, service, self.instances_of(service))
         return self._monitors[service].loads()
 
     def terminate_instance(self, name: str) -> None:

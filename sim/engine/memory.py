@@ -7,42 +7,41 @@ service's `start` comes on top.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Literal
+from collections.abc import Callable
+from typing import Literal
 
 from sim.engine import loop
-from sim.engine.clock import Process
+from sim.engine.clock import Environment, Process
 from sim.errors import DsimError
 from sim.kernel.codes import NONE
 from sim.model import Undo
-
-if TYPE_CHECKING:
-    from sim.engine.cluster import Cluster
 
 FIRST_BACKOFF_S, LONGEST_BACKOFF_S, CALM_S = 10.0, 300.0, 600.0
 
 
 class OutOfMemory:
-    """Carries out what the kernel signals: somebody has to die."""
+    """Carries out what the kernel signals: somebody has to die. `crash` kills an instance, and returns its restart."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster, self.env = cluster, cluster.env
-        self._names = list(cluster.env.tables.instance_row)
+    def __init__(
+        self, env: Environment, crash: Callable[[str], Undo], episodes: list[tuple[str, float, float]]
+    ) -> None:
+        self.env, self._crash, self._episodes = env, crash, episodes
+        self._names = list(env.tables.instance_row)
         self._kills: dict[str, int] = {}
         """Since it last ran for CALM_S."""
         self._up_since: dict[str, float] = {}
-        self.env.on_full_memory = self.kill
 
     def kill(self, row: int) -> None:
         """An instance dies, and comes back as the back-off says."""
         name = self._names[row]
         wait_s = self._backoff_s(name)
-        self.cluster.episodes.append((f"{name} out of memory", self.env.now, self.env.now + wait_s))
-        self.cluster.crash_instance(name)
+        self._episodes.append((f"{name} out of memory", self.env.now, self.env.now + wait_s))
+        restart = self._crash(name)
         self._up_since[name] = self.env.now + wait_s
         if wait_s > 0.0:
-            self.env.process(self._restart(name, wait_s))
+            self.env.process(self._later(restart, wait_s))
         else:
-            self.cluster.restore_instance(name)
+            restart()
 
     def _backoff_s(self, name: str) -> float:
         if self.env.now - self._up_since.get(name, 0.0) >= CALM_S:
@@ -51,16 +50,16 @@ class OutOfMemory:
         self._kills[name] = number + 1
         return float(min(LONGEST_BACKOFF_S, FIRST_BACKOFF_S * 2.0 ** (number - 1))) if number else 0.0
 
-    def _restart(self, name: str, wait_s: float) -> Process:
+    def _later(self, restart: Undo, wait_s: float) -> Process:
         yield self.env.timeout(wait_s)
-        self.cluster.restore_instance(name)
+        restart()
 
 
 class Fillings:
     """Memory that is held beside what requests hold: by a leak in an instance, by somebody else on a node."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self.env = cluster.env
+    def __init__(self, env: Environment) -> None:
+        self.env = env
         self._held: dict[tuple[str, str], list[float]] = {}
 
     def fill(self, kind: Literal["node", "instance"], name: str, row: int, size_bytes: float) -> Undo:

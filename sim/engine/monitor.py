@@ -9,14 +9,11 @@ that is dead or stands still has no metrics at all.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from sim.compiled.draws import draw, stream_key
-from sim.engine.clock import Process
+from sim.engine.clock import Environment, Process
+from sim.engine.hosts import Hosts
 from sim.machines import METRICS_EVERY_S
-
-if TYPE_CHECKING:
-    from sim.engine.cluster import Cluster
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,34 +31,34 @@ class Load:
 class Monitor:
     """Asks the instances of one service, from when it is made on."""
 
-    def __init__(self, cluster: Cluster, service: str) -> None:
-        self._cluster, self._names = cluster, cluster.instances_of(service)
+    def __init__(self, env: Environment, hosts: Hosts, service: str, instances: list[str]) -> None:
+        self._env, self._hosts, self._names = env, hosts, instances
         self._counters: dict[str, float] = {}
         """Core-seconds, of those that answered."""
         self._last: dict[str, Load] = {}
-        self._asked_s = cluster.env.now
+        self._asked_s = env.now
         self._ask()
-        tables = cluster.env.tables
+        tables = env.tables
         self._phase = draw(stream_key(tables.model.run.seed, tables.replication, f"monitor:{service}"), 0)
-        cluster.env.process(self._run())
+        env.process(self._run())
 
     def loads(self) -> dict[str, Load]:
         """Of each instance that had metrics."""
-        age_s = self._cluster.env.now - self._asked_s
+        age_s = self._env.now - self._asked_s
         return {name: Load(age_s, of.busy, of.present, of.waiting) for name, of in self._last.items()}
 
     def _run(self) -> Process:
-        yield self._cluster.env.timeout(METRICS_EVERY_S * self._phase)
+        yield self._env.timeout(METRICS_EVERY_S * self._phase)
         while True:
             self._ask()
-            yield self._cluster.env.timeout(METRICS_EVERY_S)
+            yield self._env.timeout(METRICS_EVERY_S)
 
     def _ask(self) -> None:
-        now_s, tables = self._cluster.env.now, self._cluster.env.tables
+        now_s, tables = self._env.now, self._env.tables
         before, since_s = self._counters, now_s - self._asked_s
         self._counters, self._last, self._asked_s = {}, {}, now_s
         for name in self._names:
-            host = self._cluster.hosts.find(name)
+            host = self._hosts.find(name)
             if host.is_running:
                 of = tables.state["instance"][tables.instance_row[name]]
                 counter = float(of["busy_area"] + of["share"] * (now_s - of["settled"]))

@@ -76,8 +76,7 @@ class Dns(Registry):
         return self.probes_from(scope, services[0], self.health.timeout_s, self.health.endpoint)
 
     def start(self, cluster: Cluster) -> None:
-        from sim.registries.dns.lookups import Client, Monitor, Regions, Resolver, Server
-        from sim.registries.dns.operator import Operator
+        from sim.registries.dns.lookups import Client, Monitor, Operator, Regions, Resolver, Server
 
         regions = Regions(cluster)
         servers = [Server(cluster, host, self, regions) for host in self.hosts]

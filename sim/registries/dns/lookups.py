@@ -5,7 +5,7 @@ Questions are datagrams, asked again when nothing is heard (RFC 1035, section 4.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -275,3 +275,33 @@ class Monitor(Prober):
         if not members and self.check.system.partition("@")[0] in FAILS_OPEN:
             members = entered
         self.server.edit(self.service, members)
+
+
+class Operator:
+    """Who starts and stops instances keeps their records, and the balancers in front of regions.
+
+    Orchestrators enter a record when an instance is up, and remove it when the instance is told to stop (AWS Cloud Map
+    with Amazon ECS; Kubernetes' ExternalDNS). Users of regions never see that: their records name a region's load
+    balancer, whose address stays, and which hears of such starts and stops itself.
+    """
+
+    def __init__(self, cluster: Cluster, server: Server, regions: Regions, monitors: Mapping[str, Monitor]) -> None:
+        self._cluster, self._server, self._regions, self._monitors = cluster, server, regions, monitors
+        cluster.spares.hearers.append(self.hear)
+
+    def hear(self, service: str, instance: str, is_there: bool) -> None:
+        """An instance is up, or was told to stop."""
+        if service not in self._server.kept:
+            return
+        if service in self._monitors:
+            self._monitors[service].enter(instance, is_there)
+        else:
+            others = tuple(other for other in self._server.kept[service] if other != instance)
+            self._server.edit(service, (*others, instance) if is_there else others)
+        for client in self._regions.balanced(service):
+            known = self._cluster.published(client, service)
+            others = tuple(other for other in known if other != instance)
+            if is_there and self._regions.are_together([instance, *known]):
+                self._cluster.publish(client, service, (*others, instance))
+            elif not is_there and others:
+                self._cluster.publish(client, service, others)

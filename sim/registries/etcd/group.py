@@ -48,7 +48,7 @@ class Group:
             host: Server(cluster, host, self.raft, self.etcd, self._ago_s, self._record) for host in etcd.hosts
         }
         self.clients: dict[str, Client] = {}
-        self.locks = EtcdLocks(self)
+        self.locks = EtcdLocks(cluster, etcd.name, self.clients)
         for host in dict.fromkeys([*self._called, *users_of(etcd.name, cluster)]):
             client = self.clients[host] = Client(cluster, host, etcd, self._begin)
             if host in self._service_of and client.is_up:

@@ -9,30 +9,28 @@ offers no more: the holder learns that its session is over (`Session.Done`), if 
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable, Mapping
+from typing import Any
 
 from sim.checks.events import UNKNOWN, Lease
+from sim.engine.cluster import Cluster
 from sim.registries.etcd.client import Client, Session, Watched
 from sim.registries.etcd.server import Ranged
 from sim.registries.etcd.state import Create, Delete, Event, KeyValue, Result
 from sim.registries.locks import Attempt, SessionLocks
 
-if TYPE_CHECKING:
-    from sim.registries.etcd.group import Group
-
 PREFIX = "locks"
 
 
 class EtcdLocks(SessionLocks):
-    def __init__(self, group: Group) -> None:
-        super().__init__(group.cluster, group.etcd.name)
-        self.group = group
+    def __init__(self, cluster: Cluster, store: str, clients: Mapping[str, Client]) -> None:
+        super().__init__(cluster, store)
+        self._clients = clients
         self.taken: set[int] = set()
         """Tokens of keys that were first at some time, and that their owners know to have been."""
 
     def attempt(self, host: str, name: str, lease_s: float) -> EtcdAttempt:
-        return EtcdAttempt(self, self.group.clients[host], name, lease_s)
+        return EtcdAttempt(self, self._clients[host], name, lease_s)
 
     def ended(self, event: Event, is_over: bool) -> None:
         """A key was deleted. Recorded where somebody had the lock by it."""

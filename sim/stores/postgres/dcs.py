@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from sim.engine.beats import Timer
+from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
-
-if TYPE_CHECKING:
-    from sim.engine.cluster import Cluster
 
 NAME = "dcs"
 

@@ -8,14 +8,10 @@ Departure: no hop more.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
+from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.registries.probing import Verdict
-
-if TYPE_CHECKING:
-    from sim.engine.cluster import Cluster
-    from sim.stores.postgres import Postgres
+from sim.stores.postgres import Postgres
 
 INTERVAL_S, FALL, RISE = 3.0, 3, 2
 
