@@ -131,14 +131,10 @@ class Resilience4j(Breaks):
         client.passed = now
         return SEND
 
-    def on_send(client):
-        start(client)
-
     def next_attempt(client, now, outcome, wait_s):
         if was_stopped(client, now):
             start(client)
             learn(client, now, now, outcome)
         return wait_s
 
-    def on_response(client, now, started, outcome):
-        learn(client, now, started, outcome)
+    on_send, on_response = start, learn

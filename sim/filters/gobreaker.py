@@ -58,14 +58,10 @@ class Gobreaker(Breaks):
         client.passed = now
         return SEND
 
-    def on_send(client):
-        start(client)
-
     def next_attempt(client, now, outcome, wait_s):
         if was_stopped(client, now):
             start(client)
             learn(client, now, now, outcome)
         return wait_s
 
-    def on_response(client, now, started, outcome):
-        learn(client, now, started, outcome)
+    on_send, on_response = start, learn

@@ -86,14 +86,10 @@ class Hystrix(Breaks):
         client.passed = now if may_pass else 0.0
         return SEND if may_pass else refuse(SHED)
 
-    def on_send(client):
-        start(client)
-
     def next_attempt(client, now, outcome, wait_s):
         if was_stopped(client, now):
             start(client)
             learn(client, now, outcome)
         return wait_s
 
-    def on_response(client, now, outcome):
-        learn(client, now, outcome)
+    on_response = learn

@@ -120,13 +120,19 @@ def planted(mutant: Mutant) -> Iterator[None]:
             hooked._known.pop(place, None)
         return
     known = [(m, n) for m in list(sys.modules.values()) for n, v in list(vars(m).items()) if v is right]
+    kinds = [kind for kind in vars(home).values() if isinstance(kind, type) and issubclass(kind, hooked.Hooked)]
+    hooks = [(kind, hook) for kind in kinds for hook in kind.hooks if getattr(kind, hook, None) is right]
     for module, name in known:
         setattr(module, name, wrong)
+    for kind, hook in hooks:
+        setattr(kind, hook, staticmethod(wrong))
     try:
         yield
     finally:
         for module, name in known:
             setattr(module, name, right)
+        for kind, hook in hooks:
+            setattr(kind, hook, staticmethod(right))
 
 
 def first_seed_that_tells(mutant: Mutant) -> str | None:
