@@ -18,6 +18,7 @@ from sim.kernel import codes
 from sim.kernel.events import KIND_MASK
 from sim.kernel.tables import CAPACITY
 from sim.observed.run import Run
+from sim.stores.rabbitmq.tables import PUT
 from tests.contracts.fingerprint import everything
 from tests.swarm.conservation import Accounts, accounts_of, unbalanced
 from tests.swarm.crashes import CrashWitness
@@ -121,7 +122,7 @@ def a_branch_lost_its_parent(t: Snapshot) -> Iterator[Place]:
 
 @mistake("events_of_rows")
 def a_broker_forgot_whom_to_confirm(t: Snapshot) -> Iterator[Place]:
-    of = t.message.where(lambda row: t.message.command[row] == codes.PUT and t.unconfirmed[t.message.task[row]] > 0)
+    of = t.message.where(lambda row: t.message.command[row] == PUT and t.unconfirmed[t.message.task[row]] > 0)
     yield from (("message", row, "task", codes.NONE) for row in of)
 
 
