@@ -8,6 +8,7 @@ from importlib.machinery import ModuleSpec
 from types import ModuleType
 
 MOVED = {
+    "sim.distributions.codes": "sim.distributions.base",
     "sim.distributions.parameters": "sim.parameters",
     "sim.engine.run": "sim.observed.run",
     "sim.engine.series": "sim.observed.series",
@@ -41,6 +42,7 @@ MOVED = {
     "sim.registries.store": "sim.registries.locks",
     "sim.scenario.quick_yaml": "sim.scenario.syntax",
     "sim.scenario.schema_parts": "sim.forms.schemas",
+    "sim.traffic.labels": "sim.traffic.keys",
 }
 MOVED_CLASSES = {
     "sim.messaging.Broker": "sim.stores.rabbitmq.rules.QuorumQueues",

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 import operator
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import MISSING, dataclass, field, fields, replace
 from functools import cache
 from numbers import Real
@@ -158,7 +158,7 @@ class Parameter:
             case "integer":
                 return self._integer(where, value)
             case "distribution":
-                return _instance(where, value, Declared, "a distribution")
+                return _instance(where, value, NamedLaw, "a distribution")
             case "buckets":
                 return tuple(value)
             case "flag":
@@ -257,22 +257,25 @@ class Settings:
         return cls(**{**others, **cls.versions[version], **given})
 
 
-class Form(NamedTuple):
+class Signature(NamedTuple):
     """One way to write a thing: the parameters it needs, and those it may take besides."""
 
     required: tuple[str, ...]
     optional: tuple[str, ...] = ()
 
+    def fits(self, given: Collection[str]) -> bool:
+        return set(self.required) <= set(given) <= {*self.required, *self.optional}
 
-class _OneForm:
+
+class _OneSignature:
     """The form of a class that is written in one way: what has no default is required."""
 
-    def __get__(self, _: object, cls: type[Declared]) -> tuple[Form, ...]:
+    def __get__(self, _: object, cls: type[NamedLaw]) -> tuple[Signature, ...]:
         optional = tuple(name for name, rule in cls.parameters.items() if rule.default is not None)
-        return (Form(tuple(name for name in cls.parameters if name not in optional), optional),)
+        return (Signature(tuple(name for name in cls.parameters if name not in optional), optional),)
 
 
-class Declared:
+class NamedLaw:
     """Base of distributions, arrival processes and laws of keys: what a person writes as `name: {its parameters}`.
 
     `build` takes the human parameters, by name and in base units; the dataclass fields are the machine form. Where the
@@ -283,7 +286,7 @@ class Declared:
     """Of the classes of its kind that have a name."""
     name: ClassVar[str]
     parameters: ClassVar[Parameters] = _Keys()  # type: ignore[assignment]
-    forms: ClassVar[tuple[Form, ...]] = _OneForm()  # type: ignore[assignment]
+    forms: ClassVar[tuple[Signature, ...]] = _OneSignature()  # type: ignore[assignment]
     also: ClassVar[tuple[str, ...]] = ()
     """Other names that people give it."""
     example: ClassVar[str] = ""
@@ -326,15 +329,19 @@ class Declared:
         """Rules between parameters; raises DsimError."""
 
 
-def _matching_form(cls: type[Declared], given: set[str]) -> Form:
+Form, Declared = Signature, NamedLaw
+"""Their names in released versions, which plugins may use."""
+
+
+def _matching_form(cls: type[NamedLaw], given: set[str]) -> Signature:
     for form in cls.forms:
-        if given >= set(form.required) and given <= {*form.required, *form.optional}:
+        if form.fits(given):
             return form
     allowed = ", or ".join(_form_text(form) for form in cls.forms)
     raise DsimError(f"{cls.name}: got {', '.join(sorted(given)) or 'no parameters'}; must have {allowed}")
 
 
-def _form_text(form: Form) -> str:
+def _form_text(form: Signature) -> str:
     text = " and ".join(form.required)
     return f"{text} (optional: {', '.join(form.optional)})" if form.optional else text
 

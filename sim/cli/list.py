@@ -21,13 +21,10 @@ from sim.cli.output import print_json, print_rich
 if TYPE_CHECKING:
     from rich.console import Console
 
-    from sim.distributions import Declared, Parameter
     from sim.forms import Form
     from sim.kernel.hooked import Hooked
-    from sim.parameters import Settings
+    from sim.parameters import NamedLaw, Parameter, Settings
     from sim.registries import Registry
-
-SUFFIXES = (".yaml", ".yml")
 
 
 @dataclass(frozen=True, slots=True)
@@ -210,17 +207,13 @@ KINDS: Mapping[str, Callable[[], Iterator[Entry]]] = {
 }
 
 
-def _declared(cls: type[Declared]) -> Entry:
+def _declared(cls: type[NamedLaw]) -> Entry:
     from sim.forms.declared import canonical
     from sim.forms.parameters import example
 
-    short = [f"{cls.name}({example(cls.parameters[cls.single])})"] if cls.single and _is_scalar(cls) else []
+    lone = cls.parameters.get(cls.single or "")
+    short = [f"{cls.name}({example(lone)})"] if lone and not lone.is_list else []
     return Entry(cls.name, _says(cls), _parameters(cls.parameters), " or ".join([*short, canonical(cls)]))
-
-
-def _is_scalar(cls: type[Declared]) -> bool:
-    """May its lone parameter stand in parentheses?"""
-    return not cls.parameters[str(cls.single)].kind.startswith("list[")
 
 
 def _parameters(parameters: Mapping[str, Parameter], one_of: Sequence[str] = ()) -> dict[str, str]:
@@ -287,6 +280,7 @@ def _folder(given: str) -> Path:
 
 def _in_folder(folder: Path) -> list[Listed]:
     from sim.errors import DsimError
+    from sim.scenario.files import SUFFIXES
 
     found = [listed for file in sorted(folder.rglob("*")) if file.suffix in SUFFIXES for listed in _scenarios(file)]
     if not found:

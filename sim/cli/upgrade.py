@@ -24,7 +24,7 @@ def upgrade(
     """
     with exit_status("nothing was written"):
         from sim.encodings import encode_like
-        from sim.scenario.upgrade import upgraded
+        from sim.scenario.renames import upgraded
 
         def rewrite(text: str, file: Path) -> tuple[bytes, list[str]]:
             new, told = upgraded(text, str(file))

@@ -7,8 +7,26 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from sim.distributions.codes import CONSTANT, EXPONENTIAL
-from sim.parameters import Declared
+from sim.parameters import NamedLaw
+
+(
+    CONSTANT,
+    EXPONENTIAL,
+    LOGNORMAL,
+    UNIFORM,
+    BIMODAL,
+    PARETO,
+    WEIBULL,
+    GAMMA,
+    ERLANG,
+    NORMAL,
+    HYPEREXPONENTIAL,
+    EMPIRICAL,
+    REPLAY,
+    MIXTURE,
+    CURVE,
+) = range(15)
+"""Numbers of the standard laws in the kernel."""
 
 
 def cumulative(shares: list[float]) -> np.ndarray:
@@ -54,7 +72,7 @@ DISTRIBUTIONS: dict[str, type[Distribution]] = {}
 
 
 @dataclass(frozen=True)
-class Distribution(Declared, ABC):
+class Distribution(NamedLaw, ABC):
     """A distribution of non-negative numbers in some unit, seconds for durations.
 
     Equal distributions (same class, same parameters, same file contents) compare and hash equal.

@@ -8,10 +8,9 @@ from typing import Any, ClassVar
 
 import numpy as np
 
-from sim.distributions.base import Distribution, Law, cumulative
-from sim.distributions.codes import HYPEREXPONENTIAL, MIXTURE
+from sim.distributions.base import HYPEREXPONENTIAL, MIXTURE, Distribution, Law, cumulative
 from sim.errors import DsimError
-from sim.parameters import Form, Parameter, Parameters, needed
+from sim.parameters import Parameter, Parameters, Signature, needed
 
 SHARES_SUM_TOLERANCE = 1e-9
 
@@ -37,7 +36,7 @@ class Hyperexponential(Distribution):
         "probabilities": Parameter("list[ratio]", "of the phases; they sum to 1", at_least=0.0, at_most=1.0),
         "means": Parameter("list[quantity]", "of the phases", at_least=0.0),
     }
-    forms = (Form(("mean", "cv")), Form(("probabilities", "means")))
+    forms = (Signature(("mean", "cv")), Signature(("probabilities", "means")))
 
     probabilities: tuple[float, ...]
     means: tuple[float, ...]

@@ -10,10 +10,9 @@ from typing import Any, ClassVar
 
 import numpy as np
 
-from sim.distributions.base import Distribution, Law
-from sim.distributions.codes import CURVE, LOGNORMAL
+from sim.distributions.base import CURVE, LOGNORMAL, Distribution, Law
 from sim.errors import DsimError
-from sim.parameters import Form, Parameter, Parameters
+from sim.parameters import Parameter, Parameters, Signature
 from sim.units import format_duration
 
 SHARES = (1, 2, *range(5, 95, 5), 95, 96, 97, 97.5, 98, 99, 99.5, 99.9, 99.95, 99.99, 99.999)
@@ -105,7 +104,7 @@ class Percentiles(Curve):
         )
         for share in SHARES
     } | {"max": Parameter("quantity", "no value is larger", above=0.0, example="10s", also=("p100", "100%"))}
-    forms = (Form((), tuple(parameters)),)
+    forms = (Signature((), tuple(parameters)),)
 
     @classmethod
     def from_parameters(cls, **values: Any) -> Percentiles:

@@ -6,10 +6,9 @@ import math
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from sim.distributions.base import Distribution, Law
-from sim.distributions.codes import BIMODAL, EXPONENTIAL, PARETO, UNIFORM, WEIBULL
+from sim.distributions.base import BIMODAL, EXPONENTIAL, PARETO, UNIFORM, WEIBULL, Distribution, Law
 from sim.errors import DsimError
-from sim.parameters import Form, Parameter, Parameters, needed
+from sim.parameters import Parameter, Parameters, Signature, needed
 
 SHAPE_MIN = 0.1
 """Smallest shape of a power law: the largest draw stays below minimum · 2^530."""
@@ -130,7 +129,7 @@ class Pareto(Distribution):
         "minimum": Parameter("quantity", "the smallest value", at_least=0.0, attribute="scale", also=("min", "xm")),
         "shape": Parameter("number", "exponent of the tail; smaller is heavier", at_least=SHAPE_MIN),
     }
-    forms = (Form(("mean", "shape")), Form(("minimum", "shape")))
+    forms = (Signature(("mean", "shape")), Signature(("minimum", "shape")))
 
     scale: float
     shape: float

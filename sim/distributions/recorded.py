@@ -8,11 +8,10 @@ from typing import Any, ClassVar, Self
 
 import numpy as np
 
-from sim.distributions.base import Distribution, Law
-from sim.distributions.codes import EMPIRICAL, REPLAY
+from sim.distributions.base import EMPIRICAL, REPLAY, Distribution, Law
 from sim.distributions.files import load_column
 from sim.errors import DsimError
-from sim.parameters import Form, Parameter, Parameters
+from sim.parameters import Parameter, Parameters, Signature
 
 
 @dataclass(frozen=True)
@@ -27,7 +26,7 @@ class Recorded(Distribution):
         ),
         "values": Parameter("list[quantity]", "the values themselves, instead of a file", at_least=0.0),
     }
-    forms = (Form(("file",), ("column", "unit")), Form(("values",)))
+    forms = (Signature(("file",), ("column", "unit")), Signature(("values",)))
 
     values: np.ndarray = field(repr=False, compare=False)
     origin: str = field(default="values", compare=False)

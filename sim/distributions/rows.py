@@ -8,8 +8,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from sim.compiled.row_types import row
-from sim.distributions.base import Distribution, Law, cumulative
-from sim.distributions.codes import MIXTURE
+from sim.distributions.base import MIXTURE, Distribution, Law, cumulative
 
 DISTRIBUTION = row(
     ("code", "i8"),  # the standard law: codes.CONSTANT …

@@ -15,8 +15,7 @@ import numpy as np
 from sim.compiled.addresses import addresses_of, floats_at, record_at
 from sim.compiled.draws import derive, uniform
 from sim.compiled.jit import KERNEL, f8, f8s, i8, kernel, u8, void
-from sim.distributions.base import Distribution
-from sim.distributions.codes import (
+from sim.distributions.base import (
     BIMODAL,
     CONSTANT,
     CURVE,
@@ -31,6 +30,7 @@ from sim.distributions.codes import (
     PARETO,
     UNIFORM,
     WEIBULL,
+    Distribution,
 )
 from sim.distributions.rows import DISTRIBUTION, PART_WIDTH, lower_distributions
 

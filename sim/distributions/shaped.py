@@ -6,8 +6,7 @@ import math
 from dataclasses import dataclass
 from typing import ClassVar
 
-from sim.distributions.base import Law
-from sim.distributions.codes import ERLANG, GAMMA, LOGNORMAL, NORMAL
+from sim.distributions.base import ERLANG, GAMMA, LOGNORMAL, NORMAL, Law
 from sim.distributions.plain import WithMean
 from sim.errors import DsimError
 from sim.parameters import needed

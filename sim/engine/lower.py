@@ -36,7 +36,7 @@ from sim.model import Balance, CallPolicy, Crowd, EventLoop, Ideal, Mirror, Mode
 from sim.names import Call, Caller, Endpoint, client_of
 from sim.steps.program import Program
 from sim.traffic import Closed, Trace, lower_arrivals
-from sim.traffic.labels import bits_of_labels
+from sim.traffic.keys import bits_of_labels
 
 ROWS_SPARE = 64
 UNUSED = CallPolicy(Balance("round_robin"))

@@ -253,9 +253,7 @@ def _read_fault(value: Any, info: ValidationInfo) -> FaultForm:
         raise MistakesError([_without_kind(value)])
     if len(named) > 1:
         raise MistakeError(f"got {listed(named)} in one fault; must be one kind of fault; write an entry for each")
-    form = read_as(FAULT_FORMS[named[0]], value, info.context)
-    assert isinstance(form, FaultForm)
-    return form
+    return read_as(FAULT_FORMS[named[0]], value, info.context)
 
 
 def _without_kind(value: Mapping[str, Any]) -> Mistake:

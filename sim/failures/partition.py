@@ -48,8 +48,7 @@ def _read_parts(value: Any, info: ValidationInfo) -> tuple[Group, ...] | OneWayF
     if isinstance(value, list):
         return read_groups(value)
     if isinstance(value, Mapping) and ("from" in value or "to" in value):
-        form: OneWayForm = read_as(OneWayForm, value, info.context)
-        return form
+        return read_as(OneWayForm, value, info.context)
     text = f"got {show(value)}; must be groups such as [{{zone: a}}, {{zone: b}}]"
     raise MistakeError(f"{text}, or for one direction; write e.g. {{from: {{zone: a}}, to: {{zone: b}}}}")
 

@@ -39,6 +39,7 @@ MOST_COMPARED = 500
 MOST_LISTED = 20
 """Of more names than these, a sentence lists those that are most like the given one."""
 _Item = TypeVar("_Item")
+_Form = TypeVar("_Form", bound="Form")
 FORMS: dict[str, type[Form]] = {}
 """Those that the schema refers to by name."""
 
@@ -78,6 +79,8 @@ class Form(BaseModel):
     """What stands here, for the sentence about a value that is no mapping."""
     shorthand: ClassVar[dict[str, Any] | None] = None
     """JSON schema of what `expand` takes beside the mapping."""
+    alone: ClassVar[str] = ""
+    """The key that a text in the place of the mapping stands for."""
     rules: ClassVar[Rules] = ()
     """JSON schema of what `problems` refuses, as far as it can be said there."""
     later: ClassVar[frozenset[str]] = frozenset()
@@ -116,7 +119,7 @@ class Form(BaseModel):
     @classmethod
     def expand(cls, value: Any) -> Any:
         """The mapping that a shorthand stands for; any other value as it is."""
-        return value
+        return {cls.alone: value} if cls.alone and isinstance(value, str) else value
 
     def problems(self) -> Iterator[Mistake]:
         """Mistakes between the keys of one mapping whose values are fine one by one."""
@@ -286,7 +289,7 @@ def read_each(items: Sequence[Any] | Mapping[Any, Any], read: Callable[[Any], _I
     return result
 
 
-def read_as(form: type[Form], value: Any, context: Any = None) -> Any:
+def read_as(form: type[_Form], value: Any, context: Any = None) -> _Form:
     """Validate a value that a shorthand or a registry leads to. Raises MistakesError."""
     try:
         return form.model_validate(value, context=context)

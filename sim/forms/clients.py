@@ -8,8 +8,9 @@ from typing import Annotated, Any
 
 from sim.forms.base import MistakeError, inside, read_named, show, unknown, with_version
 from sim.forms.fields import field_of, read_by
-from sim.forms.parameters import READERS, Reader, read_parameters, read_settings, settings_part
+from sim.forms.parameters import READERS, Reader, read_parameters
 from sim.forms.schemas import Schema, named_schema, part
+from sim.forms.settings import read_settings, settings_part
 from sim.forms.spellings import is_none
 from sim.model import HealthCheck, Ideal, Tcp, Transport, Udp
 from sim.parameters import Parameter

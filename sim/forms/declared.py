@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated, Any
 
-from sim.distributions import DISTRIBUTIONS, Declared, Distribution, Parameter, Percentiles
+from sim.distributions import DISTRIBUTIONS, Distribution, Parameter, Percentiles
 from sim.errors import DsimError
 from sim.forms.base import (
     Location,
@@ -47,6 +47,7 @@ from sim.forms.parameters import (
 from sim.forms.scalar import folder_of, resolve_scalar
 from sim.forms.schemas import Schema, any_of, one_key, one_way_of, part
 from sim.forms.spellings import note, usual_of
+from sim.parameters import NamedLaw
 from sim.readings import plain
 from sim.traffic import ARRIVALS, KEYS, Arrivals, Keys
 from sim.units import UnitError, format_duration, format_rate, parse_duration, parse_rate
@@ -67,11 +68,11 @@ class Family:
     """A registry whose entries a scenario names."""
 
     noun: str
-    entries: Mapping[str, type[Declared]]
+    entries: Mapping[str, type[NamedLaw]]
     example: str
     lone: str | None = None
     """The entry that a lone quantity stands for."""
-    nameless: type[Declared] | None = None
+    nameless: type[NamedLaw] | None = None
     """The entry whose parameters need no name above them."""
 
 
@@ -117,7 +118,7 @@ def _percentiles(value: Any) -> Mapping[str, Any] | None:
     return value
 
 
-def _with_cv(cls: type[Declared], given: Mapping[str, Any]) -> Mapping[str, Any]:
+def _with_cv(cls: type[NamedLaw], given: Mapping[str, Any]) -> Mapping[str, Any]:
     """A standard deviation in units of time says the coefficient of variation."""
     spread = next((key for key in given if plain(str(key)) in ("sd", "std", "stddev")), None)
     if spread is None or set(cls.parameters) != {"mean", "cv"} or set(given) != {"mean", spread}:
@@ -128,7 +129,7 @@ def _with_cv(cls: type[Declared], given: Mapping[str, Any]) -> Mapping[str, Any]
     return {"mean": given["mean"], "cv": deviation / mean}
 
 
-def canonical(cls: type[Declared]) -> str:
+def canonical(cls: type[NamedLaw]) -> str:
     """The entry with example values, as one writes it in full."""
     if cls.example:
         return cls.example
@@ -184,7 +185,7 @@ def _refuse_spread(text: str) -> None:
     raise MistakeError(f"got {show(text)}, which can mean two things; write {ways}")
 
 
-def _arguments(cls: type[Declared], text: str, argument: str) -> dict[str, Any]:
+def _arguments(cls: type[NamedLaw], text: str, argument: str) -> dict[str, Any]:
     """The parameters of `normal(8ms, 2ms)` or `exponential(mean=8ms)` by name; none for a single one without its name.
 
     Raises MistakeError, with all readings, where the numbers may be several parameters.
@@ -220,18 +221,18 @@ def _arguments(cls: type[Declared], text: str, argument: str) -> dict[str, Any]:
     return ways[0]
 
 
-def _written(cls: type[Declared], given: Mapping[str, Any]) -> str:
+def _written(cls: type[NamedLaw], given: Mapping[str, Any]) -> str:
     return f"{{{cls.name}: {{{', '.join(f'{name}: {value}' for name, value in given.items())}}}}}"
 
 
-def _entry(family: Family, name: str) -> type[Declared]:
+def _entry(family: Family, name: str) -> type[NamedLaw]:
     name = with_version(name, family.entries)
     if name not in family.entries:
         raise MistakeError(unknown(family.noun, name, family.entries, f"write e.g. {family.example}"))
     return family.entries[name]
 
 
-def _build_alone(cls: type[Declared], value: Any, folder: Path | None, at: Location) -> Declared:
+def _build_alone(cls: type[NamedLaw], value: Any, folder: Path | None, at: Location) -> NamedLaw:
     """With the one value of the single parameter, which stands where the mapping of parameters could."""
     try:
         return _build(cls, {str(cls.single): value}, folder)
@@ -241,7 +242,7 @@ def _build_alone(cls: type[Declared], value: Any, folder: Path | None, at: Locat
         raise MistakesError(found) from None
 
 
-def _build(cls: type[Declared], given: Mapping[str, Any], folder: Path | None) -> Declared:
+def _build(cls: type[NamedLaw], given: Mapping[str, Any], folder: Path | None) -> NamedLaw:
     values = read_parameters(cls.parameters, given, folder, canonical(cls))
     _check_names(cls, given)
     try:
@@ -252,9 +253,8 @@ def _build(cls: type[Declared], given: Mapping[str, Any], folder: Path | None) -
         raise MistakesError([mistake._replace(text=mistake.text + unit)]) from None
 
 
-def _check_names(cls: type[Declared], given: Mapping[str, Any]) -> None:
-    names = set(given)
-    if any(names >= set(form.required) and names <= {*form.required, *form.optional} for form in cls.forms):
+def _check_names(cls: type[NamedLaw], given: Mapping[str, Any]) -> None:
+    if any(form.fits(given) for form in cls.forms):
         return
     missing = [name for name in cls.forms[0].required if name not in given]
     if len(cls.forms) == 1 and missing:
@@ -265,7 +265,7 @@ def _check_names(cls: type[Declared], given: Mapping[str, Any]) -> None:
     raise MistakeError(f"{has}; must have {ways}; write e.g. {canonical(cls)}")
 
 
-def _placed(cls: type[Declared], text: str) -> Mistake:
+def _placed(cls: type[NamedLaw], text: str) -> Mistake:
     """Take `uniform.high: ` off the sentence and make it a location."""
     head, colon, rest = text.partition(": ")
     name, _, parameter = head.partition(".")
@@ -283,7 +283,7 @@ def _schema(family: Family) -> Schema:
     return any_of(short, one_key({name: _entry_schema(cls) for name, cls in family.entries.items()}), *nameless)
 
 
-def _call_pattern(name: str, cls: type[Declared]) -> str:
+def _call_pattern(name: str, cls: type[NamedLaw]) -> str:
     """`exponential(8ms)`, where there is one parameter that can stand alone."""
     if cls.single is None or cls.parameters[cls.single].is_list:
         return ""
@@ -292,7 +292,7 @@ def _call_pattern(name: str, cls: type[Declared]) -> str:
     return rf"{name}\s*\(\s*{inner}\s*\)"
 
 
-def _entry_schema(cls: type[Declared]) -> Schema:
+def _entry_schema(cls: type[NamedLaw]) -> Schema:
     """All parameters, with those of one form together; or the single one alone."""
     mapping = parameters_schema(cls.parameters) | one_way_of(*cls.forms)
     return any_of(mapping, value_schema(cls.parameters[cls.single])) if cls.single else mapping

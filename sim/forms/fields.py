@@ -21,7 +21,7 @@ from sim.distributions import Parameter
 from sim.forms.base import Form, MistakeError, show
 from sim.forms.parameters import IDENTIFIER, LARGEST_NUMBER, example, read_value, value_schema
 from sim.forms.schemas import Schema
-from sim.parameters import Settings, parameters_of, words
+from sim.parameters import parameters_of, words
 
 LEFT_OUT = "x-left-out"
 LARGEST_SEED = 2**63 - 1
@@ -92,10 +92,6 @@ def choice_reader(*allowed: str) -> Callable[[Any], str]:
 
 def choice_field(*allowed: str) -> Any:
     return field_of(Parameter("word", words=words(*allowed)))
-
-
-def settings_field(cls: type[Settings]) -> Any:
-    return field_of(Parameter("settings", of=cls))
 
 
 def read_label(value: Any) -> str:

@@ -7,7 +7,7 @@ import math
 import re
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple
 
 from sim.distributions import Parameter
 from sim.errors import DsimError
@@ -23,10 +23,10 @@ from sim.forms.base import (
     with_version,
 )
 from sim.forms.named_files import named_file
-from sim.forms.schemas import Schema, any_of, choices_schema, list_schema, part, some_of
+from sim.forms.schemas import Schema, any_of, choices_schema, list_schema
 from sim.forms.spellings import is_none, is_noting, note
 from sim.model import CONNECT_TIMEOUT, RETRIED
-from sim.parameters import Settings, plain_limit, words
+from sim.parameters import plain_limit, words
 from sim.readings import tidy, times
 from sim.units import (
     CORES,
@@ -48,7 +48,6 @@ IDENTIFIER = re.compile(f"(?:[0-9][0-9_-]*)?[{_LETTER}][{_LETTER}0-9-]*")
 LONGEST_TIME_S = 1e9
 LARGEST_COUNT = 10**9
 LARGEST_NUMBER = 1e15
-_Settings = TypeVar("_Settings", bound=Settings)
 Sign = Literal["any", "zero or above", "above zero"]
 
 
@@ -92,28 +91,6 @@ def read_parameters(
     if found:
         raise MistakesError(found)
     return values
-
-
-def read_settings(
-    cls: type[_Settings], given: Mapping[str, Any], folder: Path | None, version: str = "", /, **others: Any
-) -> _Settings:
-    """A version of a class with the keys that a file gives. Raises MistakesError."""
-    values = read_parameters(cls.parameters, given, folder)
-    samples = {key: example(rule) for key, rule in cls.parameters.items()}
-    found = [
-        Mistake((key,), f"the key {key} is missing; write e.g. {key}: {samples[key]}", samples[key])
-        for key in cls.required()
-        if key not in given
-    ]
-    if cls.some_of and not any(key in given for key in cls.some_of):
-        ways = f"{listed(cls.some_of, 'or')}; write e.g. {cls.some_of[0]}: {samples[cls.some_of[0]]}"
-        found.append(Mistake((), f"nothing is declared; must have {ways}"))
-    if not found:
-        settings = cls.made(version, values, **others)
-        found += settings.contradictions(given)
-    if found:
-        raise MistakesError(found)
-    return settings
 
 
 def read_value(rule: Parameter, value: Any, folder: Path | None = None) -> Any:
@@ -389,29 +366,6 @@ def _outcomes(rule: Parameter, value: Any, folder: Path | None) -> tuple[str, ..
     return tuple(outcome for outcome in allowed if outcome in given)
 
 
-def _settings(rule: Parameter, value: Any, folder: Path | None) -> Any:
-    if not isinstance(value, Mapping):
-        raise MistakeError(f"got {show(value)}; must be a mapping such as {example(rule)}")
-    return read_settings(rule.of, value, folder)
-
-
-def _named(rule: Parameter, value: Any, folder: Path | None) -> dict[str, Any]:
-    if not isinstance(value, Mapping) or not value:
-        raise MistakeError(f"got {show(value)}; must be a mapping with at least one name; write e.g. {example(rule)}")
-    read_each(value, lambda pair: _name(rule, pair[0], folder))
-    return dict(zip(value, read_each(value, lambda pair: _settings(rule, pair[1], folder)), strict=True))
-
-
-def settings_schema(cls: type[Settings]) -> Schema:
-    ways = {"allOf": [some_of(*cls.some_of)]} if cls.some_of else {}
-    return parameters_schema(cls.parameters, cls.required()) | ways
-
-
-def settings_part(cls: type[Settings]) -> Schema:
-    """A reference to the keys of a class that has several names."""
-    return part(cls.__name__, lambda: settings_schema(cls))
-
-
 def _number_schema(rule: Parameter, most: float | None = None) -> Schema:
     highest = most if rule.at_most is None else rule.at_most
     limits = {
@@ -442,7 +396,6 @@ def _ratio_schema(rule: Parameter) -> Schema:
 
 FLAG_SCHEMA = {"type": ["boolean", "string"], "pattern": "^(?:[yY]es|[nN]o|[oO]n|[oO]ff|[tT]rue|[fF]alse)$"}
 IDENTIFIER_SCHEMA = {"type": "string", "pattern": f"^{IDENTIFIER.pattern}$", "maxLength": 64}
-NAMED_SCHEMA = {"type": "object", "propertyNames": IDENTIFIER_SCHEMA, "minProperties": 1}
 TEXT_SCHEMA = {"type": ["string", "array"], "items": {"type": "string"}, "minLength": 1, "minItems": 1}
 READERS: dict[str, Reader] = {
     **{kind: _measured(kind) for kind in MEASURES},
@@ -461,8 +414,6 @@ READERS: dict[str, Reader] = {
     "label": Reader("mobile", _name, lambda _: IDENTIFIER_SCHEMA),
     "unit": Reader("ms", _unit, lambda _: choices_schema(*DURATIONS), lambda _: "s"),
     "file": Reader("data.csv", _file, lambda _: {"type": "string", "minLength": 1}),
-    "settings": Reader("", _settings, lambda rule: settings_schema(rule.of)),
-    "named": Reader("", _named, lambda rule: NAMED_SCHEMA | {"additionalProperties": settings_schema(rule.of)}),
     **{
         kind: Reader(
             "[timeout, refused]",

@@ -84,9 +84,7 @@ def read_step(value: Any, info: ValidationInfo) -> StepForm:
     if form.is_handler:
         example = f"endpoints: {{read: {{{named[0]}: {example_of(form, named[0])}}}}}"
         raise MistakeError(f"got {named[0]} in a list of steps; must be the whole endpoint; write e.g. {example}")
-    step = read_as(form, value, info.context)
-    assert isinstance(step, StepForm)
-    return step
+    return read_as(form, value, info.context)
 
 
 def read_steps(value: Any, info: ValidationInfo) -> tuple[StepForm, ...]:

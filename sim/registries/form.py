@@ -15,8 +15,8 @@ from pydantic import ValidationInfo
 from sim.forms import MistakeError, MistakesError, unknown
 from sim.forms.base import Mistake, read_named, with_version
 from sim.forms.fields import read_by
-from sim.forms.parameters import read_settings, settings_part
 from sim.forms.schemas import Schema, any_of, choices_schema, one_key, part
+from sim.forms.settings import read_settings, settings_part
 from sim.model import Balance, CallPolicy, Component, Endpoint, Probe, Service
 from sim.parameters import Settings
 from sim.steps.leads import Leads

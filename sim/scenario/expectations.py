@@ -50,6 +50,7 @@ def _read_that(value: Any) -> str:
 
 class ExpectForm(Form):
     shape = "a claim such as availability >= 99.5%, or a mapping such as {variant: two_zones, that: p99 < 400ms}"
+    alone = "that"
     shorthand = part("Claim", lambda: claim_schema())
     later = frozenset({"over", "during"})
 
@@ -62,10 +63,6 @@ class ExpectForm(Form):
         "only requests that ended in this part of the run count", "90s", left_out="the whole measured time"
     )
     title: Text = declare("what the claim means, in your words", "A second zone halves the latency", "")
-
-    @classmethod
-    def expand(cls, value: Any) -> Any:
-        return {"that": value} if isinstance(value, str) else value
 
 
 def claim_schema() -> dict[str, Any]:
@@ -141,7 +138,7 @@ def _expectation(item: Any, variants: Mapping[str, Known], explored: bool) -> Ex
         with inside("variant"):
             raise MistakeError(unknown("variant", form.variant, variants))
     with inside("that"):
-        given = {"after_s": form.after, "before_s": form.before, "title": form.title}
+        given: dict[str, Any] = {"after_s": form.after, "before_s": form.before, "title": form.title}
         claims = [replace(claim, **given) for claim in parse_claims(form.that)]
         for claim in claims:
             _check_names(claim, form.variant, variants)

@@ -3,7 +3,7 @@ stands. The sentences complete "No effect, since …"; what follows the semicolo
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from sim.failures import Restart
@@ -11,6 +11,7 @@ from sim.failures.system import System
 from sim.filters.clients import CLIENTS
 from sim.forms import CallPolicyForm
 from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Service, Source, Tcp
+from sim.scenario.calls import calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
@@ -57,8 +58,7 @@ def _weigh_slowdowns(form: ScenarioForm, services: Sequence[Service], findings: 
     """Only CPU work takes longer."""
     for service in services:
         if service.slowdown:
-            steps = [step for workers in service.workers for step in workers.steps]
-            computes = any(isinstance(step, Cpu) for step in walk((*service.steps, *steps)))
+            computes = any(isinstance(step, Cpu) for step in walk(service.steps))
             text = f"{service.name} does no CPU work; remove it, or write e.g. cpu: 5ms"
             findings.weigh(form, ("services", service.name, "slowdown"), computes, text)
 
@@ -98,8 +98,7 @@ def _weigh_sizes(
 ) -> None:
     """Sizes of messages tell where links are narrow or lose packets, where transports cut messages up, and where a
     cache has room for so many bytes."""
-    policies = [source.policy for source in sources]
-    policies += [call.policy for service in services for call in calls_in(service.steps)]
+    policies = [policy for _, _, policy in calls_of(services, sources)]
     tells = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
     tells = tells or bool(form.failures or form.chaos) or not all(isinstance(p.transport, Ideal) for p in policies)
     text = "no link has a bandwidth or loses packets, and no transport is tcp or udp; give a link a bandwidth"
@@ -107,8 +106,7 @@ def _weigh_sizes(
     reached = {call.service for service in services for call in calls_in(service.steps)}
     reached |= {target.service for source in sources if source.sites for target in source.targets}
     kept = {step.call.service for service in services for step in walk(service.steps) if isinstance(step, Cached)}
-    kept |= {call.service for service in services for call in calls_in(service.steps) if _keeps_bytes(call.policy)}
-    kept |= {target.service for source in sources if _keeps_bytes(source.policy) for target in source.targets}
+    kept |= {callee for _, (callee, _), policy in calls_of(services, sources) if _keeps_bytes(policy)}
     for name, service in form.services.items():
         places: list[tuple[str, ...]] = [(key,) for key in ("request", "response") if key in service.given]
         for endpoint, given in service.given.get("endpoints", {}).items():
@@ -147,7 +145,7 @@ def _weigh_caches(
     text = "every request is about something of its own; write e.g. key: zipf(10000) in traffic, or remove it"
     for name, service in form.services.items():
         callees = {callee for (caller, _), callees in reached.items() if caller == name for callee in callees}
-        names = {EVERY_CALLEE, *(s for s, _ in callees), *(f"{s}.{e}" for s, e in callees)} if callees else set()
+        names = _keys_for(callees)
         for reference, policy in service.calls.items():
             if policy.cache:
                 findings.weigh(form, ("services", name, "calls", reference, "cache"), reference in names, text)
@@ -163,8 +161,7 @@ def _weigh_timeouts(
 ) -> None:
     """Somebody has to stop waiting for `on_timeout` to matter; a deadline travels with the request. Without
     connections, nobody waits for one."""
-    policies = [source.policy for source in sources]
-    policies += [call.policy for service in services for call in calls_in(service.steps)]
+    policies = [policy for _, _, policy in calls_of(services, sources)]
     ends = any(policy.timeout_s is not None or policy.deadline_s is not None for policy in policies)
     dials = any(isinstance(policy.transport, Tcp) for policy in policies)
     places: list[tuple[tuple[str, ...], CallPolicyForm]] = [(("defaults", "calls"), form.defaults.calls)]
@@ -194,7 +191,7 @@ def _places_of(given: Any, word: str) -> Iterator[tuple[str | int, ...]]:
 def _weigh_calls(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
     for name, service in form.services.items():
         callees = called[name]
-        names = {EVERY_CALLEE, *(s for s, _ in callees), *(f"{s}.{e}" for s, e in callees)} if callees else set()
+        names = _keys_for(callees)
         whom = listed(sorted({s for s, _ in callees})) or "nobody"
         for reference in service.calls:
             what = f"never calls {reference}; it calls {whom}" if callees else "calls nobody"
@@ -203,6 +200,11 @@ def _weigh_calls(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, s
             way = way or f"write e.g. steps: [{{cpu: 1ms}}, {{call: {callee}}}]"
             text = f"{name} {what}; {way}, or remove this"
             findings.weigh(form, ("services", name, "calls", reference), reference in names, text)
+
+
+def _keys_for(callees: Collection[tuple[str, str]]) -> set[str]:
+    """The keys of `calls` that hold for some of these endpoints."""
+    return {key for service, endpoint in callees for key in (EVERY_CALLEE, service, f"{service}.{endpoint}")}
 
 
 def _weigh_defaults(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:

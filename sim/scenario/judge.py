@@ -26,7 +26,7 @@ from sim.scenario.resolver import resolve
 from sim.scenario.services import ServiceForm
 from sim.scenario.traffic import TrafficForm
 from sim.scenario.tree import Map, Mark, copy_tree, edit, existing, locate, value_at
-from sim.traffic.labels import bits_of_labels
+from sim.traffic.keys import bits_of_labels
 from sim.words import listed
 
 MOST_ROUNDS = 20

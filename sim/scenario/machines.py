@@ -8,9 +8,10 @@ from typing import Annotated
 from sim.forms import Form
 from sim.forms.base import Mistake
 from sim.forms.clients import TransportField
-from sim.forms.fields import Cores, Flag, Identifier, PositiveNumber, Size, count_field, declare, settings_field
+from sim.forms.fields import Cores, Flag, Identifier, PositiveNumber, Size, count_field, declare
 from sim.forms.names import Names, Vertices
 from sim.forms.schemas import ONLY_PATCHES
+from sim.forms.settings import settings_field
 from sim.machines import Clock, Disk
 from sim.scenario.links import BetweenForm, LinkForm, SameNodeForm
 from sim.scenario.topologies import TopologyField

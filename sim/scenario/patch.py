@@ -10,6 +10,7 @@ from typing import Any
 from sim.errors import ScenarioErrors
 from sim.forms import MistakeError, MistakesError, show, suggestion, unknown
 from sim.forms.fields import read_identifier
+from sim.forms.scalar import written
 from sim.scenario.kinds import Place, scenario
 from sim.scenario.reader import Problem, parse
 from sim.scenario.renames import in_new_names
@@ -189,7 +190,9 @@ def override_texts(changes: Iterable[str] | Mapping[str, Any]) -> tuple[str, ...
     """As `key=value` texts."""
     if not isinstance(changes, Mapping):
         return tuple(changes)
-    return tuple(f"{key}={value if isinstance(value, str) else _written(value)}" for key, value in changes.items())
+    return tuple(
+        f"{key}={written(value) if isinstance(value, bool | None) else value}" for key, value in changes.items()
+    )
 
 
 def read_overrides(changes: Iterable[str]) -> list[tuple[str, Any, Mark]]:
@@ -294,10 +297,3 @@ def _set(here: Map | Seq, part: str | int, value: Any, mark: Mark, problems: Pro
         here[part], here.marks[part] = value, mark
     else:
         problems.append((mark, f"got {show(part)} as a position; must be 0 to {len(here) - 1}, with a value"))
-
-
-def _written(value: Any) -> str:
-    """A Python value as the YAML that a person would have written."""
-    if value is None or isinstance(value, bool):
-        return {None: "null", True: "true", False: "false"}[value]
-    return str(value)

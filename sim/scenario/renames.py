@@ -3,11 +3,16 @@ upgrade` writes them into the file. A rename stays here for ever, since files li
 
 from __future__ import annotations
 
+import re
+from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from sim.errors import DsimError
 from sim.scenario.notes import Renamed
+from sim.scenario.reader import read_tree
 from sim.scenario.tree import Map, Seq
 
+_LINE_ENDS = re.compile(r"(\r\n|\r|\n)")
 ANY = "*"
 RENAMES: dict[tuple[str, ...], str] = {
     ("checks",): "invariants",
@@ -56,3 +61,25 @@ def _places(tree: Map, way: Sequence[str]) -> list[Map]:
         below = (of for here in found for key, of in here.entries() if part in (ANY, key))
         found = [of for of in below if isinstance(of, Map | Seq)]
     return [place for place in found if isinstance(place, Map)]
+
+
+def upgraded(text: str, file: str) -> tuple[str, list[str]]:
+    """The text with today's names, and a sentence for each line. Comments and layout stay.
+
+    Raises: DsimError where it is no scenario, or where a line has other things of that name.
+    """
+    tree, _ = read_tree(text, file)
+    found = Counter((place.marks[old].line, old, new) for place, old, new in old_keys(tree))
+    if not found:
+        return text, []
+    parts = _LINE_ENDS.split(text)  # each line, and then its end
+    for (line, old, new), count in found.items():
+        key = rf"""(?<![\w.-]){re.escape(old)}(?=["'”’]?\s*:)"""
+        parts[2 * line - 2] = re.sub(key, new, parts[2 * line - 2], count=count)
+    told = [f"{file}:{line}: {old} is called {new} now" for line, old, new in sorted(found)]
+    list(with_new_names(tree, file))
+    changed = "".join(parts)
+    if read_tree(changed, file)[0] != tree:
+        advice = "write it by hand, since its line has other things of that name"
+        raise DsimError("\n".join(f"{sentence}; {advice}" for sentence in told))
+    return changed, told

@@ -15,8 +15,8 @@ from typing import Any
 import numpy as np
 import yaml
 
-from sim.distributions import Declared
 from sim.model import Component, EventLoop, Fault, Goroutines, Model, Network, Once, Renewal, Threads
+from sim.parameters import NamedLaw
 from sim.steps.step import Step
 
 KINDS: tuple[type, ...] = (Threads, EventLoop, Goroutines, Step, Once, Renewal, Fault, Component)
@@ -59,7 +59,7 @@ def _plain(value: Any) -> Any:
             return value.item()
         case np.ndarray():
             return value.tolist()
-        case Declared():
+        case NamedLaw():
             return _declared(value)
         case Network():  # pairs of sites do not fit a plain key: a list of links
             links = [{"from": sender, "to": to, **_plain(link)} for (sender, to), link in value.links.items()]
@@ -73,7 +73,7 @@ def _plain(value: Any) -> Any:
     return {_kind(type(value)): written} if isinstance(value, KINDS) else written
 
 
-def _declared(value: Declared) -> dict[str, Any]:
+def _declared(value: NamedLaw) -> dict[str, Any]:
     """A distribution or an arrival process. What was read from a file is told by its origin, number and hash."""
     names = {p.attribute or name: name + ("_s" if p.kind in SECONDS else "") for name, p in value.parameters.items()}
     from_file = getattr(value, "origin", "values") != "values"

@@ -41,7 +41,7 @@ from sim.scenario.versions import Versions
 from sim.scenario.vertices import Vertices
 from sim.steps.step import loops_in
 from sim.traffic import Trace
-from sim.traffic.labels import MOST_LABELS
+from sim.traffic.keys import MOST_LABELS
 from sim.words import listed
 
 DEFAULT_BYTES = 1000.0

@@ -37,12 +37,12 @@ from sim.forms.fields import (
     declare,
     read_by,
     require,
-    settings_field,
 )
 from sim.forms.hooked import use_field, uses_field
 from sim.forms.names import Names
-from sim.forms.parameters import IDENTIFIER_SCHEMA, read_value, settings_schema, value_schema
+from sim.forms.parameters import IDENTIFIER_SCHEMA, read_value, value_schema
 from sim.forms.schemas import any_of, choices_schema, one_key, part, some_of
+from sim.forms.settings import settings_field, settings_schema
 from sim.forms.steps import STEPS_SCHEMA, kinds_schema, read_steps
 from sim.limits import LIMITS, bounded
 from sim.machines import Concurrency, EventLoop, Goroutines, Memory, Start, Threads
@@ -101,7 +101,7 @@ def _read_endpoint(value: Any, info: ValidationInfo) -> EndpointParts:
         return EndpointParts(read_steps(value, info))
     handlers = [kind for kind, form in STEP_FORMS.items() if form.is_handler and kind in value]
     if handlers:
-        handler = read_as(STEP_FORMS[handlers[0]], value, info.context)
+        handler: Any = read_as(STEP_FORMS[handlers[0]], value, info.context)
         return EndpointParts((handler,), handler.request, handler.response)
     if not set(value) & set(EndpointForm.model_fields):
         raise MistakeError(f"got {show(value)}; must be a list of steps; write e.g. [{{cpu: 5ms}}, {{io: 10ms}}]")
@@ -157,14 +157,11 @@ class WorkersForm(Form):
 
 class ElectedForm(Form):
     shape = "a store such as locks, or a mapping such as {store: locks, lease: 10s}"
+    alone = "store"
     shorthand = IDENTIFIER_SCHEMA
 
     store: Identifier = require("which keeps the lock", "locks")
     lease: Duration = declare("how long the lock outlives a silent leader", "10s", LEASE_S)
-
-    @classmethod
-    def expand(cls, value: Any) -> Any:
-        return {"store": value} if isinstance(value, str) else value
 
 
 class ServiceForm(Form):

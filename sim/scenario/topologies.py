@@ -154,16 +154,13 @@ class GraphForm(LinkKeys):
     """Any graph, from a file or link by link. Keys of a link beside it hold where the graph itself says nothing."""
 
     shape = "the path of a graph file, or a mapping such as {links: [{between: [a, b], latency: 1ms}]}"
+    alone = "file"
     shorthand = {"type": "string", "minLength": 1}  # noqa: RUF012
     rules = (only_one_of("file", "links"), {"properties": {"links": {"minItems": 1}}})
 
     file: GraphFile | None = declare("GraphML, GML or an edge list", "network.graphml")
     links: list[EdgeForm] | None = declare("instead of a file", "[{between: [a, b], latency: 1ms}]")
     vertices: VerticesField = declare("their zones and racks", "{a: {zone: x}}", {})
-
-    @classmethod
-    def expand(cls, value: Any) -> Any:
-        return {"file": value} if isinstance(value, str) else value
 
     def problems(self) -> Iterator[Mistake]:
         if (self.file is None) == (self.links is None):

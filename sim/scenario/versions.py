@@ -88,7 +88,7 @@ class Versions:
     def _read(self, rollout: RolloutForm, tree: Map) -> ServiceForm:
         """A new version without what has no effect in it. Raises MistakeError or MistakesError."""
         try:
-            version: ServiceForm = read_as(ServiceForm, tree, rollout.change.context)
+            return read_as(ServiceForm, tree, rollout.change.context)
         except MistakesError as error:
             if not error.found or not all(mistake.is_idle for mistake in error.found):
                 raise
@@ -97,7 +97,6 @@ class Versions:
                     self._findings.weigh(rollout, ("change", *mistake.location), False, mistake.text)
             edit(tree, {existing(tree, mistake.location): None for mistake in error.found})
             return self._read(rollout, tree)
-        return version
 
     def _rolled(self, old: Service, placement: Placement, endpoints: Resolve) -> Service:
         rollout, form = self._new[old.name]

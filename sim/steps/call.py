@@ -70,14 +70,11 @@ class CallForm(StepForm, CallPolicyForm):
     """The keys of a call policy may stand beside `call`; they are the narrowest layer."""
 
     kind = "call"
+    alone = "call"
     shorthand = REFERENCE_SCHEMA
 
     call: Reference = Field(examples=["orders.place"])
     optional: Flag = Field(False, examples=["true"])
-
-    @classmethod
-    def expand(cls, value: Any) -> Any:
-        return {"call": value} if isinstance(value, str) else value
 
     def resolve(self, scope: StepScope) -> Call:
         with inside("call"):

@@ -9,7 +9,8 @@ from typing import ClassVar, Self
 import numpy as np
 
 from sim.compiled.row_types import row
-from sim.distributions import Declared, Distribution, DistributionTable
+from sim.distributions import Distribution, DistributionTable
+from sim.parameters import NamedLaw
 
 POISSON, CONSTANT, RENEWAL, SEGMENTS, MMPP, DIURNAL, TRACE, CLOSED = range(8)
 """Codes of the processes in the kernel; steps, ramps and spikes are all SEGMENTS."""
@@ -52,7 +53,7 @@ ARRIVALS: dict[str, type[Arrivals]] = {}
 
 
 @dataclass(frozen=True)
-class Arrivals(Declared, ABC):
+class Arrivals(NamedLaw, ABC):
     """When a source's requests are sent. Request i has number i = 0, 1, … in the order of sending."""
 
     registry = ARRIVALS

@@ -1,18 +1,20 @@
-"""What requests are about: the laws that a source draws their keys from."""
+"""What requests are about: the laws that a source draws their keys from, and the bits of their labels."""
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 import numpy as np
 
-from sim.distributions import Declared
 from sim.errors import DsimError
-from sim.parameters import needed, setting
+from sim.parameters import NamedLaw, needed, setting
 
 SINGLE, STEP = 1000, 0.002
 """Ranks of `zipf` that have a range of their own, and by how much the ends of later ranges differ."""
+MOST_LABELS = 62
+"""In a scenario: each takes a bit of an int64."""
 
 
 KEYS: dict[str, type[Keys]] = {}
@@ -20,7 +22,7 @@ KEYS: dict[str, type[Keys]] = {}
 
 
 @dataclass(frozen=True)
-class Keys(Declared, ABC):
+class Keys(NamedLaw, ABC):
     """Keys are numbers from 0 on; equal numbers in two sources mean the same thing."""
 
     registry = KEYS
@@ -95,3 +97,8 @@ class ZipfKeys(Keys):
         low, high, power = first[wide] - 0.5, after[wide] - 0.5, 1.0 - self.exponent
         weight[wide] = np.log(high / low) if power == 0.0 else (high**power - low**power) / power
         return np.column_stack([weight / weight.sum(), first - 1.0, after - first])
+
+
+def bits_of_labels(labels: Iterable[str]) -> dict[str, int]:
+    """Each different label's bit."""
+    return {label: 1 << place for place, label in enumerate(sorted(set(labels)))}

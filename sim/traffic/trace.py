@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 import numpy as np
 
-from sim.distributions import Form, Parameter
+from sim.distributions import Parameter
 from sim.distributions.files import load_table, pick_column, place_of, quantities, refusal
 from sim.errors import DsimError
-from sim.parameters import Parameters
+from sim.parameters import Parameters, Signature
 from sim.traffic.base import TRACE, Arrivals, Process
 from sim.traffic.clocks import times_of
 
@@ -39,7 +39,7 @@ class Trace(Arrivals):
         "key": Parameter("text", "column of the requests' keys"),
         "size": Parameter("text", "column of the requests' sizes in bytes"),
     }
-    forms = (Form(("file",), ("column", "unit", "from_zero", "endpoint", "key", "size")),)
+    forms = (Signature(("file",), ("column", "unit", "from_zero", "endpoint", "key", "size")),)
     single = "file"
 
     times_s: np.ndarray = field(repr=False, compare=False)

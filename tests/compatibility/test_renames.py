@@ -12,8 +12,7 @@ from sim.cli import app
 from sim.errors import DsimError, ScenarioErrors
 from sim.scenario import load, load_text, schema
 from sim.scenario.notes import refuse
-from sim.scenario.renames import RENAMES
-from sim.scenario.upgrade import upgraded
+from sim.scenario.renames import RENAMES, upgraded
 from tests.scenarios.texts import data_of
 
 OLD = """\

@@ -15,7 +15,6 @@ from sim.compiled.jit import INTERPRETED
 from sim.distributions import (
     DISTRIBUTIONS,
     Constant,
-    Declared,
     DistributionTable,
     Empirical,
     Exponential,
@@ -28,10 +27,11 @@ from sim.distributions import (
     lower_distributions,
 )
 from sim.errors import DsimError
+from sim.parameters import NamedLaw
 from sim.traffic import ARRIVALS
 from tests.distributions.cases import CASES, KEY
 
-EVERYTHING: dict[str, type[Declared]] = {**DISTRIBUTIONS, **{f"{name} arrivals": c for name, c in ARRIVALS.items()}}
+EVERYTHING: dict[str, type[NamedLaw]] = {**DISTRIBUTIONS, **{f"{name} arrivals": c for name, c in ARRIVALS.items()}}
 LIMITED = [
     (kind, name, parameter)
     for kind, cls in EVERYTHING.items()
@@ -43,7 +43,7 @@ cvs = st.floats(0.01, 50.0)
 
 
 @pytest.mark.parametrize("cls", EVERYTHING.values(), ids=EVERYTHING)
-def test_declarations_are_whole(cls: type[Declared]) -> None:
+def test_declarations_are_whole(cls: type[NamedLaw]) -> None:
     named = {name for form in cls.forms for name in (*form.required, *form.optional)}
     assert named == set(cls.parameters), "a form names what is not declared, or the other way round"
     assert cls.single is None or (cls.single,) in [form.required for form in cls.forms]

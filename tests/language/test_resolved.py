@@ -14,10 +14,11 @@ import numpy as np
 
 from sim import failures
 from sim import model as machine
-from sim.distributions import DISTRIBUTIONS, Declared
+from sim.distributions import DISTRIBUTIONS
 from sim.failures import FAULT_FORMS, ClockJump, Together
 from sim.forms import STEP_FORMS
 from sim.model import Crowd, Fault, Model
+from sim.parameters import NamedLaw
 from sim.scenario import load, load_text
 from sim.scenario.resolved import as_yaml, plain
 from sim.traffic import ARRIVALS
@@ -89,7 +90,7 @@ def fields_missing(thing: Any, keys: set[str]) -> Iterator[str]:
     human = {p.attribute or name: name for name, p in getattr(thing, "parameters", {}).items()}
     for field in dataclasses.fields(thing):
         names = {field.name}
-        if isinstance(thing, Declared):
+        if isinstance(thing, NamedLaw):
             name = human.get(field.name, field.name)
             names |= {name, f"{name}_s", f"{field.name}_count"}
         if not keys & names:
