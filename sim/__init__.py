@@ -25,10 +25,10 @@ if TYPE_CHECKING:
     from sim.experiment.capacity import find_capacity as capacity
     from sim.experiment.changes import compare_results as compare
     from sim.experiment.live import follow
+    from sim.experiment.live import trace_requests as trace
     from sim.experiment.state_runs import weigh
     from sim.experiment.states import failure_states
     from sim.experiment.sweep import run_sweep as sweep
-    from sim.experiment.tracing import trace_requests as trace
     from sim.fitting.fit import fit_traces as fit
     from sim.page.structure import structure_of as structure
     from sim.scenario import load, load_text
@@ -75,7 +75,7 @@ _HOMES = {
     "run": ("sim.experiment", "run_scenario"),
     "structure": ("sim.page.structure", "structure_of"),
     "sweep": ("sim.experiment.sweep", "run_sweep"),
-    "trace": ("sim.experiment.tracing", "trace_requests"),
+    "trace": ("sim.experiment.live", "trace_requests"),
     "weigh": ("sim.experiment.state_runs", "weigh"),
 }
 

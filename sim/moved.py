@@ -8,6 +8,8 @@ from importlib.machinery import ModuleSpec
 from types import ModuleType
 
 MOVED = {
+    "sim.answer.junit": "sim.answer.claims",
+    "sim.answer.ranking": "sim.answer.traffic",
     "sim.distributions.codes": "sim.distributions.base",
     "sim.distributions.parameters": "sim.parameters",
     "sim.engine.run": "sim.observed.run",
@@ -18,9 +20,10 @@ MOVED = {
     "sim.experiment.losses": "sim.measures.lost_writes",
     "sim.experiment.measures": "sim.experiment.estimates",
     "sim.experiment.outline": "sim.observed.outline",
-    "sim.experiment.patience": "sim.observed.patience",
+    "sim.experiment.patience": "sim.observed.outline",
     "sim.experiment.pools": "sim.observed.pools",
-    "sim.experiment.together": "sim.observed.together",
+    "sim.experiment.together": "sim.observed.run",
+    "sim.experiment.tracing": "sim.experiment.live",
     "sim.experiment.windows": "sim.observed.windows",
     "sim.forms.health": "sim.forms.clients",
     "sim.forms.priority": "sim.forms.weights",
@@ -36,12 +39,16 @@ MOVED = {
     "sim.kernel.queue_log": "sim.stores.rabbitmq.log",
     "sim.kernel.row_types": "sim.compiled.row_types",
     "sim.kernel.wal": "sim.stores.postgres.wal",
+    "sim.page.gesture": "sim.page.difference",
     "sim.registries.dns.operator": "sim.registries.dns.lookups",
     "sim.registries.redlock": "sim.stores.redlock",
     "sim.registries.redlock.locks": "sim.stores.redlock.locks",
     "sim.registries.store": "sim.registries.locks",
+    "sim.report.caches": "sim.report.evidence",
+    "sim.report.headline": "sim.report.answer",
     "sim.scenario.quick_yaml": "sim.scenario.syntax",
     "sim.scenario.schema_parts": "sim.forms.schemas",
+    "sim.statistics.multiple": "sim.statistics.verdict",
     "sim.traffic.labels": "sim.traffic.keys",
 }
 MOVED_CLASSES = {

@@ -14,10 +14,9 @@ from sim.answer.failures import Failures, failures_of
 from sim.answer.fates import fates_sentence
 from sim.answer.idle_faults import idle_faults
 from sim.answer.queues import Queue, queues
-from sim.answer.ranking import in_order
 from sim.answer.releases import Release, releases
 from sim.answer.stations import Station, cores_busy, mean_use, stations, workers_busy
-from sim.answer.traffic import Traffic, classes, complete, total
+from sim.answer.traffic import Traffic, classes, complete, in_order, total
 from sim.experiment import Results
 from sim.experiment.estimates import scope_estimates
 from sim.experiment.fates import Fates

@@ -1,10 +1,12 @@
-"""Judged claims as sentences: `✗ two_zones: p99 412 ms, must be below 400 ms`."""
+"""Judged claims as sentences, `✗ two_zones: p99 412 ms, must be below 400 ms`, and as JUnit XML for CI systems."""
 
 from __future__ import annotations
 
 import math
 import re
+from collections.abc import Mapping
 from typing import NamedTuple
+from xml.etree import ElementTree
 
 from sim.claims import Claim, Op
 from sim.experiment import Results
@@ -116,3 +118,20 @@ def _number(claim: Claim, value: float) -> str:
 def spaced(quantity: str) -> str:
     """`400ms` as it is printed: 400 ms."""
     return _BEFORE_UNIT.sub(" ", quantity, count=1)
+
+
+def junit_xml(checked: Mapping[str, Checked]) -> str:
+    """A test suite for each path, a test case for each claim. One that was not shown is a failure, `undecided`."""
+    root = ElementTree.Element("testsuites")
+    for path, of in checked.items():
+        lines = checked_lines(of)
+        failures = sum(line.status != "holds" for line in lines)
+        facts = {"name": path, "tests": str(len(lines)), "failures": str(failures), "time": f"{of.wall_s:.3f}"}
+        suite = ElementTree.SubElement(root, "testsuite", facts)
+        each_s = f"{of.wall_s / len(lines):.3f}"
+        for line in lines:
+            case = ElementTree.SubElement(suite, "testcase", classname=path, name=line.name, time=each_s)
+            if line.status != "holds":
+                ElementTree.SubElement(case, "failure", type=line.status, message=line.text).text = line.text
+    ElementTree.indent(root)
+    return ElementTree.tostring(root, encoding="unicode", xml_declaration=True) + "\n"

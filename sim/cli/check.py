@@ -81,6 +81,6 @@ def check(
 
 
 def _write(file: Path, checked: dict[str, Checked]) -> None:
-    from sim.answer.junit import junit_xml
+    from sim.answer.claims import junit_xml
 
     file.write_text(junit_xml(checked), encoding="utf-8")

@@ -32,7 +32,7 @@ def trace(
         from sim.analysis import explain_scenario
         from sim.cli.progress import announce_compilation
         from sim.experiment.folder import check_file, write_whole
-        from sim.experiment.tracing import trace_requests
+        from sim.experiment.live import trace_requests
         from sim.telemetry.export import otlp_of
 
         check_file(out)

@@ -11,8 +11,7 @@ import numpy as np
 
 from sim.numbers import Kind, Unit, measured, unit_of
 from sim.observed.outline import ServiceOutline
-from sim.observed.run import Run, Scope, ScopeKind, span_name
-from sim.observed.together import taken_together
+from sim.observed.run import Run, Scope, ScopeKind, span_name, taken_together
 from sim.parameters import Parameter
 from sim.statistics import Averages, Estimate, Samples, decide
 from sim.statistics.means import CONFIDENCE

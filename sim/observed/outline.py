@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+import math
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from sim.limits import LIMITS
 from sim.model import RunPlan
-from sim.observed.patience import calls_of, patience_s
 from sim.observed.pools import Pool, pools_of
 
 DISK_STEP = "disk_operation"
@@ -93,7 +93,7 @@ class Outline:
     nodes: tuple[Place, ...]
     faults: tuple[FaultOutline, ...] = ()
     patience_s: float = 0.0
-    """After so long a request's callers have given up (see `sim.observed.patience`)."""
+    """After so long a request's callers have given up; failures of a fault may end this much after it."""
     tells_clients: bool = False
     """Does anything tell clients where services are: a registry other than a static list, or health checks?"""
     pools: tuple[Pool, ...] = ()
@@ -117,7 +117,7 @@ def outline(model: Mapping[str, Any]) -> Outline:
         tuple(_fault(kind, fields) for fault in model["faults"] for kind, fields in fault.items()),
         patience_s(model),
         any(fields.get(told) for component in model["components"] for fields in component.values() for told in TOLD),
-        pools_of(model),
+        pools_of(model, calls_of(model)),
         _dispensable(model),
     )
 
@@ -166,3 +166,37 @@ def _fault(kind: str, fields: Mapping[str, Any]) -> FaultOutline:
     at_random = "renewal" in fields["when"]
     target = fields["target_kind"], fields["target"]
     return FaultOutline(fields["name"], fields["cause"], fields["condition"], target, takes_down, at_random, kind)
+
+
+def patience_s(model: Mapping[str, Any]) -> float:
+    """Of a machine model as plain data: the longest of its clients' patience, all tries and back-offs together. A
+    client without a timeout waits as long as the most patient caller within the system that has one."""
+    clients = [_of_policy(source["policy"]) for source in model["sources"]]
+    inner = [s for _, call in calls_of(model) if math.isfinite(s := _of_policy(call["policy"]))]
+    waiting = max(inner, default=0.0)
+    return max((s if math.isfinite(s) else waiting for s in clients), default=0.0)
+
+
+def _of_policy(policy: Mapping[str, Any]) -> float:
+    timeout_s, retry = policy["timeout_s"], policy["retry"]
+    deadline_s = math.inf if policy["deadline_s"] is None else float(policy["deadline_s"])
+    if timeout_s is None:
+        return deadline_s
+    if retry is None:
+        return min(deadline_s, float(timeout_s))
+    waits = (min(retry["max_s"], retry["initial_s"] * retry["factor"] ** n) for n in range(retry["attempts"] - 1))
+    return min(deadline_s, float(retry["attempts"] * timeout_s + sum(waits)))
+
+
+def calls_of(model: Mapping[str, Any]) -> Iterator[tuple[str, Mapping[str, Any]]]:
+    """The call steps of a machine model as plain data, each after the name of its service."""
+    return ((service["name"], call) for service in model["services"] for call in _calls(service))
+
+
+def _calls(part: Any) -> Iterator[Mapping[str, Any]]:
+    if isinstance(part, dict) and "policy" in part and "service" in part and "endpoint" in part:
+        yield part
+    else:
+        for below in part.values() if isinstance(part, dict) else part:
+            if below and isinstance(below, dict | list):
+                yield from _calls(below)

@@ -7,13 +7,12 @@ out by Erlang's formula (Kleinrock, Queueing Systems 1, 1975, section 3.5). The 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
 from sim.filters.filter import Bound, bounds
 from sim.model import RESOLVERS
-from sim.observed.patience import calls_of
 from sim.observed.run import Run, Scope
 
 MANY = 1000
@@ -79,10 +78,10 @@ def _in_service(present: float, places: int) -> float:
     return high
 
 
-def pools_of(model: Mapping[str, Any]) -> tuple[Pool, ...]:
-    """Of a machine model as plain data."""
+def pools_of(model: Mapping[str, Any], steps: Iterable[tuple[str, Mapping[str, Any]]]) -> tuple[Pool, ...]:
+    """Of a machine model as plain data, and its call steps with their services."""
     servers = {of["name"]: tuple(i["name"] for i in (*of["instances"], *of["spare"])) for of in model["services"]}
-    calls = [("call", client, len(servers[client]), call) for client, call in calls_of(model)]
+    calls = [("call", client, len(servers[client]), call) for client, call in steps]
     for source in model["sources"]:
         crowds = RESOLVERS * len(source["regions"]) or 1
         calls += [("request", source["name"], crowds, to | {"policy": source["policy"]}) for to in source["targets"]]

@@ -14,8 +14,7 @@ from sim.observed.outline import outline as outline_of
 from sim.observed.run import Run
 from sim.observed.series import Series
 from sim.page.course import cells, course, good
-from sim.page.difference import changed
-from sim.page.gesture import what_changed
+from sim.page.difference import changed, what_changed
 from sim.page.headline import Look, alerts, headline, squares
 from sim.page.incidents import Outages, events, hurt, shaded
 from sim.page.journey import moving

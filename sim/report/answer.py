@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 import numpy as np
 from matplotlib.axes import Axes
 
-from sim.answer.ranking import MOST_IN_ORDER, in_order
+from sim.answer.traffic import MOST_IN_ORDER, in_order
 from sim.compiled.histogram import quantile
 from sim.experiment import Results
 from sim.experiment.fates import Fates
@@ -19,7 +19,6 @@ from sim.observed.run import Run
 from sim.report import style
 from sim.report.against_load import against_load, load_alone
 from sim.report.groups import chosen_sources
-from sim.report.headline import Estimates, headline
 from sim.statistics import Estimate
 
 LATENCIES = {"p50": ("p50: half are faster", style.QUICK), "p99": ("p99: 1 % are slower", style.SLOW)}
@@ -31,6 +30,10 @@ BAR = 0.66
 """Height of a bar, in rows."""
 LETTERS, CLOSE_LETTERS = 20, 30
 """Of a variant's name on a line; in close rows, which have no room for two lines."""
+FEW = 0.25
+"""Up to this share of many variants may fail while the headline compares the others."""
+Estimates = Mapping[str, Estimate]
+"""By metric."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -186,3 +189,45 @@ def _places(number: int, count: int) -> tuple[np.ndarray, np.ndarray]:
     """Middles and heights of so many bars that share a row."""
     step = BAR / count
     return number - BAR / 2 + step * (np.arange(count) + 0.5), np.full(count, step * (1.0 if count == 1 else 0.8))
+
+
+def headline(fates: Sequence[Fates], estimates: Mapping[str, Mapping[str, Estimates]]) -> str:
+    """The worst variant and the best one, or all three, in the class of traffic where they differ most: at p99, or in
+    availability where more than 1 % failed. Before all that: a variant of which some runs never recovered.
+
+    Args:
+        estimates: by source, variant and metric.
+    """
+    if fates:
+        return _fate(max(fates, key=lambda of: of.groups[0].count))
+    found = [_of_source(of, f" of {source}" * (len(estimates) > 1)) for source, of in estimates.items()]
+    return max(found)[1]
+
+
+def _fate(of: Fates) -> str:
+    worse, better = of.groups
+    return f"{of.variant}: {worse.count} of {worse.count + better.count} runs {of.happened}"
+
+
+def _of_source(found: Mapping[str, Estimates], whose: str) -> tuple[float, str]:
+    """By which factor variants differ, and the sentence."""
+    bad = {variant: of["latency_p99_s"] for variant, of in found.items()}
+    failing = [variant for variant, of in bad.items() if math.isinf(of.value)]
+    if len(found) > MOST_IN_ORDER and 0 < len(failing) <= FEW * len(found):
+        good = {variant: found[variant]["availability"] for variant in failing}
+        worst = min(good, key=lambda v: good[v].value)
+        factor, text = _of_source({v: of for v, of in found.items() if v not in failing}, whose)
+        return factor, f"{text}; {worst} answers only {in_percent(good[worst])}"
+    texts, metric = {variant: measured(of, "time", spread=False) for variant, of in bad.items()}, "p99"
+    if not all(math.isfinite(of.value) for of in bad.values()):
+        good = {variant: of["availability"] for variant, of in found.items()}
+        bad = {variant: Estimate(1.0 - of.value, 1.0 - of.high, 1.0 - of.low) for variant, of in good.items()}
+        texts = {variant: in_percent(of) for variant, of in good.items()}
+        metric = "Availability"
+    worst, best = max(bad, key=lambda v: bad[v].value), min(bad, key=lambda v: bad[v].value)
+    factor = bad[worst].value / max(bad[best].value, 1e-6)
+    if texts[worst] == texts[best]:
+        return factor, f"{metric}{whose}: {texts[worst]}" + " in all variants" * (len(texts) > 1)
+    unsure = " (not yet sure)" * (bad[worst].low <= bad[best].high)
+    told = sorted(bad, key=lambda v: -bad[v].value) if len(bad) == 3 else [worst, best]
+    return factor, f"{metric}{whose}: {', '.join(f'{v} {texts[v]}' for v in told)}{unsure}"

@@ -9,7 +9,7 @@ from rich.console import Console
 from rich.text import Text
 
 from sim.answer import Answer, answers, not_compared, runs_sentence, verdicts
-from sim.answer.ranking import MOST_IN_ORDER
+from sim.answer.traffic import MOST_IN_ORDER
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison, Difference, Meaning
 from sim.grid import Grid, paragraph, to_html

@@ -4,15 +4,18 @@ and what to know of the numbers."""
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from sim.answer.fates import fates_sentences
 from sim.experiment import Results
 from sim.grid import Grid
+from sim.numbers import measured
+from sim.observed.run import Scope
 from sim.report.availability import availability_grids
-from sim.report.caches import caches_grid
 from sim.report.faults import fault_sentences
 from sim.report.knowledge import knowledge_grids, violation_sentences
 from sim.report.unheard import unheard_sentences
+from sim.statistics import Estimate, Shares
 
 
 def evidence(results: Results) -> Iterator[Grid | str]:
@@ -63,3 +66,49 @@ def measured_sentence(results: Results) -> str:
     ]
     before = "; before that is warm-up" if any(start_s for start_s, _ in spans) else ""
     return f"Measured: requests that arrive {', '.join(parts)}{before}."
+
+
+class Cached(NamedTuple):
+    """Shares of the calls along an edge."""
+
+    variant: str
+    calls: str
+    hits: Estimate
+    joined: Estimate
+    missed: Estimate
+
+
+def caches_grid(results: Results) -> Iterator[Grid]:
+    """Nothing where there is no cache."""
+    found = [_cached(variant, name, scopes) for (variant, name), scopes in _edges(results).items()]
+    columns = {
+        "variant": (lambda of: of.variant) if len(results.variants) > 1 else None,
+        "calls": lambda of: of.calls,
+        "hits": lambda of: measured(of.hits, "share"),
+        "shared a miss": lambda of: measured(of.joined, "share"),
+        "missed": lambda of: measured(of.missed, "share"),
+    }
+    if found:
+        yield Grid.of(
+            "Caches: calls that they answered, that waited for the answer to the same call, and that found nothing",
+            found,
+            columns,
+            names=1 + (len(results.variants) > 1),
+        )
+
+
+def _edges(results: Results) -> dict[tuple[str, str], list[Scope]]:
+    """What each replication measured of the calls that pass a cache."""
+    found: dict[tuple[str, str], list[Scope]] = {}
+    for run in results.runs:
+        for scope in run.scopes:
+            if scope.kind in ("request", "call") and scope.cached:
+                found.setdefault((run.variant, scope.name), []).append(scope)
+    return found
+
+
+def _cached(variant: str, name: str, scopes: list[Scope]) -> Cached:
+    calls = [scope.cohort.offered for scope in scopes]
+    hits, joined = ([scope.cached[of] for scope in scopes] for of in ("hits", "joined"))
+    missed = [every - hit - other for every, hit, other in zip(calls, hits, joined, strict=True)]
+    return Cached(variant, name, *(Shares(part, calls).estimate() for part in (hits, joined, missed)))

@@ -7,7 +7,7 @@ from functools import partial
 from io import BytesIO
 from pathlib import Path
 
-from sim.answer.ranking import in_order
+from sim.answer.traffic import in_order
 from sim.errors import DsimError
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison

@@ -6,12 +6,11 @@ from sim.statistics.estimate import Estimate
 from sim.statistics.fates import two_groups
 from sim.statistics.means import mean_estimate
 from sim.statistics.mser import mser_cut
-from sim.statistics.multiple import consistent, holm, simultaneous_confidence
 from sim.statistics.paired import mean_contrast, quantile_contrast, share_contrast
 from sim.statistics.quantiles import pooled_quantile, slower_share
 from sim.statistics.ratios import exact_rate, ratio_estimate
 from sim.statistics.samples import Averages, Latencies, Samples, Shares
-from sim.statistics.verdict import Verdict, decide, more_replications
+from sim.statistics.verdict import Verdict, consistent, decide, holm, more_replications, simultaneous_confidence
 
 __all__ = [
     "Averages",

@@ -7,8 +7,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from sim.answer.claims import MARKS, claim_text
-from sim.answer.junit import junit_xml
+from sim.answer.claims import MARKS, claim_text, junit_xml
 from sim.experiment.checking import Checked
 from sim.experiment.judging import Judgement, Status
 from sim.scenario import load_text

@@ -14,8 +14,7 @@ from sim.errors import DsimError
 from sim.experiment import Results, run_scenario
 from sim.experiment.availability import accounts, burn_rates, burn_window_s, mtbf
 from sim.experiment.downtime import course
-from sim.observed.outline import FaultOutline
-from sim.observed.patience import patience_s
+from sim.observed.outline import FaultOutline, patience_s
 from sim.observed.series import series_of
 from sim.observed.windows import windows_by_thing, windows_of
 from sim.scenario import load_text

@@ -10,8 +10,7 @@ import pytest
 
 from sim.experiment import Results
 from sim.experiment.judging import Judgement, judge, judge_all
-from sim.observed.run import Run
-from sim.observed.together import taken_together
+from sim.observed.run import Run, taken_together
 from sim.scenario.expectations import parse_claims
 from tests.experiment import fakes
 

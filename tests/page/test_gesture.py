@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from sim.page.gesture import what_changed
+from sim.page.difference import what_changed
 
 KNOB = {
     "key": "run.load",

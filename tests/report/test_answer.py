@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.answer.ranking import in_order
+from sim.answer.traffic import in_order
 from sim.experiment import Results
 from sim.experiment.origin import Origin
 from sim.numbers import in_percent, measured
