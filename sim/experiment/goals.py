@@ -98,7 +98,8 @@ def _check(claim: Claim, sources: Sequence[str], variants: Collection[str]) -> N
     if measure.unit == "rate" and not measure.limits_load:
         raise MistakeError(f"{claim.text} is about a rate, which is what capacity looks for; {EXAMPLE}")
     if not measure.limits_load:
-        asked = listed(sorted(name for name, of in CLAIMED.items() if of.limits_load), "or")
+        limiting = sorted(CLAIMED.values(), key=lambda of: (of.unit != "share", of.place))
+        asked = listed([of.claim for of in limiting if of.limits_load], "or")
         raise MistakeError(
             f"{claim.text} is about {claim.metric}, which sets no highest load; ask for {asked}; {EXAMPLE}"
         )

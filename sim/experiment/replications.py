@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -105,6 +105,11 @@ class Replications:
         names = sources or [source.name for source in model.sources]
         target = self.window_target(variant, names[0])
         return Estimates(Seen(runs, names, "source", model.services, span, target), self.caveat)
+
+    def with_extras(self, variant: str, source: str, extras: Iterable[Measure]) -> dict[str, Estimate]:
+        """`estimates`, and these measures; what all traffic shares is the same for each source."""
+        own, together = self.measured(variant, source), self.measured(variant)
+        return own.of("traffic", "windows") | {of.name: (together if of.shared else own)[of.name] for of in extras}
 
     def extra_measures(self) -> list[Measure]:
         """Those that are told only where they matter, as they do in some variant here."""

@@ -40,13 +40,14 @@ class Results(Replications):
         """A row a variant and source (the index). Rates are per second, latencies in seconds; `_half_width` belongs to
         the 95 % interval over replications. Headline quantiles rank failures as infinitely slow, `_ok_s` leaves them
         out; nan is withheld, and `notes` says why. `stopped` counts the replications that stopped at a limit."""
+        extras = self.extra_measures()
         rows = [
             {
                 "variant": variant,
                 "source": source.name,
                 "replications": len(self.of(variant)),
                 "stopped": sum(run.stopped is not None for run in self.of(variant)),
-                **tables.summary_row(self.estimates(variant, source.name)),
+                **tables.summary_row(self.with_extras(variant, source.name, extras)),
             }
             for variant, model in self.models.items()
             for source in model.sources

@@ -6,7 +6,7 @@ in memory; its runs stay in the store, so a sweep that was ended goes on where i
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, replace
 from itertools import product
@@ -24,6 +24,7 @@ from sim.experiment.runner import (
     run_experiments,
 )
 from sim.experiment.tables import columns_of, frame
+from sim.measures import measures_of
 from sim.model import Model
 from sim.observed.outline import SourceOutline
 from sim.scenario import Scenario, scenario_of
@@ -69,6 +70,8 @@ class Sweep:
     runs: int
     stored: int
     """How many of the runs had been computed before."""
+    extras: tuple[str, ...] = ()
+    """Names of the measures that are told only where they matter, as they do at some point here."""
 
     def __repr__(self) -> str:
         return f"<Sweep of {self.title}: {' × '.join(of.key for of in self.ranges)}; {len(self.points)} points>"
@@ -121,21 +124,31 @@ def run_sweep(
     for name in names:
         scenario.resolve(name)
     points, groups = _resolved(scenario, ranges, names, replications, seed)
-    places = list(groups)
+    places, extras = list(groups), measures_of("extra")
     objectives: dict[str, Objective] = {}
+    matter: set[str] = set()
 
     def finish(number: int, experiment: Experiment) -> None:
         point = points[places[number]]
         results = results_of(scenario, experiment, 0.0)
         sources = results.models[point.variant].sources
         objectives.update({source.name: found for source in sources if (found := _objective(source)) is not None})
-        estimates = {source.name: results.estimates(point.variant, source.name) for source in sources}
+        estimates = {source.name: results.with_extras(point.variant, source.name, extras) for source in sources}
+        matter.update(of.name for of in results.extra_measures())
         stopped = results.unstable().get(point.variant, "")
         points[places[number]] = replace(point, estimates=estimates, stopped=stopped)
 
     stored = run_experiments(list(groups.values()), finish, crew, progress)
     runs = sum(model.run.replications for models in groups.values() for model in models)
-    return Sweep(scenario.title or scenario.name, ranges, names, objectives, tuple(points), runs, stored)
+    idle = {of.name for of in extras} - matter
+    told = tuple(_without(point, idle) for point in points)
+    shown = tuple(of.name for of in extras if of.name in matter)
+    return Sweep(scenario.title or scenario.name, ranges, names, objectives, told, runs, stored, shown)
+
+
+def _without(point: Point, metrics: Collection[str]) -> Point:
+    kept = {source: {name: of[name] for name in of if name not in metrics} for source, of in point.estimates.items()}
+    return replace(point, estimates=kept)
 
 
 def _resolved(

@@ -11,7 +11,8 @@ from sim.observed.run import Scope
 @register
 class DoneShare(Share):
     name, label = "done_share", "requests with all their work done"
-    table, place, primary, of_all_work = "done", 40, True, True
+    table, place, primary = "done", 40, True
+    of_all_work = whole_run_only = True
 
 
 @register
@@ -19,14 +20,16 @@ class DoneWell(Share):
     """Without queues a request is done when it is answered, and then a late one does not count."""
 
     name = claim = label = "done"
-    table, place, of_all_work, limits_load = "claims", 40, True, True
+    table, place, limits_load = "claims", 40, True
+    of_all_work = whole_run_only = True
 
     def good(self, scope: Scope) -> int:
         return scope.cohort.good
 
 
 class DoneQuantile(Quantile):
-    table, place, of_all_work = "done", 41, True
+    table, place = "done", 41
+    of_all_work = whole_run_only = True
 
     def __init__(self, p: str) -> None:
         super().__init__(p)

@@ -92,7 +92,9 @@ class Measure:
     shared: str = ""
     """Why it is not known of one class of traffic, or nothing: `all traffic shares the instances`."""
     of_all_work: bool = False
-    """Is it about requests with all that they caused, rather than about answers? That is known of whole runs only."""
+    """Is it about requests with all that they caused, rather than about answers?"""
+    whole_run_only: bool = False
+    """Can it not be told of a part of a run, `seen.span`? Then claims about it have no `after` and `before`."""
     is_cost: bool = False
     """Tables tell costs last, after the bottleneck."""
     is_rest: bool = False

@@ -37,7 +37,7 @@ def along(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
     if MEASURES[metric].unit == "time" and finite and max(finite) > TALL * min(finite):
         axes.set_yscale("log")
     _name_values(axes, next(iter(lines.values())).along)
-    axes.set_ylabel(f"{MEASURES[metric].label}, {'per second' if unit.symbol == '/s' else unit.symbol}")
+    axes.set_ylabel(", ".join(filter(None, [MEASURES[metric].label, unit.symbol.replace("/s", "per second")])))
     style.heading(figure, f"{MEASURES[metric].label}: {sweep.title}", list(lines))
     return figure
 

@@ -42,6 +42,11 @@ class Line:
         return {value: estimate for value, estimate in found if not math.isnan(estimate.value)}
 
 
+def told(sweep: Sweep) -> tuple[str, ...]:
+    """The measures that have a sentence, a column and a picture."""
+    return (*PRIMARY, *sweep.extras)
+
+
 def lines_of(sweep: Sweep) -> Iterator[Line]:
     """Along the first range of numbers, or the first of all."""
     axis = next((place for place, of in enumerate(sweep.ranges) if of.numbers), 0)
@@ -76,7 +81,7 @@ def sweep_sentences(sweep: Sweep) -> list[str]:
     """The answer, line by line; then why points are missing or incomplete."""
     sentences = list(_best(sweep))
     for line in lines_of(sweep):
-        changes = "; ".join(filter(None, (_change(line, metric) for metric in PRIMARY)))
+        changes = "; ".join(filter(None, (_change(line, metric) for metric in told(sweep))))
         sentences.append(f"{name_of_line(sweep, line)}: {changes}.")
         if line.source in sweep.objectives:
             sentences.append(f"  {_objective(line, sweep.objectives[line.source])}")
@@ -193,7 +198,7 @@ def sweep_grid(sweep: Sweep) -> Grid:
         "variant": (lambda row: row[0].variant) if len(sweep.variants) > 1 else None,
         **{key: lambda row, place=place: row[0].values[place] for place, key in enumerate(_short_keys(sweep))},
         "source": (lambda row: row[1]) if len(sweep.sources) > 1 else None,
-        **{MEASURES[metric].label: _cell(metric) for metric in PRIMARY},
+        **{MEASURES[metric].label: _cell(metric) for metric in told(sweep)},
         "": (lambda row: "not run" if row[0].invalid else "stopped" if row[0].stopped else "")
         if any(point.invalid or point.stopped for point in sweep.points)
         else None,

@@ -142,7 +142,7 @@ def _expectation(item: Any, variants: Mapping[str, Known], explored: bool) -> Ex
         claims = [replace(claim, **given) for claim in parse_claims(form.that)]
         for claim in claims:
             _check_names(claim, form.variant, variants)
-            if CLAIMED[claim.metric].of_all_work and (form.after, form.before) != (None, None):
+            if CLAIMED[claim.metric].whole_run_only and (form.after, form.before) != (None, None):
                 raise MistakeError(f"got {claim.metric}, which is known of the whole run only; remove after and before")
     for key, text in _wrong_times(form, variants):
         if explored:
