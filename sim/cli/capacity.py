@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from sim.scenario import Scenario
 
 
+@options.running()
 def capacity(
     file: options.ScenarioFile,
     claim: Annotated[
@@ -39,19 +40,13 @@ def capacity(
         ),
     ] = None,
     variant: options.Variants = None,
-    replications: options.Replications = None,
-    seed: options.Seed = None,
-    workers: options.Workers = None,
-    cluster: options.Cluster = None,
-    changes: options.Changes = None,
-    plugins: options.Plugins = None,
-    strict: options.Strict = False,
+    *,
+    given: options.Running,
     out: Annotated[
         Path | None,
         typer.Option(help="A new folder for the curve, as a picture and a table.", metavar="DIR", show_default=False),
     ] = None,
     as_json: options.AsJson = False,
-    quiet: options.Quiet = False,
 ) -> None:
     """Find the highest load at which a claim holds, and what is full first.
 
@@ -68,53 +63,44 @@ def capacity(
 
         if out is not None:
             check_free(out)
-        scenario = options.read(file, changes, plugins, strict=strict)
+        scenario = given.read(file)
         collect_garbage()
-        plan = {"replications": replications, "seed": seed, "workers": workers}
         if over is not None:
             if out is not None or (variant and len(variant) > 1):
                 raise DsimError("--over: goes with one --variant, and without --out; leave the other out")
-            _least(scenario, claim, over, variant[0] if variant else None, stage, cluster, as_json, quiet, plan)
+            _least(scenario, claim, over, variant[0] if variant else None, stage, given, as_json)
             return
-        with executor_of(cluster) as executor, _progress(stage, quiet) as tell:
+        with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
 
             def progress(attempt: Attempt) -> None:
                 tell(attempt.text)
 
-            found = find_capacity(scenario, claim, variants=variant, executor=executor, progress=progress, **plan)
+            found = find_capacity(scenario, claim, variants=variant, executor=executor, progress=progress, **given.plan)
         if out is not None:
             _write(found, out)
         if as_json:
             from sim.report.capacity import capacity_document
 
             print_json(capacity_document(found))
-        elif not quiet:
+        elif not given.quiet:
             print_rich(lambda console: _print(found, out, console))
 
 
 def _least(
-    scenario: Scenario,
-    claim: str,
-    over: str,
-    variant: str | None,
-    stage: Stage,
-    cluster: str | None,
-    as_json: bool,
-    quiet: bool,
-    plan: dict[str, int | None],
+    scenario: Scenario, claim: str, over: str, variant: str | None, stage: Stage, given: options.Running, as_json: bool
 ) -> None:
     """How much is enough."""
     from sim.answer.least import find_least
     from sim.experiment.cluster import executor_of
     from sim.report.screen import say
 
-    with executor_of(cluster) as executor, _progress(stage, quiet) as tell:
-        found = find_least(scenario, claim, over, variant=variant, executor=executor, progress=tell, **plan)
+    with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
+        found = find_least(scenario, claim, over, variant=variant, executor=executor, progress=tell, **given.plan)
     if as_json:
         tried = [{"value": one.value, "holds": one.holds, "why": one.why} for one in found.tried]
         enough = None if found.enough is None else found.enough.value
         print_json({"key": found.key, "claim": claim, "enough": enough, "tried": tried, "answer": found.sentences})
-    elif not quiet:
+    elif not given.quiet:
         for sentence in found.sentences:
             print_rich(partial(say, text=sentence))
 

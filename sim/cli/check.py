@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -12,7 +13,7 @@ from sim.cli import options
 from sim.cli.errors import Status, exit_status
 from sim.cli.options import read_budget
 from sim.cli.output import printable
-from sim.cli.simulate import Plan, simulate
+from sim.cli.simulate import simulate
 from sim.errors import DsimError
 
 if TYPE_CHECKING:
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
     from sim.scenario import Scenario
 
 
+@options.running(without="replications")
 def check(
     paths: Annotated[
         list[Path],
@@ -31,16 +33,11 @@ def check(
     ],
     replications: options.MostReplications = None,
     budget: options.BudgetTime = None,
-    seed: options.Seed = None,
-    workers: options.Workers = None,
-    cluster: options.Cluster = None,
-    changes: options.Changes = None,
-    plugins: options.Plugins = None,
-    strict: options.Strict = False,
+    *,
+    given: options.Running,
     junit: Annotated[
         Path | None, typer.Option(help="Write the result as JUnit XML too.", metavar="FILE", show_default=False)
     ] = None,
-    quiet: options.Quiet = False,
 ) -> None:
     """Check whether what scenarios expect is true.
 
@@ -59,18 +56,17 @@ def check(
         if junit is not None:
             check_file(junit)
         allowed = read_budget(replications, budget)
-        scenarios = load_expecting(paths, changes or (), plugins or ())
-        if strict:
+        scenarios = load_expecting(paths, given.changes or (), given.plugins or ())
+        if given.strict:
             options.refuse_notes(scenarios.values())
 
         def run(scenario: Scenario, variants: Sequence[str], number: int) -> Results:
-            plan: Plan = {"replications": number, "seed": seed, "workers": workers}
-            return simulate(scenario, variants, stage, cluster=cluster, out=None, quiet=quiet, **plan)
+            return simulate(scenario, variants, stage, replace(given, replications=number))
 
         checked: dict[str, Checked] = {}
         for path, scenario in scenarios.items():
             checked[path] = check_scenario(scenario, run, allowed)
-            if not quiet:
+            if not given.quiet:
                 heading = [f"{path}:"] if len(scenarios) > 1 else []
                 print(*map(printable, [*heading, *map(str, checked_lines(checked[path]))]), sep="\n", flush=True)
         if junit is not None:

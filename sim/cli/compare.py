@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import partial
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -13,7 +13,7 @@ from sim.cli import options
 from sim.cli.errors import Status, exit_status
 from sim.cli.options import read_budget
 from sim.cli.output import print_json, print_rich
-from sim.cli.simulate import Plan, end, load_kept, print_more, print_places, simulate
+from sim.cli.simulate import end, load_kept, print_more, print_places, simulate
 from sim.errors import DsimError
 
 if TYPE_CHECKING:
@@ -28,6 +28,7 @@ PLOTS = "plots"
 """The folder of pictures in a folder of results."""
 
 
+@options.running()
 def compare(
     file: options.ScenarioOrResults,
     variant: Annotated[
@@ -55,13 +56,8 @@ def compare(
         typer.Option("--until-known", help="Add runs until each main difference is known, or --budget ends."),
     ] = False,
     budget: options.BudgetTime = None,
-    replications: options.Replications = None,
-    seed: options.Seed = None,
-    workers: options.Workers = None,
-    cluster: options.Cluster = None,
-    changes: options.Changes = None,
-    plugins: options.Plugins = None,
-    strict: options.Strict = False,
+    *,
+    given: options.Running,
     out: options.Out = None,
     plots: Annotated[
         Path | None,
@@ -69,7 +65,6 @@ def compare(
     ] = None,
     full: options.Full = False,
     as_json: options.AsJson = False,
-    quiet: options.Quiet = False,
 ) -> None:
     """Simulate the variants of a scenario and say which differences are real."""
     with exit_status() as stage:
@@ -81,16 +76,13 @@ def compare(
             raise DsimError(f"{plots}: cannot write pictures there: it is a file; choose another folder")
         if budget is not None and not until_known:
             raise DsimError("--budget: goes with --until-known only, which adds runs; add that, or leave it out")
-        plan: Plan = {"replications": replications, "seed": seed, "workers": workers}
         if file.is_dir():
-            given = {"out": out, "set": changes or None, "plugin": plugins or None, "change": change or None}
-            flags = {"until-known": until_known or None, "strict": strict or None}
-            results = load_kept(file, {**plan, "cluster": cluster, **given, **flags})
+            results = load_kept(file, given, {"out": out, "change": change or None, "until-known": until_known or None})
             results = results.only(_chosen(file, results.variants, variant or [], baseline))
         else:
             from sim.experiment.checking import enough_replications, unrecorded
 
-            scenario = options.read(file, changes, plugins, strict=strict)
+            scenario = given.read(file)
             if change:
                 if variant:
                     raise DsimError(
@@ -99,10 +91,13 @@ def compare(
                 scenario = scenario.beside(change, baseline or scenario.baseline, CHANGED)
             variants = _chosen(file, scenario.variants, variant or [], baseline)
             if until_known:
-                looked_at = partial(simulate, unrecorded(scenario), variants, stage, out=None, quiet=quiet)
-                run = partial(looked_at, seed=seed, workers=workers, cluster=cluster)
-                plan["replications"], confidence = enough_replications(run, share, read_budget(replications, budget))
-            results = simulate(scenario, variants, stage, cluster=cluster, out=out, quiet=quiet, **plan)
+
+                def look(replications: int) -> Results:
+                    return simulate(unrecorded(scenario), variants, stage, replace(given, replications=replications))
+
+                enough, confidence = enough_replications(look, share, read_budget(given.replications, budget))
+                given = replace(given, replications=enough)
+            results = simulate(scenario, variants, stage, given, out)
         comparison = results.compare(results.variants[0], margin=share, confidence=confidence)
         folder = plots or (out / PLOTS if out else None)
         pictures: list[Path] = []
@@ -114,11 +109,11 @@ def compare(
             from sim.report import comparison_document
 
             print_json(comparison_document(results, comparison) | {"pictures": [str(path) for path in pictures]})
-        elif not quiet:
+        elif not given.quiet:
             print_rich(lambda console: _print(results, comparison, pictures, full, console))
         if until_known and any(verdict.meaning == "undecided" for verdict in verdicts(comparison)):
             raise typer.Exit(Status.UNDECIDED)
-        end(results, quiet=quiet or until_known)
+        end(results, quiet=given.quiet or until_known)
 
 
 def _chosen(file: Path, known: Sequence[str], wanted: Sequence[str], baseline: str | None) -> list[str]:

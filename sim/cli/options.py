@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+import inspect
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import TYPE_CHECKING, Annotated, Any, TypedDict
 
 import typer
 
@@ -21,12 +24,6 @@ ScenarioOrResults = Annotated[
     Path, typer.Argument(help="A scenario, or a folder of results.", show_default=False, metavar="FILE")
 ]
 Variants = Annotated[list[str] | None, typer.Option(help="Run only this variant. May be repeated.", metavar="NAME")]
-Replications = Annotated[
-    int | None,
-    typer.Option(
-        help="How many times to run each variant. More make the intervals narrower.", metavar="N", show_default=False
-    ),
-]
 Seed = Annotated[
     int | None, typer.Option(help="Another number gives other random numbers.", metavar="N", show_default=False)
 ]
@@ -37,12 +34,6 @@ MostReplications = Annotated[
 BudgetTime = Annotated[
     str | None,
     typer.Option("--budget", help="Add no runs that would end after this time; by default 60s.", metavar="TIME"),
-]
-Workers = Annotated[
-    int | None, typer.Option(help="Runs at the same time; by default as many as pay.", metavar="N", show_default=False)
-]
-Cluster = Annotated[
-    str | None, typer.Option(help="Run on a Dask cluster; e.g. tcp://host:8786.", metavar="ADDRESS", show_default=False)
 ]
 Changes = Annotated[
     list[str] | None,
@@ -63,6 +54,62 @@ Strict = Annotated[bool, typer.Option("--strict", help="Refuse a scenario with l
 AsJson = Annotated[bool, typer.Option("--json", help="Print JSON, for programs.")]
 Quiet = Annotated[bool, typer.Option("--quiet", help="Print neither progress nor results.")]
 Full = Annotated[bool, typer.Option("--full", help="Print the evidence, too: what broke, who knew, every metric.")]
+
+
+class Plan(TypedDict):
+    """Options that `run_scenario` takes as they are."""
+
+    replications: int | None
+    seed: int | None
+    workers: int | None
+
+
+@dataclass(frozen=True)
+class Running:
+    """The options of all commands that simulate. A command takes them as `given`, through `running`."""
+
+    replications: Annotated[
+        int | None,
+        typer.Option(help="How many times to run each variant. More make the intervals narrower.", metavar="N"),
+    ] = None
+    seed: Seed = None
+    workers: Annotated[
+        int | None, typer.Option(help="Runs at the same time; by default as many as pay.", metavar="N")
+    ] = None
+    cluster: Annotated[
+        str | None, typer.Option(help="Run on a Dask cluster; e.g. tcp://host:8786.", metavar="ADDRESS")
+    ] = None
+    changes: Changes = None
+    plugins: Plugins = None
+    strict: Strict = False
+    quiet: Quiet = False
+
+    @property
+    def plan(self) -> Plan:
+        return {"replications": self.replications, "seed": self.seed, "workers": self.workers}
+
+    def read(self, file: Path) -> Scenario:
+        return read(file, self.changes, self.plugins, strict=self.strict)
+
+
+def running(*, without: str = "") -> Callable[[Callable[..., None]], Callable[..., None]]:
+    """Show Typer a command with the options of `Running` in the place of its parameter `given`."""
+    shared = {name: of for name, of in inspect.signature(Running).parameters.items() if name != without}
+    hints = inspect.get_annotations(Running, eval_str=True)
+
+    def spread(command: Callable[..., None]) -> Callable[..., None]:
+        @wraps(command)
+        def gathering(**values: Any) -> None:
+            command(given=Running(**{name: values.pop(name) for name in shared}), **values)
+
+        found = []
+        for own in inspect.signature(command, eval_str=True).parameters.values():
+            found += [of.replace(annotation=hints[of.name]) for of in shared.values()] if own.name == "given" else [own]
+        gathering.__signature__ = inspect.Signature([of.replace(kind=of.KEYWORD_ONLY) for of in found])  # type: ignore[attr-defined]
+        gathering.__annotations__ = {of.name: of.annotation for of in found}
+        return gathering
+
+    return spread
 
 
 def read(file: Path, changes: Sequence[str] | None, plugins: Sequence[Path] | None, *, strict: bool) -> Scenario:

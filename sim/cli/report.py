@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from sim.scenario import Scenario
 
 
+@options.running(without="cluster")
 def report(
     file: options.ScenarioOrResults,
     over: Annotated[
@@ -40,46 +41,39 @@ def report(
         Path | None,
         typer.Option(help="The file to write; by default NAME.html.", metavar="FILE", show_default=False),
     ] = None,
-    replications: options.Replications = None,
-    seed: options.Seed = None,
-    workers: options.Workers = None,
-    changes: options.Changes = None,
-    plugins: options.Plugins = None,
-    strict: options.Strict = False,
-    quiet: options.Quiet = False,
+    *,
+    given: options.Running,
 ) -> None:
     """Write the page of a scenario into one HTML file, which opens anywhere, without dsim and without a network."""
     with exit_status() as stage:
         from sim.experiment.folder import check_file, write_whole
         from sim.page.report import report as written
 
-        plan = {"replications": replications, "seed": seed}
-        fixed = [*(changes or ()), *(f"run.{key}={value}" for key, value in plan.items() if value is not None)]
+        plan = {"replications": given.replications, "seed": given.seed}
+        fixed = [*(given.changes or ()), *(f"run.{key}={value}" for key, value in plan.items() if value is not None)]
         if file.is_dir():
-            refused = {**plan, "over": over or None, "set": changes or None, "plugin": plugins or None}
-            refused |= {"strict": strict or None}
-            baked, results = _of_results(load_kept(file, refused))
+            baked, results = _of_results(load_kept(file, replace(given, workers=None), {"over": over or None}))
         else:
-            run_all = partial(_run_all, stage, workers, quiet)
-            scenario = options.read(file, fixed, plugins, strict=strict)
+            run_all = partial(_run_all, stage, given)
+            scenario = options.read(file, fixed, given.plugins, strict=given.strict)
             check_file(out or Path(f"{scenario.name}.html"))
-            baked, results = _of_scenario(scenario, over or (), run_all, quiet=quiet)
-        given_options = {"--over": over, "--set": fixed, "--plugin": plugins}
+            baked, results = _of_scenario(scenario, over or (), run_all, quiet=given.quiet)
+        given_options = {"--over": over, "--set": fixed, "--plugin": given.plugins}
         words = [
             word for name, values in given_options.items() for value in values or () for word in (name, str(value))
         ]
         command = shlex.join(["dsim", "report", str(file), *words, *(["--ask"] if ask else [])])
         place = out or Path(f"{baked.scenario.name}.html")
         write_whole(place, written(baked, results, command, ask=ask).encode())
-        if not quiet:
+        if not given.quiet:
             print(f"The report is in {printable(str(place))}. Open it in a browser.")
 
 
-def _run_all(stage: Stage, workers: int | None, quiet: bool, groups: Any, finish: Any) -> None:
+def _run_all(stage: Stage, given: options.Running, groups: Any, finish: Any) -> None:
     from sim.experiment.runner import check_workers, run_experiments
 
-    with watched(stage, None, quiet=quiet) as (progress, _):
-        run_experiments(groups, finish, check_workers(workers, None), progress)
+    with watched(stage, given) as (progress, _):
+        run_experiments(groups, finish, check_workers(given.workers, None), progress)
 
 
 def _of_results(results: Results) -> tuple[Baked, Results]:

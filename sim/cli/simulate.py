@@ -10,12 +10,13 @@ from contextlib import contextmanager
 from datetime import datetime
 from itertools import count
 from pathlib import Path
-from typing import TYPE_CHECKING, TypedDict, Unpack
+from typing import TYPE_CHECKING
 
 import typer
 
 from sim.cli.errors import Stage, Status
 from sim.cli.interrupt import Interrupts
+from sim.cli.options import Running
 from sim.errors import DsimError
 
 if TYPE_CHECKING:
@@ -31,18 +32,8 @@ def collect_garbage() -> None:
     gc.enable()
 
 
-class Plan(TypedDict):
-    """Options that `run_scenario` takes as they are."""
-
-    replications: int | None
-    seed: int | None
-    workers: int | None
-
-
 @contextmanager
-def watched(
-    stage: Stage, cluster: str | None, *, quiet: bool
-) -> Iterator[tuple[Callable[[Progress], None], Executor | None]]:
+def watched(stage: Stage, given: Running) -> Iterator[tuple[Callable[[Progress], None], Executor | None]]:
     """What a run reports its progress to, and the executor of a cluster, if one is named. Ctrl-C is heard meanwhile."""
     from sim.cli.progress import ProgressBar
     from sim.experiment.cluster import executor_of
@@ -56,34 +47,34 @@ def watched(
         interrupts.check()
         bar(reached)
 
-    with Interrupts() as interrupts, executor_of(cluster) as executor, ProgressBar(enabled=not quiet) as bar:
+    with (
+        Interrupts() as interrupts,
+        executor_of(given.cluster) as executor,
+        ProgressBar(enabled=not given.quiet) as bar,
+    ):
         yield progress, executor
 
 
 def simulate(
-    scenario: Scenario,
-    variants: Sequence[str] | None,
-    stage: Stage,
-    *,
-    cluster: str | None,
-    out: Path | None,
-    quiet: bool,
-    **plan: Unpack[Plan],
+    scenario: Scenario, variants: Sequence[str] | None, stage: Stage, given: Running, out: Path | None = None
 ) -> Results:
     """Run it, as `run_scenario` does. Recorded requests are kept even when no folder was named."""
     from sim.experiment import run_scenario
 
     folder = out or (_own_folder(scenario) if scenario.records else None)
-    with watched(stage, cluster, quiet=quiet) as (progress, executor):
-        return run_scenario(scenario, variants=variants, executor=executor, progress=progress, directory=folder, **plan)
+    with watched(stage, given) as (progress, executor):
+        return run_scenario(
+            scenario, variants=variants, executor=executor, progress=progress, directory=folder, **given.plan
+        )
 
 
-def load_kept(folder: Path, given: Mapping[str, object]) -> Results:
-    """Results that were kept. `given` are options that only a run understands."""
+def load_kept(folder: Path, given: Running, more: Mapping[str, object]) -> Results:
+    """Results that were kept. They refuse what only a run understands: most of what is `given`, and `more` options."""
     from sim.experiment import load_results
 
     results = load_results(folder)
-    for option, value in given.items():
+    reading = {"set": given.changes or None, "plugin": given.plugins or None, "strict": given.strict or None}
+    for option, value in {**given.plan, "cluster": given.cluster, **reading, **more}.items():
         if value is not None:
             raise DsimError(f"{folder}: holds results, which are not run again; leave out --{option}")
     return results

@@ -10,7 +10,7 @@ import typer
 from sim.cli import options
 from sim.cli.errors import Status, exit_status
 from sim.cli.output import print_json, print_rich
-from sim.cli.simulate import Plan, tell_stored, watched
+from sim.cli.simulate import tell_stored, watched
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from sim.experiment.sweep import Sweep
 
 
+@options.running()
 def sweep(
     file: options.ScenarioFile,
     over: Annotated[
@@ -30,16 +31,10 @@ def sweep(
         ),
     ],
     variant: options.Variants = None,
-    replications: options.Replications = None,
-    seed: options.Seed = None,
-    workers: options.Workers = None,
-    cluster: options.Cluster = None,
-    changes: options.Changes = None,
-    plugins: options.Plugins = None,
-    strict: options.Strict = False,
+    *,
+    given: options.Running,
     out: options.Out = None,
     as_json: options.AsJson = False,
-    quiet: options.Quiet = False,
 ) -> None:
     """Run a scenario along a range: how latency and availability change, and where the objective is no longer met."""
     with exit_status() as stage:
@@ -48,17 +43,16 @@ def sweep(
 
         if out is not None:
             check_free(out)
-        scenario = options.read(file, changes, plugins, strict=strict)
-        plan: Plan = {"replications": replications, "seed": seed, "workers": workers}
-        with watched(stage, cluster, quiet=quiet) as (progress, executor):
-            found = run_sweep(scenario, over, variants=variant, executor=executor, progress=progress, **plan)
-        if not quiet:
+        scenario = given.read(file)
+        with watched(stage, given) as (progress, executor):
+            found = run_sweep(scenario, over, variants=variant, executor=executor, progress=progress, **given.plan)
+        if not given.quiet:
             tell_stored(found.stored, found.runs)
         if out is not None:
             _write(found, out)
         if as_json:
             print_json(_document(found))
-        elif not quiet:
+        elif not given.quiet:
             print_rich(lambda console: _print(found, out, console))
         if any(point.stopped for point in found.points):
             raise typer.Exit(Status.STOPPED)
@@ -89,18 +83,18 @@ def _print(sweep: Sweep, out: Path | None, console: Console) -> None:
 
 
 def _write(sweep: Sweep, out: Path) -> None:
-    """points.csv, points.parquet and a picture of each primary metric; all is made before the folder is."""
+    """points.csv, points.parquet and a picture of each measure that is told; all is made before the folder is."""
     from sim.experiment.folder import new_folder
     from sim.measures import MEASURES
     from sim.report.along import along
     from sim.report.pictures import drawn
-    from sim.report.sweep import PRIMARY
+    from sim.report.sweep import told
 
     table = sweep.to_frame()
     content = {
         "points.csv": table.to_csv(index=False).encode(),
         "points.parquet": table.to_parquet(index=False),
-        **{f"{MEASURES[metric].label}.png": drawn(along(sweep, metric), "png") for metric in PRIMARY},
+        **{f"{MEASURES[metric].label}.png": drawn(along(sweep, metric), "png") for metric in told(sweep)},
     }
     with new_folder(out) as folder:
         for name, data in content.items():
