@@ -45,7 +45,7 @@ browser: kernel $(VENV)/.installed-dev | $(VENV)/axe
 $(VENV)/axe:
 	-npm install --silent --no-save --prefix $@ axe-core@4
 
-lowest: | $(BIN)/pip
+lowest: kernel-engine
 	$(BIN)/python -m tests.lowest $(VENV)/lowest
 
 # In parts of some 20 s each, while tools are installed and types are checked.

@@ -79,6 +79,7 @@ def test_options_that_cannot_be(options: list[str], sentence: str) -> None:
     assert sentence in dsim.refused("small.yaml", *options)
 
 
+@pytest.mark.slow
 def test_results_up_to_where_time_stands_still(folder: Path) -> None:
     """Users who do not think are refused at once, and come again at once."""
     users = SMALL.replace("arrivals: poisson(100/s)", "arrivals: {closed: {users: 3, think: 0ms}}")
@@ -242,6 +243,7 @@ def test_a_bug_says_that_it_is_one(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "This is a bug in dsim" in result.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "workers, by",
     [
@@ -271,6 +273,7 @@ def test_an_interrupted_run_leaves_nothing(folder: Path, workers: str, by: signa
     assert entries(folder) == ["endless.yaml", "small.yaml"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [["--quiet", "--json"], []])
 def test_a_reader_that_goes_away(options: list[str]) -> None:
     reader, writer = os.pipe()

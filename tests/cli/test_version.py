@@ -56,6 +56,7 @@ def test_a_run_imports_what_it_needs(tmp_path: Path) -> None:
     assert not loaded
 
 
+@pytest.mark.slow
 def test_pictures_of_results_need_no_graphs() -> None:
     assert loaded_by("import sim.report.pictures", ("networkx", "matplotlib"))[1] == {"matplotlib"}
 

@@ -147,6 +147,7 @@ def peak(folder: Path, requests: int, record: str) -> int:
     return int(taken)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "record, few, many",
     [("none", 100_000, 1_500_000), pytest.param("all", 300_000, 3_000_000, marks=pytest.mark.slow)],

@@ -40,6 +40,7 @@ def compilations(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
     monkeypatch.setattr(compiler, "compile_entries", count)
     monkeypatch.setattr(jit, "cache_folder", jit.cache_folder.__wrapped__)
+    monkeypatch.setattr(jit, "source_key", lambda: "first")  # in an empty cache it would parse all sources
     monkeypatch.setenv("DSIM_CACHE_DIR", str(tmp_path / "cache"))
     return counted
 

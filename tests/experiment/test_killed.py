@@ -81,6 +81,7 @@ def check(place: Place, before: dict[Path, int], result: bytes, points: int) -> 
     assert not [path for path in (place.folder / "tmp").iterdir() if path.name.startswith("dsim")]
 
 
+@pytest.mark.slow
 def test_a_killed_sweep_goes_on(place: Place) -> None:
     over = ("--over", "run.load=[50%, 60%, 70%]")
     process = place.start(*over)

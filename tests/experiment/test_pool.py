@@ -110,6 +110,7 @@ def test_processes_are_kept_for_the_next_call() -> None:
     assert first == second and os.getpid() not in first
 
 
+@pytest.mark.slow
 def test_a_script_needs_no_guard(tmp_path: Path) -> None:
     """It would run again in each process that imported it."""
     script = tmp_path / "script.py"

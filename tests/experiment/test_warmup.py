@@ -171,6 +171,7 @@ def test_the_first_pass_counts_as_progress(workers: int | None) -> None:
     assert [p.done for p in seen] == sorted(p.done for p in seen)
 
 
+@pytest.mark.slow
 def test_the_bias_of_a_start_from_empty_is_removed() -> None:
     """The truth is 10 s. Measured from empty, the interval lies below it; behind MSER-5's cut it holds it."""
     cut, uncut, warmup = filling(seed=1)

@@ -285,6 +285,7 @@ def test_services_keep_their_names_where_the_language_has_them() -> None:
     assert set(tree(found)["services"]) == set(names.values())
 
 
+@pytest.mark.slow
 def test_sampled_traces_give_the_rate_of_all_requests() -> None:
     spans = simulated(SHOP, "200s", one_in=10)
     silent = [replace(of, state="") for of in spans]

@@ -71,6 +71,7 @@ def scenario(section: str = "", *, services: str = "{api: {cpu: 5ms}}", users: s
     return f"scenario: s\nservices: {services}\ntraffic: {{users: {{to: api, {users}}}}}\n{section}"
 
 
+@pytest.mark.slow
 def test_it_is_a_schema() -> None:
     Draft202012Validator.check_schema(schema())
 

@@ -13,6 +13,7 @@ from tests.laws.estimate import Comparison, Measured, Replications, batch_mean, 
 from tests.laws.simulate import EFFORTS, FAST, SLOW, Effort, hold, model_of
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_round_robin(effort: Effort) -> None:
     """Dealing a Poisson stream in turn makes E_n/M/1 of each server: at load 0.9 and n = 2 not the 5.18 of D/M/1."""
@@ -30,6 +31,7 @@ def test_round_robin(effort: Effort) -> None:
     hold(model_of("round_robin"), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_shortest_queue_of_two(effort: Effort) -> None:
     """One client that knows its outstanding requests joins the shortest queue; one queue for both would be better."""
@@ -112,6 +114,7 @@ def test_supermarket(rho: float, choices: int, batches: int, longer: int, widest
     judge(measure, claims, widest).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 @pytest.mark.parametrize("servers", [20, 100])
 def test_supermarket_bias(effort: Effort, servers: int) -> None:

@@ -32,12 +32,14 @@ def claims(runs: Replications, table: Comparison) -> None:
         table.hold(f"{name} unavailable", jackknife(parts, ratio), breakdowns / (breakdowns + repairs))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_breakdowns_with_preemption_and_resumption(effort: Effort) -> None:
     """M/M/1 with breakdowns at any time: equal availability of 10/11, different delays."""
     hold(model_of("breakdowns"), effort, claims).close()
 
 
+@pytest.mark.slow
 def test_a_pause_that_spares_who_is_served_is_noticed() -> None:
     """A mutant: a server that computes on in its pauses has T = 1 / (μ − λ)."""
     well = replace(model_of("breakdowns"), faults=())

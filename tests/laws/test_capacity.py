@@ -33,6 +33,7 @@ def station(workers: int, duration: int) -> Scenario:
     return load_text(STATION.format(workers=workers, duration=duration), "station.yaml")
 
 
+@pytest.mark.slow
 def test_mm1_quickly() -> None:
     """T is exponential with rate μ - λ, so λ = μ - ln(100) / limit."""
     rate = find_capacity(station(1, 5000), "p99 < 12s", replications=8).found[0].rate_per_s

@@ -169,6 +169,7 @@ def test_supermarket_of_finite_size() -> None:
     assert agrees(law.supermarket_time_finite(0.95, 3, 1000) / law.supermarket_time(0.95, 3), 1.0031)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rho, d", [(0.5, 2), (0.8, 2), (0.9, 2), (0.95, 2), (0.95, 3)])
 def test_supermarket_warm_up(rho: float, d: int) -> None:
     """200 services after an empty start the fluid limit has arrived."""

@@ -82,6 +82,7 @@ def wait_in_queue(load: float, **how: Any) -> float:
 OTHER_LOADS = [pytest.param(*of, marks=pytest.mark.slow) for of in ((0.5, 6.0), (0.9, 54.0), (0.95, 114.0))]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("load, wait_us", [(0.8, 24.0), *OTHER_LOADS])
 def test_frames_wait_for_a_link_as_in_m_d_1(load: float, wait_us: float) -> None:
     waits = [wait_in_queue(load, duration=2.0, seed=seed) for seed in range(6)]
@@ -89,6 +90,7 @@ def test_frames_wait_for_a_link_as_in_m_d_1(load: float, wait_us: float) -> None
     assert np.mean(waits) * 1e6 == pytest.approx(wait_us, rel=max(0.01, 4 * error / np.mean(waits)))
 
 
+@pytest.mark.slow
 def test_a_fair_link_is_processor_sharing() -> None:
     """M/G/1-PS: the mean sojourn is S / (1 - load), whatever the law of sizes."""
     waits = [wait_in_queue(0.8, sharing=", sharing: fair", duration=10.0, seed=seed) for seed in range(4)]
@@ -116,6 +118,7 @@ def test_a_window_bounds_the_throughput() -> None:
     assert throughput_mbps("0%", 0.05, "64KiB", 200, 1000.0) == pytest.approx(10.486, rel=0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("loss, mbps", [("0.01%", 14.305), ("0.1%", 4.5236), ("1%", 1.4305)])
 def test_random_losses_hold_the_window_down(loss: str, mbps: float) -> None:
     assert throughput_mbps(loss, 0.1, "100MB", 10, 20_000.0) == pytest.approx(mbps, rel=0.2)

@@ -153,6 +153,7 @@ def test_interruptions(effort: Effort, work: str) -> None:
     hold(model_of("priorities", overrides), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_the_newest_first(effort: Effort) -> None:
     """M/M/1: the mean T is that of a queue in order of arrival; half of the requests are faster, a few much slower."""
@@ -165,6 +166,7 @@ def test_the_newest_first(effort: Effort) -> None:
     hold(model_of("mm1", {"services.load_50.limit": "lifo"}), effort, claims).close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("effort", EFFORTS)
 def test_any_arrivals(effort: Effort) -> None:
     """D/M/1 and E2/M/1: mean W and percentiles of T, which is exponential. Kingman's approximation is far above."""
@@ -221,6 +223,7 @@ def areas_of_number(run: Run, rows: pd.DataFrame) -> tuple[float, float, float]:
 MUTANTS = {"services.station.cpu": "exponential(1.02s)", "traffic.users.arrivals": "poisson(0.816/s)"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", MUTANTS)
 def test_two_percent_are_noticed(key: str) -> None:
     """The mutants of these tests: a service 2 % slower, or traffic 2 % denser, is rejected by the same check."""

@@ -53,6 +53,7 @@ QUICK = (5, 3, 0.9), (3, 2, 0.99)
 """Cells with every kind of repair in `make test`; the others have exponential ones there."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "cell, repair",
     [
@@ -225,6 +226,7 @@ failures:
     return load_text(text, "f.yaml")
 
 
+@pytest.mark.slow
 def test_requests_in_each_state_agree_with_a_direct_simulation() -> None:
     """States last 5 to 60 s, requests less than 1 s: 8 x 6000 s directly, and 8 x 400 s in each of four states."""
     slow = ("exponential(180s)", "exponential(20s)")

@@ -13,6 +13,7 @@ from nbclient import NotebookClient
 from nbformat import NotebookNode
 
 NOTEBOOKS = sorted((Path(__file__).parents[2] / "notebooks").glob("*.ipynb"))
+LONG = ("04", "05", "07", "10")
 PARTS = ("Prediction", "Simulation", "Theory", "Break it", "Exercises")
 FEW = """
 import warnings
@@ -50,7 +51,9 @@ def kernel() -> Iterator[KernelManager]:
     manager.shutdown_kernel(now=True)
 
 
-@by_name
+@pytest.mark.parametrize(
+    "path", [pytest.param(of, id=of.stem, marks=[pytest.mark.slow] * of.name.startswith(LONG)) for of in NOTEBOOKS]
+)
 def test_it_runs(path: Path, kernel: KernelManager) -> None:
     """Without the names of the notebooks before it, and with few replications."""
     notebook = nbformat.read(path, as_version=4)

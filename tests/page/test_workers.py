@@ -163,6 +163,7 @@ def test_ctrl_c_reaches_the_server_alone(server: Server) -> None:
     assert os.getsid(0) not in sessions
 
 
+@pytest.mark.slow
 def test_nothing_is_left_of_a_server_that_was_killed() -> None:
     server = subprocess.Popen([sys.executable, "-c", SERVER], stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     assert server.stdout

@@ -497,6 +497,7 @@ def test_figure_16_without_randomness_no_leader_for_ten_seconds() -> None:
     assert np.all(downtimes_ms((150, 150), trials=20, seed=1) >= 10_000)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("timeout_ms, statistic, paper_ms", [((150, 155), np.median, 287), ((12, 24), np.mean, 35)])
 def test_figure_16_the_typical_time_to_replace_a_leader(timeout_ms, statistic, paper_ms) -> None:
     """1000 crashes each; how a broadcast's 15 ms are split is said in `raft_election_times`."""

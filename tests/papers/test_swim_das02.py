@@ -92,6 +92,7 @@ def last_to_hear_s(size: int, seed: int, loss: float = 0.0, config: Config = CAL
     return heard[-1] - 0.3
 
 
+@pytest.mark.slow
 def test_dissemination_takes_a_time_of_the_order_of_log_n():
     """§4.1: an update reaches the group with high probability within λ·log n rounds."""
     sizes = [10, 30, 100, 300, 1000]
@@ -112,6 +113,7 @@ TIRELESS = replace(CALM, retransmit_mult=50)
 """Serf's formula lets those who know gossip on for ever; under loss memberlist's limit matters (see below)."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size, healthy_s, lossy_s", SERF_TABLE)
 def test_dissemination_is_no_slower_than_serf_says(size: int, healthy_s: float, lossy_s: float):
     runs = 2 if size == 1000 else 10

@@ -63,6 +63,7 @@ def test_nobody_waits_while_a_server_idles(tmp_path: Path) -> None:
     assert rows["instance"].value_counts(normalize=True).between(0.23, 0.27).all()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "servers, duration_s, mean, error",
     [(10, 600, 2.400, 0.008), (100, 60, 1.0734, 0.001)],

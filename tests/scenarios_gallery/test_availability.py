@@ -17,6 +17,8 @@ from sim.observed.run import Run
 from sim.statistics import Estimate, mean_estimate
 from tests.scenarios_gallery.gallery import FOLDER, available, results
 
+pytestmark = pytest.mark.slow
+
 HOSTS, NEEDED = 6, 3
 ZONES = {"one_zone": ("a",), "two_zones": ("a", "b"), "three_zones": ("a", "b", "c")}
 HOST, ZONE = 1200 / 1240, 4800 / 4900

@@ -14,6 +14,8 @@ from sim.model import Model
 from sim.steps.call import Call
 from tests.scenarios_gallery.gallery import FOLDER, latency_s, longer_s, results, utilization
 
+pytestmark = pytest.mark.slow
+
 SHORTER = ("run.duration=1min", "run.warmup=10s")
 WORST_FIRST = ("random", "round_robin", "weighted_round_robin", "power_of_two", "least_outstanding")
 

@@ -6,6 +6,8 @@ import pytest
 
 from tests.scenarios_gallery.gallery import results
 
+pytestmark = pytest.mark.slow
+
 CALM = ("traffic.users.arrivals=poisson(20/s)", "failures.the registry restarts=null")
 
 

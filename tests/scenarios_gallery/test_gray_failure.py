@@ -12,6 +12,8 @@ from sim.experiment import Results
 from sim.experiment.comparison import Comparison
 from tests.scenarios_gallery.gallery import available, results
 
+pytestmark = pytest.mark.slow
+
 UNTIL = "run.duration=50s"
 GO_DEFAULT = "services.gateway.calls.store.transport=go-net-http@1.22"
 

@@ -13,6 +13,8 @@ import sim
 from sim.experiment import Results
 from tests.scenarios_gallery.gallery import FOLDER
 
+pytestmark = pytest.mark.slow
+
 WITHIN = 0.05
 VIEWS = 3
 """The instances of the shop, which call the cart."""
@@ -129,7 +131,6 @@ def story() -> tuple[Results, pd.DataFrame]:
     return results, results.registry("death").set_index(["variant", "instance"])
 
 
-@pytest.mark.slow
 def test_three_deaths_at_once_are_not_believed_by_eureka() -> None:
     """Thirteen instances renew twice a minute: below int(26 · 0.85) = 22 renewals nothing is evicted. 24 are more, 20
     are not."""
@@ -139,7 +140,6 @@ def test_three_deaths_at_once_are_not_believed_by_eureka() -> None:
         assert deaths.loc[("etcd", instance), "detect_s"] < 11.0
 
 
-@pytest.mark.slow
 def test_without_a_registry_clients_go_on_with_what_they_know_but_for_dns() -> None:
     """Its servers are down from 1583 to 1823 s. A name's 60 s are over after a minute at most."""
     results, deaths = story()

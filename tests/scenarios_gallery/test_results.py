@@ -7,7 +7,7 @@ import pytest
 from benchmarks.gallery import PAGE, RESULTS, committed, compare, page
 from sim.scenario.gallery import gallery
 
-QUICK = ("quickstart", "retry-storm", "utilization-knee")
+QUICK = ("quickstart", "retry-storm")
 
 
 @pytest.mark.parametrize("name", [pytest.param(n, marks=[] if n in QUICK else pytest.mark.slow) for n in gallery()])

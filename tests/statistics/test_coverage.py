@@ -60,6 +60,7 @@ def test_identical_variants_hardly_ever_differ(effort: Effort) -> None:
     assert alarms / effort.seeds <= effort.false_alarms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "experiments, at_least",
     [pytest.param(3, 0.6, id="fast"), pytest.param(150, 0.8, id="slow", marks=pytest.mark.slow)],

@@ -25,6 +25,7 @@ def largest_ratio(values: np.ndarray) -> float:
     return float(_gap_ratios(np.sort(values)).max())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("n", [3, 5, 7, 9])
 def test_critical_values_are_the_99th_percentiles_of_normal_samples(n: int) -> None:
     generator = np.random.default_rng(n)
@@ -32,6 +33,7 @@ def test_critical_values_are_the_99th_percentiles_of_normal_samples(n: int) -> N
     assert 0.0046 < beyond < 0.0155
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("law", UNIMODAL)
 def test_false_alarms_on_laws_with_one_peak(law: str) -> None:
     draw, most = UNIMODAL[law]
@@ -41,6 +43,7 @@ def test_false_alarms_on_laws_with_one_peak(law: str) -> None:
         assert split <= at_most + 3 * np.sqrt(at_most / 700), f"{law}, {n} replications: {split:.1%}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mean_share", [0.01, 0.05, 0.2])
 @pytest.mark.parametrize("n", [5, 10, 20])
 def test_false_alarms_on_failures_without_fates(n: int, mean_share: float) -> None:

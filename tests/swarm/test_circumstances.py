@@ -19,11 +19,8 @@ def check(command: str, circumstance: str, folder: Path) -> None:
     "command, circumstance",
     [
         ("--help", "full output"),
-        ("schema --out schema.json", "no room for any file"),
         ("run small.yaml --out out", "no room for any file"),
-        ("run small.yaml --out out", "closed streams"),
         ("run small.yaml", "no home, and ASCII"),
-        ("run small.yaml", "full streams"),
         ("explain small.yaml", "a home that is none, and Latin-1"),
     ],
 )

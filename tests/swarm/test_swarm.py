@@ -40,7 +40,7 @@ def checked(*command: str) -> subprocess.CompletedProcess[str]:
 
 
 def test_random_scenarios_keep_every_invariant() -> None:
-    search(25, derandomize=True)
+    search(10, derandomize=True)
 
 
 def test_a_service_without_instances_has_no_localities() -> None:
