@@ -26,6 +26,10 @@ if TYPE_CHECKING:
     from sim.parameters import NamedLaw, Parameter, Settings
     from sim.registries import Registry
 
+SHELVES = {"questions": "Questions that people ask", "incidents": "Outages that really happened"}
+"""Folders of the gallery."""
+HINT = "Run one: dsim run {0}. Copy one: dsim new shop --from {0}"
+
 
 @dataclass(frozen=True, slots=True)
 class Entry:
@@ -75,7 +79,10 @@ def list_(
         if what is None:
             _show(_gallery(), as_json, _print_gallery)
         elif what in KINDS:
+            import_module("sim.scenario")  # it knows how some kinds of parameters are written
             _show_kind(what, list(KINDS[what]()), as_json)
+        elif not Path(what).exists() and (shelf := [of for of in _gallery() if _shelf(of) == what]):
+            _show(shelf, as_json, _print_titles)
         else:
             _show(_in_folder(_folder(what)), as_json, _print_files)
 
@@ -295,7 +302,21 @@ def _show(found: list[Listed], as_json: bool, render: Callable[[list[Listed], Co
         print_rich(lambda console: render(found, console))
 
 
+def _shelf(listed: Listed) -> str:
+    return Path(listed.file).parent.name
+
+
 def _print_gallery(found: list[Listed], console: Console) -> None:
+    """On one screen: of the large folders only the names."""
+    _print_titles([of for of in found if _shelf(of) not in SHELVES], console, hint=False)
+    for shelf, what in SHELVES.items():
+        if names := [of.scenario for of in found if _shelf(of) == shelf]:
+            console.print(f"{what} (dsim list {shelf} shows their titles):", highlight=False)
+            _print_below(console, ", ".join(names), "bold", hanging=0)
+    console.print(HINT.format(found[0].scenario))
+
+
+def _print_titles(found: list[Listed], console: Console, hint: bool = True) -> None:
     from rich.table import Table
 
     table = Table.grid(padding=(0, 2))
@@ -303,7 +324,8 @@ def _print_gallery(found: list[Listed], console: Console) -> None:
     for listed in found:
         table.add_row(listed.scenario, listed.title)
     console.print(table)
-    console.print(f"Run one: dsim run {found[0].scenario}. Copy one: dsim new shop --from {found[0].scenario}")
+    if hint:
+        console.print(HINT.format(found[0].scenario))
 
 
 def _print_files(found: list[Listed], console: Console) -> None:
@@ -314,10 +336,12 @@ def _print_files(found: list[Listed], console: Console) -> None:
                 _print_below(console, line)
 
 
-def _print_below(console: Console, text: str, style: str = "") -> None:
+def _print_below(console: Console, text: str, style: str = "", hanging: int = 4) -> None:
     """With an indent, and a larger one where the line goes on."""
     lines = wrap(text, console.width - 8, break_long_words=False, break_on_hyphens=False)
-    console.print("    " + "\n        ".join(lines), highlight=False, markup=False, soft_wrap=True, style=style)
+    console.print(
+        "    " + f"\n    {' ' * hanging}".join(lines), highlight=False, markup=False, soft_wrap=True, style=style
+    )
 
 
 def _scenarios(file: Path) -> Iterator[Listed]:

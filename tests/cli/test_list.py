@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -42,11 +44,16 @@ dsim = Command("list")
 def test_the_gallery_fits_a_screen_in_any_folder() -> None:
     lines = dsim().stdout.splitlines()
     assert lines[0].split(maxsplit=1)[0] == "quickstart"
-    assert {line.split()[0] for line in lines[: len(gallery())]} == set(gallery())
+    assert set(" ".join(lines).replace(",", " ").split()) >= set(gallery())
+    assert "A cache, and its cold start" in dsim("questions").stdout
     assert len(lines) < 40
     entries = json.loads(dsim("--json").stdout)["scenarios"]
     assert {entry["scenario"] for entry in entries} == set(gallery())
     assert all(entry["question"].endswith("?") for entry in entries), entries
+
+
+def test_a_new_process_knows_all_kinds_of_parameters() -> None:
+    assert "while:" in subprocess.check_output([sys.executable, "-m", "sim", "list", "strategies"], text=True)
 
 
 def test_scenarios_of_a_folder(folder: Path) -> None:
