@@ -114,7 +114,7 @@ class Form(BaseModel):
     @property
     def given(self) -> Mapping[str, Any]:
         """The mapping as it was read, with the marks of its keys."""
-        return self._given
+        return self.__pydantic_private__["_given"]  # type: ignore  # ten times as fast as `self._given`
 
     @classmethod
     def expand(cls, value: Any) -> Any:

@@ -34,13 +34,14 @@ PROBABILITY = Parameter("percentage", at_least=0.0, at_most=1.0)
 def declare(meaning: str, example: Any, default: Any = None, *, left_out: str = "", alias: str | None = None) -> Any:
     """A key that may be left out.
 
-    `meaning` is one sentence, for editors and documents. Sentences about mistakes offer the `example`. Both it and the
-    `default` are written as in a file; a default that is no word or integer is taken as it is. `left_out` says in words
-    what holds without the key, where the default does not. `alias` is the key, if it cannot be the field's name.
+    `meaning` is for editors and documents. Sentences about mistakes offer the `example`, which is written as in a file.
+    So is a `default` that is text; any other is taken as it is. `left_out` says in words what holds without the key,
+    where the default does not. `alias` is the key, if it cannot be the field's name.
     """
-    is_written = isinstance(default, str | int) and default != ""
     told: dict[str, Any] = {"description": meaning, "examples": [example], "json_schema_extra": {LEFT_OUT: left_out}}
-    return Field(default, alias=alias, validate_default=is_written, **told)
+    if isinstance(default, dict | list):  # empty; a new one is made faster than a copy
+        return Field(default_factory=type(default), alias=alias, **told)
+    return Field(default, alias=alias, validate_default=isinstance(default, str) and default != "", **told)
 
 
 def require(meaning: str, example: Any, *, alias: str | None = None) -> Any:

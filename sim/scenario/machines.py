@@ -30,8 +30,8 @@ class PoolForm(Form):
 
     count: Annotated[int, *count_field(1, MOST_NODES)] = declare("how many nodes", 6, 1)
     zones: Names = declare("in which they are placed, in turn", "[a, b]", DEFAULT_ZONE)
-    cores: Cores = declare("of each node; may be a fraction", 4, 1)
-    speed: PositiveNumber = declare("divides the time that work takes", 1, 1)
+    cores: Cores = declare("of each node; may be a fraction", 4, 1.0)
+    speed: PositiveNumber = declare("divides the time that work takes", 1, 1.0)
     racks: Annotated[int, *count_field(1, MOST_NODES)] | None = declare("of each zone", 2)
     at: Vertices | None = declare("vertices of a graph, in turn", "[host-1, host-2]")
     reserve: Flag = declare("its instances get calls only while no other is healthy", True, False)

@@ -103,7 +103,7 @@ class TrafficForm(CallPolicyForm):
     )
     arrivals: ArrivalsField = require("when requests are sent", "poisson(400/s)")
     key: KeysField | None = declare("what a request is about", "zipf(100000)", left_out="each request its own")
-    priority: Priorities = declare("an integer, higher is more important", "{0: 90%, 2: 10%}", 0)
+    priority: Priorities = declare("an integer, higher is more important", "{0: 90%, 2: 10%}", "0")
     labels: Names = declare("names for its requests", "[mobile, beta]", ())
     from_: FromForm | None = declare("where the clients are", "{zone: a}", left_out="no network", alias="from")
     slo: SloForm | None = declare("the objective", "{latency: 300ms}")

@@ -142,9 +142,8 @@ def _of_form(form: Any) -> dict[str, Key]:
     def default(info: Any) -> str:
         if info.is_required():
             return REQUIRED
-        return str(
-            info.json_schema_extra[LEFT_OUT] or (_code(written(info.default)) if info.validate_default else "none")
-        )
+        is_plain = isinstance(info.default, str | int | float) and info.default != ""
+        return str(info.json_schema_extra[LEFT_OUT] or (_code(written(info.default)) if is_plain else "none"))
 
     return {key: Key(str(info.description), default(info)) for key, info in keys_of(form).items()}
 
