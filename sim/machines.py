@@ -30,6 +30,65 @@ class Disk(Settings):
 
 
 @dataclass(frozen=True, slots=True)
+class Cgroup(Settings):
+    """What Linux lets a container have of its node's cores, as Kubernetes sets it (`sim.kernel.scheduler`)."""
+
+    limit: float | None = setting(
+        "cores", "cores that it may use on average in each period", None, at_least=0.001, example="500m"
+    )
+    request: float | None = setting(
+        "cores",
+        "its weight on a full node, and the 100 % of an autoscaler; by default the limit",
+        None,
+        at_least=0.001,
+        example="100m",
+    )
+    period_s: float = setting("duration", "of the limit", 0.1, at_least=0.001, at_most=1.0, example="10ms")
+
+    some_of = ("limit", "request")
+
+    @property
+    def requested(self) -> float:
+        return self.request or self.limit or 1.0
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if self.limit is None and "period" in given:
+            yield Mistake(("period",), "there is no limit that it is the period of; remove it", is_idle=True)
+        if self.limit is not None and self.requested > self.limit:
+            yield Mistake(("request",), f"got {self.requested:g} cores; must be at most the limit of {self.limit:g}")
+
+
+@dataclass(frozen=True, slots=True)
+class Scheduler(Settings):
+    """Bursts take turns: so many run `at_once`, each for a slice, and the others wait in one queue."""
+
+    slice_s: float = setting(
+        "duration", "how long a burst runs before one that waits gets its turn", 0.003, at_least=1e-5, example="5ms"
+    )
+    at_once: int | None = setting(
+        "integer",
+        "bursts that run at one time, as GOMAXPROCS says; by default one a core",
+        None,
+        at_least=1,
+        at_most=100_000,
+        example="4",
+        also=("gomaxprocs",),
+    )
+
+
+SCHEDULERS = {
+    "go@1.25": Scheduler(0.010),
+    "go@1.24": Scheduler(0.010),
+    "linux@6.6": Scheduler(0.003),
+    "cpython@3.13": Scheduler(0.005, 1),
+}
+"""Go: `forcePreemptNS` in runtime/proc.go. Linux: `base_slice_ns` with 8 cores or more, kernel/sched/fair.c. CPython:
+`sys.getswitchinterval()`, and one lock for all threads."""
+AWARE_OF_LIMITS = "go@1.25"
+"""Its GOMAXPROCS is the CPU limit rounded up, and at least 2 (runtime/cgroup_linux.go). Older ones take all cores."""
+
+
+@dataclass(frozen=True, slots=True)
 class Memory(Settings):
     """Of a process. Above the limit (None: none of its own) it is killed."""
 

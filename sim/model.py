@@ -19,6 +19,7 @@ from sim.clients import Tcp as Tcp
 from sim.clients import Transport as Transport
 from sim.clients import Udp as Udp
 from sim.distributions import Distribution
+from sim.machines import Cgroup, Scheduler
 from sim.machines import Clock as Clock
 from sim.machines import Concurrency as Concurrency
 from sim.machines import Disk as Disk
@@ -77,11 +78,19 @@ def zones_of(nodes: Iterable[Node]) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """A process of a service on a node. `cores` caps what it may use of the node (GOMAXPROCS, a cgroup quota)."""
+    """A process of a service on a node. `cores` is what it may use of the node: on average where its `cgroup` has a
+    limit, and else at any moment."""
 
     name: str
     node: str
     cores: float
+    cgroup: Cgroup | None = None
+    scheduler: Scheduler | None = None
+    """None: all its bursts run at once, and share its cores."""
+
+    @property
+    def is_limited(self) -> bool:
+        return self.cgroup is not None and self.cgroup.limit is not None
 
 
 @dataclass(frozen=True, slots=True)

@@ -120,7 +120,7 @@ class NoContention:
         rows = []
         for instance in service.instances:
             number, node = nodes[instance.node]
-            speed = min(1.0, instance.cores, node.cores) * node.speed
+            speed = min(1.0, node.cores if instance.is_limited else instance.cores, node.cores) * node.speed
             rows.append((self.wires.number[node.site], number, 1.0 / speed))
         site, number_of, burst_s = zip(*rows, strict=True)
         disks = tuple(model.nodes[number].disk for number in number_of)
@@ -195,7 +195,9 @@ def on_one_node(sender: Seats, receiver: Seats) -> np.ndarray:
 
 def cores_of(service: Service, cores: float) -> float:
     """What an instance may use of its node: an event loop at most one core."""
-    return min(1.0, cores) if isinstance(service.concurrency, EventLoop) else cores
+    scheduler = service.instances[0].scheduler if service.instances else None
+    at_once = 1 if isinstance(service.concurrency, EventLoop) else scheduler and scheduler.at_once
+    return min(float(at_once), cores) if at_once else cores
 
 
 def _chain(once: Moments, retry: Retry | None, again: float, most: int) -> Moments:

@@ -163,6 +163,7 @@ def limits(
         "Queueing, timeouts, full queues and crashes, and the retries that they cause, are not counted.",
         *_spare(model),
         *_slowdowns(model),
+        *_quotas(model),
         *_failing(handlers),
         *_endless(model, endless),
         *_handlers(handlers),
@@ -180,6 +181,16 @@ def _spare(model: Model) -> Iterator[str]:
         yield f"All instances are counted that an autoscaler may start: {words.several(names)}."
     if names := [service.name for service in model.services if service.version is not None]:
         yield f"Load and limits are those of the old version of {words.several(names)}."
+
+
+def _quotas(model: Model) -> Iterator[str]:
+    alike: dict[tuple[float, float], list[str]] = {}
+    for service in model.services:
+        if service.instances and (cgroup := service.instances[0].cgroup) and cgroup.limit is not None:
+            alike.setdefault((cgroup.limit, cgroup.period_s), []).append(service.name)
+    for (limit, period_s), names in alike.items():
+        quota = f"{declared_time(limit * period_s)} of CPU time in a period of {declared_time(period_s)}"
+        yield f"Throttling is not counted: after {quota}, an instance of {words.several(names)} waits for the next."
 
 
 def _slowdowns(model: Model) -> Iterator[str]:

@@ -126,5 +126,6 @@ def gauges(observer: Observer) -> list[Gauge]:
             in_system, queue, busy = (float(mean[area][thing]) for area in ("in_system", "queue", "busy"))
             if kind == "queue":  # its third area is the age of the oldest message, which the windows tell
                 busy = in_system - queue
-            found.append(Gauge(kind, name, in_system, queue, busy, busy / float(cores[thing])))
+            throttled = float(mean["throttled"][thing]) if kind == "instance" and elapsed > 0.0 else 0.0
+            found.append(Gauge(kind, name, in_system, queue, busy, busy / float(cores[thing]), throttled))
     return found

@@ -16,7 +16,7 @@ from sim.distributions import DistributionTable
 from sim.errors import DsimError
 from sim.kernel.codes import EVENT_LOOP, GOROUTINES, NONE
 from sim.kernel.tables import CAPACITY
-from sim.model import Memory, Node
+from sim.model import Instance, Memory, Node
 
 ENDLESS = 1 << 30
 """Bursts of a neighbour: it asks for as many cores as it may."""
@@ -50,10 +50,25 @@ def add_device(S: Any, node_row: int, model: int, cores: float) -> int:
     device.loop_head = device.loop_tail = NONE
     device.first_resident = device.last_resident = device.limit = NONE
     device.cores = device.own_cores = cores
+    device.seats, device.weight = model == EVENT_LOOP, 1.0
     device.own_speed, device.pace, device.speed, device.memory_limit = 1.0, 1.0, node.speed, inf
     device.settled = S.now
     device.node_next, node.first_instance = node.first_instance, row
     return row
+
+
+def add_turns(S: Any, row: int, instance: Instance, node: Node, phase: float) -> None:
+    """Give an instance its weight, its quota and its slice. `phase` is the share of the first period that is left."""
+    own, turns, cgroup = S["instance"][row], S["turns"][row], instance.cgroup
+    if instance.scheduler is not None:
+        own["scheduled"], own["seats"], turns["slice"] = 1, instance.scheduler.at_once, instance.scheduler.slice_s
+    if cgroup is not None:
+        own["weight"] = cgroup.requested
+        width = min(1.0, node.cores) if own["model"] == EVENT_LOOP else node.cores
+        if instance.cores < width:
+            own["scheduled"], own["cores"], turns["width"] = 1, width, width
+            turns["quota"], turns["period"] = instance.cores * cgroup.period_s, cgroup.period_s
+            turns["period_end"] = phase * cgroup.period_s
 
 
 def add_neighbour(S: Any, node_row: int) -> int:

@@ -22,6 +22,7 @@ from sim.kernel.memory import weigh
 from sim.kernel.pauses import change_cap, hold, is_paused, must_wait, pause_instance, pause_node, release
 from sim.kernel.processors import change_speed, finish_burst, start_burst
 from sim.kernel.rows import free_task, new_branch, new_call
+from sim.kernel.scheduler import take_turns
 from sim.kernel.servers import cancel, crash_instance, deliver
 from sim.kernel.tables import ATTEMPTS, CAPACITY, STATE
 from sim.kernel.timers import expired, stop_alarm
@@ -315,7 +316,10 @@ def handle_events(S, until, budget):
                 stop_alarm(S, attempt)
                 run_out(S, attempt)
                 continue
-            kind, slot = codes.STEP, finish_burst(S, S.armed[0].instance)
+            host = S.armed[0].instance
+            kind, slot = codes.STEP, take_turns(S, host) if S.instance[host].scheduled else finish_burst(S, host)
+            if slot == codes.NONE:
+                continue
             generation = S.task[slot].generation
             if more_is_due(S):
                 wake(S, slot)

@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.balancing.policy import POLICIES
 from sim.compiled.addresses import address_in_python
-from sim.compiled.draws import stream_key
+from sim.compiled.draws import draw, stream_key
 from sim.distributions import Distribution, DistributionTable
 from sim.engine import devices
 from sim.engine.brokers import add_brokers, add_pipes, add_places, pipes_of
@@ -260,6 +260,9 @@ class Lowering:
         for row, (service, instance) in enumerate(self.instances):
             self.first_instance.setdefault(service.name, row)
             self._instance(row, service, instance.node, instance.cores, stats)
+            if instance.cgroup or instance.scheduler:
+                phase = draw(stream_key(model.run.seed, self.replication, f"period:{instance.name}"), 0)
+                devices.add_turns(S, row, instance, model.nodes[self.node_row[instance.node]], phase)
             for endpoint in service.endpoints:
                 self.endpoint_rows.append((instance.name, f"{service.name}.{endpoint.name}"))
             stats += len(service.endpoints)
@@ -296,6 +299,8 @@ class Lowering:
             ),
             own_cores=own_cores,
             cores=own_cores,
+            seats=isinstance(model, EventLoop),
+            weight=1.0,
             own_speed=1.0,
             pace=1.0,
             slowest=service.slowdown[-1][0] if service.slowdown else 0,

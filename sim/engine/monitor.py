@@ -22,7 +22,7 @@ class Load:
 
     age_s: float
     busy: float
-    """The share of the cores it may use that it used, on average since the answer before."""
+    """What it used of the cores that it requests, or else may use, on average since the answer before."""
     present: int
     """Requests in work or waiting."""
     waiting: int
@@ -33,6 +33,8 @@ class Monitor:
 
     def __init__(self, env: Environment, hosts: Hosts, service: str, instances: list[str]) -> None:
         self._env, self._hosts, self._names = env, hosts, instances
+        everyone = (of for service in env.tables.model.services for of in service.all_instances)
+        self._requested = {of.name: of.cgroup.requested for of in everyone if of.cgroup is not None}
         self._counters: dict[str, float] = {}
         """Core-seconds, of those that answered."""
         self._last: dict[str, Load] = {}
@@ -64,5 +66,5 @@ class Monitor:
                 counter = float(of["busy_area"] + of["share"] * (now_s - of["settled"]))
                 self._counters[name] = counter
                 if name in before:
-                    busy = (counter - before[name]) / since_s / float(of["own_cores"])
+                    busy = (counter - before[name]) / since_s / self._requested.get(name, float(of["own_cores"]))
                     self._last[name] = Load(0.0, busy, int(of["in_system"]), int(of["queue_length"]))

@@ -95,6 +95,8 @@ class Observer:
             area: instances[f"{area}_area"] + sum(instances[level] for level in levels) * since_s
             for area, levels in TOTALS.items()
         }
+        turns = state["turns"][: len(instances)]
+        areas["throttled"] = turns["throttled_area"] - turns["throttled"] * (turns["free_at"] - self.env.now)
         return Totals(self.env.now, flow, areas)
 
     def end_warmup(self) -> None:

@@ -89,7 +89,7 @@ def place_groupings(tables: Lowered) -> list[tuple[Grouping, np.ndarray]]:
     instances = [instance for service in model.services for instance in service.all_instances]
     others = [None] * sum(len(names) for kind, names in found.items() if kind != "instance")
     cores = {node.name: node.cores for node in model.nodes}
-    usable = [min(float(row["cores"]), cores[i.node]) for row, i in zip(_rows(tables), instances, strict=False)]
+    usable = [min(float(row["own_cores"]), cores[i.node]) for row, i in zip(_rows(tables), instances, strict=False)]
     workers = [of.count for service in model.services for _ in service.all_instances for of in service.workers]
     prefetch = prefetch_of(model.services, with_spare=True)
 

@@ -25,6 +25,8 @@ CONTROL = ("variant", "replication", *Line._fields)
 HISTOGRAMS = ("variant", "replication", "kind", "name", "bin", "count")
 TEXTS = ("variant", "kind", "name", "metric", "component", "event", "subject", "detail")
 AVERAGES = ("in_system_mean", "queue_mean", "busy_cores_mean", "utilization")
+THROTTLED = "throttled_share"
+"""Only of instances that were."""
 
 Replication = tuple[str, int]
 """A variant and the number of one of its replications."""
@@ -79,7 +81,9 @@ def _metrics(runs: Sequence[Run]) -> pd.DataFrame:
 
 
 def _numbers_of(thing: Scope | Gauge) -> dict[str, float]:
-    return scope_numbers(thing) if isinstance(thing, Scope) else {name: getattr(thing, name) for name in AVERAGES}
+    if isinstance(thing, Scope):
+        return scope_numbers(thing)
+    return {name: getattr(thing, name) for name in (*AVERAGES, *[THROTTLED] * bool(thing.throttled_share))}
 
 
 def _histograms(runs: Sequence[Run]) -> pd.DataFrame:
@@ -137,4 +141,4 @@ def _whole(of: Mapping[str, float], prefix: str) -> dict[str, int]:
 
 def _gauge(thing: Thing, of: Mapping[str, float]) -> Gauge:
     kind: Any = thing[0]
-    return Gauge(kind, thing[1], *(of[average] for average in AVERAGES))
+    return Gauge(kind, thing[1], **{name: of[name] for name in (*AVERAGES, THROTTLED) if name in of})

@@ -89,11 +89,15 @@ def release(S):
 
 @kernel(void, STATE, i8)
 def change_cap(S, host):
-    """Let a paused instance ask for no cores, one that runs for its own."""
+    """Let a paused or throttled instance ask for no cores, one that runs for its own."""
     settle(S, host)
     instance = S.instance[host]
     before = demand(S, host)
-    instance.cores = 0.0 if is_paused(S, host) else instance.own_cores
+    instance.cores = instance.own_cores
+    if instance.scheduled and S.turns[host].quota > 0.0:
+        instance.cores = 0.0 if S.turns[host].throttled else S.turns[host].width
+    if is_paused(S, host):
+        instance.cores = 0.0
     ask_anew(S, host, before)
 
 

@@ -12,7 +12,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.compiled.jit import b1, f8, i8, kernel, void
-from sim.kernel.codes import CPU_WAIT, EVENT_LOOP, NONE, ON_CPU
+from sim.kernel.codes import CPU_WAIT, NONE, ON_CPU, THREADS
 from sim.kernel.events import before, earliest_child, next_order
 from sim.kernel.hooks import ask, data_of
 from sim.kernel.lists import linked
@@ -21,6 +21,8 @@ from sim.kernel.traces import GOES_ON, WAITS
 
 TOLERANCE = 1e-12
 """Relative slack below which a node's demand counts as within its cores (sums of fractional caps)."""
+INSTANT = 1e-9
+"""s. A burst that ends so soon after its quota or its slice is not interrupted."""
 add_last, remove = linked("queue_head", "queue_tail", "next", "previous")
 add_to_loop, remove_from_loop = linked("loop_head", "loop_tail", "next", "previous")
 
@@ -142,15 +144,42 @@ def disarm(S, instance):
         sift(S, position, last.bits, last.order, last.instance)
 
 
+@kernel(f8, STATE, i8, f8)
+def with_quota(S, row, end):
+    """Count what an instance has used. Returns when its next burst ends (`end`; inf: never), or before that, when its
+    quota is used up or is filled again."""
+    turns, share = S.turns[row], S.instance[row].share
+    if turns.quota == 0.0:
+        return end
+    if S.now >= turns.period_end:
+        turns.period_end += turns.period * (np.floor((S.now - turns.period_end) / turns.period) + 1.0)
+        turns.used, turns.charged = 0.0, turns.period_end - turns.period
+    turns.used += turns.share * (S.now - turns.charged)
+    turns.charged, turns.share, turns.is_due = S.now, share, 1
+    if turns.throttled:
+        return turns.free_at
+    if share > 0.0:
+        used_up, turns.free_at = S.now + max(turns.quota - turns.used, 0.0) / share, turns.period_end
+        if used_up + INSTANT >= turns.free_at:
+            used_up, turns.free_at = turns.period_end + turns.quota / share, turns.period_end + turns.period
+        if used_up + INSTANT < min(turns.free_at, end):
+            return used_up
+    turns.is_due = 0
+    return end
+
+
 @kernel(void, STATE, i8, inline=True)
 def arm(S, row):
     """Let the instance's next burst end when the present rate says."""
-    instance = S.instance[row]
-    if instance.top == NONE or instance.rate <= 0.0:
+    instance, time = S.instance[row], np.inf
+    if instance.top != NONE and instance.rate > 0.0:
+        left = S.task[instance.top].finish - instance.clock
+        time = S.now + max(left, 0.0) / instance.rate
+    if instance.scheduled:
+        time = with_quota(S, row, time)
+    if time == np.inf:
         disarm(S, row)
         return
-    left = S.task[instance.top].finish - instance.clock
-    time = S.now + max(left, 0.0) / instance.rate
     hole = S.position[row]
     if hole == NONE:
         hole = S.armed_length
@@ -196,24 +225,24 @@ def grant(S, row, share):
 
 @kernel(f8, STATE, i8, inline=True)
 def fair_level(S, node_row):
-    """The level of max–min fair shares: an instance gets its demand or the level, whichever is less.
+    """The level of max–min fair shares: an instance gets its demand or the level times its weight, whichever is less.
 
     Starts from equal shares and gives back what the satisfied do not need until nobody more is satisfied.
     """
     node = S.node[node_row]
     level, satisfied = 0.0, NONE
     while True:
-        left, hungry, met = node.cores, 0, 0
+        left, hungry, met = node.cores, 0.0, 0
         row = node.first_instance
         while row != NONE:
-            wish = demand(S, row)
-            if wish > level:
-                hungry += 1
+            wish, weight = demand(S, row), S.instance[row].weight
+            if wish > level * weight:
+                hungry += weight
             elif wish > 0.0:
                 met += 1
                 left -= wish
             row = S.instance[row].node_next
-        if hungry == 0 or met == satisfied:
+        if hungry == 0.0 or met == satisfied:
             return level
         satisfied = met
         level = left / hungry
@@ -227,7 +256,7 @@ def reshare(S, node_row, changed):
     row = node.first_instance
     while row != NONE:
         settle(S, row)
-        share = min(demand(S, row), level)
+        share = min(demand(S, row), level * S.instance[row].weight if node.tight else level)
         if row == changed or share != S.instance[row].share:
             grant(S, row, share)
         row = S.instance[row].node_next
@@ -267,8 +296,8 @@ def change_speed(S, row):
     grant(S, row, instance.share)
 
 
-# The instance's queue: requests waiting for a worker, or bursts waiting for the event loop. An event loop that serves
-# only so many requests at once (`workers`) has both; then the bursts stand in a list of their own.
+# The instance's queue: requests waiting for a worker, or bursts waiting for their turn. An instance with `workers` and
+# `seats` has both; then the bursts stand in a list of their own. A thread that waits for its turn counts as busy.
 
 
 @kernel(void, STATE, i8, i8, inline=True)
@@ -276,7 +305,7 @@ def append(S, row, task_row):
     """Append a task to a settled instance's queue."""
     if S.task[task_row].state == CPU_WAIT and S.instance[row].workers > 0:
         add_to_loop(S.instance[row], S.task, task_row)
-        S.instance[row].held_back += 1
+        S.instance[row].held_back += S.instance[row].model != THREADS
     else:
         add_last(S.instance[row], S.task, task_row)
         S.instance[row].queue_length += 1
@@ -289,11 +318,11 @@ def unqueue(S, row, task_row):
     instance = S.instance[row]
     ask(S, S.tracer, GOES_ON, task_row, 0)
     if S.task[task_row].state == CPU_WAIT and instance.workers > 0:
-        instance.held_back -= 1
+        instance.held_back -= instance.model != THREADS
         remove_from_loop(instance, S.task, task_row)
         return
     instance.queue_length -= 1
-    if instance.ranked:
+    if instance.ranked and S.task[task_row].state != CPU_WAIT:
         instance.queue_head = without(S, instance.queue_head, task_row)
     else:
         remove(instance, S.task, task_row)
@@ -309,6 +338,10 @@ def join_processor(S, row):
     instance = S.instance[task.instance]
     settle(S, task.instance)
     task.state = ON_CPU
+    if instance.scheduled:
+        piece, S.rest[row] = S.turns[task.instance].slice * instance.speed, 0.0
+        if piece > 0.0 and task.finish > piece + INSTANT:
+            task.finish, S.rest[row] = piece, task.finish - piece
     task.finish += instance.clock
     S.sequence += 1
     task.burst_order = S.sequence
@@ -318,11 +351,11 @@ def join_processor(S, row):
 
 @kernel(void, STATE, i8, f8)
 def start_burst(S, row, work):
-    """Start a burst of `work` core-seconds, or queue it behind the event loop's running one."""
+    """Start a burst of `work` core-seconds, or let it wait for its turn."""
     task = S.task[row]
     task.finish = work
     instance = S.instance[task.instance]
-    if instance.model == EVENT_LOOP and instance.running > 0:
+    if instance.seats > 0 and instance.running >= instance.seats:
         settle(S, task.instance)
         task.state = CPU_WAIT
         append(S, task.instance, row)
@@ -332,14 +365,14 @@ def start_burst(S, row, work):
 
 @kernel(void, STATE, i8, inline=True)
 def leave_processor(S, row):
-    """Take a burst off its processor, finished or not; the event loop turns to the next."""
+    """Take a burst off its processor, finished or not; the next that waits has its turn."""
     task = S.task[row]
     host = task.instance
     instance = S.instance[host]
     settle(S, host)
     instance.top = without(S, instance.top, row)
     change_running(S, host, -1)
-    if instance.model == EVENT_LOOP:
+    if instance.running < instance.seats:
         following = instance.loop_head if instance.workers > 0 else instance.queue_head
         if following != NONE:
             unqueue(S, host, following)

@@ -20,10 +20,10 @@ from sim.kernel.processors import (
     append,
     change_running,
     change_speed,
-    join_processor,
     leave_processor,
     meld,
     settle,
+    start_burst,
     unqueue,
 )
 from sim.kernel.rows import free_task, move_in, move_out, tell_control
@@ -137,8 +137,7 @@ def take(S, row):
     task = S.task[row]
     task.holds_worker = 1
     if task.state == codes.INTERRUPTED:
-        task.finish = np.int64(-task.burst_order).view(np.float64)
-        join_processor(S, row)
+        start_burst(S, row, np.int64(-task.burst_order).view(np.float64))
     else:
         ask_limits(S, row, codes.ON_START, OK, S.now - task.arrived)
         ask(S, S.reports, codes.TAKEN_UP, row, 0)
@@ -176,6 +175,8 @@ def interrupt(S, host):
         return
     settle(S, host)
     left = max(S.task[row].finish - S.instance[host].clock, 0.0)
+    if S.instance[host].scheduled:
+        left += S.rest[row]
     leave_processor(S, row)
     unqueue(S, host, first)
     take(S, first)

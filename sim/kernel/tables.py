@@ -123,6 +123,8 @@ INSTANCE = row(
     ("stats", "i4"),  # stat row of its service's first endpoint
     ("top", "i4"),  # pairing heap of running bursts
     ("running", "i4"),  # bursts in it
+    ("seats", "i4"),  # bursts that may run at once; 0: all
+    ("scheduled", "i4"),  # 1: it has a quota or a slice
     ("first_resident", "i4"),  # tasks and branches present, in order of admission
     ("last_resident", "i4"),
     ("queue_head", "i4"),
@@ -134,7 +136,7 @@ INSTANCE = row(
     ("busy_workers", "i4"),
     ("in_system", "i4"),  # tasks present
     ("weighed", "i4"),  # 1: its memory or its node's is limited
-    ("cores", "f8"),  # cap now: 0 while it is paused
+    ("cores", "f8"),  # cap now: 0 while it is paused or throttled
     ("share", "f8"),  # cores that it has now
     ("rate", "f8"),  # core-s per s of each running burst
     ("clock", "f8"),  # virtual time: core-s that each burst running since 0 would have got
@@ -142,7 +144,8 @@ INSTANCE = row(
     ("in_system_area", "f8"),  # task-s
     ("queue_area", "f8"),  # task-s
     ("busy_area", "f8"),  # core-s given
-    ("own_cores", "f8"),  # cap while it is not paused
+    ("own_cores", "f8"),  # what it may use in the long run
+    ("weight", "f8"),  # on a node that is full
     ("speed", "f8"),  # core-s per s of a core that it has: its node's speed times its own
     ("own_speed", "f8"),
     ("pace", "f8"),  # 1; less while a fault slows the process in all that it does
@@ -159,6 +162,22 @@ INSTANCE = row(
     ("silent_deaths", "i4"),  # with its host
     ("pipes", "i4"),  # first pipe row
 )
+
+TURNS = row(
+    ("slice", "f8"),  # s that a burst runs at one time; 0: to its end
+    ("width", "f8"),  # cores that it uses at one time while it has quota
+    ("quota", "f8"),  # core-s in each period; 0: no limit
+    ("period", "f8"),  # s
+    ("period_end", "f8"),  # s, of the period of `charged`
+    ("used", "f8"),  # core-s of that period
+    ("charged", "f8"),  # s, up to when they are counted
+    ("share", "f8"),  # cores that it has had since
+    ("free_at", "f8"),  # s, the end of the period in which the quota is used up, or will be
+    ("throttled_area", "f8"),  # s, up to `free_at`
+    ("throttled", "i4"),
+    ("is_due", "i4"),  # 1: its entry in `armed` is not the end of a burst, but of its quota or of its throttling
+)
+"""Of an instance that is `scheduled`."""
 
 NODE = row(
     ("first_instance", "i4"),
@@ -550,6 +569,8 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "distribution": (DISTRIBUTION, 1 << 16),
     "service": (SERVICE, 1 << 14),
     "instance": (INSTANCE, ATTEMPTS),
+    "turns": (TURNS, ATTEMPTS),
+    "rest": ("f8", TASKS),  # core-s of each task's burst that come after its slice
     "position": ("i4", ATTEMPTS + TASKS),  # of each instance, and attempt, in `armed`; -1: not armed
     "node": (NODE, NODES),
     "channel": (CHANNEL, 1 << 20),

@@ -137,13 +137,15 @@ class Gauge:
     in_system_mean: float
     """Tasks present, waiting or in service; operations, of a disk."""
     queue_mean: float
-    """Tasks waiting for a worker (threads), bursts waiting for the loop (event_loop), operations for the disk."""
+    """Tasks waiting for a worker (threads), bursts waiting for their turn, operations for the disk."""
     busy_cores_mean: float
     """Of workers: those that do their steps. Others are free, or wait until a channel takes what they send. Of a queue:
     messages that consumers have."""
     utilization: float
     """busy_cores_mean over the cores of the node, over what the instance may use of them, over the workers, or over
     the messages that consumers may have at once; a disk counts as one."""
+    throttled_share: float = 0.0
+    """Of the time, in which an instance stood still at its CPU limit."""
 
 
 @dataclass

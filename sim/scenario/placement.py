@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import heapq
+import math
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from sim.forms import MistakeError, inside
 from sim.forms.base import read_each, unknown
+from sim.machines import Cgroup
 from sim.model import EventLoop, Instance, Node, Threads
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.machines import DEFAULT_ZONE, PoolForm
+from sim.scenario.processors import cgroup_of, most_cores
 from sim.scenario.services import ServiceForm
 from sim.scenario.sites import Sites
 from sim.words import listed
@@ -56,7 +59,7 @@ class Placement:
     def _instances(self, name: str, form: ServiceForm, count: int) -> tuple[Instance, ...]:
         """The spare ones come last."""
         hosts = self._hosts(name, form, count) if form.nodes is None else self.spread(count, self._shared(form))
-        return tuple(Instance(f"{name}-{i + 1}", host.name, self._cores(form, host)) for i, host in enumerate(hosts))
+        return tuple(self._instance(f"{name}-{i}", form, host) for i, host in enumerate(hosts, 1))
 
     def add_servers(
         self, name: str, count: int, pools: Sequence[str] | None, key: str, *, flushing: bool
@@ -147,12 +150,17 @@ class Placement:
             return f"got {pool}, which is a single node; must be a whole group: {listed(self.pools, 'or')}"
         return unknown("nodes", pool, {*self.pools, *self.findings.names_removed("nodes")})
 
-    def _cores(self, form: ServiceForm, host: Node) -> float:
-        if form.cores is None:
-            return min(1.0, host.cores) if isinstance(form.concurrency, EventLoop) else host.cores
-        text = f"{host.name} has only {host.cores:g}; remove it, or give the nodes more"
-        self.findings.weigh(form, ("cores",), form.cores <= host.cores, text)
-        return min(form.cores, host.cores)
+    def _instance(self, name: str, form: ServiceForm, host: Node) -> Instance:
+        most, cgroup, is_loop = most_cores(form.cores), cgroup_of(form.cores), isinstance(form.concurrency, EventLoop)
+        cores = min(1.0, host.cores) if is_loop else host.cores
+        if most is not None:
+            place = ("cores", "limit") if isinstance(form.cores, Cgroup) else ("cores",)
+            text = f"{host.name} has only {host.cores:g}; remove it, or give the nodes more"
+            self.findings.weigh(form, place, most <= host.cores, text)
+            cores = min(most, host.cores)
+        at_once = cores if cgroup is None else host.cores
+        scheduler = None if form.scheduler is None or is_loop else form.scheduler.on(at_once, most)
+        return Instance(name, host.name, cores, cgroup, scheduler)
 
 
 def pool_nodes(name: str, pool: PoolForm, sites: Sites) -> tuple[Node, ...]:
@@ -166,6 +174,7 @@ def pool_nodes(name: str, pool: PoolForm, sites: Sites) -> tuple[Node, ...]:
 
 def _host_cores(form: ServiceForm) -> float:
     """Cores of a dedicated host: one a worker by default, so that workers never wait for each other."""
-    if form.cores is not None:
-        return form.cores
-    return float(form.concurrency.workers) if isinstance(form.concurrency, Threads) else 1.0
+    if (most := most_cores(form.cores)) is not None:
+        return float(math.ceil(most))
+    usual = form.concurrency.workers if isinstance(form.concurrency, Threads) else 1
+    return float(max(usual, math.ceil(form.cores.requested) if isinstance(form.cores, Cgroup) else 1))

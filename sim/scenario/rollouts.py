@@ -23,7 +23,20 @@ from sim.scenario.machines import MOST_NODES
 from sim.scenario.tree import Map, Mark
 from sim.words import listed
 
-CHANGEABLE = ("cpu", "io", "fail", "steps", "endpoints", "calls", "concurrency", "cores", "memory", "start", "drain")
+CHANGEABLE = (
+    "cpu",
+    "io",
+    "fail",
+    "steps",
+    "endpoints",
+    "calls",
+    "concurrency",
+    "cores",
+    "scheduler",
+    "memory",
+    "start",
+    "drain",
+)
 """What a new version may do differently."""
 
 

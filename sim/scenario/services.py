@@ -25,7 +25,6 @@ from sim.forms import (
 )
 from sim.forms.base import Mistake, not_one, read_as, rename_keys, with_version
 from sim.forms.fields import (
-    Cores,
     Count,
     Duration,
     Identifier,
@@ -50,6 +49,7 @@ from sim.messaging import Consume
 from sim.model import Use
 from sim.scaling import SCALERS
 from sim.scenario.machines import MOST_NODES
+from sim.scenario.processors import CoresField, SchedulerField
 from sim.steps.lock import LEASE_S
 from sim.words import listed
 
@@ -197,10 +197,13 @@ class ServiceForm(Form):
     autoscale: Annotated[Use | None, *use_field(SCALERS, "scaler")] = declare(
         "who starts and stops instances", "{kubernetes: {min: 2, max: 8, cpu: 60%}}"
     )
-    cores: Cores | None = declare(
-        "the most that one instance may use, if its node has so many",
+    cores: CoresField | None = declare(
+        "what one instance may use of its node: whole cores, or a container's `{request: 100m, limit: 500m}`",
         2,
         left_out="those of the node; 1 for `event_loop`",
+    )
+    scheduler: SchedulerField | None = declare(
+        "bursts of CPU work take turns, as in `go`, `linux` or `cpython`", "go", left_out="they share the cores evenly"
     )
     concurrency: ConcurrencyField = declare("how an instance serves several requests", "event_loop", "goroutines")
     endpoints: dict[Identifier, EndpointField] | None = declare(
@@ -280,8 +283,10 @@ class ServiceForm(Form):
                 ("zone",), f"got a zone beside nodes: {', '.join(self.nodes)}, which have their own; remove it"
             )
         yield from self._wrong_limits()
-        if isinstance(self.concurrency, EventLoop) and self.cores is not None and self.cores > 1:
+        if isinstance(self.concurrency, EventLoop) and isinstance(self.cores, float) and self.cores > 1:
             yield Mistake(("cores",), "an event loop uses one core; run more instances, or remove it", is_idle=True)
+        if isinstance(self.concurrency, EventLoop) and self.scheduler is not None:
+            yield Mistake(("scheduler",), "an event loop interrupts nothing that it has begun; remove it", is_idle=True)
 
     def _wrong_limits(self) -> Iterator[Mistake]:
         kinds = [LIMITS[use.name] for use in self.limit]

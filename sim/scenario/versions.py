@@ -9,7 +9,7 @@ from typing import Any
 from sim.forms import MistakeError, MistakesError, unknown
 from sim.forms.base import read_as
 from sim.limits import bounded
-from sim.model import Endpoint, RunPlan, Service
+from sim.model import Endpoint, Instance, RunPlan, Service
 from sim.rollouts import STRATEGIES, Rollout
 from sim.scenario.calls import Callees, endpoints_of
 from sim.scenario.document import ScenarioForm
@@ -128,7 +128,7 @@ class Versions:
             text = f"got a version that calls {listed(more)}, which the old one does not; that is not supported yet"
             text += "; add the call to both, or remove it"
         elif rollout.change.patch:
-            differs = _behaviour(old, old.instances[0].cores) != _behaviour(new, new.spare[0].cores)
+            differs = _behaviour(old, old.instances[0]) != _behaviour(new, new.spare[0])
             self._findings.weigh(rollout, ("change",), differs, f"{old.name} already does so; remove it")
         if text:
             self._findings.add(rollout, ("change",), text, ("services",))
@@ -156,6 +156,6 @@ def _steps_of(handler: Any) -> Any:
     return handler.get("steps") if isinstance(handler, Map) else handler
 
 
-def _behaviour(service: Service, cores: float) -> str:
+def _behaviour(service: Service, instance: Instance) -> str:
     what = service.endpoints, service.concurrency, service.start, service.memory, service.drain_s, service.slowdown
-    return repr((*what, cores))
+    return repr((*what, instance.cores, instance.cgroup, instance.scheduler))

@@ -143,8 +143,8 @@ def test_a_burst_has_one_core_at_most_and_its_instances_share_at_most() -> None:
         model_from(
             """
             scenario: bursts
-            nodes: {app: {cores: 4, speed: 2}}
-            services: {wide: {nodes: app, cpu: 8ms}, narrow: {nodes: app, cores: 0.5, cpu: 8ms}}
+            nodes: {app: {cores: 4, speed: 2}, small: {cores: 0.5, speed: 2}}
+            services: {wide: {nodes: app, cpu: 8ms}, narrow: {nodes: small, cpu: 8ms}}
             traffic: {users: {to: {wide: 50%, narrow: 50%}, arrivals: poisson(1/s)}}
             """
         )

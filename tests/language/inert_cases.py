@@ -465,6 +465,16 @@ SERVICES = {
         "[{requests: 2, times: 1}, {requests: 4, times: 3}]",
     ),
     "ServiceForm.cores": case(SYSTEM, "services.api.cores", "0.4", "0.5"),
+    "Cgroup.limit": case(SYSTEM, "services.api.cores.limit", "200m", "300m"),
+    "Cgroup.period": case(SYSTEM, "services.api.cores.period", "10ms", "50ms", also="services.api.cores.limit=200m"),
+    "Cgroup.request": case(
+        entry("stress: app-1, cores: 2, at: 0s", SYSTEM), "services.api.cores.request", "100m", "300m"
+    ),
+    "ServiceForm.scheduler": case(SYSTEM, "services.api.scheduler", "cpython", "{slice: 1ms, at_once: 1}"),
+    "Scheduler.slice": case(
+        SYSTEM, "services.api.scheduler.slice", "1ms", "2ms", also="services.api.scheduler.at_once=1"
+    ),
+    "Scheduler.at_once": case(SYSTEM, "services.api.scheduler.at_once", "1", "2"),
     "ServiceForm.concurrency": case(SYSTEM, "services.api.concurrency", "goroutines", "event_loop"),
     "Threads.workers": case(SYSTEM, "services.api.concurrency.threads.workers", "2", "4"),
     "Threads.queue": case(SYSTEM, "services.api.concurrency.threads.queue", "null", "0", "2"),

@@ -327,7 +327,17 @@ def system(seed: int) -> Tree:
     found = System(seed)
     for part in (found.place, found.keep, found.serve, found.ask, found.change, found.fail):
         part()
+    _contain(found.tree, random.Random(f"containers {seed}"))
     return found.tree
+
+
+def _contain(tree: Tree, dice: random.Random) -> None:
+    """In every third system, services have CPU limits and take turns."""
+    for service in tree["services"].values() if dice.random() < 1 / 3 else ():
+        if "cores" not in service and dice.random() < 0.6:
+            service["cores"] = dice.choice(("500m", {"request": "250m", "limit": 1}, {"request": 1}))
+        if service.get("concurrency") != "event_loop" and dice.random() < 0.6:
+            service["scheduler"] = dice.choice(("go", "linux", "cpython", {"go": {"gomaxprocs": 4}}))
 
 
 def text_of(tree: Tree) -> str:

@@ -72,6 +72,10 @@ def bursts(t: Snapshot) -> Iterator[str]:
             yield f"bursts of {host}: {len(rows)} on an event loop"
         yield from heap_order(t, rows)
         position, rate = t.position[host], t.instance.rate[host]
+        if t.turns.is_due[host]:
+            if position == NONE or t.armed.time[position] > t.turns.free_at[host]:
+                yield f"quota of {host}: nothing is armed for it in time"
+            continue
         if (position != NONE) != (len(rows) > 0 and rate > 0.0):
             yield f"bursts of {host}: {len(rows)} at rate {rate}, position {position}"
         if position == NONE or not rows:
@@ -118,9 +122,15 @@ def shares(t: Snapshot) -> Iterator[str]:
         wishes = [min(t.instance.cores[host], float(t.instance.running[host])) for host in hosts]
         if abs(t.node.demand[node] - sum(wishes)) > ROUNDING * max(1.0, sum(wishes)):
             yield f"node {node}: demand {t.node.demand[node]}, wished for is {sum(wishes)}"
-        fair = water_fill(t.node.cores[node], wishes)
+        fair = water_fill(t.node.cores[node], wishes, [t.instance.weight[host] for host in hosts])
         for host in hosts:
-            if t.instance.cores[host] != (0.0 if t.is_paused(host) else t.instance.own_cores[host]):
+            own = t.turns.width[host] if t.turns.quota[host] else t.instance.own_cores[host]
+            used = t.turns.used[host] + t.turns.share[host] * (
+                min(t.now, t.turns.period_end[host]) - t.turns.charged[host]
+            )
+            if used > t.turns.quota[host] + 1e-7:
+                yield f"instance {host}: has used {used} s of a quota of {t.turns.quota[host]} s"
+            if t.instance.cores[host] != (0.0 if t.is_paused(host) or t.turns.throttled[host] else own):
                 yield f"instance {host}: may use {t.instance.cores[host]} cores"
         for host, share in zip(hosts, fair, strict=True):
             if abs(t.instance.share[host] - share) > ROUNDING:
@@ -132,13 +142,13 @@ def shares(t: Snapshot) -> Iterator[str]:
                 yield f"instance {host}: rate {t.instance.rate[host]}, should be {rate}"
 
 
-def water_fill(capacity: float, wishes: Sequence[float]) -> list[float]:
-    """Serve the smallest wish first: each gets its wish, or an equal part of what is left, whichever is less."""
+def water_fill(capacity: float, wishes: Sequence[float], weights: Sequence[float]) -> list[float]:
+    """Serve the smallest wish first: each gets its wish, or its part of what is left, whichever is less."""
     shares = [0.0] * len(wishes)
     left = capacity
-    by_size = sorted(range(len(wishes)), key=lambda n: wishes[n])
+    by_size = sorted(range(len(wishes)), key=lambda n: wishes[n] / weights[n])
     for served, n in enumerate(by_size):
-        shares[n] = min(wishes[n], left / (len(wishes) - served))
+        shares[n] = min(wishes[n], left * weights[n] / sum(weights[other] for other in by_size[served:]))
         left -= shares[n]
     return shares
 

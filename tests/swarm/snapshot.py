@@ -82,6 +82,7 @@ class Snapshot:
         self.instance = Rows(S["instance"], int(S["instance_rows"]))
         self.position: list[int] = S["position"][: self.instance.count].tolist()
         self.alarm_position: list[int] = S["position"][ATTEMPTS : ATTEMPTS + self.task.count].tolist()
+        self.turns = Rows(S["turns"], int(S["instance_rows"]))
         self.node = Rows(S["node"], int(S["node_rows"]))
         self.pipe = Rows(S["pipe"], sum(len(s.buffers) * len(s.all_instances) for s in tables.model.services))
         queues = Rows(S["queue"], int(S["queue_count"]))

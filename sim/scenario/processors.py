@@ -1,0 +1,71 @@
+"""What a service gets of its node's cores, and how it shares them: its keys `cores` and `scheduler`."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Annotated, Any, NamedTuple
+
+from sim.forms import MistakeError, inside, suggestion
+from sim.forms.base import not_one, with_version
+from sim.forms.fields import read_by
+from sim.forms.parameters import read_value, value_schema
+from sim.forms.schemas import any_of, choices_schema, one_key
+from sim.forms.settings import settings_part
+from sim.machines import AWARE_OF_LIMITS, SCHEDULERS, Cgroup, Scheduler
+from sim.parameters import Parameter
+
+_CORES = Parameter("cores", above=0.0)
+_NAMES = tuple(dict.fromkeys([*(name.partition("@")[0] for name in SCHEDULERS), *SCHEDULERS]))
+
+
+def _read_cores(value: Any) -> Any:
+    return read_value(Parameter("settings", of=Cgroup) if isinstance(value, Mapping) else _CORES, value)
+
+
+CoresField = Annotated[float | Cgroup, *read_by(_read_cores, any_of(value_schema(_CORES), settings_part(Cgroup)))]
+
+
+def cgroup_of(cores: float | Cgroup | None) -> Cgroup | None:
+    """A part of a core can only be had by a limit. Whole cores are cores."""
+    if isinstance(cores, int | float):
+        return Cgroup(cores) if cores % 1.0 else None
+    return cores
+
+
+def most_cores(cores: float | Cgroup | None) -> float | None:
+    return cores.limit if isinstance(cores, Cgroup) else cores
+
+
+class Chosen(NamedTuple):
+    """A scheduler as it was written; `name` is empty for one of the file's own."""
+
+    name: str
+    settings: Scheduler
+
+    def on(self, cores: float, limit: float | None) -> Scheduler:
+        """For an instance that may use so many `cores` at one time."""
+        usual = min(cores, max(limit, 2.0)) if limit is not None and self.name == AWARE_OF_LIMITS else cores
+        return replace(self.settings, at_once=self.settings.at_once or math.ceil(usual))
+
+
+def _read_scheduler(value: Any) -> Chosen:
+    own = Parameter("settings", of=Scheduler)
+    key, keys = next(iter(value.items())) if isinstance(value, Mapping) and len(value) == 1 else (value, None)
+    name = with_version(key, SCHEDULERS) if isinstance(key, str) else ""
+    if name in SCHEDULERS:
+        with inside(key):
+            given = Scheduler() if keys is None else read_value(own, keys)
+        usual = SCHEDULERS[name]
+        slice_s = given.slice_s if "slice" in (keys or ()) else usual.slice_s
+        return Chosen(name, Scheduler(slice_s, given.at_once or usual.at_once))
+    if isinstance(value, Mapping) and not isinstance(keys, Mapping):
+        return Chosen("", read_value(own, value))
+    hint = suggestion(name, _NAMES) if name else ""
+    raise MistakeError(not_one(value, "go | linux | cpython | {go: {gomaxprocs: 4}} | {slice: 3ms}") + hint)
+
+
+_OWN = settings_part(Scheduler)
+_SCHEDULERS = any_of(choices_schema(*_NAMES), one_key(dict.fromkeys(_NAMES, _OWN)), _OWN)
+SchedulerField = Annotated[Chosen, *read_by(_read_scheduler, _SCHEDULERS)]
