@@ -47,7 +47,7 @@ class Pool:
             if scope.kind != self.scopes or not scope.latency.count:
                 continue
             caller, to, about, twin = scope.call
-            is_plain = not (caller.region or caller.probe or about) and twin == 1
+            is_plain = not (caller.probe or about) and twin == 1
             if is_plain and caller.client == self.client and str(to) in self.endpoints:
                 yield scope, (scope.attempts["ok"] + scope.attempts["error"]) / run.end_s
 

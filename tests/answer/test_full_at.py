@@ -48,6 +48,21 @@ CASES = {
         "pool of web → users",
         4 / (0.01 + 0.5 * 0.02),
     ),
+    "users of regions, of which each of ten groups has a pool": (
+        """
+        nodes: {app: {count: 2, zones: [a, b]}}
+        network: {regions: {eu: [a], us: [b]}}
+        services: {api: {nodes: app, instances: 2, io: 500ms}}
+        traffic:
+          users:
+            to: api
+            from: {region: {eu: 50%, us: 50%}}
+            arrivals: poisson(16/s)
+            limit: {fixed: {concurrent: 1, queue: 50}}
+        """,
+        "pool of users → api",
+        2 * 10 / 0.5,
+    ),
     "connections to the primary alone": (
         """
         stores: {db: {postgres: {read_cpu: 1ms}}}
