@@ -7,6 +7,7 @@ balancing policies cost with 1,000 servers.
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 import time
@@ -112,5 +113,6 @@ def measure_gallery() -> None:
 
 
 if __name__ == "__main__":
+    os.environ["DSIM_STORE"] = "off"  # a run that is read from the store would take no time
     modes = {"--gallery": measure_gallery, "--control": measure_control, "--policies": measure_policies}
     next((of for mode, of in modes.items() if mode in sys.argv), measure)()

@@ -338,7 +338,7 @@ def _print_files(found: list[Listed], console: Console) -> None:
 
 def _print_below(console: Console, text: str, style: str = "", hanging: int = 4) -> None:
     """With an indent, and a larger one where the line goes on."""
-    lines = wrap(text, console.width - 8, break_long_words=False, break_on_hyphens=False)
+    lines = wrap(text, min(console.width, 110) - 8, break_long_words=False, break_on_hyphens=False)
     console.print(
         "    " + f"\n    {' ' * hanging}".join(lines), highlight=False, markup=False, soft_wrap=True, style=style
     )

@@ -169,6 +169,8 @@ class ServiceForm(Form):
     later = frozenset({"title", "shed", "restart"})
     known_as: ClassVar = {
         "threads": "concurrency: {threads: {workers: 64}}",
+        "gomaxprocs": "scheduler: {go: {gomaxprocs: 4}}",
+        "resources": "cores: {request: 100m, limit: 500m}",
         "latency": "io: 5ms for a wait, or cpu: 5ms for work",
     }
     also: ClassVar = dict.fromkeys(("replicas", "count"), "instances")
