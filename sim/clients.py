@@ -1,4 +1,5 @@
-"""What clients are like: how their messages travel, and how they probe the servers that they balance over."""
+"""What clients are like: how their messages travel, and how they probe the servers that they balance over. And how
+servers take their connections."""
 
 from __future__ import annotations
 
@@ -9,6 +10,9 @@ from typing import Any, ClassVar
 from sim.errors import Mistake
 from sim.parameters import NEVER, SIZE, Settings, setting
 from sim.units import format_duration
+
+MOST_IN_ADVANCE, MOST_COUNTED = 1000, 10**9
+"""Connections that a pool opens at once; connections or requests that the kernel counts."""
 
 
 @dataclass(frozen=True)
@@ -43,7 +47,7 @@ class Tcp(Settings):
     begins; a server of grpc-go sets no limit (`handleSettings` in http2_client.go, `MaxConcurrentStreams`). It
     leaves the times of probes to the system (grpc-go#6834): on Linux the first comes after two hours. HAProxy:
     `http-reuse safe`, `pool-purge-delay 5s`, `timeout connect` unset. nginx: `proxy_connect_timeout 60s`, no
-    `keepalive` to upstreams."""
+    `keepalive` to upstreams. A ping may take 15 s in Go's HTTP/2 client (x/net 0.20), and 20 s in gRPC's."""
 
     versions: ClassVar = {
         "tcp": {},
@@ -66,6 +70,7 @@ class Tcp(Settings):
             "idle_timeout_s": 1800.0,
             "connect_timeout_s": 20.0,
             "keep_alive_s": 7200.0,
+            "ping_timeout_s": 20.0,
         },
         "haproxy@2.8": {"idle_timeout_s": 5.0},
         "nginx@1.24": {"max_idle": 0, "idle_timeout_s": 60.0, "connect_timeout_s": 60.0},
@@ -73,7 +78,7 @@ class Tcp(Settings):
 
     streams: int | None = setting("integer", "requests at once on one connection", 1, at_least=1, words=NEVER)
     max_connections: int | None = setting(
-        "integer", "from one client instance to one server", None, at_least=1, example="10", left_out="unlimited"
+        "integer", "from one client instance to one address", None, at_least=1, example="10", left_out="unlimited"
     )
     max_idle: int | None = setting(
         "integer", "open connections kept without a request", None, at_least=0, example="2", left_out="unlimited"
@@ -96,6 +101,60 @@ class Tcp(Settings):
     )
     keep_alive_every_s: float = setting("duration", "from one probe to the next", 75.0, above=0)
     keep_alive_probes: int = setting("integer", "probes without an answer that end a connection", 9, at_least=1)
+    min_connections: int = setting(
+        "integer",
+        "opened with the first request, and kept",
+        0,
+        at_least=0,
+        at_most=MOST_IN_ADVANCE,
+        example="10",
+        also=("min idle", "minimum idle", "min conns"),
+    )
+    max_connection_age_s: float | None = setting(
+        "duration",
+        "a connection takes no requests after this time",
+        None,
+        above=0,
+        words=NEVER,
+        example="1min",
+        also=("max age", "max lifetime", "conn max lifetime", "max connection duration"),
+    )
+    max_requests_per_connection: int | None = setting(
+        "integer",
+        "nor after so many requests",
+        None,
+        at_least=1,
+        at_most=MOST_COUNTED,
+        words=NEVER,
+        example="1000",
+        also=("max requests", "keepalive requests"),
+    )
+    ping_s: float | None = setting(
+        "duration",
+        "silence after which HTTP/2 pings the server",
+        None,
+        above=0,
+        words=NEVER,
+        example="15s",
+        also=("read idle timeout", "keepalive time", "ping interval"),
+    )
+    ping_timeout_s: float = setting(
+        "duration",
+        "a ping without an answer ends the connection after this time",
+        15.0,
+        above=0,
+        needs="ping",
+        also=("keepalive timeout",),
+    )
+    user_timeout_s: float | None = setting(
+        "duration",
+        "data without an acknowledgement ends the connection after this time",
+        None,
+        above=0,
+        words=NEVER,
+        example="20s",
+        also=("tcp user timeout",),
+    )
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
         if self.receive_window_bytes < self.segment_bytes:
@@ -108,9 +167,29 @@ class Tcp(Settings):
         for key in ("keep_alive_every", "keep_alive_probes"):
             if key in given and self.keep_alive_s is None:
                 yield Mistake((key,), "there is no keep_alive; add keep_alive: 15s, or remove it", is_idle=True)
+        if self.ping_s is not None and self.streams == 1:
+            text = "HTTP/1.1 has no pings; write streams: 100 for HTTP/2, or user_timeout: 20s instead"
+            yield Mistake(("ping",), text, is_idle=True)
+        for key, most in (("max_connections", self.max_connections), ("max_idle", self.max_idle)):
+            if most is not None and self.min_connections > most:
+                text = f"got {self.min_connections} with {key} {most}; must be at most {key}; raise {key}"
+                yield Mistake(("min_connections",), text)
 
 
 Transport = Ideal | Udp | Tcp
+
+
+@dataclass(frozen=True, slots=True)
+class Accepting:
+    """How each instance of a service takes the connections of `Tcp`; None is no bound. With `sessions`, only so many
+    are served, and a further one waits for up to `session_wait_s`."""
+
+    max_connections: int | None = None
+    keep_alive_s: float | None = None
+    max_age_s: float | None = None
+    max_requests: int | None = None
+    sessions: int | None = None
+    session_wait_s: float = 0.0
 
 
 @dataclass(frozen=True)

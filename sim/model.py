@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Literal
 
+from sim.clients import Accepting as Accepting
 from sim.clients import HealthCheck as HealthCheck
 from sim.clients import Ideal as Ideal
 from sim.clients import Tcp as Tcp
@@ -263,6 +264,7 @@ class Service:
     """How much work fits into each channel (Go's) of an instance."""
     workers: tuple[Workers, ...] = ()
     """Each channel has those of one kind."""
+    accepting: Accepting = field(default_factory=Accepting)
 
     @property
     def steps(self) -> tuple[Any, ...]:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sim.analysis.connections import most_servers
 from sim.analysis.spread import shares
 from sim.analysis.traffic import Traffic
 from sim.analysis.wires import Wires
@@ -42,7 +43,8 @@ class Reach:
     def is_even(self, callee: EndpointName, policy: CallPolicy) -> bool:
         """Do calls go to all instances, wherever they come from?"""
         by_level = bool(_localities(policy))
-        return not (by_level or self._idle[callee].any() or callee[0] in self._entered)
+        is_pinned = most_servers(policy, 1) < len(self._idle[callee])
+        return not (by_level or is_pinned or self._idle[callee].any() or callee[0] in self._entered)
 
     def of(self, caller: Seats, callee: EndpointName, seats: Seats, policy: CallPolicy) -> np.ndarray:
         """The share of each instance in the attempts: shape (instances,), or (callers, instances) where they differ."""
@@ -55,6 +57,7 @@ class Reach:
         rows = [self._near(site, seats.site, usual, *how) for site in caller.site]
         if weighted:
             even = even * self._by_zone(seats.site, weighted[0])
+        rows = [row & (np.cumsum(row) <= most_servers(policy, len(caller.site))) for row in rows]
         weights = np.where(rows, even, 0.0)
         weights = np.where(weights.any(axis=1, keepdims=True), weights, rows)  # the balancer's favourite is not near
         return np.asarray(weights / weights.sum(axis=1, keepdims=True))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Mapping, Sequence
 
-from sim.analysis import words
+from sim.analysis import connections, words
 from sim.analysis.explanation import Explanation, SourceLoad, StationLoad
 from sim.analysis.handlers import Handler
 from sim.analysis.spread import is_known
@@ -173,6 +173,7 @@ def limits(
         *(["Steering is taken as perfect: throughput flattens between the two loads."] if found.is_steered else []),
         *_arrivals(model, found),
         *_network(model, handlers),
+        *connections.caveats(model),
     )
 
 

@@ -191,7 +191,7 @@ def _of_pools(model: Model, traffic: Traffic, times: NoContention) -> Iterator[t
         tcp = edge.policy.transport if isinstance(edge.policy.transport, Tcp) else Tcp()
         limits = [(use.name, use.params) for use in edge.policy.filters.get("limit", ())]
         source = None if (row := traffic.source_of(number)) is None else model.sources[row]
-        for bound in bounds(limits, tcp.max_connections, tcp.streams):
+        for bound in bounds(limits, tcp.max_connections, tcp.streams, edge.policy.by_connection):
             seats = times.seats[edge.client] if source is None else times.client(source)
             once = 1.0 if bound.is_rate else float(times.attempt(seats, edge.callee, edge.policy).mean.mean())
             spread = np.atleast_2d(times.reach.of(seats, edge.callee, times.seats[edge.service], edge.policy))

@@ -10,6 +10,7 @@ from sim.experiment import Results
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck
 from sim.forms.base import first_few
+from sim.kernel.codes import CAUSES
 from sim.names import Caller
 from sim.numbers import write
 from sim.observed.outline import FaultOutline, Outline
@@ -26,6 +27,13 @@ WORDS = {
     "reset": "cut off when {} crashed",
     "unavailable": "had no instance of {} to call",
     "too_deep": "went round in circles from {}",
+    "closed_idle": "sent on an idle connection that {} was just closing",
+    "too_many": "refused by {}: too many connections",
+    "no_session": "timed out waiting for a free session of {}",
+    "dead_end": "timed out on a connection to a dead host of {}",
+    "given_up": "cut off when a silent connection to {} was given up",
+    "no_address": "got no answer to the lookup of {}",
+    "slow_lookup": "timed out waiting for the lookup of {}",
     "unfinished": "had no answer when the run ended",
 }
 """How requests fail, after their number; `{}` are the services that were called."""
@@ -153,6 +161,9 @@ def _root(
     servers = [scope for scope in run.scopes if (scope.kind, scope.name) == ("service", at)]
     if ended == "shed" and servers and not servers[0].total.outcomes["shed"]:
         ended = "barred"
+    for cause in (cause for cause, outcome in CAUSES.items() if outcome == ended):
+        if sum(of.causes.get(cause, 0) for of in asked) > MOSTLY * sum(of.attempts[ended] for of in asked):
+            return cause, at
     return ended, at
 
 

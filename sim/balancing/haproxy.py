@@ -150,6 +150,7 @@ class HaproxyLeastconn(Policy):
     """
 
     name = "haproxy_leastconn"
+    by_connection = "fewest_connections"
     also = ("leastconn", "least connections")
     parameters = {"weights": WEIGHTS, **SLOW_START}
     client_state = {"changes": "i8", **CLIENT_FIELDS}

@@ -16,6 +16,7 @@ class JoinShortestQueue(Policy):
     are broken at random. With perfect knowledge: no real client has it, so this is a bound for others."""
 
     name = "join_shortest_queue"
+    by_connection = "fewest_connections"
     also = ("jsq", "shortest queue")
     perfect_knowledge = True
     compares = 0

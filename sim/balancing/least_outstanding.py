@@ -14,6 +14,7 @@ class LeastOutstanding(Counting):
     """
 
     name = "least_outstanding"
+    by_connection = "fewest_connections"
     also = ("least outstanding requests",)  # of AWS
     compares = 0
 

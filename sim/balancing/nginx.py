@@ -90,6 +90,7 @@ class NginxLeastConn(NginxRoundRobin):
     turns by weight, as in `nginx_round_robin`."""
 
     name = "nginx_least_conn"
+    by_connection = "fewest_connections"
     also = ("least_conn", "least connections")
     compares = 0
 

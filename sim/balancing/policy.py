@@ -82,6 +82,8 @@ class Policy(Hooked):
     """For `dsim explain`: does it draw these with replacement, so that they may be one and the same?"""
     draws_full: ClassVar[bool] = False
     """With `limit: haproxy`: may it draw a server that has no room, so that the request waits?"""
+    by_connection: ClassVar[str] = ""
+    """The policy that it is where it picks for connections, and so sees no requests; it gets the same `weights`."""
     retries_at: ClassVar[str] = "any"
     """Where its system sends a request again, as `Retry.server` has it."""
     pick: ClassVar[Callable[..., Any]]

@@ -10,7 +10,7 @@ from sim.engine.histograms import Histograms
 from sim.engine.lowered import Lowered
 from sim.engine.observe import Observer, Totals
 from sim.engine.scopes import Grouping
-from sim.kernel.codes import ALL, COHORT, OK, OUTCOMES
+from sim.kernel.codes import ALL, CAUSES, COHORT, OK, OUTCOMES
 from sim.observed.run import Counts, Gauge, Latency, Scope
 
 CLIENT_CODES = range(OUTCOMES.index("killed"))
@@ -49,6 +49,7 @@ def _scopes(tables: Lowered, grouping: Grouping, observer: Observer, histograms:
             if is_client
             else {},
             _cached(edges[rows[thing] - served]) if grouping.kind in CALL_KINDS else {},
+            causes=_causes(edges[rows[thing] - served]) if grouping.kind in CALL_KINDS else {},
         )
         for thing, name in enumerate(grouping.names)
     ]
@@ -101,6 +102,10 @@ def _attempts(edges: Any) -> dict[str, int]:
     started = int(edges["started"].sum())
     ended = {OUTCOMES[code]: by_code[code] for code in CLIENT_CODES}
     return {"started": started, **ended, "unfinished": started - sum(ended.values())}
+
+
+def _causes(edges: Any) -> dict[str, int]:
+    return {cause: count for cause, count in zip(CAUSES, edges["cause"].sum(axis=0).tolist(), strict=True) if count}
 
 
 def _deliveries(tables: Lowered, queue: str) -> dict[str, int]:

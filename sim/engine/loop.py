@@ -35,7 +35,7 @@ FAR = np.inf
 TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"], CAPACITY["ready"]
 ARENA, HELD, PACKETS = CAPACITY["arena"], CAPACITY["held"], CAPACITY["packet"]
 NOTES, PROPOSALS = CAPACITY["note"], CAPACITY["proposal"]
-MESSAGES, ORIGINS = CAPACITY["message"], CAPACITY["origin"]
+MESSAGES, ORIGINS, CONNECTIONS = CAPACITY["message"], CAPACITY["origin"], CAPACITY["connection"]
 
 
 # Roots --------------------------------------------------------------------------------------------------------------
@@ -231,7 +231,7 @@ def room(S):
     spare = min(
         min(TASKS - S.tasks.used, CALLS - S.calls.used), min(HEAP - S.heap_length, READY - S.ready_length) - rows
     )
-    spare = min(spare, PACKETS - max(S.packets.used, S.connections.used))
+    spare = min(spare, min(PACKETS - S.packets.used, CONNECTIONS - S.connections.used))
     spare = min(spare, min(NOTES - S.notes.used, PROPOSALS - S.proposals.used))
     spare = min(spare, min(MESSAGES - S.messages.used, ORIGINS - S.origins.used))
     images = (ARENA - S.arena_used) // max(S.channel_words, 1)
@@ -442,6 +442,7 @@ def control(address, act, row, generation, pc, operation, amount):
         pass  # somebody has changed its tables; those below want to know
     elif act == SIGN_OFF:
         ask(S, S.queues, codes.SIGN_OFF, row, 0)
+        ask(S, S.wire, codes.STOPPING, row, 0)
     elif act == TELL_MEMBER:
         rules = S.group[S.replica[row].group].rules
         invoke(rules, address_of(S), row, np.uint64(generation), pc, amount, operation)

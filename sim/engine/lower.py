@@ -151,7 +151,7 @@ class Lowering:
     def _channel(self, client: str, service: str, policy: CallPolicy, probe: str, view: str) -> int:
         """The ordinal of a client's balancer and connections towards a service; probes have their own."""
         known = self.channel_of.setdefault(client, {})
-        balance, transport = policy.balance, self._transport(policy.transport)
+        balance, transport = as_it_picks(policy), self._transport(policy.transport)
         params, by_connection = repr(sorted(balance.params.items())), policy.by_connection
         key = (service, balance.policy, params, transport, by_connection, probe or view)
         if key not in known:
@@ -506,6 +506,9 @@ class Lowering:
         for end in ("first", "last", "waiting_head", "waiting_tail"):
             self.state.pool[end][first : self.pools] = NONE
         self.state.pool["keeper"][first : self.pools] = first if are_one else np.arange(first, self.pools)
+        rules = self.state.transport[transport]
+        self.state.pool["pinned"][first : self.pools] = are_one
+        self.state.pool["shared"][first] = are_one and (rules.most_open != NONE or rules.least_open > 0)
         return first
 
     def _policy(self, balance: Balance) -> int:
@@ -597,7 +600,14 @@ class Lowering:
         widest = max((int(row.get("c", 0)) for row in self.program.rows), default=0)
         at_once = int(S.consumer["prefetch"][: int(S.consumers)].sum())
         probed = int(S.service["instance_count"].max()) if S.reports else 0
-        S.reserve = max(widest, at_once, probed) + ROWS_SPARE
+        in_advance = int(S.transport["least_open"][: len(self.transport_row)].max())
+        S.reserve = max(widest, at_once, probed, in_advance) + ROWS_SPARE
+
+
+def as_it_picks(policy: CallPolicy) -> Balance:
+    """A balancer that picks for connections counts these, where it would count requests."""
+    other = POLICIES[policy.balance.policy].by_connection if policy.by_connection else ""
+    return Balance(other, {"weights": policy.balance.params.get("weights", 1.0)}) if other else policy.balance
 
 
 def put(row: Any, **fields: Any) -> None:

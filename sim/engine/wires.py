@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from math import prod
 from typing import TYPE_CHECKING, Any
@@ -69,6 +69,34 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
             if transport.keep_alive_s is not None:
                 to.probes, to.probe_after = transport.keep_alive_probes, transport.keep_alive_s
                 to.probe_every = transport.keep_alive_every_s
+            to.least_open, to.most_requests = transport.min_connections, transport.max_requests_per_connection or 0
+            to.most_age, to.user_timeout = transport.max_connection_age_s or 0.0, transport.user_timeout_s or 0.0
+            if transport.streams != 1:
+                to.ping_after, to.ping_for = transport.ping_s or 0.0, transport.ping_timeout_s
+
+
+def add_doors(S: Any, model: Model) -> None:
+    """Fill in how instances take connections."""
+    S.door["first"][: S.instance_rows] = NONE
+    for row, service in enumerate(model.services):
+        first, rules = int(S.service[row].first_instance), service.accepting
+        to = S.door[first : first + len(service.all_instances)]
+        to["most_accepted"], to["most_requests"] = rules.max_connections or 0, rules.max_requests or 0
+        to["idle_for"], to["most_age"] = rules.keep_alive_s or 0.0, rules.max_age_s or 0.0
+        to["most_sessions"], to["session_wait"] = rules.sessions or 0, rules.session_wait_s
+
+
+def add_resolver(tables: Lowered, client: str, service: str, servers: Sequence[str], **rules: float) -> None:
+    """Let a client look a service up before it dials, at some instances of one service. `rules` are the other fields of
+    `sim.kernel.wire_tables.RESOLVER`."""
+    S = tables.state
+    for channel in tables.clients[client][service]:
+        if (first := int(S["channel"][channel]["pools"])) != NONE:
+            S.resolvers += 1
+            check_room("resolver", int(S.resolvers) + 1)
+            for name, value in {"first": tables.instance_row[servers[0]], "count": len(servers), **rules}.items():
+                S.resolver[S.resolvers][name] = value
+            S.pool["resolver"][first : first + S.service[S.channel[channel].service].instance_count] = S.resolvers
 
 
 @dataclass
@@ -108,6 +136,7 @@ class Wires:
             to.slowness = 1.0
             if link.bandwidth_bps is not None:
                 to.station = self.stations[sender, receiver] = self._station(link.bandwidth_bps / 8.0, link.sharing)
+        add_doors(S, self.model)
         S.sites = len(self.sites)
         self.cuts = np.zeros((S.sites + 1, S.sites + 1), np.int32)
         """By site and site, the change of the network that last cut the way between them; the last: at the door."""

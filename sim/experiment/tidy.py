@@ -126,7 +126,7 @@ def _scope(thing: Thing, of: Mapping[str, float], bins: tuple[np.ndarray, np.nda
     mean_s, variance_s2, min_s, max_s = (of[f"latency_{moment}"] for moment in LATENCIES)
     latency = Latency(cohort.outcomes.get("ok", 0), mean_s, variance_s2, min_s, max_s, *bins)
     throughput, goodput = (of[rate] for rate in RATES)
-    counted = _whole(of, "attempts_"), _whole(of, "cache_"), of.get("unasked", 0.0)
+    counted = _whole(of, "attempts_"), _whole(of, "cache_"), of.get("unasked", 0.0), _whole(of, "cause_")
     return Scope(kind, thing[1], cohort, total, latency, throughput, goodput, *counted)
 
 

@@ -84,12 +84,12 @@ class Bound(NamedTuple):
 
 
 def bounds(
-    limits: Iterable[tuple[str, Mapping[str, Any]]], connections: int | None, streams: int | None
+    limits: Iterable[tuple[str, Mapping[str, Any]]], connections: int | None, streams: int | None, by_connection: bool
 ) -> list[Bound]:
     """Of a call policy with these limits, each a name and its parameters, and this pool of connections."""
     found = [FILTERS["limit"][name].bound(params) for name, params in limits if name in FILTERS["limit"]]
     if connections is not None and streams is not None:
-        found.append(Bound(connections * streams, is_per_server=True))
+        found.append(Bound(connections * streams, is_per_server=not by_connection))
     return [bound for bound in found if bound is not None]
 
 

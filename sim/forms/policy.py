@@ -321,6 +321,8 @@ def merge_policies(layers: Iterable[CallPolicyForm], transport: Transport) -> tu
         text = "the key attempts is missing; write e.g. retry: {attempts: 3}"
         lost.append(Lost(givers["retry"], "retry", text, is_incomplete=True))
         del kept["retry"]
+    if kept["balance"].policy == "fewest_connections" and isinstance(kept["transport"], Tcp):
+        kept.setdefault("balance_by", "connection")
     if kept.get("balance_by") == "connection" and not isinstance(kept["transport"], Tcp):
         lost.append(Lost(givers["balance_by"], "balance_by", "these calls have no connections; write transport: tcp"))
         del kept["balance_by"]

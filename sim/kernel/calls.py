@@ -342,6 +342,7 @@ def send(S, call_row, endpoint, attempt_key):
     task.call = call_row
     task.edge = call.edge
     service = S.service[edge.service]
+    task.picked = endpoint
     task.instance = service.first_instance + endpoint
     task.client_instance = call.client
     task.stat = S.instance[task.instance].stats + edge.endpoint

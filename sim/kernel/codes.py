@@ -49,9 +49,22 @@ ON_ARRIVAL, DELAY, RANK, NEXT, ON_START, ON_DONE = range(6)
 IDEAL, UDP, TCP = range(3)
 """Transports."""
 
-REQUEST, RESPONSE, CANCELLATION, RESETTING, PROBE, PROBED, SYN, SYN_ACK, LOOKUP, LETTER = range(10)
-"""What a packet is (part of): a task's messages; a reset; a keep-alive probe and its answer; the two ways of a
-handshake, and the question for the server's address that goes before it; a note between members of a group."""
+REQUEST, RESPONSE, CANCELLATION, RESETTING, GOAWAY, PING, PONG, PROBE, PROBED, SYN, SYN_ACK, LOOKUP, LETTER = range(13)
+"""What a packet is (part of): a task's messages; a reset; a server's word that a connection ends; a ping of HTTP/2 and
+its answer; a keep-alive probe and its answer; the two ways of a handshake, and the question for the server's address
+that goes before it; a note between members of a group."""
+
+CLOSED_IDLE, TOO_MANY, NO_SESSION, DEAD_END, GIVEN_UP, NO_ADDRESS, SLOW_LOOKUP = range(7)
+CAUSES = {
+    "closed_idle": "reset",  # the server had just closed the connection, since it was idle
+    "too_many": "refused",  # the server had all the connections that it takes
+    "no_session": "timeout",  # the server's pooler had no session free
+    "dead_end": "timeout",  # the connection is shared, and led to a host that has died
+    "given_up": "reset",  # by a ping, or by the user timeout
+    "no_address": "unavailable",  # the lookup of the name failed
+    "slow_lookup": "timeout",  # a lookup waited for an answer that was lost
+}
+"""Why connections make attempts fail, in the order of the codes; each with the outcome that the caller sees."""
 
 GONE = -2
 """In place of an attempt's connection: it had one."""
@@ -80,7 +93,7 @@ SEVERED = 9  # an attempt's connection is gone
 HOP = 10  # of the wire (`sim.kernel.wire`), to KEEP_ALIVE: a packet reaches the end of a link
 ACKED = 11  # a packet's acknowledgement reaches its sender
 RESEND = 12  # a lost packet is sent again
-GIVE_UP = 13  # a dial has taken too long
+GIVE_UP = 13  # a dial has taken too long, or a time in the life of an open connection may be over
 KEEP_ALIVE = 14  # a connection has been silent: does its other end live?
 NOTE = 15  # of groups (`sim.kernel.log`), to HANG: a note reaches its member
 TURN = 16  # a member's loop turns
@@ -97,6 +110,8 @@ TOLD = 25  # a client hears from a server about its load
 SEND_REQUEST, SEND_RESPONSE, SEND_CANCEL, LET_GO, TRANSMITTED, SEND_NOTE, FIND_CONNECTED, CUT_OFF = range(32, 40)
 """What else the wire is asked for: to carry a message; to let an attempt's connection go; a link has sent a packet; to
 carry a note; to find the server to which a call's client has a connection; to close an attempt's connection."""
+STOPPING, DIED = range(40, 42)
+"""What the wire is told of an instance: it is to stop; it has died."""
 
 PROPOSE, READ_INDEX, FLUSHED, LEAD, FOLLOW, REQUIRE, COMMAND, READ, HAND_OVER = range(32, 41)
 """What else a group is asked for: to have a task's write committed; to let a task read what is committed; a member's

@@ -4,7 +4,8 @@ A client keeps a pool for each server. A request takes a connection that has roo
 that are being dialled do not suffice for those who wait, and whoever waits first takes the first that is free (as Go's
 net/http does). With one stream a connection carries one request at a time (HTTP/1.1), with more many (HTTP/2, gRPC).
 Where none is kept, each request dials its own and closes it, however many wait (nginx without `keepalive`; net/http
-with `DisableKeepAlives`).
+with `DisableKeepAlives`). Where a server is picked for each connection, all servers have one address: a bound on
+connections holds for all together, and whoever waits takes the first free one, wherever it leads.
 
 A process that dies on a living host closes its connections: clients know when they next look. A dead host closes
 nothing: its clients find out by silence, or by a reset once it is back.
@@ -12,182 +13,60 @@ nothing: its clients find out by silence, or by a reset once it is back.
 
 from __future__ import annotations
 
-import numpy as np
-
-from sim.compiled.draws import derive
-from sim.compiled.jit import b1, i8, kernel, void
-from sim.kernel import codes, packets
-from sim.kernel.codes import DATA, NONE, OK
-from sim.kernel.events import schedule
-from sim.kernel.lists import linked
-from sim.kernel.rows import deaths_of, take
-from sim.kernel.streams import BACK, OUT, bind, close, cut_off, enlist, is_server_gone, measure, unbind
+from sim.compiled.jit import i8, kernel, void
+from sim.kernel import codes, traces
+from sim.kernel.codes import NONE, OK
+from sim.kernel.dials import (
+    dial,
+    dial_another,
+    dial_for_waiting,
+    end_dial,
+    enqueue,
+    leave_queue,
+    may_dial,
+    next_to_dial,
+)
+from sim.kernel.hooks import ask
+from sim.kernel.rows import deaths_of
+from sim.kernel.streams import bind, blame, close, cut_off, enlist, is_replaced, unbind, unlist
 from sim.kernel.tables import STATE
 
-FAR = np.inf
-DIAL_SALT, PROBE_SALT = np.uint64(0x4449414C), np.uint64(0x50524F42)
-LOOKUP_S, LOOKUPS = 5.0, 2
-"""How long a resolver waits for an answer, and how often it asks (resolv.conf(5): timeout, attempts)."""
-append_waiting, remove_waiting = linked("waiting_head", "waiting_tail", "next", "previous")
-
-
-# Those who wait -----------------------------------------------------------------------------------------------------
-
-
-@kernel(void, STATE, i8, i8)
-def leave_queue(S, pool_row, row):
-    """An attempt does not wait for a connection any more."""
-    remove_waiting(S.pool[pool_row], S.task, row)
-    S.pool[pool_row].waiting -= 1
-    S.task[row].connection = NONE
-
-
-@kernel(void, STATE, i8, i8)
-def enqueue(S, pool_row, row):
-    S.task[row].state = codes.DIALLING
-    append_waiting(S.pool[pool_row], S.task, row)
-    S.pool[pool_row].waiting += 1
-
-
-@kernel(void, STATE, i8, i8, i8)
-def fail(S, pool_row, row, outcome):
-    """An attempt that waits for a connection gets none."""
-    leave_queue(S, pool_row, row)
-    task = S.task[row]
-    task.state = codes.REPLYING
-    task.result = outcome
-    schedule(S, S.now, DATA, codes.REPLY, row, task.generation)
-
-
-# Dialling -----------------------------------------------------------------------------------------------------------
-
-
-@kernel(i8, STATE, i8, i8, i8)
-def new_connection(S, pool_row, transport, row):
-    """A connection row for an attempt's server."""
-    c = take(S.connections, S.connection)
-    connection, rules, task = S.connection[c], S.transport[transport], S.task[row]
-    connection.state = codes.OPENING
-    connection.pool = pool_row
-    connection.transport = transport
-    connection.server = task.instance
-    connection.streams = 0
-    connection.first_stream = NONE
-    connection.listed = 0
-    connection.packets = 0
-    connection.client_deaths = S.pool[pool_row].client_deaths
-    connection.dialled_for = row
-    connection.dialled_generation = task.generation
-    connection.rounds = 0
-    for way in range(2):
-        flow = connection.flow[way]
-        flow.window = rules.initial
-        flow.threshold = FAR
-        flow.flight = 0.0
-        flow.cut = -1.0
-        flow.busy = S.now
-        flow.torn = 0
-        flow.smooth = 0.0
-        flow.resend = rules.resend_first
-        flow.first = NONE
-        flow.last = NONE
-        flow.backlog_head = NONE
-        flow.backlog_tail = NONE
-    return c
-
-
-@kernel(b1, STATE, i8)
-def is_single_use(S, transport):
-    """Does a connection carry the one request that it was dialled for, and no other?"""
-    return S.transport[transport].streams == 1 and S.transport[transport].most_idle == 0
-
-
-@kernel(void, STATE, i8, i8)
-def dial(S, pool_row, row):
-    """Open a connection, on account of an attempt that waits."""
-    task = S.task[row]
-    transport = S.channel[S.call[task.call].channel].transport
-    c = new_connection(S, pool_row, transport, row)
-    pool = S.pool[pool_row]
-    pool.open += 1
-    pool.dialling += 1
-    sender, receiver = packets.client_place(S, row), S.instance[task.instance].node
-    p = packets.new_packet(S, codes.SYN, transport, sender, receiver, derive(task.fresh, DIAL_SALT), task.index)
-    packet = S.packet[p]
-    S.connection[c].client = packet.sender
-    S.connection[c].key = packet.key
-    if is_single_use(S, transport):
-        task.connection = c
-    packets.attach(S, p, c)
-    limit = S.transport[transport].dial_for
-    if limit < FAR:
-        schedule(S, S.now + limit, 1, codes.GIVE_UP, c, S.connection[c].generation)
-    if S.service[S.instance[task.instance].service].unresolved > 0:
-        packet.what = codes.LOOKUP
-        schedule(S, S.now + LOOKUP_S, DATA, codes.RESEND, p, packet.generation)
-    else:
-        packets.launch(S, p)
-
-
-@kernel(i8, STATE, i8, i8)
-def next_to_dial(S, pool_row, transport):
-    """The attempt that the next connection is dialled for: the last one, or the first that has none of its own."""
-    row = S.pool[pool_row].waiting_tail
-    if is_single_use(S, transport) and S.transport[transport].most_open >= 0:
-        row = S.pool[pool_row].waiting_head
-        while S.task[row].connection != NONE:
-            row = S.task[row].next
-    return row
+FILL_EVERY_S = 1.0
+"""How often a pool tries to open connections in advance."""
 
 
 @kernel(void, STATE, i8)
-def dial_for_waiting(S, pool_row):
-    """Dial, where those that are being dialled do not suffice for those who wait."""
-    pool = S.pool[pool_row]
-    if pool.waiting_head == NONE or deaths_of(S, S.task[pool.waiting_head].client_instance) != pool.client_deaths:
-        return
-    transport = S.channel[S.call[S.task[pool.waiting_head].call].channel].transport
-    rules = S.transport[transport]
-    while pool.dialling * rules.streams < pool.waiting and (rules.most_open < 0 or pool.open < rules.most_open):
-        dial(S, pool_row, next_to_dial(S, pool_row, transport))
-
-
-@kernel(b1, STATE, i8)
-def is_orphan(S, c):
-    """Did another life of its client dial it? Its pool does not count it any more."""
-    connection = S.connection[c]
-    return connection.client_deaths != S.pool[connection.pool].client_deaths
-
-
-@kernel(void, STATE, i8)
-def end_dial(S, c):
-    """A connection that is being dialled is not wanted any more, or cannot be had."""
-    connection = S.connection[c]
-    connection.state = codes.CLOSING
-    if not is_orphan(S, c):
-        S.pool[connection.pool].open -= 1
-        S.pool[connection.pool].dialling -= 1
-    packets.free_if_done(S, c)
-
-
-@kernel(void, STATE, i8, i8)
-def dial_failed(S, c, outcome):
-    """The attempt that had it dialled fails with it; where requests share connections, all that wait do."""
+def retire(S, c):
+    """A connection takes no more requests. Those that it has go on; for further ones another is dialled."""
     connection = S.connection[c]
     pool_row = connection.pool
-    pool, row = S.pool[pool_row], connection.dialled_for
-    end_dial(S, c)
-    if is_orphan(S, c):
+    if connection.state != codes.OPEN or connection.retired:
         return
-    if S.transport[connection.transport].streams > 1:
-        while pool.waiting_head != NONE:
-            fail(S, pool_row, pool.waiting_head, outcome)
-    elif S.task[row].generation == connection.dialled_generation and S.task[row].state == codes.DIALLING:
-        fail(S, pool_row, row, outcome)
+    if connection.streams == 0:
+        close(S, c)
+    else:
+        unlist(S, pool_row, c)
+        connection.retired = 1
+        S.pool[pool_row].open -= is_replaced(S, c)
     dial_for_waiting(S, pool_row)
 
 
-# Use ----------------------------------------------------------------------------------------------------------------
+@kernel(void, STATE, i8, i8)
+def use(S, c, row):
+    """An attempt goes where a connection leads. It may be the last that the client or the server allows."""
+    connection, task = S.connection[c], S.task[row]
+    if task.instance != connection.server:
+        edge = S.edge[task.edge]
+        endpoint = connection.server - S.service[edge.service].first_instance
+        task.instance = connection.server
+        task.stat = S.instance[task.instance].stats + edge.endpoint
+        task.pc = edge.entry if endpoint < S.service[edge.service].first_new else edge.new_entry
+        S.call[task.call].endpoint = endpoint
+        ask(S, S.tracer, traces.MOVED, row, task.instance)
+    bind(S, c, row)
+    connection.requests += 1
+    if connection.requests in (S.transport[connection.transport].most_requests, S.door[task.instance].most_requests):
+        retire(S, c)
 
 
 @kernel(void, STATE, i8)
@@ -196,36 +75,16 @@ def serve(S, c):
     connection = S.connection[c]
     pool_row = connection.pool
     pool, rules = S.pool[pool_row], S.transport[connection.transport]
-    while pool.waiting_head != NONE and connection.streams < rules.streams:
+    while pool.waiting_head != NONE and connection.streams < rules.streams and not connection.retired:
         row = pool.waiting_head
         leave_queue(S, pool_row, row)
-        bind(S, c, row)
-    if connection.streams < rules.streams:
+        use(S, c, row)
+    if connection.streams < rules.streams and not connection.retired:
         enlist(S, c)
         if connection.streams == 0:
             connection.idle_since = S.now
             if S.pool[pool.keeper].idle > rules.most_idle:
                 close(S, c)
-
-
-@kernel(void, STATE, i8)
-def opened(S, c):
-    connection = S.connection[c]
-    if is_orphan(S, c):
-        end_dial(S, c)
-        return
-    connection.state = codes.OPEN
-    connection.heard = S.now
-    connection.probes = 0
-    S.pool[connection.pool].dialling -= 1
-    rules = S.transport[connection.transport]
-    if rules.probes > 0:
-        schedule(S, S.now + rules.probe_after, DATA, codes.KEEP_ALIVE, c, connection.generation)
-    if is_single_use(S, connection.transport):
-        leave_queue(S, connection.pool, connection.dialled_for)
-        bind(S, c, connection.dialled_for)
-    else:
-        serve(S, c)
 
 
 @kernel(i8, STATE, i8)
@@ -235,7 +94,7 @@ def with_room(S, pool_row):
     while pool.last != NONE:
         connection = S.connection[pool.last]
         rules = S.transport[connection.transport]
-        if connection.streams > 0 or S.now - connection.idle_since <= rules.idle_for:
+        if connection.streams > 0 or S.now - connection.idle_since <= rules.idle_for or pool.open <= rules.least_open:
             break
         close(S, pool.last)
     while pool.first != NONE:
@@ -254,6 +113,15 @@ def connected_server(S, call_row):
     call = S.call[call_row]
     channel, deaths = S.channel[call.channel], deaths_of(S, call.client)
     streams, chosen, used = S.transport[channel.transport].streams, NONE, -1.0
+    pool, first = S.pool[channel.pools], S.service[channel.service].first_instance
+    if pool.shared:
+        if pool.client_deaths != deaths:
+            return NONE
+        c = with_room(S, channel.pools)
+        if c != NONE:
+            return S.connection[c].server - first
+        has_to_wait = pool.dialling * streams > pool.waiting or not may_dial(S, channel.pools, channel.transport)
+        return pool.server - first if has_to_wait else NONE
     for endpoint in range(S.service[channel.service].instance_count):
         pool = S.pool[channel.pools + endpoint]
         if pool.client_deaths != deaths:
@@ -276,12 +144,38 @@ def take_connection(S, pool_row, row):
         pool.client_deaths = deaths
         pool.open = 0
         pool.dialling = 0
-    c = with_room(S, pool_row)
+        pool.filled = 0.0
+    c, transport = with_room(S, pool_row), S.channel[S.call[S.task[row].call].channel].transport
+    rules = S.transport[transport]
     if c != NONE:
-        bind(S, c, row)
+        use(S, c, row)
     else:
         enqueue(S, pool_row, row)
+        if pool.shared and pool.dialling * rules.streams < pool.waiting and may_dial(S, pool_row, transport):
+            dial(S, pool_row, next_to_dial(S, pool_row, transport), S.task[row].instance, S.task[row].fresh)
         dial_for_waiting(S, pool_row)
+    if pool.open < rules.least_open and S.now >= pool.filled:
+        pool.filled = S.now + FILL_EVERY_S
+        while pool.open < rules.least_open:
+            S.connection[dial_another(S, pool_row, row)].dialled_generation = NONE  # nobody fails with it
+
+
+@kernel(i8, STATE, i8, i8)
+def why_late(S, pool_row, row):
+    """The cause of an attempt's timeout, if it is with its connection; -1."""
+    task = S.task[row]
+    channel = S.channel[S.call[task.call].channel]
+    if task.state == codes.DIALLING:
+        if S.now < S.resolver[S.pool[pool_row].resolver].stalled_until:
+            return codes.SLOW_LOOKUP
+        return codes.NO_SESSION if S.pool[pool_row].dialling > 0 and S.door[task.instance].first != NONE else NONE
+    if task.connection < 0 or S.transport[channel.transport].streams == 1:
+        return NONE
+    return (
+        codes.DEAD_END
+        if S.instance[task.instance].silent_deaths != S.connection[task.connection].server_silent
+        else NONE
+    )
 
 
 @kernel(void, STATE, i8, i8, i8)
@@ -290,6 +184,8 @@ def let_go(S, pool_row, row, outcome):
     was given up takes it along, where it carried nothing else."""
     task = S.task[row]
     c = task.connection
+    if outcome == codes.TIMEOUT:
+        blame(S, row, why_late(S, pool_row, row))
     if task.state == codes.DIALLING:
         leave_queue(S, pool_row, row)
         task.state = codes.SILENT
@@ -310,133 +206,10 @@ def let_go(S, pool_row, row, outcome):
     if outcome == codes.RESET or deaths_of(S, task.client_instance) != S.pool[pool_row].client_deaths:
         cut_off(S, c)
         dial_for_waiting(S, pool_row)
-    elif (connection.streams > 0 or rules.most_idle > 0) and (is_answered or rules.streams > 1):
+    elif connection.streams > 0 or (
+        rules.most_idle > 0 and not connection.retired and (is_answered or rules.streams > 1)
+    ):
         serve(S, c)
     else:
         close(S, c)
         dial_for_waiting(S, pool_row)
-
-
-# The handshake ------------------------------------------------------------------------------------------------------
-
-
-@kernel(void, STATE, i8)
-def reach_handshake(S, p):
-    """A packet of a handshake comes in: at the server, which answers; at the client, which goes on."""
-    packet = S.packet[p]
-    c = packet.connection
-    connection = S.connection[c]
-    if packets.is_dead(S, packet.receiver):
-        packets.vanish(S, p)
-    elif connection.state == codes.CLOSING:
-        packets.free_packet(S, p)
-    elif packet.what == codes.SYN:
-        server = S.instance[connection.server]
-        packet.what = codes.SYN_ACK
-        packet.ends = 0 if server.down > 0 else 1
-        connection.server_deaths = server.deaths
-        connection.server_silent = server.silent_deaths
-        packet.key = derive(packet.key, DIAL_SALT)
-        packet.known = 1 if packet.tries > 0 else packet.known
-        packets.turn_round(S, p)
-    elif packet.ends == 0:
-        dial_failed(S, c, codes.REFUSED)
-        packets.free_packet(S, p)
-    else:
-        if packet.tries == 0 and packet.known == 0 and connection.rounds == 0:
-            measure(S, c, OUT, S.now - connection.flow[OUT].busy)
-            measure(S, c, BACK, S.now - connection.flow[OUT].busy)
-        connection.rounds += 1
-        if connection.rounds < S.transport[connection.transport].rounds:
-            packet.what = codes.SYN
-            packet.key = derive(packet.key, DIAL_SALT)
-            packets.turn_round(S, p)
-        else:
-            packets.free_packet(S, p)
-            connection.flow[OUT].busy = S.now
-            connection.flow[BACK].busy = S.now
-            opened(S, c)
-
-
-@kernel(void, STATE, i8)
-def resend_handshake(S, p):
-    """A packet of a handshake was lost."""
-    packet = S.packet[p]
-    c = packet.connection
-    connection = S.connection[c]
-    if connection.state == codes.CLOSING:
-        packets.free_packet(S, p)
-    elif packet.what != codes.SYN_ACK and packets.is_dead(S, packet.sender):
-        dial_failed(S, c, codes.CONNECT_TIMEOUT)
-        packets.free_packet(S, p)
-    elif packet.what == codes.LOOKUP:
-        packet.tries += 1
-        if S.service[S.instance[connection.server].service].unresolved == 0:
-            packet.what = codes.SYN
-            packet.tries = 0
-            packet.known = 1
-            packets.launch(S, p)
-        elif packet.tries < LOOKUPS:
-            schedule(S, S.now + LOOKUP_S, DATA, codes.RESEND, p, packet.generation)
-        else:
-            dial_failed(S, c, codes.UNAVAILABLE)
-            packets.free_packet(S, p)
-    elif packet.tries >= S.transport[packet.transport].dials:
-        dial_failed(S, c, codes.CONNECT_TIMEOUT)
-        packets.free_packet(S, p)
-    else:
-        packet.tries += 1
-        if packet.what == codes.SYN_ACK and is_server_gone(S, c):
-            packet.what = codes.SYN
-            packets.turn_round(S, p)
-        else:
-            packets.launch(S, p)
-
-
-# Keep-alive ---------------------------------------------------------------------------------------------------------
-
-
-@kernel(void, STATE, i8)
-def probe(S, c):
-    """Send a keep-alive probe."""
-    connection = S.connection[c]
-    server, key = S.instance[connection.server].node, derive(derive(connection.key, PROBE_SALT), np.uint64(S.now * 1e6))
-    p = packets.new_packet(S, codes.PROBE, connection.transport, connection.client, server, key, connection.probes)
-    packets.attach(S, p, c)
-    packets.launch(S, p)
-
-
-@kernel(void, STATE, i8, i8)
-def keep_alive(S, c, generation):
-    """See whether the other end of a connection lives, if nothing was heard of it and nothing is on its way to it."""
-    connection = S.connection[c]
-    if connection.generation != generation or connection.state == codes.CLOSING:
-        return
-    rules = S.transport[connection.transport]
-    due = connection.heard + rules.probe_after
-    if connection.flow[OUT].flight > 0.0 or due > S.now:
-        connection.probes = 0
-        schedule(S, due if due > S.now else S.now + rules.probe_after, DATA, codes.KEEP_ALIVE, c, generation)
-    elif connection.probes >= rules.probes:
-        cut_off(S, c)
-    else:
-        connection.probes += 1
-        schedule(S, S.now + rules.probe_every, DATA, codes.KEEP_ALIVE, c, generation)
-        probe(S, c)
-
-
-@kernel(void, STATE, i8)
-def reach_probe(S, p):
-    """A probe, or its answer, comes in; it is not sent again when it is lost."""
-    packet = S.packet[p]
-    connection = S.connection[packet.connection]
-    if packets.is_dead(S, packet.receiver) or connection.state == codes.CLOSING:
-        packets.free_packet(S, p)
-    elif packet.what == codes.PROBED:
-        connection.heard = S.now
-        connection.probes = 0
-        packets.free_packet(S, p)
-    else:
-        packet.what = codes.RESETTING if is_server_gone(S, packet.connection) else codes.PROBED
-        packet.key = derive(packet.key, PROBE_SALT)
-        packets.turn_round(S, p)

@@ -99,7 +99,7 @@ def ask_to_copy(S, call_row):
 @kernel(i8, STATE, i8, inline=True)
 def endpoint_of(S, row):
     """The instance that an attempt was sent to, by ordinal in its service."""
-    return S.task[row].instance - S.service[S.edge[S.task[row].edge].service].first_instance
+    return S.task[row].picked
 
 
 def _telling(name):

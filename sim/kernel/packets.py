@@ -212,9 +212,19 @@ def patience(S, p):
     rules, doubled = S.transport[packet.transport], 2.0 ** min(packet.tries, 30)
     if packet.what == codes.SYN or packet.what == codes.SYN_ACK:
         return min(rules.resend_first * doubled, rules.resend_most)
+    if codes.GOAWAY <= packet.what <= codes.PONG:
+        return min(S.connection[packet.connection].flow[0].resend * doubled, rules.resend_most)
     if rules.kind == codes.TCP:
         return S.connection[packet.connection].flow[0 if packet.what == codes.REQUEST else 1].resend
     return min(rules.resend_least * doubled, rules.resend_most)
+
+
+@kernel(f8, STATE, i8)
+def given_up_at(S, p):
+    """When a client ends the connection of a packet that is not acknowledged (tcp(7), TCP_USER_TIMEOUT)."""
+    packet = S.packet[p]
+    limit = S.transport[packet.transport].user_timeout
+    return packet.since + limit if limit > 0.0 and packet.what == codes.REQUEST else np.inf
 
 
 @kernel(void, STATE, i8)
@@ -240,7 +250,8 @@ def send_later(S, p):
     """What is lost is sent again, once its sender has waited for long enough."""
     packet = S.packet[p]
     packet.waits = 1
-    schedule(S, max(S.now, packet.sent + patience(S, p)), DATA, codes.RESEND, p, packet.generation)
+    due = min(packet.sent + patience(S, p), given_up_at(S, p))
+    schedule(S, max(S.now, due), DATA, codes.RESEND, p, packet.generation)
 
 
 @kernel(void, STATE, i8)

@@ -541,5 +541,6 @@ def crash_instance(S, host, silent):
     for cell in range(instance.cells, instance.cells + S.service[instance.service].cell_count):
         reset_cell(S, cell)
     empty_caches(S, host)
+    ask(S, S.wire, codes.DIED, host, silent)
     if S.service[instance.service].pipe_count:
         ask(S, S.pipes, codes.EMPTY_PIPES, host, 0)

@@ -14,7 +14,7 @@ import numpy as np
 from sim.compiled.draws import derive
 from sim.compiled.jit import b1, f8, i8, kernel, void
 from sim.compiled.keys import NETWORK_BACK, NETWORK_OUT
-from sim.kernel import codes, packets
+from sim.kernel import codes, doors, packets
 from sim.kernel.codes import DATA, NONE, OK
 from sim.kernel.events import schedule
 from sim.kernel.lists import first_in_first_out, linked
@@ -57,8 +57,11 @@ def new_message(S, row, what):
 
 @kernel(b1, STATE, i8)
 def is_server_gone(S, c):
-    """Has the process at a connection's far end died since it was dialled, alone or with its host?"""
+    """Has the process at a connection's far end died since it was dialled, alone or with its host? Or has it closed
+    its end?"""
     connection = S.connection[c]
+    if connection.cause == codes.CLOSED_IDLE:
+        return True
     server = S.instance[connection.server]
     return server.deaths != connection.server_deaths or server.silent_deaths != connection.server_silent
 
@@ -155,6 +158,7 @@ def pump(S, c, way):
         append_sent(flow, S.packet, p)
         flow.flight += S.packet[p].bytes
         flow.busy = S.now
+        S.packet[p].since = S.now
         packets.launch(S, p)
 
 
@@ -166,6 +170,8 @@ def send_message(S, c, row, what):
     way = OUT if what == codes.REQUEST else BACK
     connection = S.connection[c]
     flow = connection.flow[way]
+    if way == BACK:
+        connection.asked = 0
     if flow.flight <= 0.0 and S.now - flow.busy > flow.resend:
         flow.window = min(flow.window, S.transport[connection.transport].initial)
     append_message(flow, S.packet, p)
@@ -258,6 +264,9 @@ def reach_stream(S, p):
     back = packets.acknowledgement_latency(S, p)
     if packet.what == codes.RESPONSE:
         S.connection[c].heard = S.now
+        S.connection[c].read = S.now
+    elif packet.here == 0:
+        S.connection[c].asked = 1
     if packet.lost == 0 and packet.here == 0:
         packet.here = 1
         if back < 0.0:
@@ -416,12 +425,27 @@ def unlist(S, pool_row, c):
     take_out(pool, S.connection, c)
 
 
+@kernel(b1, STATE, i8)
+def is_replaced(S, c):
+    """Has a connection given its place in the pool to another, while its last streams end?"""
+    return S.connection[c].retired > 0 and S.transport[S.connection[c].transport].streams > 1
+
+
+@kernel(void, STATE, i8, i8)
+def blame(S, row, cause):
+    """Count why an attempt fails, if that is known."""
+    if cause != NONE:
+        S.edge[S.task[row].edge].cause[cause] += 1
+
+
 @kernel(void, STATE, i8)
 def close(S, c):
     """The client leaves a connection: no message enters it any more, what is on its way may arrive."""
     connection = S.connection[c]
     unlist(S, connection.pool, c)
-    S.pool[connection.pool].open -= 1
+    if not is_replaced(S, c):
+        S.pool[connection.pool].open -= 1
+    doors.release(S, c)
     connection.state = codes.CLOSING
     empty_backlog(S, c, OUT)
     empty_backlog(S, c, BACK)
@@ -437,6 +461,7 @@ def cut_off(S, c):
     while connection.first_stream != NONE:
         row = connection.first_stream
         unbind(S, c, row)
+        blame(S, row, connection.cause)
         sever_later(S, row)
     close(S, c)
 
@@ -450,7 +475,11 @@ def time_out_packet(S, p, way):
     rules = S.transport[connection.transport]
     if connection.state == codes.CLOSING or packets.has_forgotten(S, p):
         abandon_packet(S, p)
-    elif packet.tries >= rules.tries:
+    elif S.now >= packets.given_up_at(S, p):
+        connection.cause = codes.GIVEN_UP
+        cut_off(S, c)
+        abandon_packet(S, p)
+    elif packet.tries >= rules.tries and packets.given_up_at(S, p) == np.inf:
         cut_off(S, c)
         abandon_packet(S, p)
     else:

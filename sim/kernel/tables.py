@@ -15,10 +15,10 @@ import numpy as np
 
 from sim.compiled.row_types import keyed_row, record_type, row
 from sim.distributions import DISTRIBUTION
-from sim.kernel.codes import LOOP_DEPTH, OUTCOMES, PENDING
+from sim.kernel.codes import CAUSES, LOOP_DEPTH, OUTCOMES, PENDING
 from sim.kernel.log_tables import EPOCH, GROUP, NOTE, PEER, PROPOSAL, REPLICA
 from sim.kernel.queue_tables import BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
-from sim.kernel.wire_tables import CONNECTION, IMPAIRMENT, LINK, PACKET, POOL, TRANSPORT
+from sim.kernel.wire_tables import CONNECTION, DOOR, IMPAIRMENT, LINK, PACKET, POOL, RESOLVER, TRANSPORT
 from sim.traffic import ARRIVAL
 
 OUTCOME_COUNT = len(OUTCOMES)
@@ -59,6 +59,7 @@ TASK = row(
     # task that waits for its reply; -1
     ("carries_generation", "i4"),  # its generation when the errand set out
     ("source", "i4"),  # class of the request
+    ("picked", "i4"),  # an attempt's server as its client counts it, by ordinal; a connection may lead it elsewhere
     ("turn", "i4", (LOOP_DEPTH,)),  # turns left of the nested repeats
     ("index", "i8"),  # the request's number in its source
     ("visit", "u8"),  # loop turns taken so far
@@ -161,6 +162,7 @@ INSTANCE = row(
     ("deaths", "i4"),  # of the process while its host lived, so far
     ("silent_deaths", "i4"),  # with its host
     ("pipes", "i4"),  # first pipe row
+    ("connections", "i4"),  # of all clients to it, with those that are being dialled
 )
 
 TURNS = row(
@@ -246,6 +248,7 @@ EDGE = row(
     ("attempt", "i8", (OUTCOME_COUNT,)),  # attempts ended, by outcome
     ("hits", "i8"),  # calls of the cohort that the client's cache answered
     ("joined", "i8"),  # and those that waited for another call's answer
+    ("cause", "i8", (len(CAUSES),)),  # attempts that failed because of their connection, by `codes.CAUSES`
 )
 
 TIMER = row(("head", "i4"), ("tail", "i4"), ("armed", "i4"))
@@ -509,6 +512,7 @@ STATE_FIELDS = (
     ("impairments", "i8"),  # rows in use, and below the highest in use
     ("packets", ROWS),
     ("connections", ROWS),
+    ("resolvers", "i8"),  # rows in use, after the first, which is of those who look nothing up
     ("nodes", "i8"),  # of the model
     ("node_rows", "i8"),  # used; beyond the model's: of what no service runs on, such as disks
     ("instances", "i8"),  # of the model, then disks and links: what is measured
@@ -595,7 +599,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "side": ("u1", (1 << 6, NODES + SOURCES)),  # of each place: 1 sends, 2 receives through it
     "transport": (TRANSPORT, 1 << 10),
     "pool": (POOL, 1 << 20),
-    "connection": (CONNECTION, 1 << 20),
+    "connection": (CONNECTION, 1 << 19),
     "packet": (PACKET, 1 << 20),
     "group": (GROUP, 1 << 10),
     "replica": (REPLICA, 1 << 14),
@@ -610,6 +614,8 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "origin": (ORIGIN, 1 << 20),
     "bucket": ("i4", 1 << 20),  # origins by a hash of their source and number: row + 1, 0 for none
     "pipe": (PIPE, 1 << 17),
+    "door": (DOOR, ATTEMPTS),
+    "resolver": (RESOLVER, 1 << 18),
 }
 """Of each table the kind of its rows, and how many it has."""
 CAPACITY: dict[str, int] = {name: count for name, (_, count) in TABLES.items()}

@@ -29,6 +29,9 @@ REQUESTED, DELIVERED, PUBLISHED, PART = range(10, 14)
 """What else is told: a source makes a request; a queue delivers a message, or gets one from a task; a new task is a
 part of another one's work, or of nobody's (-1)."""
 
+MOVED = 14
+"""Noted of an attempt too: its connection leads to another instance (`what`) than it left for."""
+
 MOMENT = row(
     ("time", "f8"),  # s
     ("index", "i8"),  # of a call: its request's number in its source

@@ -15,7 +15,7 @@ import numpy as np
 from sim.compiled.draws import derive
 from sim.compiled.jit import Unit, i8, kernel, void
 from sim.compiled.keys import NETWORK_OUT
-from sim.kernel import codes, connections, packets, streams
+from sim.kernel import codes, connections, dials, doors, handshakes, lifetimes, packets, streams
 from sim.kernel.codes import DATA, NONE, OK
 from sim.kernel.events import schedule
 from sim.kernel.filters import endpoint_of
@@ -28,7 +28,9 @@ from sim.kernel.tables import STATE
 def pool_of(S, row):
     """The pool of an attempt's connections; -1: its transport has none."""
     channel = S.channel[S.call[S.task[row].call].channel]
-    return channel.pools + endpoint_of(S, row) if S.transport[channel.transport].kind == codes.TCP else NONE
+    if S.transport[channel.transport].kind != codes.TCP:
+        return NONE
+    return channel.pools + (0 if S.pool[channel.pools].shared else endpoint_of(S, row))
 
 
 @kernel(void, STATE, i8)
@@ -67,7 +69,7 @@ def cut_off(S, row):
     if pool == NONE:
         sever_later(S, row)
     elif S.task[row].state == codes.DIALLING:
-        connections.fail(S, pool, row, codes.RESET)
+        dials.fail(S, pool, row, codes.RESET, NONE)
     elif c >= 0:
         streams.cut_off(S, c)
 
@@ -142,9 +144,11 @@ def reach(S, p):
     if packet.what == codes.LETTER:
         reach_letter(S, p)
     elif packet.what >= codes.SYN:
-        connections.reach_handshake(S, p)
+        handshakes.reach_handshake(S, p)
     elif packet.what >= codes.PROBE:
-        connections.reach_probe(S, p)
+        lifetimes.reach_probe(S, p)
+    elif packet.what >= codes.GOAWAY:
+        lifetimes.hear(S, p)
     elif packet.what == codes.RESETTING:
         if task != NONE and S.task[task].generation == generation:
             schedule(S, S.now, DATA, codes.REPLY, task, generation)
@@ -174,7 +178,9 @@ def resend(S, p):
     if packet.what == codes.LETTER:
         resend_letter(S, p)
     elif packet.what >= codes.SYN:
-        connections.resend_handshake(S, p)
+        handshakes.resend_handshake(S, p)
+    elif packet.what >= codes.GOAWAY:
+        lifetimes.say_again(S, p)
     elif packet.connection != NONE:
         streams.time_out_packet(S, p, streams.OUT if packet.what == codes.REQUEST else streams.BACK)
     elif S.task[packet.task].generation != packet.task_generation:
@@ -186,13 +192,22 @@ def resend(S, p):
         packets.launch(S, p)
 
 
+@kernel(void, STATE, i8)
+def ring(S, c):
+    """A time of a connection is over, unless its alarm was set anew since."""
+    if S.connection[c].state == codes.OPENING:
+        dials.dial_failed(S, c, codes.CONNECT_TIMEOUT)
+    elif S.connection[c].state == codes.OPEN and S.now >= S.connection[c].alarm:
+        lifetimes.look(S, c)
+
+
 WIRE = Unit("wire")
 
 
 @WIRE.entry(*HOOK)
 def wire(address, row, key, value, unused, what):
     """The kernel's one way in: an event of the wire (`row` is a packet or a connection, `value` its generation), or
-    something that the kernel wants of it (`row` is a task, `value` an outcome)."""
+    something that the kernel wants of it (`row` is a task, `value` an outcome), or news of an instance."""
     S = state_at(address)
     if what == codes.HOP:
         if S.packet[row].generation == value and packets.comes_in(S, row):
@@ -219,12 +234,16 @@ def wire(address, row, key, value, unused, what):
     elif what == codes.SEND_NOTE:
         send_letter(S, row)
     elif what == codes.GIVE_UP:
-        if S.connection[row].generation == value and S.connection[row].state == codes.OPENING:
-            connections.dial_failed(S, row, codes.CONNECT_TIMEOUT)
+        if S.connection[row].generation == value:
+            ring(S, row)
     elif what == codes.KEEP_ALIVE:
-        connections.keep_alive(S, row, value)
+        lifetimes.keep_alive(S, row, value)
     elif what == codes.CUT_OFF:
         cut_off(S, row)
     elif what == codes.FIND_CONNECTED:
         return connections.connected_server(S, row)
+    elif what == codes.STOPPING:
+        lifetimes.stopping(S, row)
+    elif what == codes.DIED:
+        doors.died(S, row, value)
     return 0

@@ -41,6 +41,40 @@ TRANSPORT = row(
     ("probes", "i4"),  # keep-alive probes without an answer before a connection is given up; 0: none are sent
     ("probe_after", "f8"),  # s of silence
     ("probe_every", "f8"),  # s
+    ("least_open", "i4"),  # connections that are opened before they are needed, and kept
+    ("most_requests", "i4"),  # of one connection; 0: no bound. So the four times below
+    ("most_age", "f8"),  # s
+    ("ping_after", "f8"),  # s without anything to read
+    ("ping_for", "f8"),  # s that an answer may take
+    ("user_timeout", "f8"),  # s that what was sent may go without an acknowledgement
+)
+
+DOOR = row(  # how an instance takes connections; a bound of 0 is none
+    ("most_accepted", "i4"),
+    ("most_sessions", "i4"),  # connections that are served; further ones wait for a session
+    ("most_requests", "i4"),  # of one connection
+    ("session_wait", "f8"),  # s that one waits for a session at most
+    ("idle_for", "f8"),  # s
+    ("most_age", "f8"),  # s
+    ("accepted", "i4"),
+    ("sessions", "i4"),
+    ("first", "i4"),  # handshakes (packets) that wait for a session
+    ("last", "i4"),
+    ("stopping", "i4"),  # 1: it was told to stop
+)
+
+RESOLVER = row(  # how a client looks a service up before it dials
+    ("first", "i4"),  # instances that it asks
+    ("count", "i4"),  # 0: it needs no lookup
+    ("is_cache", "i4"),  # 1: they answer also while the servers of the name are silent
+    ("names", "i4"),  # that it asks for, one after the other; only the last exists
+    ("tries", "i4"),  # for each
+    ("goes_on", "i4"),  # 1: with the last name, if another one gets no answer
+    ("try_for", "f8"),  # s
+    ("keep", "f8"),  # s, how long it keeps the address
+    ("known_until", "f8"),  # s
+    ("known_deaths", "i4"),  # of the client, when it learnt the address
+    ("stalled_until", "f8"),  # s, up to when a lookup waits for an answer that will not come
 )
 
 POOL = row(
@@ -54,6 +88,12 @@ POOL = row(
     ("waiting_head", "i4"),  # attempts that wait for a connection
     ("waiting_tail", "i4"),
     ("waiting", "i4"),
+    ("pinned", "i4"),  # 1: a server is picked for each connection
+    ("shared", "i4"),  # 1: and this pool has the connections to all servers, as they have one address
+    ("server", "i4"),  # instance that it dialled last
+    ("resolver", "i4"),  # the same in all pools of a channel
+    ("dials", "i8"),  # so far
+    ("filled", "f8"),  # s, before which no connections are opened in advance again
 )
 
 FLOW = row(
@@ -92,6 +132,17 @@ CONNECTION = row(
     ("dialled_generation", "i4"),
     ("rounds", "i4"),  # of its handshake, done
     ("probes", "i4"),  # sent since something was heard
+    ("caller", "i4"),  # instance; -1: a source
+    ("seat", "i4"),  # how its server counts it: `sim.kernel.doors.UNCOUNTED` …
+    ("cause", "i4"),  # why it ends (`codes.CAUSES`); -1
+    ("requests", "i4"),  # so far
+    ("retired", "i4"),  # 1: it takes no more requests, and closes after its last one
+    ("asked", "i4"),  # 1: its server has a request of it that it has not answered
+    ("ends", "f8"),  # s, when it is too old for its client; inf
+    ("dismissed", "f8"),  # s, and for its server; inf
+    ("pinged", "f8"),  # s, when the ping left that nothing has been read since; inf
+    ("read", "f8"),  # s, when the client's process last got something from the server's
+    ("alarm", "f8"),  # s, when these times are looked at next; inf
     ("key", "u8"),
     ("idle_since", "f8"),  # s
     ("heard", "f8"),  # s, when the client last got something from the server
@@ -126,6 +177,7 @@ PACKET = row(
     ("deaths", "i4"),  # responses: of the server with its host, when it was first sent
     ("bytes", "f8"),
     ("sent", "f8"),  # s
+    ("since", "f8"),  # s, when a part of a message was first sent
     ("key", "u8"),
     ("index", "i8"),
 )

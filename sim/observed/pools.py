@@ -89,6 +89,8 @@ def pools_of(model: Mapping[str, Any], steps: Iterable[tuple[str, Mapping[str, A
     for scopes, client, clients, call in calls:
         limits = [(use["name"], use["params"]) for use in call["policy"]["filters"].get("limit", ())]
         transport, service = call["policy"]["transport"], call["service"]
-        for bound in bounds(limits, transport.get("max_connections"), transport.get("streams")):
+        for bound in bounds(
+            limits, transport.get("max_connections"), transport.get("streams"), call["policy"]["by_connection"]
+        ):
             found.setdefault((scopes, client, service, bound, clients), []).append(f"{service}.{call['endpoint']}")
     return tuple(Pool(*key, tuple(called), servers[key[2]]) for key, called in found.items())

@@ -104,6 +104,8 @@ class Scope:
     to another call (`joined`)."""
     unasked: float = 0.0
     """Closed sources only: requests that users did not send because they waited for ever. They count as not good."""
+    causes: dict[str, int] = field(default_factory=dict)
+    """Of `attempts`, those that failed because of their connection, by `sim.kernel.codes.CAUSES`."""
 
     @property
     def call(self) -> Call:

@@ -98,6 +98,8 @@ class Traced:
     def span_columns(self) -> dict[str, np.ndarray]:
         calls, tasks = self._calls, _Tasks(self.notes, self.end_s)
         sent, unsent = self._of(traces.SENT), self._of(traces.UNSENT)
+        moved, where = self._of(traces.MOVED), sent["where"].copy()
+        where[moved["mark"] - 1] = moved["what"]
         silent = np.flatnonzero(calls.attempts == 0)  # calls without any attempt
         more = len(unsent) + len(silent)
         call = np.concatenate([sent["mark"] - 1, unsent["mark"] - 1, silent])
@@ -108,7 +110,7 @@ class Traced:
         caller = np.where(
             parent == NONE,
             _named(self.sources, calls.begun["where"][call]),
-            _named(self.instances, np.append(sent["where"], NONE)[parent]),
+            _named(self.instances, np.append(where, NONE)[parent]),
         )
         never = np.full(more, np.nan)
         columns = {
@@ -117,7 +119,7 @@ class Traced:
             "call": call,
             "caller": caller,
             "endpoint": _named(self.endpoints, calls.begun["what"][call]),
-            "instance": _named(self.instances, np.concatenate([sent["where"], np.full(more, NONE)])),
+            "instance": _named(self.instances, np.concatenate([where, np.full(more, NONE)])),
             "attempt": np.concatenate([sent["what"], unsent["what"], np.zeros(len(silent), np.int32)]),
             "sent_s": sent_s,
             "arrived_s": np.concatenate([tasks.arrived_s, never]),

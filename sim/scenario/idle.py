@@ -15,7 +15,7 @@ from sim.scenario.calls import calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
-from sim.scenario.services import EVERY_CALLEE
+from sim.scenario.services import EVERY_CALLEE, OF_CONNECTIONS
 from sim.steps.cached import Cached
 from sim.steps.cpu import Cpu
 from sim.steps.step import calls_in, walk
@@ -52,6 +52,22 @@ def weigh_all(
     _weigh_drains(form, faults, system, findings)
     _weigh_sizes(form, system.network, services, sources, findings)
     _weigh_timeouts(form, services, sources, findings)
+    _weigh_connections(form, services, sources, findings)
+
+
+def _weigh_connections(
+    form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> None:
+    """Only tcp has connections."""
+    calls = [(call.service, call.policy) for service in services for call in calls_in(service.steps)]
+    calls += [(target.service, source.policy) for source in sources for target in source.targets]
+    calls += [(policy.mirror.service, policy) for _, policy in calls if policy.mirror is not None]
+    dialled = {service for service, policy in calls if isinstance(policy.transport, Tcp)}
+    for name, service in form.services.items():
+        for key in OF_CONNECTIONS:
+            if getattr(service, key) is not None:
+                text = f"no client opens connections to {name}; remove it, or write transport: tcp in its callers"
+                findings.weigh(form, ("services", name, key), name in dialled, text)
 
 
 def _weigh_slowdowns(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:

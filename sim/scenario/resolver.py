@@ -8,7 +8,7 @@ from dataclasses import replace
 from sim.forms import MistakeError, MistakesError, shares
 from sim.kernel.codes import LOOP_DEPTH
 from sim.limits import bounded
-from sim.model import Endpoint, Instance, Model, Service, Source, Target
+from sim.model import Accepting, Endpoint, Instance, Model, Service, Source, Target
 from sim.scaling import Autoscaling
 from sim.scenario.calls import Callees, CallerScope, Policies, shared_caches
 from sim.scenario.channels import programs_of, report_deadlock
@@ -34,7 +34,7 @@ from sim.scenario.registries import (
     stores_of,
 )
 from sim.scenario.resources import check_clocks, check_disks, check_memory
-from sim.scenario.services import EVERY_CALLEE, EndpointParts, ServiceForm
+from sim.scenario.services import EVERY_CALLEE, OF_CONNECTIONS, EndpointParts, ServiceForm
 from sim.scenario.sites import Sites
 from sim.scenario.traffic import TrafficForm
 from sim.scenario.versions import Versions
@@ -130,6 +130,7 @@ def _service(name: str, scope: CallerScope, instances: tuple[Instance, ...], ses
         slowdown=form.slowdown,
         buffers={channel: of.buffer for channel, of in form.channels.items() if scope.channels.has_workers(channel)},
         workers=scope.channels.workers(parts),
+        accepting=Accepting(*(getattr(form, key) for key in OF_CONNECTIONS)),
     )
 
 

@@ -8,6 +8,7 @@ from typing import Annotated, Any, ClassVar, NamedTuple
 
 from pydantic import ValidationInfo
 
+from sim.clients import MOST_COUNTED
 from sim.distributions import Parameter
 from sim.forms import (
     STEP_FORMS,
@@ -31,6 +32,7 @@ from sim.forms.fields import (
     OwnRegistry,
     Probability,
     Size,
+    TimeoutField,
     Whole,
     count_field,
     declare,
@@ -164,6 +166,11 @@ class ElectedForm(Form):
     lease: Duration = declare("how long the lock outlives a silent leader", "10s", LEASE_S)
 
 
+Counted = Annotated[int, *count_field(1, MOST_COUNTED)]
+OF_CONNECTIONS = "max_connections", "keep_alive", "max_connection_age", "max_requests_per_connection"
+"""Keys of a service, in the order of `Accepting`."""
+
+
 class ServiceForm(Form):
     shape = "a mapping such as {instances: 3, cpu: exponential(5ms)}"
     later = frozenset({"title", "shed", "restart"})
@@ -173,7 +180,12 @@ class ServiceForm(Form):
         "resources": "cores: {request: 100m, limit: 500m}",
         "latency": "io: 5ms for a wait, or cpu: 5ms for work",
     }
-    also: ClassVar = dict.fromkeys(("replicas", "count"), "instances")
+    also: ClassVar = {
+        **dict.fromkeys(("replicas", "count"), "instances"),
+        **dict.fromkeys(("idle timeout", "keep alive timeout", "max connection idle"), "keep_alive"),
+        "max connection duration": "max_connection_age",
+        "keepalive requests": "max_requests_per_connection",
+    }
 
     @classmethod
     def place_of(cls, key: str) -> str:
@@ -236,6 +248,12 @@ class ServiceForm(Form):
         (),
     )
     drain: Duration | None = declare("how long an instance keeps serving after it is told to stop", "10s")
+    max_connections: Counted | None = declare(
+        "open connections of an instance, idle ones too; it refuses more", 100, left_out="unlimited"
+    )
+    keep_alive: TimeoutField = declare("it closes a connection that is idle for this time", "5s")
+    max_connection_age: TimeoutField = declare("it ends a connection in order after this time, ±10 %", "1min")
+    max_requests_per_connection: Counted | None = declare("and after so many requests", 1000, left_out="unlimited")
     registry: OwnRegistry | None = declare(
         "`static`: its clients know all its instances, whatever the registry says", "static", left_out="the scenario's"
     )

@@ -52,7 +52,7 @@ class Client:
         size = self.policy.client_type().itemsize // 8
         (self.client,) = rows(words[:size].view(self.policy.client_type()))
         self.servers = rows(words[size:].view(self.policy.server_type()))
-        self.world = [Row(in_system=0) for _ in range(servers)]
+        self.world = [Row(in_system=0, connections=0) for _ in range(servers)]
         self.view = list(range(servers))
         self.counts: Counter[int] = Counter()
         self.now = 0.0

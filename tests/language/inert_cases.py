@@ -800,6 +800,7 @@ POLICIES: dict[str, dict[str, tuple[str, str]]] = {
     "linkerd_peak_ewma": {"decay": ("10ms", "10s"), "start": ("1ms", "1s")},
     "join_idle_queue": {},
     "join_shortest_queue": {},
+    "fewest_connections": {"weights": WEIGHTS},
     "pick_first": {"shuffle": ("false", "true"), "broken_after": ("1ms", "10s")},
     "stale_least_loaded": {"every": ("10ms", "1s")},
     "join_idle_queue_reported": {},

@@ -40,6 +40,10 @@ TCP = {
     "retries": ("0", "1"),
     "dial_retries": ("0", "1"),
     "keep_alive": ("100ms", "400ms"),
+    "min_connections": ("2", "5"),
+    "max_connection_age": ("100ms", "400ms"),
+    "max_requests_per_connection": ("1", "5"),
+    "user_timeout": ("100ms", "400ms"),
 }
 LONGER = "services.db.io=300ms;run.duration=6s;failures.host.for=4s;network.across_zones.loss=null;"
 LONGER += "traffic.users.timeout=none"
@@ -55,7 +59,34 @@ PLACE = "network.transport"
 DIALLING = WIRED.replace("TRANSPORT", "{tcp: {max_idle: 0}}").rpartition("  host:")[0]
 RESOLVED = DIALLING + "  x: {at: 800ms, dns_outage: db, for: 1s}\n"
 AT_RANDOM = DIALLING + "  x: {dns_outage: [db, api], mtbf: 500ms, mttr: 6s, common_cause: 50%}\n"
+SERVER = {
+    "max_connections": ("1", "3"),
+    "keep_alive": ("30ms", "200ms"),
+    "max_connection_age": ("100ms", "400ms"),
+    "max_requests_per_connection": ("1", "5"),
+}
+PINGED = wired("{tcp: {streams: 100, ping: 100ms, ping_timeout: 300ms}}")
+NAMED = DIALLING.replace("failures:", "registry: {dns: {nodes: far, timeout: 200ms}}").replace("3%", "15%")
+POOLED = """\
+scenario: s
+run: {duration: 2s, warmup: 0s, drain: 1s, window: 500ms}
+stores: {db: {postgres: {replicas: 0, read_cpu: 20ms, pgbouncer: {default_pool_size: 2, query_wait_timeout: 200ms}}}}
+traffic: {users: {to: db.read, arrivals: poisson(40/s), transport: tcp}}
+"""
+POOLER = "stores.db.postgres.pgbouncer"
 TRANSPORT: dict[str, Case] = {
+    **{f"ServiceForm.{key}": case(wired("tcp"), f"services.db.{key}", *values) for key, values in SERVER.items()},
+    "Tcp.ping": case(PINGED, f"{PLACE}.tcp.ping", "400ms"),
+    "Tcp.ping_timeout": case(PINGED, f"{PLACE}.tcp.ping_timeout", "50ms"),
+    "Dns.resolver": case(NAMED, "registry.dns.resolver", "musl"),
+    "Dns.timeout": case(NAMED, "registry.dns.timeout", "100ms"),
+    "Dns.attempts": case(NAMED, "registry.dns.attempts", "1"),
+    "Dns.ndots": case(NAMED, "registry.dns.ndots", "5"),
+    "Postgres.pgbouncer": case(POOLED, POOLER, "null"),
+    "PgBouncer.pool_mode": case(POOLED, POOLER, "{default_pool_size: 2, pool_mode: transaction}"),
+    "PgBouncer.default_pool_size": case(POOLED, f"{POOLER}.default_pool_size", "1"),
+    "PgBouncer.max_client_conn": case(POOLED, f"{POOLER}.max_client_conn", "2"),
+    "PgBouncer.query_wait_timeout": case(POOLED, f"{POOLER}.query_wait_timeout", "5ms"),
     "CallForm.transport": case(
         wired("ideal"), "services.api.steps", *(f"[{{call: db, transport: {name}}}]" for name in ("udp", "tcp"))
     ),

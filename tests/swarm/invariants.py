@@ -265,8 +265,10 @@ def outstanding(t: Snapshot) -> Iterator[str]:
     sent: Counter[tuple[int, int]] = Counter()
     for call in t.call.where(t.is_call):
         for row in t.attempts(call):
-            service = t.edge.service[t.task.edge[row]]
-            sent[t.call.channel[call], t.task.instance[row] - t.state["service"]["first_instance"][service]] += 1
+            channel = t.state["channel"][t.call.channel[call]]
+            is_movable = channel["pools"] != NONE and t.pool.shared[channel["pools"]]
+            went = t.task.instance[row] - t.state["service"]["first_instance"][channel["service"]]
+            sent[t.call.channel[call], t.task.picked[row] if is_movable else went] += 1
     for channel, row in enumerate(t.state["channel"]):
         words, client = int(row["words"]), int(row["client"])
         if words == 0:

@@ -23,6 +23,7 @@ from sim.kernel.codes import (
     RESETTING,
     RESPONSE,
 )
+from sim.kernel.doors import ACCEPTED, DIALLED, SERVED
 from sim.kernel.events import KIND_MASK
 from tests.swarm.snapshot import Snapshot, chain, doubly_linked
 
@@ -48,6 +49,10 @@ def messages(t: Snapshot) -> Counter[int]:
         travels = {FLYING: (REQUEST,), REPLYING: ANSWERS}.get(t.task.state[task], ())
         found[task] += t.packet.what[p] in travels and t.packet.ends[p] == 1 and not t.packet.delivered[p]
     return found
+
+
+def servers(t: Snapshot) -> set[int]:
+    return {t.connection.server[c] for c in range(t.connection.count)}
 
 
 def errand_rows(t: Snapshot) -> list[int]:
@@ -81,7 +86,7 @@ def rows_of_the_wire(t: Snapshot) -> Iterator[str]:
 
 
 def drivers_of_packets(t: Snapshot) -> Iterator[str]:
-    """Each packet waits for one thing: an event, a link's errand, its turn in a backlog or behind a lost one."""
+    """Each packet waits for one thing: an event, an errand, a session, its turn in a backlog or behind a lost one."""
     pending: Counter[int] = Counter()
     for rows in (t.heap, t.ready):
         for order, slot, generation in zip(rows.order, rows.slot, rows.generation, strict=True):
@@ -93,6 +98,7 @@ def drivers_of_packets(t: Snapshot) -> Iterator[str]:
             pending[p] += 1
     in_turn = set(queued(t, "backlog_head"))
     in_turn |= {p for p in queued(t, "first") if t.packet.here[p] and t.packet.known[p]}
+    in_turn |= {p for host in servers(t) for p in chain(t.packet.next, int(t.state["door"]["first"][host]), 1 << 20)}
     for p in used_packets(t):
         if pending[p] != (p not in in_turn):
             yield f"packet {p}: {pending[p]} things will happen to it, in its turn: {p in in_turn}"
@@ -161,10 +167,32 @@ def streams(t: Snapshot) -> Iterator[str]:
             yield f"connection {c}: back links of its streams"
         if sorted(rows) != bound.get(c, []) or t.connection.streams[c] != len(rows):
             yield f"connection {c}: lists {sorted(rows)}, bound are {bound.get(c, [])}, says {t.connection.streams[c]}"
+        if any(t.task.instance[row] != t.connection.server[c] for row in rows):
+            yield f"connection {c}: carries requests for another server"
         if len(rows) > t.state["transport"][t.connection.transport[c]]["streams"]:
             yield f"connection {c}: carries {len(rows)} requests"
     for c in bound.keys() - set(used_connections(t)):
         yield f"connection {c}: is free, and tasks {bound[c]} are bound to it"
+
+
+def is_replaced(t: Snapshot, c: int) -> bool:
+    return bool(t.connection.retired[c] and t.state["transport"][t.connection.transport[c]]["streams"] > 1)
+
+
+def doors(t: Snapshot) -> Iterator[str]:
+    """Servers count the connections that they have, and keep their bounds. Nobody waits for a session that is free."""
+    for host in servers(t):
+        door = t.state["door"][host]
+        mine = [c for c in range(t.connection.count) if t.connection.server[c] == host and t.connection.seat[c]]
+        if any(t.connection.state[c] in (CLOSING, CLOSED) for c in mine):
+            yield f"instance {host}: counts a connection that is closed"
+        found = [sum(t.connection.seat[c] >= seat for c in mine) for seat in (DIALLED, ACCEPTED, SERVED)]
+        if found != [t.instance.connections[host], door["accepted"], door["sessions"]]:
+            yield f"instance {host}: has {found} connections, knows of others"
+        if 0 < door["most_accepted"] < door["accepted"] or 0 < door["most_sessions"] < door["sessions"]:
+            yield f"instance {host}: has {found} connections, which is too many"
+        if door["first"] != NONE and not 0 < door["most_sessions"] == door["sessions"]:
+            yield f"instance {host}: connections wait, and a session is free"
 
 
 def pools(t: Snapshot) -> Iterator[str]:
@@ -172,6 +200,8 @@ def pools(t: Snapshot) -> Iterator[str]:
     waiting: list[int] = []
     severed = t.task.where(lambda row: t.used[row] and t.task.call[row] != NONE and t.task.connection[row] == GONE)
     """Their callers, who are paused perhaps, are still to learn it, and then let the others dial."""
+    unused = [c for c in used_connections(t) if t.connection.listed[c] and t.connection.streams[c] == 0]
+    idle = Counter(t.pool.keeper[t.connection.pool[c]] for c in unused)
     for pool in range(t.pool.count):
         mine = [
             c
@@ -179,7 +209,7 @@ def pools(t: Snapshot) -> Iterator[str]:
             if t.connection.pool[c] == pool and t.connection.client_deaths[c] == t.pool.client_deaths[pool]
         ]
         opening = [c for c in mine if t.connection.state[c] == OPENING]
-        live = [c for c in mine if t.connection.state[c] in (OPENING, OPEN)]
+        live = [c for c in mine if t.connection.state[c] in (OPENING, OPEN) and not is_replaced(t, c)]
         listed = chain(t.connection.next, t.pool.first[pool], t.connection.count)
         yield from doubly_linked(f"pool {pool}", listed, t.connection.previous, t.pool.last[pool])
         rows = chain(t.task.next, t.pool.waiting_head[pool], t.task.count)
@@ -191,7 +221,7 @@ def pools(t: Snapshot) -> Iterator[str]:
         told = {
             "open": len(live),
             "dialling": len(opening),
-            "idle": sum(t.connection.streams[c] == 0 for c in listed),
+            "idle": idle[pool],
             "waiting": len(rows),
         }
         for field, count in told.items():
@@ -206,14 +236,21 @@ def pools(t: Snapshot) -> Iterator[str]:
             rules = t.state["transport"][t.connection.transport[c]]
             if 0 <= rules["most_open"] < len(live) or rules["most_idle"] < told["idle"]:
                 yield f"pool {pool}: {len(live)} connections, {told['idle']} of them idle"
-            full = t.connection.streams[c] >= rules["streams"]
+            full = t.connection.streams[c] >= rules["streams"] or t.connection.retired[c] > 0
             if c not in opening and full == bool(t.connection.listed[c]):
                 yield f"connection {c}: {t.connection.streams[c]} streams, listed: {t.connection.listed[c]}"
     if sorted(waiting) != t.task.where(lambda row: t.used[row] and t.task.state[row] == DIALLING):
         yield f"pools: {sorted(waiting)} wait in them, in that state are others"
 
 
-CHECKS: tuple[Callable[[Snapshot], Iterator[str]], ...] = (rows_of_the_wire, drivers_of_packets, flows, streams, pools)
+CHECKS: tuple[Callable[[Snapshot], Iterator[str]], ...] = (
+    rows_of_the_wire,
+    drivers_of_packets,
+    flows,
+    streams,
+    doors,
+    pools,
+)
 
 
 def not_at_rest(t: Snapshot) -> Iterator[str]:

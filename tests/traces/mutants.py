@@ -57,7 +57,7 @@ MUTANTS = {
         "crash-of-a-host-loses-its-answer",
     ),
     "a dead process takes connections": (
-        Mutant("sim.kernel.connections", "reach_handshake", "0 if server.down > 0 else 1", "1"),
+        Mutant("sim.kernel.doors", "knock", "if server.down > 0:", "if False:"),
         "tcp-dial-to-a-dead-process-is-refused",
     ),
     "cuts are both ways": (
@@ -108,7 +108,7 @@ MUTANTS = {
         "crash-of-a-client",
     ),
     "probes are not given up": (
-        Mutant("sim.kernel.connections", "keep_alive", ">= rules.probes", "> 9 + rules.probes"),
+        Mutant("sim.kernel.lifetimes", "keep_alive", ">= rules.probes", "> 9 + rules.probes"),
         "tcp-keep-alive",
     ),
 }

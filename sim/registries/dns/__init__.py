@@ -7,6 +7,12 @@ it), if they change at all, perhaps by the hand of an operator.
 A version is a client. Go 1.22 keeps nothing, so that the resolver's cache decides. Java 21 keeps answers for 30 s and
 failures for 10 s, whatever their time to live (`networkaddress.cache.ttl`, `networkaddress.cache.negative.ttl`). Java 8
 under a security manager, and nginx 1.24 with names in `upstream`, never ask again.
+
+A client with `transport: tcp` waits for a lookup before each dial, unless it keeps the answer. glibc 2.36 asks
+`attempts` times and waits `timeout` each time (res_send.c); musl 1.2 asks as often within one `timeout` (res_msend.c).
+Names have two dots, as `api.example.com`. With a larger `ndots` they are first tried in each domain of the search list,
+of which a pod of Kubernetes has three. If one of these gets no answer, glibc goes on with the name itself, and musl
+gives up.
 """
 
 from __future__ import annotations
@@ -15,13 +21,14 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from sim.model import HealthCheck, Probe, Service
-from sim.parameters import choice, setting
+from sim.parameters import choice, setting, words
 from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 FOR_EVER_S = 1e9
+DOTS, SEARCH_DOMAINS = 2, 3
 
 
 @dataclass(frozen=True)
@@ -42,7 +49,13 @@ class Dns(Registry):
     ttl_s: float = setting("duration", "time to live of a record", 60.0, above=0)
     negative_ttl_s: float = setting("duration", "time to live of an empty answer (RFC 2308)", 60.0, at_least=0)
     minimum_ttl_s: float = setting("duration", "resolvers keep every answer for at least this time", 0.0, at_least=0)
-    cache: Literal["node", "shared"] = choice("a resolver on each `node`, or one `shared` by all", "node", "shared")
+    cache: Literal["node", "shared"] | None = setting(
+        "word",
+        "a resolver on each `node`, or one `shared` by all",
+        None,
+        words=words("node", "shared"),
+        left_out="`node`, but dials ask the servers",
+    )
     keep_s: float | None = setting(
         "duration",
         "how long clients keep an answer",
@@ -63,10 +76,21 @@ class Dns(Registry):
         example="10min",
         needs="health",
     )
+    resolver: Literal["glibc", "musl"] = choice("the library by which clients look up before a dial", "glibc", "musl")
+    timeout_s: float = setting("duration", "how long it waits for an answer", 5.0, above=0)
+    attempts: int = setting("integer", "how often it asks", 2, at_least=1, at_most=5)
+    ndots: int = setting(
+        "integer", "above 2, it asks for three other names first", 1, at_least=0, at_most=15, example="5"
+    )
+
+    @property
+    def try_s(self) -> float:
+        """From one question of a client to the next."""
+        return self.timeout_s / (self.attempts if self.resolver == "musl" else 1)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         servers = scope.servers(self.members, self.nodes)
-        if self.cache == "node":
+        if self.cache != "shared":
             return servers, scope.agents("cache")
         return servers, scope.servers(1, self.nodes, role="resolver")
 
@@ -92,7 +116,26 @@ class Dns(Registry):
             for client in cluster.clients_of(service):
                 cluster.publish(client, service, regions.nearest(client, service, cluster.published(client, service)))
                 asked = [] if client in in_regions else shared  # those ask from where they are
-                if self.cache == "node":
+                if self.cache != "shared":
                     asked = [by_node[cluster.node_of(client)]] if ":" not in client else []
                 Client(cluster, client, self, service, asked or self.addresses, not asked)
+                self._before_dials(cluster, client, service, asked if self.cache else [])
         cluster.components[self.name] = servers
+
+    def _before_dials(self, cluster: Cluster, client: str, service: str, caches: list[str]) -> None:
+        """Let a client's dials wait for lookups: at the addresses of some caches, else at the servers."""
+        from sim.engine.wires import add_resolver
+
+        add_resolver(
+            cluster.env.tables,
+            client,
+            service,
+            [cluster.daemon(address).host for address in caches] or self.hosts,
+            is_cache=bool(caches),
+            names=1 + (SEARCH_DOMAINS if self.ndots > DOTS else 0),
+            tries=self.attempts,
+            try_for=self.try_s,
+            goes_on=self.resolver == "glibc",
+            keep=self.keep_s or 0.0,
+            known_until=FOR_EVER_S if self.keep_s == FOR_EVER_S else 0.0,
+        )

@@ -17,8 +17,6 @@ from sim.registries.probing import Prober
 QUESTION_BYTES = 60.0
 RECORD_BYTES = 16.0
 """Of an A record whose name is compressed, beside what the question takes."""
-CLIENT_TRY_S, CLIENT_TRIES = 5.0, 2
-"""resolv.conf(5): timeout, attempts."""
 RESOLVER_TRY_S = 2.0
 """For which one server is waited; each is asked twice (CoreDNS 1.11, plugin forward: reads of at most 2 s)."""
 SOONEST_S = 0.01
@@ -110,7 +108,7 @@ class Client(Asker):
             self.after(keep_s * self.uniform(), self._ask)
 
     def _ask(self) -> None:
-        self.look_up(self.service, self.servers * CLIENT_TRIES, CLIENT_TRY_S, self._heard)
+        self.look_up(self.service, self.servers * self.settings.attempts, self.settings.try_s, self._heard)
 
     def _heard(self, records: Records) -> None:
         self.cluster.publish(self.host, self.service, records.members or ())

@@ -5,7 +5,9 @@ defaults. Clients find the primary as its `haproxy.cfg` does, each by an HAProxy
 Patroni's `synchronous_mode: quorum`: commits wait for any `quorum` replicas, and a replica is promoted only if it has
 all confirmed writes.
 
-Each server runs a process for each connection, at most `max_connections`; more are refused (`shed`).
+Each server runs a process for each connection, at most `max_connections`; more are refused. Idle connections count too.
+Clients without `transport: tcp` have one for each request, which is `shed` if there is none. The three slots that
+PostgreSQL keeps for superusers are not taken off.
 
 Departures: the DCS is one process, called NAME-dcs, that faults strike as any other, where etcd would be three or more;
 Patroni dies with its PostgreSQL, as in one container; a promotion, a demotion and a start take no time beside `start`.
@@ -17,6 +19,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal, get_args
 
+from sim.clients import MOST_COUNTED, Accepting
 from sim.distributions import Constant, Distribution
 from sim.forms.base import Mistake
 from sim.machines import Threads
@@ -26,6 +29,7 @@ from sim.registries.form import MOST_SERVERS, RegistryScope
 from sim.steps.cpu import Cpu
 from sim.steps.replicate import Replicate
 from sim.stores.postgres import wal
+from sim.stores.postgres.pgbouncer import PgBouncer
 from sim.stores.store import Store
 from sim.units import format_duration
 
@@ -76,7 +80,12 @@ class Postgres(Store):
     read_cpu: Distribution = setting("distribution", "CPU work of a read", Constant(50e-6), example="50us")
     write_cpu: Distribution = setting("distribution", "CPU work of a write", Constant(100e-6), example="100us")
     wal_bytes: float = setting("size", "what a write adds to the log", 1000.0, **SIZE)
-    max_connections: int = setting("integer", "requests that a server works on at once", 100, at_least=1)
+    max_connections: int = setting(
+        "integer", "connections of a server, idle ones too", 100, at_least=1, at_most=MOST_COUNTED
+    )
+    pgbouncer: PgBouncer | None = setting(
+        "settings", "a pooler in front of each server", None, of=PgBouncer, example="{pool_mode: transaction}"
+    )
     ttl_s: float = setting("duration", "how long the primary's lock lasts", 30.0, above=0)
     loop_wait_s: float = setting("duration", "how often Patroni looks, and renews the lock", 10.0, above=0)
     retry_timeout_s: float = setting("duration", "how long it tries to reach the DCS", 10.0, above=0)
@@ -129,7 +138,10 @@ class Postgres(Store):
     def serving(self, servers: Service) -> Service:
         commit = "local" if self.synchronous == "off" else self.synchronous
         log = StreamedLog(commit if self.wait_for_disk else "off", REPLAY_S)
-        return replace(servers, endpoints=self.endpoints(), log=log, concurrency=Threads(self.max_connections, queue=0))
+        threads, accepting = Threads(self.max_connections, queue=0), Accepting(self.max_connections)
+        if self.pgbouncer is not None:
+            threads, accepting = self.pgbouncer.in_front(self.max_connections)
+        return replace(servers, endpoints=self.endpoints(), log=log, concurrency=threads, accepting=accepting)
 
     def start(self, cluster: Cluster) -> None:
         from sim.stores.postgres.patroni import Database
