@@ -176,15 +176,19 @@ def _services(results: Results, variant: str) -> Iterator[Station]:
 
 def _changing(runs: Sequence[Run], service: ServiceOutline, rate: float, in_calls: bool) -> Iterator[Station]:
     """Of a service whose instances start and stop: what they used, as a share of what those that ran have."""
-    names, running = service.all_instances, running_instances(runs, service)
+    names, running = service.all_instances, min(running_instances(runs, service), service.reached)
     uses = {"CPU": mean_use(runs, "instance", names)}
     if service.workers is not None:
         uses["workers"] = mean_use(runs, "instance", names, workers_busy(service.workers))
     for kind, _ in service.channel_workers:
         uses[kind] = mean_use(runs, "workers", [f"{name} {kind}" for name in names])
-    reserve = (len(names) - len(service.new)) / running
+    most = len(names) - len(service.new)
+    reserve = min(most, service.reached) / running
+    who = service.name
+    if service.reached < most:
+        who += f" ({service.reached:.0f} in use)"
     for what, use in uses.items():
-        yield Station(f"{what} of {service.name}", sum(use.values()) / running, rate, 0.0, in_calls, reserve=reserve)
+        yield Station(f"{what} of {who}", sum(use.values()) / running, rate, 0.0, in_calls, reserve=reserve)
 
 
 def _machines(results: Results, variant: str) -> Iterator[Station]:

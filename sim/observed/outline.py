@@ -9,7 +9,7 @@ from typing import Any
 
 from sim.limits import LIMITS
 from sim.model import RunPlan
-from sim.observed.pools import Pool, pools_of
+from sim.observed.pools import Pool, pools_of, reached_of
 
 DISK_STEP = "disk_operation"
 TOLD = ("registered", "services", "watches")
@@ -41,6 +41,8 @@ class ServiceOutline:
     """Requests that each instance takes for long; None: as many as it can serve."""
     uses_disk: bool = False
     """Do its handlers have disk steps? Flushes of logs are no such steps: one commits all that wait for it."""
+    reached: float = math.inf
+    """So many instances at most get requests at one time, since its clients have no more connections."""
 
     @property
     def all_instances(self) -> tuple[str, ...]:
@@ -108,11 +110,12 @@ class Outline:
 
 def outline(model: Mapping[str, Any]) -> Outline:
     """Of a model as plain data (`sim.scenario.resolved.plain`). Raises: KeyError, TypeError for anything else."""
+    reached = reached_of(model, calls_of(model))
     return Outline(
         model["scenario"],
         RunPlan(**model["run"] | {"spans": tuple(map(tuple, model["run"]["spans"]))}),
         tuple(map(_source, model["sources"])),
-        tuple(_service(service) for service in model["services"]),
+        tuple(_service(service, reached.get(service["name"], math.inf)) for service in model["services"]),
         _places(model["nodes"]),
         tuple(_fault(kind, fields) for fault in model["faults"] for kind, fields in fault.items()),
         patience_s(model),
@@ -132,7 +135,7 @@ def _source(fields: Mapping[str, Any]) -> SourceOutline:
     return SourceOutline(fields["name"], fields["slo_latency_s"], fields["slo_availability"], is_closed)
 
 
-def _service(fields: Mapping[str, Any]) -> ServiceOutline:
+def _service(fields: Mapping[str, Any], reached: float) -> ServiceOutline:
     workers = next(iter(fields["concurrency"].values())).get("workers")
     new = _places(fields["version"]["spare"]) if fields["version"] else ()
     is_elastic = len(fields["spare"]) > len(new) or bool(fields["stoppable"] and not new)
@@ -148,6 +151,7 @@ def _service(fields: Mapping[str, Any]) -> ServiceOutline:
         of_channels,
         min((rate for rate in rates if rate is not None), default=None),
         any(map(_has_disk_step, (*fields["endpoints"], *fields["workers"]))),
+        reached,
     )
 
 

@@ -7,6 +7,7 @@ out by Erlang's formula (Kleinrock, Queueing Systems 1, 1975, section 3.5). The 
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
@@ -78,19 +79,42 @@ def _in_service(present: float, places: int) -> float:
     return high
 
 
-def pools_of(model: Mapping[str, Any], steps: Iterable[tuple[str, Mapping[str, Any]]]) -> tuple[Pool, ...]:
-    """Of a machine model as plain data, and its call steps with their services."""
-    servers = {of["name"]: tuple(i["name"] for i in (*of["instances"], *of["spare"])) for of in model["services"]}
-    calls = [("call", client, len(servers[client]), call) for client, call in steps]
+Steps = Iterable[tuple[str, Mapping[str, Any]]]
+"""The call steps of a machine model as plain data, with their services."""
+
+
+def _calls(model: Mapping[str, Any], steps: Steps) -> list[tuple[Any, str, int, Mapping[str, Any]]]:
+    """Of services and of traffic: the kind of their scopes, the client, how many of it may run, and the call."""
+    counts = {of["name"]: len(of["instances"]) + len(of["spare"]) for of in model["services"]}
+    calls = [("call", client, counts[client], call) for client, call in steps]
     for source in model["sources"]:
         crowds = RESOLVERS * len(source["regions"]) or 1
         calls += [("request", source["name"], crowds, to | {"policy": source["policy"]}) for to in source["targets"]]
+    return calls
+
+
+def pools_of(model: Mapping[str, Any], steps: Steps) -> tuple[Pool, ...]:
+    """Of a machine model as plain data."""
+    servers = {of["name"]: tuple(i["name"] for i in (*of["instances"], *of["spare"])) for of in model["services"]}
     found: dict[tuple[Any, str, str, Bound, int], list[str]] = {}
-    for scopes, client, clients, call in calls:
-        limits = [(use["name"], use["params"]) for use in call["policy"]["filters"].get("limit", ())]
-        transport, service = call["policy"]["transport"], call["service"]
+    for scopes, client, clients, call in _calls(model, steps):
+        policy, service = call["policy"], call["service"]
+        limits, transport = (
+            [(use["name"], use["params"]) for use in policy["filters"].get("limit", ())],
+            policy["transport"],
+        )
         for bound in bounds(
-            limits, transport.get("max_connections"), transport.get("streams"), call["policy"]["by_connection"]
+            limits, transport.get("max_connections"), transport.get("streams"), policy["by_connection"]
         ):
             found.setdefault((scopes, client, service, bound, clients), []).append(f"{service}.{call['endpoint']}")
     return tuple(Pool(*key, tuple(called), servers[key[2]]) for key, called in found.items())
+
+
+def reached_of(model: Mapping[str, Any], steps: Steps) -> dict[str, float]:
+    """By service, how many of its instances the connections of all clients reach at one time; inf: all."""
+    found: dict[str, dict[tuple[str, str], float]] = {}
+    for scopes, client, clients, call in _calls(model, steps):
+        each = call["policy"]["transport"].get("max_connections") if call["policy"]["by_connection"] else None
+        of = found.setdefault(call["service"], {})
+        of[scopes, client] = max(of.get((scopes, client), 0.0), clients * (each or math.inf))
+    return {service: sum(of.values()) for service, of in found.items()}

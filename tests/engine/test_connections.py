@@ -14,6 +14,7 @@ import pytest
 import sim
 from sim.analysis import explain
 from sim.answer.failures import failures_of
+from sim.answer.stations import stations
 from sim.engine import Simulation, simulate
 from sim.kernel.codes import OPEN
 from sim.observed.run import Run
@@ -232,6 +233,12 @@ def test_run_names_the_cause_and_explain_warns_of_it() -> None:
 def test_explain_knows_that_one_connection_uses_one_server() -> None:
     found = explain(system(PINNED + "grpc-go", "instances: 4, cores: 1, cpu: 50ms").resolve("baseline"))
     assert [(station.name, station.utilization) for station in found.bottleneck] == [("api-host-1", pytest.approx(0.5))]
+
+
+def test_run_knows_that_an_autoscaler_cannot_help_one_connection() -> None:
+    api = "instances: 3, cores: 1, cpu: 50ms, autoscale: {kubernetes: {min: 3, max: 8, cpu: 60%}}"
+    first = stations(sim.run(system(PINNED + "grpc-go", api)), "baseline")[0]
+    assert (first.busy, first.full_at_per_s) == pytest.approx((0.5, 20.0), rel=0.02)
 
 
 @pytest.mark.slow
