@@ -9,7 +9,7 @@ import numpy as np
 
 from sim.model import Source
 from sim.steps.step import EndpointName
-from sim.traffic import Arrivals, Closed, Diurnal, Mmpp, Trace
+from sim.traffic import Arrivals, Closed, Diurnal, Every, Mmpp, Trace
 from sim.traffic.varying import Piecewise
 
 PEAK_WINDOW_S = 1.0
@@ -37,6 +37,9 @@ def open_rate(arrivals: Arrivals, duration_s: float) -> OpenRate:
             return OpenRate(mean, _crest(arrivals, duration_s), "at the height of its day")
         case Mmpp():
             return OpenRate(mean, max(arrivals.rates_per_s), "in its busiest state")
+        case Every():
+            burst_per_s = arrivals.each / min(max(arrivals.within_s, PEAK_WINDOW_S), arrivals.period_s)
+            return OpenRate(mean, max(burst_per_s, mean), "in a round")
         case Trace():
             return OpenRate(mean, max(_fullest_second(arrivals, duration_s), mean), "in its fullest second")
         case _:

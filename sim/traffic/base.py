@@ -12,7 +12,7 @@ from sim.compiled.row_types import row
 from sim.distributions import Distribution, DistributionTable
 from sim.parameters import NamedLaw
 
-POISSON, CONSTANT, RENEWAL, SEGMENTS, MMPP, DIURNAL, TRACE, CLOSED = range(8)
+POISSON, CONSTANT, RENEWAL, SEGMENTS, MMPP, DIURNAL, TRACE, CLOSED, EVERY = range(9)
 """Codes of the processes in the kernel; steps, ramps and spikes are all SEGMENTS."""
 
 ARRIVAL = row(

@@ -14,7 +14,7 @@ from sim.compiled.draws import derive, name_hash, uniform
 from sim.compiled.jit import f8, f8s, kernel
 from sim.distributions.rows import DISTRIBUTION
 from sim.distributions.sampling import sample
-from sim.traffic.base import ARRIVAL, CONSTANT, DIURNAL, MMPP, POISSON, RENEWAL, SEGMENTS, TRACE
+from sim.traffic.base import ARRIVAL, CONSTANT, DIURNAL, EVERY, MMPP, POISSON, RENEWAL, SEGMENTS, TRACE
 
 GAP_SALT, SOJOURN_SALT, STATE_SALT = (name_hash(name) for name in ("gap", "sojourn", "state"))
 """Salts by which a source's key is derived into those of gaps, of sojourns and of the first state; requests are salted
@@ -121,6 +121,18 @@ def _diurnal(arrival):
     return arrival.time_s + gap
 
 
+@kernel(f8, ARRIVAL)
+def _every(arrival):
+    """Rounds 0 to k have ⌊(k + 1)·a⌋ arrivals. The next one is the earliest of those that its round has left, which are
+    uniform in the rest of the round's time."""
+    each, period_s, first_s, within_s = arrival.a, arrival.b, arrival.c, arrival.d
+    turn = math.ceil((arrival.index + 1) / each - 1e-9) - 1
+    left = max(math.floor((turn + 1) * each + 1e-9) - arrival.index, 1)
+    begin_s = first_s + turn * period_s
+    from_s = max(begin_s, arrival.time_s)
+    return from_s - max(begin_s + within_s - from_s, 0.0) * math.expm1(-_exponential(arrival) / left)
+
+
 @kernel(f8, ARRIVAL, DISTRIBUTION, f8s)
 def next_arrival(arrival, gap, data):
     """The absolute time in s of the next arrival, inf when there is none; advances the row in place.
@@ -145,6 +157,8 @@ def next_arrival(arrival, gap, data):
         time_s = _mmpp(arrival, data)
     elif code == DIURNAL:
         time_s = _diurnal(arrival)
+    elif code == EVERY:
+        time_s = _every(arrival)
     elif code == TRACE:
         time_s = _trace(arrival, data)
     else:

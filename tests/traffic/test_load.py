@@ -13,6 +13,7 @@ from sim.traffic import (
     Closed,
     ConstantRate,
     Diurnal,
+    Every,
     Mmpp,
     Poisson,
     Ramp,
@@ -33,6 +34,7 @@ ALL = [
     Ramp(10.0, 80.0, 60.0),
     Spike(20.0, 90.0, 30.0, 10.0),
     Diurnal(50.0, 0.5, 40.0),
+    Every(2.0, 100, 1.0),
     Trace(np.linspace(0.0, 80.0, 4001)),
 ]
 

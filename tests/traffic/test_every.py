@@ -1,0 +1,37 @@
+"""Arrivals that know the clock: so many in each round, at times that are uniform as systemd.timer(5) has them."""
+
+from __future__ import annotations
+
+import numpy as np
+import pytest
+from scipy import stats
+
+from sim.errors import DsimError
+from sim.traffic import Every
+from tests.traffic.arrivals import arrival_times
+from tests.traffic.cases import KEY
+
+
+def test_rounds_begin_by_the_clock() -> None:
+    assert arrival_times(Every(60.0, 2), KEY, until_s=130.0).tolist() == [60.0, 60.0, 120.0, 120.0]
+    assert arrival_times(Every(60.0, at_s=5.0), KEY, until_s=130.0).tolist() == [5.0, 65.0, 125.0]
+
+
+def test_each_job_is_late_by_a_uniform_time() -> None:
+    """Then the k-th of n is Beta(k, n + 1 - k)."""
+    rounds = arrival_times(Every(60.0, 5, 2.0), KEY, count=5 * 2000).reshape(2000, 5)
+    late = (rounds - 60.0 * np.arange(1, 2001)[:, None]) / 2.0
+    for k in range(1, 6):
+        assert stats.kstest(late[:, k - 1], stats.beta(k, 6 - k).cdf).pvalue > 1e-3
+
+
+@pytest.mark.parametrize("load", [0.1, 0.7, 1.0, 2.5])
+def test_load_changes_the_size_of_rounds(load: float) -> None:
+    arrivals = Every(10.0, 3, 1.0).scaled(load)
+    count = len(arrival_times(arrivals, KEY, until_s=1005.0))
+    assert count == round(300 * load) == pytest.approx(1005.0 * arrivals.mean_rate(1005.0))
+
+
+def test_rounds_do_not_overlap() -> None:
+    with pytest.raises(DsimError, match="at most the period"):
+        Every(1.0, within_s=2.0)
