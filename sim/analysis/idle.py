@@ -10,6 +10,7 @@ from sim.analysis.handlers import Edge
 from sim.analysis.traffic import Traffic
 from sim.balancing import POLICIES
 from sim.filters import FILTERS
+from sim.limits.limit_req import KEY
 from sim.model import CallPolicy, Model
 from sim.numbers import declared_time
 from sim.traffic import Trace
@@ -66,6 +67,7 @@ def _ends_first(policy: CallPolicy, after_s: float) -> str:
 def _of_services(model: Model, traffic: Traffic) -> Iterator[str]:
     """Limits that need something of the requests."""
     policies: list[CallPolicy] = [edge.policy for edge in traffic.edges]
+    has_keys = any(of.keys is not None or _has_keys(of.arrivals) for of in model.sources)
     lacks = {
         "deadline": "" if any(of.deadline_s for of in policies) else "no call has a deadline",
         "priorities": ""
@@ -74,7 +76,8 @@ def _of_services(model: Model, traffic: Traffic) -> Iterator[str]:
     }
     for service in model.services:
         for limit in service.limits:
-            if reason := lacks.get(limit.name):
+            by_key = limit.name == "limit_req" and limit.params["per"] == KEY
+            if reason := NO_KEY if by_key and not has_keys else lacks.get(limit.name):
                 yield f"{service.name}: limit: {limit.name} never acts: {reason}."
 
 

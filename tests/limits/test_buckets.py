@@ -9,6 +9,7 @@ import pytest
 
 from sim.limits import TAKE
 from sim.limits.leaky_bucket import ALL, LeakyBucket
+from sim.limits.limit_req import CLIENT, SETS, WAYS, LimitReq
 from sim.limits.token_bucket import TokenBucket
 from tests.limits.alone import record_of
 
@@ -47,3 +48,25 @@ def test_without_a_burst_at_most_one_request_a_millisecond_passes() -> None:
 @pytest.mark.parametrize("rate, second_ms", [(0.5, 2000), (1.0, 1000), (100.0, 10)])
 def test_the_next_request_passes_after_one_by_the_rate(rate: float, second_ms: int) -> None:
     assert delays([0, second_ms - 1, second_ms], rate=rate) == [0, -1, 0]
+
+
+def asked(requests: Sequence[tuple[int, int, int]], **given: Any) -> list[int]:
+    """As `delays`, of (ms, key, caller)."""
+    client, found = record_of(LimitReq, **given), []
+    for ms, key, caller in requests:
+        taken = LimitReq.on_arrival(client, 5.0 + ms / 1000, key, caller) == TAKE
+        found.append(round(1000 * LimitReq.delay(client)) if taken else -1)
+    return found
+
+
+def test_each_key_or_client_has_a_bucket_of_its_own() -> None:
+    at_ms = [0, 0, 0, 0, 100, 150, 500]
+    alone = delays(at_ms, rate=10.0, burst=2)
+    of_three = [(ms, key, 7) for ms in at_ms for key in (0, SETS, 5)]
+    assert asked(of_three, rate=10.0, burst=2) == [ms for ms in alone for _ in range(3)]
+    assert asked([(0, 1, 7), (0, 2, 7), (0, 2, 8)], rate=10.0, per=CLIENT) == [0, -1, 0]
+
+
+def test_a_full_zone_forgets_who_asked_least_recently() -> None:
+    keys = [*range(WAYS), 0, WAYS, 0, 1]
+    assert asked([(0, SETS * key, 7) for key in keys], rate=1.0)[WAYS:] == [-1, 0, -1, 0]

@@ -44,6 +44,10 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         ),
         buckets.test_a_leaky_bucket_lets_requests_through_at_an_even_rate,
     ),
+    "keys of one set share a bucket": (
+        Mutant("sim.limits.limit_req", "LimitReq.on_arrival", " and client.owner[way] == owner", ""),
+        buckets.test_each_key_or_client_has_a_bucket_of_its_own,
+    ),
     "the bucket has a clock of its own": (
         Mutant(BUCKET, "LeakyBucket.on_arrival", "int(now * 1000.0 + 1e-6)", "now * 1000.0"),
         buckets.test_without_a_burst_at_most_one_request_a_millisecond_passes,
