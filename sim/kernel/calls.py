@@ -18,7 +18,7 @@ from sim.kernel import caches, codes, filters, ties, traces
 from sim.kernel.codes import DATA, NONE, OK
 from sim.kernel.events import schedule, wake
 from sim.kernel.hooks import ask, data_of
-from sim.kernel.lines import count_ended, count_sent, leave_line, plan_attempt, wait_in_line
+from sim.kernel.lines import count_ended, count_sent, hold, leave_line, plan_attempt, wait_in_line
 from sim.kernel.lists import chain
 from sim.kernel.measure import count_offered, count_outcome
 from sim.kernel.network import attempt_latency
@@ -415,7 +415,12 @@ def start_attempt(S, call_row):
         if wait_s > 0.0:
             plan_attempt(S, call_row, wait_s)
             return
-    answer = filters.ask_to_send(S, call_row, attempt_key, NONE) if edge.hooks & filters.ADMITS else 0.0
+    answer = hold(S, call_row) if S.service[edge.service].holds_for else 0.0
+    if answer > 0.0:
+        plan_attempt(S, call_row, answer)
+        return
+    if answer == 0.0 and edge.hooks & filters.ADMITS:
+        answer = filters.ask_to_send(S, call_row, attempt_key, NONE)
     endpoint = wanted = NONE
     if answer == 0.0 and call.depth <= S.depth_limit:
         endpoint = choose_server(S, call_row, attempt_key)

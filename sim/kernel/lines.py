@@ -18,6 +18,8 @@ from sim.kernel.timers import on_clock
 
 LEAST_WAIT_S = 1e-8
 """Moves the clock of any run of up to three years."""
+HOLD_S = 0.05
+"""An attempt that waits for a service's first instance looks so often whether there is one."""
 append, remove = linked("first", "last", "after", "before")
 
 
@@ -30,6 +32,25 @@ def plan_attempt(S, call_row, wait_s):
     time = min(S.now + on_clock(S, call.client, wait_s), call.due)
     if time < np.inf:
         schedule(S, time, codes.LATE if call.due <= time else DATA, codes.RETRY, call_row, call.generation)
+
+
+@kernel(f8, STATE, i8)
+def hold(S, call_row):
+    """How many seconds a call to a service that scales to zero waits before it looks again, as at Knative's activator.
+    0: it may go; below 0: its time is up."""
+    call = S.call[call_row]
+    edge = S.edge[call.edge]
+    service = S.service[edge.service]
+    held, call.held = call.held, 0
+    if S.listing[S.channel[call.channel].listing].count > 0 or (call.attempt == 0 and call.endpoint != NONE):
+        return 0.0
+    left = (service.holds_for if edge.timer == NONE else min(service.holds_for, edge.timeout)) - held * HOLD_S
+    if left < LEAST_WAIT_S:
+        return -1.0 - codes.TIMEOUT
+    wait_s = min(HOLD_S, left)
+    call.held = held + 1
+    service.held_area += wait_s
+    return wait_s
 
 
 @kernel(i8, STATE, i8)

@@ -80,6 +80,7 @@ def new_call(S, client, source, edge):
     call.ticket = NONE
     call.endpoint = NONE
     call.user = NONE
+    call.held = 0
     call.client = client
     call.source = source
     call.edge = edge

@@ -272,7 +272,7 @@ def deliver(S, row):
     if S.node[instance.node].down:
         turn_away(S, row, codes.LOST)
         fall_silent(S, row)
-    elif instance.down:
+    elif instance.down or instance.closed:
         turn_away(S, row, codes.REFUSED)
         answer(S, row, codes.REFUSED)
     elif S.ties and ties.is_called_off(S, row):
@@ -518,6 +518,7 @@ def crash_instance(S, host, silent):
         following = S.task[row].resident_next
         kill(S, row, silent)
         row = following
+    instance.closed = 0
     instance.first_resident = NONE
     instance.last_resident = NONE
     instance.top = NONE

@@ -95,8 +95,9 @@ CALL = row(
     ("measured", "i4"),
     ("depth", "i4"),  # of the tasks that it makes
     ("next", "i4"),  # free list
-    ("retrying", "i4"),  # 1: its next attempt is planned, or under way
-    ("copies", "i4"),  # 1: its next attempt is a copy, if its filters allow that when it is due
+    ("retrying", "i2"),  # 1: its next attempt is planned, or under way
+    ("copies", "i2"),  # 1: its next attempt is a copy, if its filters allow that when it is due
+    ("held", "i4"),  # times that its next attempt has looked in vain for the service's first instance
     ("index", "i8"),
     ("fresh", "u8"),
     ("kept", "u8"),
@@ -115,6 +116,7 @@ INSTANCE = row(
     ("workers", "i4"),
     ("queue_bound", "i4"),  # waiting requests at most; -1: unbounded
     ("down", "i4"),  # crash faults in force on the process
+    ("closed", "i4"),  # 1: it refuses new requests, and finishes those that it has
     ("zone", "i4"),
     ("channels", "i4"),  # first channel row as a client
     ("cells", "i4"),  # first cell row as a client
@@ -299,6 +301,8 @@ SERVICE = row(
     ("limit_count", "i4"),
     ("hearers", "i4"),  # arena word of the channels that want to hear of its idle instances, each with its client
     ("hearer_count", "i4"),
+    ("holds_for", "f8"),  # s that an attempt may wait while its client knows no instance; 0: it ends at once
+    ("held_area", "f8"),  # attempt-s of such waits
 )
 
 PIPE = row(  # a channel of Go's (`channels` in a scenario) in one instance
