@@ -8,7 +8,7 @@ from typing import Any
 
 from sim.distributions import Distribution
 from sim.errors import Mistake
-from sim.parameters import SIZE, Settings, needed, setting
+from sim.parameters import NEVER, SIZE, Settings, choice, needed, setting
 from sim.units import format_size
 
 METRICS_EVERY_S = 15.0
@@ -138,6 +138,38 @@ class Start(Settings):
     warm_up: WarmUp | None = setting("settings", "how slow it is at first", None, of=WarmUp)
 
     some_of = ("boot", "warm_up")
+
+
+@dataclass(frozen=True, slots=True)
+class Stop(Settings):
+    """How an instance ends that is told to stop, as a pod does (`sim.engine.stops`)."""
+
+    pre_stop_s: float = setting("duration", "a sleep before SIGTERM", 0.0, at_least=0, example="5s")
+    on_sigterm: str = choice("what the process does after SIGTERM and its `drain`", "finish", "exit", "ignore")
+    grace_s: float = setting(
+        "duration",
+        "from the beginning to SIGKILL",
+        30.0,
+        above=0,
+        also=("grace period", "termination grace period", "termination grace period seconds"),
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class ContainerProbe(Settings):
+    """A liveness or startup probe of a kubelet (`sim.registries.kubernetes.probes`)."""
+
+    period_s: float = setting("duration", "from one probe to the next", 10.0, at_least=0.01, also=("period seconds",))
+    timeout_s: float = setting("duration", "how long it waits for an answer", 1.0, above=0, also=("timeout seconds",))
+    failures: int = setting(
+        "integer", "failures in a row that restart the instance", 3, at_least=1, also=("failure threshold",)
+    )
+    initial_delay_s: float = setting(
+        "duration", "no probe for so long after a start", 0.0, at_least=0, also=("initial delay seconds",)
+    )
+    endpoint: str | None = setting(
+        "name", "what it asks", "", words=NEVER, example="health", left_out="`health`, else `main`, else the first"
+    )
 
 
 @dataclass(frozen=True, slots=True)

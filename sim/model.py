@@ -20,7 +20,7 @@ from sim.clients import Tcp as Tcp
 from sim.clients import Transport as Transport
 from sim.clients import Udp as Udp
 from sim.distributions import Distribution
-from sim.machines import Cgroup, Scheduler
+from sim.machines import Cgroup, ContainerProbe, Scheduler, Stop
 from sim.machines import Clock as Clock
 from sim.machines import Concurrency as Concurrency
 from sim.machines import Disk as Disk
@@ -265,12 +265,24 @@ class Service:
     workers: tuple[Workers, ...] = ()
     """Each channel has those of one kind."""
     accepting: Accepting = field(default_factory=Accepting)
+    stop: Stop | None = None
+    """None: SIGTERM comes at once, and the process ends with its drain."""
+    probes: dict[str, ContainerProbe] = field(default_factory=dict)
+    """`liveness` and `startup`, those that it has."""
 
     @property
     def steps(self) -> tuple[Any, ...]:
         """Of all endpoints and workers."""
         endpoints = [step for endpoint in self.endpoints for step in endpoint.steps]
         return (*endpoints, *(step for workers in self.workers for step in workers.steps))
+
+    @property
+    def serves_on_s(self) -> float:
+        """How long an instance takes new requests after it is told to stop."""
+        if self.stop is None:
+            return self.drain_s
+        ignores = self.stop.on_sigterm == "ignore"
+        return self.stop.grace_s if ignores else min(self.stop.pre_stop_s + self.drain_s, self.stop.grace_s)
 
     @property
     def has_primary(self) -> bool:

@@ -26,6 +26,7 @@ from sim.engine.monitor import Load, Monitor
 from sim.engine.node_clocks import NodeClock
 from sim.engine.spares import Spares
 from sim.engine.starts import Starts
+from sim.engine.stops import Stops
 from sim.engine.views import Views, service_of
 from sim.engine.wires import Change, Interference
 from sim.errors import DsimError
@@ -76,12 +77,15 @@ class Cluster:
         """By row of the node table, the factors of its speed."""
         self._neighbours: dict[str, InForce] = {}
         """By node, how many cores others want. All of them together are one neighbour."""
-        self._starts = Starts(env)
+        self.starts = Starts(env)
         self._clocks = {node.name: NodeClock(env, node.clock) for node in env.tables.model.nodes}
         self.episodes: list[tuple[str, float, float]] = []
         """What happened to the system: (name, start in s, end in s)."""
         self._fillings = Fillings(env)
-        env.on_full_memory = OutOfMemory(env, partial(self.crash, "instance"), self.episodes).kill
+        self._restarts = OutOfMemory(env, partial(self.crash, "instance"), self.episodes)
+        env.on_full_memory = self._restarts.kill
+        self._pauses: list[tuple[TargetKind, str, object]] = []
+        """Those in force, each with what tells it from the others."""
         self.groups = Groups(env)
         """What members of replicated logs are told: `cluster.groups.leads("etcd-1", term=3)`."""
         self._network = Interference(
@@ -111,6 +115,11 @@ class Cluster:
     def mail(self) -> Mail:
         """Carries the daemons' messages."""
         return Mail(self.env, self._network)
+
+    @cached_property
+    def stops(self) -> Stops:
+        """Ends instances as pods end."""
+        return Stops(self, self._restarts.restart)
 
     @cached_property
     def _views(self) -> Views:
@@ -226,7 +235,7 @@ class Cluster:
 
     def boot_s(self, name: str) -> float:
         """How long an instance booted before it was up."""
-        return self._starts.boot_s.get(name, 0.0)
+        return self.starts.boot_s.get(name, 0.0)
 
     def start_instance(self, name: str) -> None:
         """Start a spare instance: it boots, as its service's `start` says, and then joins the others."""
@@ -242,6 +251,13 @@ class Cluster:
         row = self._service(service)
         row.canary_share, row.canary_labels = share, labels
 
+    def hold_requests(self, service: str, for_s: float) -> Any:
+        """From now on an attempt waits for up to so long while its client knows no instance of a service. Returns the
+        service's row, whose `held_area` adds these waits up."""
+        row = self._service(service)
+        row.holds_for = for_s
+        return row
+
     def load(self, service: str) -> dict[str, Load]:
         """What a monitor knows of the instances of a service: those that answered it last, and how long ago that was.
         It begins to ask them with the first call."""
@@ -253,9 +269,15 @@ class Cluster:
         """Ask a process to end (SIGTERM): its daemons say good-bye. Whoever asks ends it later."""
         self.calm.disturb()
         self.record("truth", "stopping", name)
+        self.signal_instance(name, self.hosts.find(name).daemons)
+        self.stops.note(name)
+
+    def signal_instance(self, name: str, daemons: Sequence[Daemon]) -> None:
+        """SIGTERM reaches a process, and these of its daemons."""
+        self.calm.disturb()
         self.env.control(loop.SIGN_OFF, self._instance(name))
         host = self.hosts.find(name)
-        for daemon in host.daemons:
+        for daemon in daemons:
             host.when_running(daemon.stopping, host.incarnation)
 
     def issue(self, client: str, to: str, then: Callable[[str], None], instance: str | None = None) -> None:
@@ -311,7 +333,20 @@ class Cluster:
             (self.pause_node, self.resume_node) if kind == "node" else (self.pause_instance, self.resume_instance)
         )
         pause(name)
-        return lambda: resume(name)
+        self._pauses.append(mine := (kind, name, object()))
+
+        def undo() -> None:
+            if mine in self._pauses:
+                self._pauses.remove(mine)
+                resume(name)
+
+        return undo
+
+    def end_pauses(self, name: str) -> None:
+        """A process that stood still has been replaced: the new one does not."""
+        for pause in [pause for pause in self._pauses if pause[:2] == ("instance", name)]:
+            self._pauses.remove(pause)
+            self.resume_instance(name)
 
     def impair(
         self,
@@ -369,19 +404,19 @@ class Cluster:
     def crash_node(self, name: str) -> None:
         """The host dies: everything on it ends, nobody is told. Crashes nest: it is up after as many restores."""
         self.env.control(loop.CRASH_NODE, self._node(name))
-        self._starts.crashed_node(name)
+        self.starts.crashed_node(name)
 
     def restore_node(self, name: str) -> None:
-        self._starts.restoring_node(name)
+        self.starts.restoring_node(name)
         self.env.control(loop.RESTORE_NODE, self._node(name))
 
     def crash_instance(self, name: str) -> None:
         """The process dies: everything in it ends, callers are reset, later ones refused until it is restored."""
         self.env.control(loop.CRASH_INSTANCE, self._instance(name))
-        self._starts.crashed(name)
+        self.starts.crashed(name)
 
     def restore_instance(self, name: str) -> None:
-        self._starts.restoring(name)
+        self.starts.restoring(name)
         self.env.control(loop.RESTORE_INSTANCE, self._instance(name))
 
     def pause_node(self, name: str) -> None:

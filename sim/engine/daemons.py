@@ -53,6 +53,8 @@ class Daemon:
 
     broken_after_s = BROKEN_AFTER_S
     """A stream on which nothing gets through for so long is given up."""
+    is_of_pod = False
+    """Does it stand for the pod, and hear of its end before the process does (`sim.engine.stops`)?"""
 
     def __init__(self, cluster: Cluster, host: str, name: str) -> None:
         self.cluster = cluster

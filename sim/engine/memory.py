@@ -36,6 +36,13 @@ class OutOfMemory:
         name = self._names[row]
         wait_s = self._backoff_s(name)
         self._episodes.append((f"{name} out of memory", self.env.now, self.env.now + wait_s))
+        self._restart(name, wait_s)
+
+    def restart(self, name: str) -> None:
+        """The same for another reason than memory: a container has one back-off for all."""
+        self._restart(name, self._backoff_s(name))
+
+    def _restart(self, name: str, wait_s: float) -> None:
         restart = self._crash(name)
         self._up_since[name] = self.env.now + wait_s
         if wait_s > 0.0:

@@ -29,6 +29,7 @@ class Spares:
         self._cluster = cluster
         model = cluster.env.tables.model
         self._service = {instance.name: service for service in model.services for instance in service.elastic}
+        self._service_of = {i.name: service.name for service in model.services for i in service.all_instances}
         self._listed = {service for directory in model.directories for service in directory.services}
         """Services that are found through a registry."""
         kubernetes = [directory for directory in model.directories if directory.kind == "kubernetes"]
@@ -65,6 +66,9 @@ class Spares:
             if name in self._joining:
                 self._joining.remove(name)
             self._tell(name, is_there=False)
+            if self._cluster.stops.has_rules(name):
+                self._cluster.stops.delete(name, lambda: self._end(name))
+                return
             self._cluster.terminate_instance(name)
             self._cluster.env.call_later(self._service[name].drain_s if host.up else 0.0, self._end, name)
 
@@ -92,7 +96,7 @@ class Spares:
 
     def is_ready(self, name: str) -> bool:
         """Is it up? Under Kubernetes its readiness probe has passed too: then clients hear of it at once."""
-        service = self._service[name].name
+        service = self._service_of[name]
         clients = self._cluster.clients_of(service) if service in self._probed else []
         is_known = not clients or any(name in self._cluster.published(client, service) for client in clients)
         return is_known and self._cluster.hosts.find(name).up

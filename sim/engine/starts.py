@@ -8,6 +8,8 @@ et al., Don't Get Caught in the Cold, Warm Up Your JVM, OSDI 2016).
 
 from __future__ import annotations
 
+from math import inf
+
 from sim.compiled.draws import stream_key
 from sim.distributions import Distribution, draw_many
 from sim.engine import loop
@@ -26,8 +28,8 @@ class Starts:
         self._on_node: dict[str, list[str]] = {}
         for service in model.services:
             for runs, instance in service.seats:
-                if runs.start is not None:
-                    self._laws[instance.name] = runs.start
+                if runs.start is not None or runs.probes:
+                    self._laws[instance.name] = runs.start or Start()
                     self._on_node.setdefault(instance.node, []).append(instance.name)
         self._begun: dict[str, int] = {}
         """Starts of each instance so far: a crash in the middle of one makes the next another."""
@@ -35,6 +37,14 @@ class Starts:
         self._booting: set[str] = set()
         self.boot_s: dict[str, float] = {}
         """How long each instance booted last."""
+        self._began_s: dict[str, float] = {}
+
+    def is_booting(self, name: str) -> bool:
+        return name in self._booting
+
+    def began_s(self, name: str) -> float:
+        """When the last process of an instance was started, before its boot; -inf for one of time 0."""
+        return self._began_s.get(name, -inf)
 
     def crashed_node(self, name: str) -> None:
         """A host has died: nothing on it starts any more."""
@@ -64,7 +74,7 @@ class Starts:
     def _begin(self, name: str) -> None:
         number = self._begun.get(name, 0)
         self._begun[name] = number + 1
-        self._current[name] = number
+        self._current[name], self._began_s[name] = number, self.env.now
         if self._laws[name].boot is not None:
             self._booting.add(name)
             self.env.control(loop.CRASH_INSTANCE, self._tables.instance_row[name])

@@ -46,6 +46,9 @@ class Restart(Fault):
         return (("instance", self.target),)
 
     def start(self, cluster: Cluster) -> Undo:
+        if self.drain_s is not None and cluster.stops.has_rules(self.target):
+            cluster.stops.delete(self.target, lambda: self._ended(cluster))
+            return lambda: None
         if self.drain_s is not None:
             cluster.terminate_instance(self.target)
         if self.drain_s:
@@ -53,6 +56,12 @@ class Restart(Fault):
         else:
             cluster.crash_instance(self.target)
         return lambda: cluster.restore_instance(self.target)
+
+    def _ended(self, cluster: Cluster) -> None:
+        """The process took its own time to end; it is down for as long as planned from now on."""
+        assert isinstance(self.when, Once)
+        down_s = (self.when.for_s or 0.0) - (self.drain_s or 0.0)
+        cluster.env.call_later(down_s, cluster.crash("instance", self.target))
 
 
 def down_s(for_s: float | None, service: str, system: System) -> float:
@@ -92,6 +101,6 @@ class RestartForm(MachinesForm):
         drain_s = None
         if isinstance(when, Once):
             service = system.service_of[target]
-            drain_s = system.services[service].drain_s if self.graceful else None
+            drain_s = system.services[service].serves_on_s if self.graceful else None
             when = Once(when.at_s, (drain_s or 0.0) + down_s(when.for_s, service, system))
         return Restart(cause, cause, target_kind, target, when, drain_s)

@@ -35,7 +35,7 @@ class RollingRestartForm(FaultForm):
         with inside(self.kind):
             if self.rolling_restart not in system.instances:
                 raise MistakeError(unknown("service", self.rolling_restart, system.instances))
-            drain_s = system.services[self.rolling_restart].drain_s if self.graceful else None
+            drain_s = system.services[self.rolling_restart].serves_on_s if self.graceful else None
             for_s = (drain_s or 0.0) + down_s(self.for_, self.rolling_restart, system)
         turns = [
             (instance.name, Once(self.at + turn * self.every, for_s))

@@ -9,6 +9,11 @@ TRUTH = "truth"
 VIEW = "view"
 """The event that says what a client balances over from then on."""
 
+RESTARTED = "restarted"
+"""The event that says that a probe has failed too often; its detail is the kind of probe."""
+KILLED = "killed"
+"""The event that says that a grace period is over; its detail is how many requests the instance still had."""
+
 
 class Line(NamedTuple):
     """docs/registries.md says which components and events there are."""

@@ -19,7 +19,7 @@ from sim.scenario.services import EVERY_CALLEE, OF_CONNECTIONS
 from sim.steps.cached import Cached
 from sim.steps.cpu import Cpu
 from sim.steps.step import calls_in, walk
-from sim.traffic import Ramp, Spike, Steps, Trace
+from sim.traffic import Every, Ramp, Spike, Steps, Trace
 from sim.traffic.varying import Piecewise
 from sim.units import format_duration
 from sim.words import listed
@@ -94,19 +94,22 @@ def _weigh_starts(form: ScenarioForm, faults: Sequence[Fault], findings: Finding
     """Something has to end for anything to start again: by a fault, or by a limit of memory."""
     crashes = any(fault.kills for fault in faults)
     for name, service in form.services.items():
-        if service.start is not None:
-            text = "nothing stops or crashes; remove it, or add failures"
-            begins = crashes or service.memory is not None or service.is_elastic
-            findings.weigh(form, ("services", name, "start"), begins, text)
+        begins = crashes or service.memory is not None or service.is_elastic or service.liveness_probe is not None
+        for key in ("start", "startup_probe"):
+            if getattr(service, key) is not None:
+                text = "nothing stops or crashes; remove it, or add failures"
+                findings.weigh(form, ("services", name, key), begins, text)
 
 
 def _weigh_drains(form: ScenarioForm, faults: Sequence[Fault], system: System, findings: Findings) -> None:
     """Somebody has to tell a process to stop for it to serve on."""
     told = {system.service_of[f.target] for f in faults if isinstance(f, Restart) and f.drain_s is not None}
     for name, service in form.services.items():
-        if service.drain is not None:
-            text = f"nothing tells {name} to stop; remove it, or write e.g. restart: {name}-1 with graceful: true"
-            findings.weigh(form, ("services", name, "drain"), name in told or service.is_elastic, text)
+        stops = name in told or service.is_elastic or bool(service.probes)
+        for key in ("drain", "stop"):
+            if getattr(service, key) is not None:
+                text = f"nothing tells {name} to stop; remove it, or write e.g. restart: {name}-1 with graceful: true"
+                findings.weigh(form, ("services", name, key), stops, text)
 
 
 def _weigh_sizes(
@@ -273,7 +276,7 @@ def _weigh_arrivals(form: ScenarioForm, sources: Sequence[Source], findings: Fin
     end_s = form.run.duration
     for source in sources:
         place = ("traffic", source.name, "arrivals")
-        if isinstance(source.arrivals, Piecewise | Trace):
+        if isinstance(source.arrivals, Piecewise | Trace | Every):
             text = f"no request is sent before the run ends at {format_duration(end_s)}; remove it, or give it a rate"
             findings.weigh(form, place, source.arrivals.mean_rate(end_s) > 0, text)
         for below, at_s in _changes(source):

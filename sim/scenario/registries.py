@@ -11,6 +11,7 @@ from sim.model import Component, Directory, Goroutines, HealthCheck, Instance, P
 from sim.registries import REGISTRIES, Registry
 from sim.registries.dns import Dns
 from sim.registries.health import HealthChecks, Watch
+from sim.registries.kubernetes.kubelets import KUBELETS, Kubelets, requests_of
 from sim.scenario.calls import Policies, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -143,6 +144,25 @@ def registries(
     _weigh(form, called, registered, findings)
     _check_checks(form, services, findings)
     return added
+
+
+def add_kubelets(
+    form: ScenarioForm, placement: Placement, services: Sequence[Service], added: Added, findings: Findings
+) -> None:
+    """A process on each node that has instances with liveness or startup probes, whatever the registry."""
+    nodes = dict.fromkeys(i.node for service in services for runs, i in service.seats if runs.probes)
+    if not nodes:
+        return
+    scope = Scope(KUBELETS, placement, tuple(nodes), False, {service.name: service for service in services})
+    probed = [service for service in services if any(runs.probes for runs, _ in service.seats)]
+    try:
+        agents = scope.agents("prober")
+    except MistakeError as error:
+        findings.add_error(form, error, "services", probed[0].name)
+        return
+    added.services.append(agents)
+    added.components.append(Kubelets(tuple(agent.name for agent in agents.instances)))
+    added.probes += [probe for service in probed for probe in requests_of(service, agents.name, scope)]
 
 
 def answering(form: ScenarioForm) -> dict[str, tuple[tuple[str, ...], int]]:

@@ -36,6 +36,9 @@ CHANGEABLE = (
     "memory",
     "start",
     "drain",
+    "stop",
+    "liveness_probe",
+    "startup_probe",
 )
 """What a new version may do differently."""
 

@@ -23,6 +23,7 @@ from sim.forms import (
     inside,
     show,
     suggestion,
+    unknown,
 )
 from sim.forms.base import Mistake, not_one, read_as, rename_keys, with_version
 from sim.forms.fields import (
@@ -36,6 +37,7 @@ from sim.forms.fields import (
     Whole,
     count_field,
     declare,
+    field_of,
     read_by,
     require,
 )
@@ -46,9 +48,10 @@ from sim.forms.schemas import any_of, choices_schema, one_key, part, some_of
 from sim.forms.settings import settings_field, settings_schema
 from sim.forms.steps import STEPS_SCHEMA, kinds_schema, read_steps
 from sim.limits import LIMITS, bounded
-from sim.machines import Concurrency, EventLoop, Goroutines, Memory, Start, Threads
+from sim.machines import Concurrency, ContainerProbe, EventLoop, Goroutines, Memory, Start, Stop, Threads
 from sim.messaging import Consume
 from sim.model import Use
+from sim.parameters import NEVER
 from sim.scaling import SCALERS
 from sim.scenario.machines import MOST_NODES
 from sim.scenario.processors import CoresField, SchedulerField
@@ -113,6 +116,7 @@ def _read_endpoint(value: Any, info: ValidationInfo) -> EndpointParts:
 
 _ENDPOINT = part("Endpoint", lambda: any_of(STEPS_SCHEMA, EndpointForm.schema_part(), *kinds_schema(handlers=True)))
 EndpointField = Annotated[EndpointParts, *read_by(_read_endpoint, _ENDPOINT)]
+ProbeField = Annotated[ContainerProbe | None, *field_of(Parameter("settings", of=ContainerProbe, words=NEVER))]
 EVERY_CALLEE = "default"
 """The key of `calls` that means all of them; so no service may be called that."""
 INLINE = ("cpu", "io", "fail")
@@ -179,9 +183,14 @@ class ServiceForm(Form):
         "gomaxprocs": "scheduler: {go: {gomaxprocs: 4}}",
         "resources": "cores: {request: 100m, limit: 500m}",
         "latency": "io: 5ms for a wait, or cpu: 5ms for work",
+        **dict.fromkeys(("preStop", "pre_stop", "lifecycle"), "stop: {pre_stop: 5s}"),
+        **dict.fromkeys(("terminationGracePeriodSeconds", "grace_period", "grace"), "stop: {grace: 30s}"),
+        **dict.fromkeys(("readinessProbe", "readiness_probe"), "registry: {kubernetes: {period: 10s}} at the top"),
     }
     also: ClassVar = {
         **dict.fromkeys(("replicas", "count"), "instances"),
+        "liveness": "liveness_probe",
+        "startup": "startup_probe",
         **dict.fromkeys(("idle timeout", "keep alive timeout", "max connection idle"), "keep_alive"),
         "max connection duration": "max_connection_age",
         "keepalive requests": "max_requests_per_connection",
@@ -239,6 +248,11 @@ class ServiceForm(Form):
     start: Annotated[Start | None, *settings_field(Start)] = declare(
         "how an instance starts after a crash, or as a spare", "{boot: 5s}", left_out="at once, warm"
     )
+    stop: Annotated[Stop | None, *settings_field(Stop)] = declare(
+        "how an instance ends that is told to stop", "{pre_stop: 5s, grace: 30s}", left_out="with its `drain`"
+    )
+    liveness_probe: ProbeField = declare("restarts an instance that does not answer", "{period: 10s, failures: 3}")
+    startup_probe: ProbeField = declare("holds other probes back until a new instance answers", "{failures: 30}")
     limit: Annotated[tuple[Use, ...], *uses_field(LIMITS, "limit")] = declare(
         "which requests an instance accepts, and which waiting request it serves next", "codel", ()
     )
@@ -277,16 +291,25 @@ class ServiceForm(Form):
 
     @property
     def running(self) -> int:
-        """How many instances run at first."""
-        return self.instances if "instances" in self.given else self.bounds[0]
+        """How many instances run at first: at least one."""
+        return self.instances if "instances" in self.given else max(self.bounds[0], 1)
 
     @property
     def is_elastic(self) -> bool:
         """May the number of its instances change?"""
         return self.bounds[0] < self.bounds[1]
 
+    @property
+    def probes(self) -> dict[str, ContainerProbe]:
+        """Those that it has, by their kind."""
+        both = {"liveness": self.liveness_probe, "startup": self.startup_probe}
+        return {kind: probe for kind, probe in both.items() if probe is not None}
+
     def problems(self) -> Iterator[Mistake]:
         yield from self._wrong_bounds()
+        for kind, probe in self.probes.items():
+            if probe.endpoint and probe.endpoint not in (names := self.endpoints or ["main"]):
+                yield Mistake((f"{kind}_probe", "endpoint"), unknown("endpoint", probe.endpoint, names))
         inline = [key for key in INLINE if key in self.given]
         ways = [key for key in ("endpoints", "steps") if key in self.given] + ([listed(inline)] if inline else [])
         if not ways:

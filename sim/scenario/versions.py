@@ -100,7 +100,7 @@ class Versions:
 
     def _rolled(self, old: Service, placement: Placement, endpoints: Resolve) -> Service:
         rollout, form = self._new[old.name]
-        for key in ("start", "drain"):
+        for key in ("start", "drain", "stop", "startup_probe"):
             if key in self._form.services[old.name].given:
                 self._findings.weigh(self._form, ("services", old.name, key), True, "")
         roles = self._roles(rollout)
@@ -113,6 +113,7 @@ class Versions:
             form.memory,
         )
         new = Service(old.name, *what, form.drain or 0.0, limits=old.limits, spare=seats, slowdown=form.slowdown)
+        new = replace(new, stop=form.stop, probes=form.probes)
         self._check(rollout, old, new, placement)
         all_stop = len(old.instances)
         return replace(old, spare=old.spare + seats, stoppable=all_stop, version=new, canaries=roles["canary"])
@@ -158,4 +159,4 @@ def _steps_of(handler: Any) -> Any:
 
 def _behaviour(service: Service, instance: Instance) -> str:
     what = service.endpoints, service.concurrency, service.start, service.memory, service.drain_s, service.slowdown
-    return repr((*what, instance.cores, instance.cgroup, instance.scheduler))
+    return repr((*what, service.stop, service.probes, instance.cores, instance.cgroup, instance.scheduler))

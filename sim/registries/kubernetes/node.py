@@ -17,6 +17,8 @@ from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.registries.kubernetes import Kubernetes
 from sim.registries.kubernetes.api import API, RELIST_FIRST_S, Watch
+from sim.registries.kubernetes.kubelets import KUBELETS
+from sim.registries.kubernetes.probes import Container
 from sim.registries.kubernetes.store import Delete, Endpoints, Renew, Report
 from sim.registries.probing import Verdict
 
@@ -74,6 +76,8 @@ class Kubelet(Caller):
 
     def started(self) -> None:
         settings = self.settings
+        self._containers: Mapping[str, Container] = self.cluster.components.get(KUBELETS, {})
+        """Of pods with other probes. Those with a startup probe are asked only once it has passed, and then at once."""
         self._beats: dict[str, Timer] = {}
         self.readiness: dict[str, Verdict] = {}
         """Of pods that were not told to end."""
@@ -81,6 +85,8 @@ class Kubelet(Caller):
             if not self.is_old or self.cluster.is_up(pod):  # a spare process will tell when it begins
                 self.readiness[pod] = self._verdict(self.is_old)
             self._probe_from(pod, settings.period_s * self.uniform())
+            if pod in self._containers:
+                self._containers[pod].on_started = partial(self._probe, pod)
         phase = self.uniform() if self.is_old else 0.0
         self.every(settings.lease_s, lambda: self._call(Renew(self.node)), settings.lease_s * phase)
         self.every(settings.status_sync_s, self._sync, settings.status_sync_s * self.uniform())
@@ -112,7 +118,7 @@ class Kubelet(Caller):
 
     def _probe(self, pod: str) -> None:
         verdict = self.readiness.get(pod)
-        if verdict is None:
+        if verdict is None or (pod in self._containers and not self._containers[pod].has_started):
             return
 
         def ended(outcome: str, taken_s: float) -> None:
@@ -165,6 +171,8 @@ class Kubelet(Caller):
 class Pod(Daemon):
     """The process of an instance, as its node sees it. A pod is deleted at an API server, which the kubelet there
     learns: here the kubelet is told first, and tells the API server at once, while the process goes on to its end."""
+
+    is_of_pod = True
 
     def __init__(self, cluster: Cluster, host: str, kubelet: Kubelet) -> None:
         super().__init__(cluster, host, POD)
