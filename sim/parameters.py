@@ -50,6 +50,7 @@ Structured = Literal[
     "list[quantity]",
     "list[ratio]",
     "list[record]",
+    "list[settings]",
     "buckets",
 ]
 Kind = Literal[Measured, Plain, Structured]
@@ -63,8 +64,9 @@ has, as its bit. `unit`: the size of the unit that a file's numbers are in, in b
 probed. `budget`: how many retries a client may make. `backoff`: the wait before each. `delay`: a duration, or a
 percentile of recent ones such as p98, which is read as -0.98.
 `claims`: what the metrics of a service have to be. `pods`: a whole number of a service's instances, or a float,
-the share of them. `settings`: a mapping for the class `of`; `named`: such a mapping for each name. `list[record]`: a
-list of mappings whose keys are the parameter's `item`. `buckets`: (bound, number of values up to it), rising."""
+the share of them. `settings`: a mapping for the class `of`; `named`: such a mapping for each name; `list[settings]`:
+several. `list[record]`: a list of mappings whose keys are the parameter's `item`.
+`buckets`: (bound, number of values up to it), rising."""
 
 _NOUN = {
     "quantity": "a number",

@@ -13,6 +13,7 @@ from sim.filters import FILTERS
 from sim.model import Model, Tcp
 from sim.names import Endpoint
 from sim.numbers import declared_time
+from sim.scaling import Autoscaling
 from sim.steps.step import EndpointName, calls_in
 from sim.traffic import Renewal
 from sim.words import listed
@@ -162,6 +163,8 @@ def limits(
     return (
         "Queueing, timeouts, full queues and crashes, and the retries that they cause, are not counted.",
         *_spare(model),
+        *_probes(model),
+        *_buckets(model),
         *_slowdowns(model),
         *_quotas(model),
         *_failing(handlers),
@@ -180,6 +183,10 @@ def limits(
 def _spare(model: Model) -> Iterator[str]:
     if names := [i.name for of in model.services for i in of.instances[len(of.instances) - of.stoppable :]]:
         yield f"All instances are counted that an autoscaler may start: {words.several(names)}."
+    if names := [
+        of.service for of in model.components if isinstance(of, Autoscaling) and of.scaler.params.get("min") == 0
+    ]:
+        yield f"The wait for a first instance is not counted: {words.several(names)} may have none."
     if names := [service.name for service in model.services if service.version is not None]:
         yield f"Load and limits are those of the old version of {words.several(names)}."
 
@@ -192,6 +199,27 @@ def _quotas(model: Model) -> Iterator[str]:
     for (limit, period_s), names in alike.items():
         quota = f"{declared_time(limit * period_s)} of CPU time in a period of {declared_time(period_s)}"
         yield f"Throttling is not counted: after {quota}, an instance of {words.several(names)} waits for the next."
+
+
+def _probes(model: Model) -> Iterator[str]:
+    if names := [service.name for service in model.services if "liveness" in service.probes]:
+        yield f"Restarts by liveness probes are not counted: {words.several(names)} may lose instances when it is slow."
+    for service in model.services:
+        for runs, whose in ((service, service.name), (service.version, f"The new version of {service.name}")):
+            if runs is not None and runs.probes and runs.start is not None and runs.start.boot is not None:
+                kind = "startup" if "startup" in runs.probes else "liveness"
+                probe, boot_s = runs.probes[kind], runs.start.boot.mean()
+                least_s = probe.initial_delay_s + (probe.failures - 1) * probe.period_s
+                if boot_s > least_s:
+                    yield (
+                        f"{whose} boots for {declared_time(boot_s)}, but its {kind} probe gives up after "
+                        f"{declared_time(least_s)} to {declared_time(least_s + probe.period_s)}: it may never start."
+                    )
+
+
+def _buckets(model: Model) -> Iterator[str]:
+    if names := [of.name for of in model.services if any(limit.name == "limit_req" for limit in of.limits)]:
+        yield f"What limit_req refuses at {words.several(names)} is not counted."
 
 
 def _slowdowns(model: Model) -> Iterator[str]:

@@ -241,7 +241,8 @@ def _workers(results: Results, variant: str) -> Iterator[ChannelWorkers]:
             )
             working, busy, waiting = (sum(mean_use(runs, "workers", names, use).values()) for use in uses)
             total = count * running_instances(runs, service)
-            yield ChannelWorkers(f"{service.name}.{kind}", total, working / total, (busy - working) / total, waiting)
+            shares = (working / total, (busy - working) / total) if total else (0.0, 0.0)
+            yield ChannelWorkers(f"{service.name}.{kind}", total, *shares, waiting)
 
 
 def _busiest(runs: Sequence[Run], services: Sequence[ServiceOutline], most: int) -> Sequence[ServiceOutline]:
@@ -268,13 +269,13 @@ def _service(results: Results, runs: Sequence[Run], service: ServiceOutline) -> 
     estimates = scope_estimates(runs, "service", service.name, caveat=results.caveat)
     busy = None
     if service.workers is not None:
-        busy = sum(mean_use(runs, "instance", names, workers_busy(service.workers)).values()) / running
+        busy = sum(mean_use(runs, "instance", names, workers_busy(service.workers)).values()) / (running or 1.0)
     return Service(
         service.name,
         running,
         estimates["throughput_per_s"].value,
         estimates["latency_p99_ok_s"],
-        sum(cores.values()) / running if cores else math.nan,
+        sum(cores.values()) / (running or 1.0) if cores else math.nan,
         busy,
         sum(waiting.values()),
     )

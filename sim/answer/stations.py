@@ -177,6 +177,8 @@ def _services(results: Results, variant: str) -> Iterator[Station]:
 def _changing(runs: Sequence[Run], service: ServiceOutline, rate: float, in_calls: bool) -> Iterator[Station]:
     """Of a service whose instances start and stop: what they used, as a share of what those that ran have."""
     names, running = service.all_instances, min(running_instances(runs, service), service.reached)
+    if not running:
+        return
     uses = {"CPU": mean_use(runs, "instance", names)}
     if service.workers is not None:
         uses["workers"] = mean_use(runs, "instance", names, workers_busy(service.workers))
@@ -264,6 +266,8 @@ def _pools(results: Results, variant: str) -> Iterator[Station]:
         running = most = float(pool.clients)
         if pool.scopes == "call" and (client := changing.get(pool.client)):
             running, most = running_instances(runs, client), most - len(client.new)
+        if not running:
+            continue
         busy = float(np.mean([pool.used(run, running) for run in runs]))
         in_calls = math.isnan(rate := _answered_per_s(runs))
         rate = sum(per_s for run in runs for _, per_s in pool.calls(run)) / len(runs) if in_calls else rate

@@ -8,7 +8,7 @@ that is dead or stands still has no metrics at all.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from sim.compiled.draws import draw, stream_key
 from sim.engine.clock import Environment, Process
@@ -26,6 +26,10 @@ class Load:
     present: int
     """Requests in work or waiting."""
     waiting: int
+    requests_per_s: float = 0.0
+    """That reached it since the answer before."""
+    workers: float = 0.0
+    """The share of its workers that held a request when it answered; 0 without a pool of them."""
 
 
 class Monitor:
@@ -37,6 +41,8 @@ class Monitor:
         self._requested = {of.name: of.cgroup.requested for of in everyone if of.cgroup is not None}
         self._counters: dict[str, float] = {}
         """Core-seconds, of those that answered."""
+        self._arrived: dict[str, int] = {}
+        """Requests, likewise."""
         self._last: dict[str, Load] = {}
         self._asked_s = env.now
         self._ask()
@@ -47,7 +53,7 @@ class Monitor:
     def loads(self) -> dict[str, Load]:
         """Of each instance that had metrics."""
         age_s = self._env.now - self._asked_s
-        return {name: Load(age_s, of.busy, of.present, of.waiting) for name, of in self._last.items()}
+        return {name: replace(of, age_s=age_s) for name, of in self._last.items()}
 
     def _run(self) -> Process:
         yield self._env.timeout(METRICS_EVERY_S * self._phase)
@@ -65,6 +71,19 @@ class Monitor:
                 of = tables.state["instance"][tables.instance_row[name]]
                 counter = float(of["busy_area"] + of["share"] * (now_s - of["settled"]))
                 self._counters[name] = counter
+                earlier, self._arrived[name] = self._arrived.get(name, 0), _arrived(self._env, name)
                 if name in before:
                     busy = (counter - before[name]) / since_s / self._requested.get(name, float(of["own_cores"]))
-                    self._last[name] = Load(0.0, busy, int(of["in_system"]), int(of["queue_length"]))
+                    rate_per_s = (self._arrived[name] - earlier) / since_s
+                    workers = float(of["busy_workers"] / of["workers"]) if of["workers"] > 0 else 0.0
+                    self._last[name] = Load(
+                        0.0, busy, int(of["in_system"]), int(of["queue_length"]), rate_per_s, workers
+                    )
+
+
+def _arrived(env: Environment, name: str) -> int:
+    """How many requests have reached an instance so far."""
+    state = env.tables.state
+    of = state["instance"][env.tables.instance_row[name]]
+    first, count = int(of["stats"]), len(env.tables.model.services[int(of["service"])].endpoints)
+    return int(state["stat"]["offered"][first : first + count, 0].sum())

@@ -122,9 +122,9 @@ def can_read(parameters: Mapping[str, Parameter], given: Mapping[str, Any]) -> b
 
 def example(rule: Parameter) -> str:
     """A valid value, as one writes it: the default, if there is one."""
-    if rule.of is not None:
+    if rule.of is not None and not rule.example:
         of = mapping_example(rule.of.parameters)
-        return f"{{mine: {of}}}" if rule.kind == "named" else of
+        return f"{{mine: {of}}}" if rule.kind == "named" else f"[{of}]" if rule.is_list else of
     if rule.example or (rule.default is not None and not rule.is_list):
         return rule.example or written_default(rule)
     sample = mapping_example(rule.item) if rule.item else READERS[rule.item_kind].example

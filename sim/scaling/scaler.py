@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from sim.compiled.draws import draw, stream_key
 from sim.errors import PluginError
 from sim.kernel.hooked import Hooked, enter
-from sim.model import Component, Use
+from sim.model import Component, Service, Use
 
 if TYPE_CHECKING:
     from sim.engine.clock import Process
@@ -34,7 +34,12 @@ class Scaler(Hooked):
         self.cluster, self.service = cluster, service
         vars(self).update(params)
         cluster.load(service)
-        cluster.env.process(self._run())
+        self.repeat(self.look, self.every_s, "autoscaler")
+
+    @classmethod
+    def objection(cls, params: Mapping[str, Any], service: Service) -> str:
+        """Why it cannot scale this service, and what to write; empty if it can."""
+        return ""
 
     def look(self) -> None:
         """Look at the service, and scale it."""
@@ -51,6 +56,21 @@ class Scaler(Hooked):
         update = self.cluster.spares.updates.get(self.service)
         return len(self.names) if update is None else update.pods
 
+    @property
+    def queues(self) -> list[tuple[str, str]]:
+        """The broker and the name of each queue that the service consumes."""
+        service = next(of for of in self.cluster.env.tables.model.services if of.name == self.service)
+        return [(one.broker, one.queue) for one in service.consumes]
+
+    @property
+    def messages(self) -> int | None:
+        """How many are in these queues now, with those that consumers have; None while a broker does not answer."""
+        cluster, tables = self.cluster, self.cluster.env.tables
+        if not all(cluster.hosts.find(cluster.instances_of(broker)[0]).is_running for broker, _ in self.queues):
+            return None
+        rows = [tables.queue_row[f"{broker}.{queue}"] for broker, queue in self.queues]
+        return int(tables.state["instance"]["in_system"][rows].sum())
+
     def scale_to(self, count: int) -> None:
         """Let so many instances run, or as near to that as there are spare ones. The last of them stop first."""
         if self.service in self.cluster.spares.updates:
@@ -65,13 +85,17 @@ class Scaler(Hooked):
     def _spares(self, *, on: bool) -> list[str]:
         return self.cluster.spares.of(self.service, on=on)
 
-    def _run(self) -> Process:
+    def repeat(self, act: Callable[[], None], every_s: float, name: str) -> None:
+        """Do something every so often, from a time on that is drawn from the stream of this name."""
+        self.cluster.env.process(self._run(act, every_s, name))
+
+    def _run(self, act: Callable[[], None], every_s: float, name: str) -> Process:
         tables = self.cluster.env.tables
-        key = stream_key(tables.model.run.seed, tables.replication, f"autoscaler:{self.service}")
-        yield self.cluster.env.timeout(self.every_s * draw(key, 0))
+        key = stream_key(tables.model.run.seed, tables.replication, f"{name}:{self.service}")
+        yield self.cluster.env.timeout(every_s * draw(key, 0))
         while True:
-            self.look()
-            yield self.cluster.env.timeout(self.every_s)
+            act()
+            yield self.cluster.env.timeout(every_s)
 
 
 def register(kind: type[Scaler]) -> type[Scaler]:

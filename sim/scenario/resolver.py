@@ -9,7 +9,7 @@ from sim.forms import MistakeError, MistakesError, shares
 from sim.kernel.codes import LOOP_DEPTH
 from sim.limits import bounded
 from sim.model import Accepting, Endpoint, Instance, Model, Service, Source, Target
-from sim.scaling import Autoscaling
+from sim.scaling import SCALERS, Autoscaling
 from sim.scenario.calls import Callees, CallerScope, Policies, shared_caches
 from sim.scenario.channels import programs_of, report_deadlock
 from sim.scenario.cycles import certain_cycles
@@ -24,6 +24,7 @@ from sim.scenario.placement import Placement
 from sim.scenario.plan import check_steady, check_users, run_plan
 from sim.scenario.queues import connect, consumptions
 from sim.scenario.registries import (
+    add_kubelets,
     answering,
     brokers_of,
     caches_of,
@@ -70,11 +71,13 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     )
     _check_names(form, findings)
     _check_labels(form, findings)
+    _check_scalers(form, services, findings)
     _check_nesting(form, services, findings)
     _check_cycles(form, services, findings)
     load = form.run.load
     sources = tuple(_source(name, f, load, callees, policies, sites, findings) for name, f in form.traffic.items())
     added = registries(form, placement, services, sources, findings)
+    add_kubelets(form, placement, services, added, findings)
     everything = (*services, *connect(form, services, added.services, findings))
     elected = elections(form, services, findings)
     checks = health_checks(form, services, sources, policies, findings)
@@ -128,6 +131,8 @@ def _service(name: str, scope: CallerScope, instances: tuple[Instance, ...], ses
         consumes=consumptions(name, form, scope.callees, scope.findings),
         stoppable=form.running - form.bounds[0],
         slowdown=form.slowdown,
+        stop=form.stop,
+        probes=form.probes,
         buffers={channel: of.buffer for channel, of in form.channels.items() if scope.channels.has_workers(channel)},
         workers=scope.channels.workers(parts),
         accepting=Accepting(*(getattr(form, key) for key in OF_CONNECTIONS)),
@@ -155,6 +160,13 @@ def _autoscaling(form: ScenarioForm) -> Iterator[Autoscaling]:
     for name, service in form.services.items():
         if service.autoscale is not None and service.is_elastic:
             yield Autoscaling(f"autoscaler of {name}", name, service.autoscale)
+
+
+def _check_scalers(form: ScenarioForm, services: Iterable[Service], findings: Findings) -> None:
+    for service in services:
+        use = form.services[service.name].autoscale
+        if use is not None and (text := SCALERS[use.name].objection(use.params, service)):
+            findings.add(form, ("services", service.name, "autoscale"), text)
 
 
 def _check_names(form: ScenarioForm, findings: Findings) -> None:

@@ -689,6 +689,12 @@ LAWS: dict[str, tuple[tuple[dict[str, str], dict[str, str]], ...]] = {
 ARRIVALS: dict[str, tuple[tuple[dict[str, str], dict[str, str]], ...]] = {
     "poisson": (({"rate": "50/s"}, {"rate": "60/s"}),),
     "constant": (({"rate": "50/s"}, {"rate": "60/s"}),),
+    "every": (
+        (
+            {"period": "500ms", "requests": "5", "within": "100ms", "at": "0s"},
+            {"period": "400ms", "requests": "6", "within": "200ms", "at": "100ms"},
+        ),
+    ),
     "renewal": (({"gap": "exponential(20ms)"}, {"gap": "20ms"}),),
     "mmpp": (
         (
@@ -933,6 +939,12 @@ LIMITS: dict[str, dict[str, tuple[str, str]]] = {
 LIMITS_IN_FULL = {
     "fixed": (({"concurrent": "2", "queue": "1"}, {"concurrent": "3", "queue": "4"}),),
     "token_bucket": (({"rate": "90/s", "burst": "2"}, {"rate": "80/s", "burst": "9"}),),
+    "limit_req": (
+        (
+            {"rate": "90/s", "burst": "4", "at_once": "1", "per": "client"},
+            {"rate": "80/s", "burst": "9", "at_once": "all", "per": "key"},
+        ),
+    ),
     "leaky_bucket": (
         ({"rate": "90/s", "burst": "4", "at_once": "1"}, {"rate": "80/s", "burst": "9", "at_once": "all"}),
     ),

@@ -27,6 +27,7 @@ from sim.forms.policy import RETRY
 from sim.forms.scalar import written
 from sim.parameters import Parameter, Settings
 from sim.rollouts import STRATEGIES
+from sim.scaling import SCALERS
 
 PAGE = Path(__file__).parents[2] / "docs" / "language.md"
 TABLE = re.compile(r"^\|.*<!-- keys: (.*?) -->.*\n(?:\|.*\n)+", re.MULTILINE)
@@ -122,7 +123,7 @@ def _declared(name: str) -> dict[str, Key]:
         return {key: Key(rule.meaning, _default(rule, key == "attempts")) for key, rule in RETRY.items()}
     if "/" in name:
         place, _, short = name.partition("/")
-        kinds: Mapping[str, Any] = {**FILTERS, "by": STRATEGIES}[place]
+        kinds: Mapping[str, Any] = {**FILTERS, "by": STRATEGIES, "scaler": SCALERS}[place]
         kind = next(of for full, of in kinds.items() if full.partition("@")[0] == short)
         return {
             key: Key(rule.meaning, "none" if key in kind.one_of else _default(rule, rule.default is None))

@@ -37,6 +37,7 @@ from sim.scenario.judge import RemainderForm
 from sim.scenario.resolved import plain
 from sim.scenario.topologies import GeneratedForm
 from tests.language import inert_cases as cases
+from tests.language import inert_pods as pods
 from tests.language.inert_cases import PLAIN, Case, case
 from tests.language.inert_channels import CHANNELS
 from tests.language.inert_guards import BREAKERS, EJECTING, EJECTIONS
@@ -46,7 +47,7 @@ from tests.language.inert_transport import TRANSPORT
 
 Ways = Mapping[str, Sequence[str]]
 """How something may be written, by parameter."""
-FORM_CASES = cases.FORM_CASES | NETWORK | TRANSPORT | CHANNELS
+FORM_CASES = cases.FORM_CASES | NETWORK | TRANSPORT | CHANNELS | pods.PODS
 OWN_SYSTEMS: dict[str, Case] = {}
 """Of registries and stores, whose runs take long."""
 for file in sorted(Path(__file__).parent.glob("inert_registry_*.py")):
@@ -144,6 +145,8 @@ PARAMETERS: tuple[tuple[Mapping[str, Any], Case, Ways], ...] = (
     (balancing.POLICIES, case(cases.CALLING, f"{CALL}.balance", also=RETURNS), alone(cases.SLOW_STARTS)),
     (LIMITS, case(cases.CROWDED, "services.api.limit"), LIMITED),
     (SCALERS, case(PLAIN, "services.api.autoscale", also=SCALED), in_full(cases.SCALERS)),
+    (SCALERS, case(pods.CALLED, "services.api.autoscale"), in_full(pods.OF_CALLS)),
+    (SCALERS, case(pods.SCALED, "services.api.autoscale"), in_full(pods.OF_QUEUES)),
     (STRATEGIES, case(cases.RELEASED, "rollouts.x.by"), alone(cases.STRATEGIES)),
     (FILTERS["hedge"], case(cases.SYSTEM, "services.api.steps.1.hedge"), cases.HEDGES),
     (FILTERS["budget"], case(cases.RETRYING, f"{CALL}.retry.budget"), inside(cases.BUDGETS)),

@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from sim.scaling.kubernetes import HorizontalPodAutoscaler, right_count
+from sim.scaling.behavior import Behavior, ScalingPolicy, ScalingRules
+from sim.scaling.kubernetes import USUAL_BAND, HorizontalPodAutoscaler, count_by_pods, count_by_total, right_count
 from tests.reference.kernel_mutants import Mutant, planted
 
 
@@ -61,10 +62,13 @@ class Pods:
         ages_s = [self.env.now - at_s - self.boot_s for at_s in self.born.values()]
         busy = self.use(self.env.now, sum(age_s >= 0.0 for age_s in ages_s))
         seen = [name for name, age_s in zip(self.born, ages_s, strict=True) if age_s >= 30.0]
-        return {name: SimpleNamespace(busy=busy, age_s=0.0) for name in seen[self.silent :]}
+        return {name: SimpleNamespace(busy=busy, workers=1.0 - busy, age_s=0.0) for name in seen[self.silent :]}
 
 
 class Scaler(HorizontalPodAutoscaler):
+    queues = property(lambda _: [("broker", "jobs")])
+    messages = property(lambda _: None)
+
     @property
     def names(self) -> list[str]:
         return list(self.cluster.born)
@@ -86,10 +90,11 @@ def story(
     silent: int = 0,
     most: int = 50,
     cpu: float = 0.5,
+    **more: Any,
 ) -> list[int]:
     """How many instances run after each look, one every 15 s. `use` says how busy each is, at a time, of so many."""
     pods: Any = Pods(use, first, boot_s, silent)
-    scaler = Scaler(pods, "api", {"min": 2, "max": most, "cpu": cpu})
+    scaler = Scaler(pods, "api", {"min": 2, "max": most, "cpu": cpu, **more})
     counts = []
     for look in range(looks):
         pods.env.now = 15.0 * look
@@ -139,7 +144,48 @@ def check_the_night() -> None:
     assert story(lambda *_: 0.0, 22, silent=4) == [4] * 22
 
 
+def check_the_policies() -> None:
+    """The example of Kubernetes' documentation: 4 pods or 10 % a minute, whichever is more. Of 80, first 8 go, then 8
+    of 72, and below 40 pods 4 at a time. With `min` it is 4 from the start."""
+    policies = ScalingPolicy("pods", 4, 60.0), ScalingPolicy("percent", 10, 60.0)
+
+    def shrinking(select: str) -> list[int]:
+        behavior = Behavior(scale_down=ScalingRules(0.0, policies, select))
+        return story(lambda *_: 0.0, 36, first=80, most=80, behavior=behavior)
+
+    assert shrinking("max") == [count for count in (72, 64, 57, 51, 45, 40, 36, 32, 28) for _ in range(4)]
+    assert shrinking("min")[:8] == [76] * 4 + [72] * 4
+    assert shrinking("disabled") == [80] * 36
+
+
+def check_windows_and_tolerances() -> None:
+    """With a window of a minute it grows at the fourth look that calls for it. KEP-4951: 50 pods at 76 % of 75 %."""
+    assert story(work((0.0, 2.0), (30.0, 4.0)), 6, behavior=Behavior(ScalingRules(60.0))) == [4] * 5 + [8]
+    eager = Behavior(ScalingRules(tolerance=0.0))
+    for more, right in (({}, 50), ({"tolerance": 0.01}, 51), ({"behavior": eager}, 51)):
+        assert story(lambda *_: 0.76, 1, first=50, most=99, cpu=0.75, **more) == [right]
+
+
+def check_other_metrics() -> None:
+    """Pods without metrics count as 0 when it grows, and as at the target when it shrinks."""
+    assert count_by_pods(100.0, [250.0] * 3, 0, 3, USUAL_BAND) == 8
+    assert count_by_pods(100.0, [140.0] * 3, 1, 4, USUAL_BAND) == 4
+    assert count_by_pods(100.0, [10.0] * 6, 2, 8, USUAL_BAND) == 3
+    assert [count_by_total(30.0, total, 4, USUAL_BAND) for total in (0, 107, 131, 133, None)] == [0, 4, 4, 5, None]
+
+
+def check_several_metrics() -> None:
+    """The one that asks for most decides. While one is not known, it grows but does not shrink."""
+    assert story(lambda *_: 0.25, 1, workers=0.5) == [6]
+    assert story(lambda *_: 0.0, 22, queue=5.0) == [4] * 22
+    assert story(lambda *_: 1.0, 1, queue=5.0) == [8]
+
+
 CHECKS = (
+    check_the_policies,
+    check_windows_and_tolerances,
+    check_other_metrics,
+    check_several_metrics,
     check_the_count,
     check_the_missing,
     check_the_unready,
@@ -165,23 +211,29 @@ def test_the_autoscaler_follows_its_source(check: Callable[[], None]) -> None:
     "function, right, wrong",
     [
         ("_ratio", "floor(", "float("),
-        ("right_count", "<= ratio <= 1.0 + TOLERANCE", "<= ratio <= 1.0"),
-        ("right_count", "ceil(", "round("),
-        ("right_count", " or (ratio > 1.0) != grows", ""),
+        ("_count", "<= ratio <= band[1]", "<= ratio <= 1.0"),
+        ("_count", "ceil(", "round("),
+        ("_count", " or (ratio > 1.0) != grows", ""),
         ("right_count", "0.0 if grows else 1.0", "0.0"),
         ("right_count", "unready if grows else 0", "unready"),
         ("right_count", "unready if grows else 0", "0"),
-        ("HorizontalPodAutoscaler.look", "running + 4", "running + 1"),
-        ("HorizontalPodAutoscaler.look", "2 * running", "running"),
-        ("HorizontalPodAutoscaler.look", "self.max, ", ""),
-        ("HorizontalPodAutoscaler.look", "max(*self._wishes, self.min)", "max(wish, self.min)"),
-        ("HorizontalPodAutoscaler.look", "max(*self._wishes, self.min)", "max(0, self.min, *list(self._wishes)[1:])"),
-        ("HorizontalPodAutoscaler._wish", "missing=len(names) - len(used) - unready, ", ""),
+        ("ScalingPolicy.reach", "start + sign * self.value", "start + sign"),
+        ("ScalingPolicy.reach", "100 + sign * self.value", "100 + min(sign, 0) * self.value"),
+        ("HorizontalPodAutoscaler.look", "min(count, self.max)", "count"),
+        ("Pace.allowed", "min(*steps, most)", "min(steps[-1], most)"),
+        ("Pace.allowed", "now_s - window_s", "now_s - window_s + 15.0"),
+        ("HorizontalPodAutoscaler._wish", "missing=missing, ", ""),
+        ("HorizontalPodAutoscaler.look", "self._pace.changed(now_s, self.running - running)", "pass"),
+        ("HorizontalPodAutoscaler.look", " or (None in wishes and wish < running)", ""),
+        ("Pace.allowed", '== "max"', '!= "max"'),
+        ("count_by_pods", "target * missing", "0.0"),
+        ("count_by_total", "ceil(", "floor("),
         ("HorizontalPodAutoscaler.look", "wish is None", "not wish"),
         ("HorizontalPodAutoscaler._wish", "return None", "return 0"),
         ("HorizontalPodAutoscaler._wish", "at_s <= asked_s - METRICS_EVERY_S", "False"),
     ],
 )
 def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str) -> None:
-    with planted(Mutant("sim.scaling.kubernetes", function, right, wrong)), pytest.raises(AssertionError):
+    module = "behavior" if function.startswith(("Pace", "ScalingPolicy")) else "kubernetes"
+    with planted(Mutant(f"sim.scaling.{module}", function, right, wrong)), pytest.raises(AssertionError):
         check_all()

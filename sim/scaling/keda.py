@@ -1,0 +1,76 @@
+"""KEDA: starts the first consumer of a queue and stops the last one. A Horizontal Pod Autoscaler does the rest.
+
+Source: `RequestScale` in `pkg/scaling/executor/scale_scaledobjects.go` of KEDA 2.17, and its RabbitMQ scaler with
+`protocol: http`, which counts messages that consumers have too. At time 0 the queue has just been active.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from sim.distributions import Parameter
+from sim.scaling.kubernetes import HorizontalPodAutoscaler
+from sim.scaling.scaler import register
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+    from sim.model import Service
+
+_OF_HPA = HorizontalPodAutoscaler.parameters
+
+
+@register
+class Keda(HorizontalPodAutoscaler):
+    """Scales consumers by the length of their queues, down to none."""
+
+    name = "keda@2.17"
+    parameters = {
+        "min": replace(_OF_HPA["min"], default=0, at_least=0, also=("minReplicaCount",)),
+        "max": replace(_OF_HPA["max"], also=("maxReplicaCount",)),
+        "queue": Parameter(
+            "number", "messages for each instance", above=0, example="30", also=("queue length", "value")
+        ),
+        "activation": Parameter(
+            "integer", "so many messages start no instance", 0, at_least=0, also=("activation value",)
+        ),
+        "polling": Parameter(
+            "duration", "how often it looks for messages", 30.0, at_least=0.1, also=("polling interval",)
+        ),
+        "cooldown": Parameter(
+            "duration",
+            "from the last look that found some to the stop of all",
+            300.0,
+            at_least=0,
+            also=("cooldown period",),
+        ),
+        "behavior": _OF_HPA["behavior"],
+    }
+    activation: int
+    polling: float
+    cooldown: float
+
+    @classmethod
+    def objection(cls, params: Mapping[str, Any], service: Service) -> str:
+        return "" if service.consumes else f"{service.name} consumes no queue; add consume:, or write knative instead"
+
+    def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
+        super().__init__(cluster, service, params)
+        self._active_s = 0.0
+        self.repeat(self.poll, self.polling, "keda")
+
+    def poll(self) -> None:
+        messages, now_s = self.messages, self.cluster.env.now
+        if messages is None:
+            return
+        if messages > self.activation:
+            self._active_s = now_s
+            if not self.running:
+                self.scale_to(1)
+        elif not self.min and now_s > self._active_s + self.cooldown + 1e-6:
+            self.scale_to(0)
+
+    def look(self) -> None:
+        if self.running:
+            super().look()
