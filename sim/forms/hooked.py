@@ -192,8 +192,10 @@ def _bit_of(label: str, bits: Mapping[str, int]) -> int:
 
 
 def canonical(kinds: Mapping[str, type[Hooked]], name: str) -> str:
-    """The class with example values, as one writes it in full."""
+    """The class with example values, as one writes it in full; or with the parameters that it calls `shown`."""
     parameters = kinds[name].parameters if name in kinds else {}
     others = kinds[name].one_of[1:] if name in kinds else ()
     parameters = {key: rule for key, rule in parameters.items() if key not in others and rule.needs not in others}
+    if shown := getattr(kinds.get(name), "shown", ()):
+        parameters = {key: parameters[key] for key in shown}
     return f"{{{name}: {mapping_example(parameters)}}}" if parameters else name

@@ -26,6 +26,8 @@ class LimitReq(Limit):
             "who has a bucket: each `key` of the traffic, such as a user, or each calling instance and source",
             KEY,
             words={"key": KEY, "client": CLIENT},
+            example="key",
+            left_out="key",
             also=("key", "by"),
         ),
     }

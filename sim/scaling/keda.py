@@ -47,6 +47,7 @@ class Keda(HorizontalPodAutoscaler):
         ),
         "behavior": _OF_HPA["behavior"],
     }
+    shown = ("min", "max", "queue")
     activation: int
     polling: float
     cooldown: float

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from math import ceil, floor
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.distributions import Parameter
 from sim.machines import METRICS_EVERY_S, Threads
@@ -60,6 +60,7 @@ class HorizontalPodAutoscaler(Scaler):
             left_out="Kubernetes' defaults",
         ),
     }
+    shown: ClassVar[tuple[str, ...]] = ("min", "max", "cpu")
     min: int
     max: int
     cpu = requests = workers = queue = 0.0

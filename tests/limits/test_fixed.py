@@ -50,7 +50,7 @@ def test_an_event_loop_serves_so_many_requests_at_once() -> None:
 @pytest.mark.parametrize("limit", sorted(set(LIMITS) - {"fixed"}))
 def test_event_loops_may_have_every_limit(limit: str) -> None:
     """Those that decide about waiting requests stand beside `fixed`, which lets some wait."""
-    given = {"token_bucket": "{token_bucket: {rate: 90/s}}", "leaky_bucket": "{leaky_bucket: {rate: 90/s}}"}
+    given = {name: f"{{{name}: {{rate: 90/s}}}}" for name in ("token_bucket", "leaky_bucket", "limit_req")}
     if LIMITS[limit].__module__.startswith("sim."):
         both = f"[{{fixed: {{concurrent: 4, queue: 6}}}}, {given.get(limit, limit)}]"
         outcomes, _ = outcome_of(f"concurrency: event_loop, limit: {both}")

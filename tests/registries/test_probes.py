@@ -78,7 +78,7 @@ def ending(stop: str, io: str = "8s", *more: str) -> tuple[float, dict[str, int]
     arrivals = "traffic.users.arrivals={every: {period: 4s, at: 9s}}", "run.duration=18s", "run.drain=1min"
     run = run_of(STOPS, f"services.api={{io: {io}, stop: {stop}}}", *arrivals, *more)
     outcomes = {name: count for name, count in run.scope("source", "users").cohort.outcomes.items() if count}
-    return times(run, "down")[0], outcomes, [line.number for line in run.logged("killed")]
+    return min(times(run, "down"), default=np.inf), outcomes, [line.number for line in run.logged("killed")]
 
 
 def check_sigterm() -> None:

@@ -132,7 +132,7 @@ def test_probes_keep_no_instance_running() -> None:
     text = SERVED.format(
         autoscale="{knative: {max: 9}}", arrivals="every(50s)", io="10ms", duration="1min", timeout="9s"
     )
-    run = run_of(text, "registry={kubernetes: {servers: 1}}", "services.api.liveness_probe={}")
+    run = run_of(text, "registry={kubernetes: {servers: 1, period: 1s}}", "services.api.liveness_probe={}")
     assert 30.0 < times(run, "stopping")[0] <= 32.0
     assert run.scope("source", "users").cohort.outcomes["ok"] == 1
 
