@@ -30,8 +30,8 @@ def lost_writes() -> None:
 
 
 LOG, REPLICAS, WAL = "sim.kernel.log", "sim.kernel.replicas", "sim.stores.postgres.wal"
-ONE_ENTRY = """put(replica.writing, replica.last)
-    replica.writing.index = replica.stable.index + 1"""
+ONE_ENTRY = """S.replica[r].writing.index = S.replica[r].stable.index + 1
+    return"""
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "followers acknowledge before their flush": (
         Mutant(LOG, "turn", "if replica.leading:", "if True:"),
@@ -54,7 +54,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_what_an_old_leader_appended_and_nobody_has_is_gone,
     ),
     "each write has a flush of its own": (
-        Mutant(REPLICAS, "begin_flush", "put(replica.writing, replica.last)", ONE_ENTRY),
+        Mutant(REPLICAS, "begin_flush", "return", ONE_ENTRY),
         stories.test_what_comes_during_a_flush_is_flushed_together,
     ),
     "a leader flushes first, and sends then": (

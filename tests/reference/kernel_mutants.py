@@ -46,7 +46,7 @@ MUTANTS = {
     "fair shares are not given back": Mutant(
         "sim.kernel.processors", "fair_level", "level = left / hungry", "return left / hungry"
     ),
-    "paused processes compute on": Mutant("sim.kernel.pauses", "change_cap", "0.0 if is_paused(S, host) else ", ""),
+    "paused processes compute on": Mutant("sim.kernel.pauses", "change_cap", "is_paused(S, host)", "False"),
     "pauses do not stop handlers": Mutant(
         "sim.kernel.pauses",
         "waits",
@@ -82,7 +82,7 @@ MUTANTS = {
     ),
     "one hedge too many": Mutant("sim.filters.hedge", "Hedge.next_attempt", "sent >= ", "sent > ", hedges=True),
     "a failure does not hurry the next hedge": Mutant(
-        "sim.filters.hedge", "Hedge.next_attempt", " if outcome == UNDER_WAY else 0.0", "", hedges=True
+        "sim.filters.hedge", "Hedge.next_attempt", " if failure == UNDER_WAY else 0.0", "", hedges=True
     ),
     "other hedges run on": Mutant(
         "sim.kernel.calls", "end_attempt", "wait_s == filters.CANCEL_OTHERS)", "0)", hedges=True
@@ -91,7 +91,7 @@ MUTANTS = {
         "sim.kernel.calls", "plan_attempt", "call.generation += 1", "pass", hedges=True
     ),
     "an event loop takes the last": Mutant(
-        "sim.kernel.processors", "leave_processor", "following = instance.queue_head", "following = instance.queue_tail"
+        "sim.kernel.processors", "leave_processor", "else instance.queue_head", "else instance.queue_tail"
     ),
 }
 
