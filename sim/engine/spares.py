@@ -44,6 +44,7 @@ class Spares:
         """By service, the roll-out that starts and stops its instances now."""
         self._other = {instance.name for service in model.services for instance in service.new_instances}
         """Instances of a version that does not serve yet, or no more: no autoscaler touches them."""
+        self.canaries = {i.name for service in model.services for i in service.new_instances[: service.canaries]}
         self.hearers: list[Callable[[str, str, bool], None]] = []
         """Are told of each service's instances that are up, or about to end."""
 

@@ -44,7 +44,7 @@ class Knative(Scaler):
 
     name = "knative@1.18"
     also = ("kpa",)
-    every_s = 2.0
+    every_s, counts_canaries = 2.0, False
     parameters = {
         "min": Parameter("integer", "how many instances run at least", 0, at_least=0, also=("min scale",)),
         "max": Parameter("integer", "how many instances run at most", at_least=1, example="16", also=("max scale",)),
@@ -104,7 +104,8 @@ class Knative(Scaler):
     def _wake(self) -> None:
         """Without instances there are no samples: the window begins with the first request."""
         env = self.cluster.env
-        if self._row.held_area == self._before.held_s:
+        sent = env.tables.state["edge"]["started"][self._edges].sum()  # by clients that still know an instance
+        if self._row.held_area == self._before.held_s and sent == self._before.sent:
             env.call_later(WAKE_S, self._wake)
         else:
             self._is_asleep, self._wanted_s = False, env.now

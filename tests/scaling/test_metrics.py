@@ -128,6 +128,22 @@ def test_a_request_that_waits_for_the_first_instance_keeps_its_timeout() -> None
     assert len(times(run, "starting")) == 1
 
 
+def test_a_client_with_an_old_list_starts_an_instance_too() -> None:
+    arrivals = "{every: {period: 1h, at: 33s}}"
+    text = SERVED.format(autoscale="{knative: {max: 9}}", arrivals=arrivals, io="10ms", duration="40s", timeout="9s")
+    run = run_of(text, "registry=dns")
+    assert run.scope("source", "users").cohort.outcomes["refused"] == 1
+    assert 33.0 <= times(run, "starting")[0] <= 33.1
+
+
+def test_a_canary_does_not_take_the_place_of_the_last_instance() -> None:
+    autoscale = "{kubernetes: {max: 4, requests: 9/s, behavior: {scale_down: {window: 0s}}}}"
+    text = SERVED.format(autoscale=autoscale, arrivals="constant(1/s)", io="10ms", duration="1min", timeout="9s")
+    run = run_of(text, "rollouts.new={at: 1s, service: api, by: {flagger: {step: 10%, while: errors < 1%}}}")
+    assert times(run, "starting") == [1.0]
+    assert not times(run, "stopping")
+
+
 def test_probes_keep_no_instance_running() -> None:
     text = SERVED.format(
         autoscale="{knative: {max: 9}}", arrivals="every(50s)", io="10ms", duration="1min", timeout="9s"

@@ -8,6 +8,7 @@ from scipy import stats
 
 from sim.errors import DsimError
 from sim.traffic import Every
+from tests.reference.kernel_mutants import Mutant, planted
 from tests.traffic.arrivals import arrival_times
 from tests.traffic.cases import KEY
 
@@ -35,3 +36,9 @@ def test_load_changes_the_size_of_rounds(load: float) -> None:
 def test_rounds_do_not_overlap() -> None:
     with pytest.raises(DsimError, match="at most the period"):
         Every(1.0, within_s=2.0)
+
+
+def test_a_planted_mistake_is_noticed() -> None:
+    mutant = Mutant("sim.traffic.every", "Every.lower", "d=self.within_s", "d=0.8 * self.within_s")
+    with planted(mutant), pytest.raises(AssertionError):
+        test_each_job_is_late_by_a_uniform_time()
