@@ -13,7 +13,7 @@ look_at: >-
 run: {duration: 40min, warmup: 1min, replications: 8, window: 10s, seed: 7}
 services:
   gateway:
-    cores: {request: 100m, limit: 2}
+    cores: {request: 0.1, limit: 2}
     cpu: exponential(5ms)
     autoscale: {kubernetes: {min: 3, max: 12, cpu: 50%}}
     start: {boot: 5s}

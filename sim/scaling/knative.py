@@ -44,7 +44,7 @@ class Knative(Scaler):
 
     name = "knative@1.18"
     also = ("kpa",)
-    every_s, counts_canaries = 2.0, False
+    every_s = 2.0
     parameters = {
         "min": Parameter("integer", "how many instances run at least", 0, at_least=0, also=("min scale",)),
         "max": Parameter("integer", "how many instances run at most", at_least=1, example="16", also=("max scale",)),

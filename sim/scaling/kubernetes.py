@@ -78,7 +78,6 @@ class HorizontalPodAutoscaler(Scaler):
         super().__init__(cluster, service, params)
         if not any(getattr(self, name) for name in TARGETS):
             self.cpu = USUAL_CPU
-        self.counts_canaries = not (self.requests or self.workers or self.queue) and self.behavior == Behavior()
         self._pace, self._is_first = Pace(self.behavior), True
         down, up = (of.tolerance for of in (self.behavior.scale_down, self.behavior.scale_up))
         self._band = 1.0 - (self.tolerance if down is None else down), 1.0 + (self.tolerance if up is None else up)

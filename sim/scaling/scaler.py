@@ -29,8 +29,6 @@ class Scaler(Hooked):
 
     noun = "scaler"
     every_s: float = 15.0
-    counts_canaries = True
-    """Are canaries among its instances? Then it may stop others in their place."""
 
     def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
         self.cluster, self.service = cluster, service
@@ -48,10 +46,8 @@ class Scaler(Hooked):
 
     @property
     def names(self) -> list[str]:
-        """Instances that run, or are about to. One that was told to stop is not among them."""
-        names = self.cluster.instances_of(self.service)
-        if not self.counts_canaries:
-            names = [name for name in names if name not in self.cluster.spares.canaries]
+        """Instances that run, or are about to. Canaries, and those that were told to stop, are not among them."""
+        names = [name for name in self.cluster.instances_of(self.service) if name not in self.cluster.spares.canaries]
         return [name for name in names if self.cluster.hosts.find(name).is_wanted]
 
     @property

@@ -14,7 +14,7 @@ import yaml
 
 NOT_YAML = (yaml.YAMLError, ValueError, ArithmeticError)
 """What the parser raises; the last two for escapes of impossible characters."""
-_DIFFERENT = re.compile("[\t\r\x85\u2028\u2029\ufeff&*!]|[\"']:\\S|^(?:%|---|\\.\\.\\.)", re.MULTILINE)
+_DIFFERENT = re.compile("[|>][-+0-9]*#|[\t\r\x85\u2028\u2029\ufeff&*!]|[\"']:\\S|^(?:%|---|\\.\\.\\.)", re.MULTILINE)
 """Tabs, other ends of lines, anchors, aliases, tags, `"a":1`, directives and ends of documents."""
 _QUICK: Any = getattr(yaml, "CBaseLoader", None)
 _ANCHOR = re.compile(r"[^\s\0,\[\]{}]+")
