@@ -70,6 +70,29 @@ class Load:
     """When each one arrived."""
 
 
+@dataclass(frozen=True)
+class Server:
+    """How one replica serves requests, as its command line and variables say. None where they do not say."""
+
+    language: str = ""
+    """As OpenTelemetry's `telemetry.sdk.language` names it: `python`, `ruby`, `nodejs`, `php`, `java`, `go`."""
+    processes: Fact | None = None
+    """Worker processes of one replica."""
+    threads: Fact | None = None
+    """Requests that one process serves at once."""
+    is_event_loop: bool = False
+    """Each process runs an event loop, as Node.js, uvicorn and gevent do."""
+
+
+@dataclass(frozen=True)
+class Host:
+    """Cores that several parts may share: a machine, or the `cpuset` of containers."""
+
+    name: str
+    why: str
+    cores: int | None = None
+
+
 @dataclass
 class Part:
     """Something that runs, under its name in the source. `origin` is as `Deployment cart, app.yaml:3`."""
@@ -101,6 +124,8 @@ class Part:
     """Those of them that came from users, where callers are told apart."""
     cpu_s: Fact | None = None
     """Core-seconds for each request."""
+    server: Server = Server()
+    host: Host | None = None
 
 
 @dataclass
@@ -130,5 +155,9 @@ class Known:
     """Other values of the scenario, by their paths: `("registry",)`, `("nodes", "zoned")`."""
     busy_cores: dict[str, Fact] = field(default_factory=dict)
     """Core-seconds a second, by the names of workloads, which need not be parts."""
+    cpu_series: dict[str, tuple[np.ndarray, np.ndarray]] = field(default_factory=dict)
+    """The same over time: times in seconds since 1970, and the busy cores between each two of them."""
+    machine_cores: Fact | None = None
+    """The number of cores, where the metrics describe exactly one machine."""
     warnings: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
