@@ -35,7 +35,7 @@ LAYERS = (
     ("sim.analysis",),
     ("sim.notes",),
     ("sim.experiment",),
-    ("sim.answer", "sim.manifests", "sim.monitoring", "sim.telemetry"),
+    ("sim.answer", "sim.loadtests", "sim.manifests", "sim.monitoring", "sim.telemetry"),
     ("sim.fitting", "sim.linting"),
     ("sim.report",),
     ("sim.page",),

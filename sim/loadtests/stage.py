@@ -1,0 +1,60 @@
+"""One stage of a load test: a steady load, and what was measured under it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True, kw_only=True)
+class Stage:
+    """A period of steady load. It is open (`rate_per_s`) or closed (`users`), never both.
+
+    A figure that the tester did not report is None. Times are in seconds, and shares are from 0 to 1.
+    """
+
+    source: str
+    """Where the stage comes from, for messages, such as `k6.json (k6), 0 to 60 s`."""
+    duration_s: float | None = None
+    rate_per_s: float | None = None
+    """The offered rate of an open stage, in user requests a second."""
+    users: int | None = None
+    """The number of concurrent users or connections of a closed stage."""
+    think_s: float = 0.0
+    """The mean pause of a user between a response and the next request."""
+    throughput_per_s: float | None = None
+    """The rate of successful responses."""
+    count: int | None = None
+    """The number of requests that the figures are based on, including those that failed."""
+    mean_s: float | None = None
+    """The mean latency of successful requests."""
+    quantiles_s: Mapping[float, float] = field(default_factory=dict)
+    """The latency of successful requests by quantile, such as `{0.5: 0.021, 0.99: 0.18}`."""
+    error_share: float | None = None
+    """The share of requests that failed, timed out, or were dropped by the tester."""
+    timeout_s: float | None = None
+    """The time after which the tester gave up on a request."""
+    endpoints: tuple[str, ...] = ()
+    """The endpoints of the scenario (`service.endpoint`) at which latency was measured. Empty means at the client."""
+    paced: bool = False
+    """Whether an open stage sent its requests at even intervals, as k6 and vegeta do, and not as a Poisson process."""
+    max_in_flight: int | None = None
+    """The most requests that the tester of an open stage could have outstanding, if it reached that limit."""
+    notes: tuple[str, ...] = ()
+    """What the reader had to assume, as full sentences."""
+
+    def __post_init__(self) -> None:
+        if (self.rate_per_s is None) == (self.users is None):
+            raise ValueError(f"{self.source}: a stage needs either rate_per_s or users")
+
+    @property
+    def is_open(self) -> bool:
+        """Whether requests were sent at a given rate, regardless of the responses."""
+        return self.rate_per_s is not None
+
+    @property
+    def load(self) -> str:
+        """The load in words, such as `24/s` or `8 users`."""
+        if self.rate_per_s is not None:
+            return f"{self.rate_per_s:.3g}/s" if self.rate_per_s < 1000 else f"{self.rate_per_s:,.0f}/s"
+        return "1 user" if self.users == 1 else f"{self.users:,} users"
