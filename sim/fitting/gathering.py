@@ -16,6 +16,7 @@ from sim.fitting.roles import roles_of
 from sim.fitting.writing import so_many
 from sim.forms.base import first_few
 from sim.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, Label
+from sim.telemetry.processes import Process
 from sim.telemetry.spans import NONE, Spans
 from sim.words import bare, listed
 
@@ -121,7 +122,8 @@ class _Gathering:
     def recording(self) -> Recording:
         spans, roles, rows = self.spans, self.roles, self.handlers
         failed = spans.column("failed")
-        instance = np.unique([of.instance for of in self.labels], return_inverse=True)[1][spans.label[rows]]
+        processes, process_of_label = self._processes()
+        instance = process_of_label[spans.label[rows]]
         nothing = np.zeros(len(rows))
         visits = Visits(
             spans.start_s[rows], spans.end_s[rows], failed[rows], self.endpoint, instance, nothing > 0, nothing
@@ -138,7 +140,19 @@ class _Gathering:
         first = rows[entries]
         kept = np.maximum(spans.column("kept")[first], spans.column("kept")[roles.via[first]] * (roles.via[first] >= 0))
         found = visits.joined(unseen), attempts, entries, spans.trace[first], kept
-        return Recording(self._named(), *found, headless, self.notes)
+        addresses = sorted({label.address for label in self.labels})
+        upper = spans.upper_bits(spans.trace[first])
+        return Recording(self._named(), *found, headless, self.notes, processes, addresses, spans.epoch_s, upper)
+
+    def _processes(self) -> tuple[list[Process], np.ndarray]:
+        """Return the processes, and the index of each label's process. No two services share a process."""
+        keys = [(label.instance, self.named[label.service]) for label in self.labels]
+        found: dict[tuple[str, str], Process] = {}
+        for key, label in zip(keys, self.labels, strict=True):
+            if key not in found or not found[key].language:
+                found[key] = self.spans.processes[label.service, label.instance]
+        index = {key: number for number, key in enumerate(sorted(found))}
+        return [found[key] for key in index], np.array([index[key] for key in keys])
 
     def _note_names(self) -> None:
         for name in sorted({*self.named.values()}):

@@ -8,6 +8,8 @@ from typing import Literal, NamedTuple, Self
 
 import numpy as np
 
+from sim.telemetry.processes import Process
+
 Role = Literal["serves", "job", "consumes", "untraced", "pool"]
 """A handler of requests; work that begins by itself; a handler of messages; a service that writes no spans; what holds
 a place in a pool."""
@@ -90,6 +92,14 @@ class Recording:
     headless: int
     """Traces whose beginning is missing."""
     notes: list[str] = field(default_factory=list)
+    processes: list[Process] = field(default_factory=list)
+    """Indexed by `Visits.instance`, for the visits of services that write spans."""
+    addresses: list[str] = field(default_factory=list)
+    """Indexed by `Visits.instance`, for the visits of `untraced` endpoints: the called `host:port/database`."""
+    epoch_s: float = 0.0
+    """The Unix time of time 0."""
+    trace_upper: np.ndarray | None = None
+    """For each entry, the first 64 bits of its trace's id; 0 where they are not known."""
 
     def services(self) -> tuple[list[str], np.ndarray]:
         """Their names, and the number of each endpoint's."""

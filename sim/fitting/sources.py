@@ -171,7 +171,8 @@ class _Sorting:
     def sources(self) -> Sources:
         known = [read_compose(self.compose)] if self.compose else []
         known = [*self._cluster(is_alone=not (known or self.traces or self.monitoring.has_read)), *known]
-        known += self.monitoring.known(routes, self.left_out, bool(known or self.traces))
+        configured = [part for manifests in known for part in manifests.parts.values()]
+        known += self.monitoring.known(routes, self.left_out, bool(known or self.traces), configured)
         told = first_few([text.replace(f"; {NEEDED}", "") for text in self.left_out], 3)
         if not any(of.parts or not of.busy_cores for of in known) and not self.traces:
             needed = f"; {NEEDED}" * (not self.monitoring.has_read)

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from sim.errors import DsimError
 from sim.forms.base import first_few
-from sim.known import Fact, Known, Link, Part
+from sim.known import Fact, Host, Known, Link, Part
 from sim.manifests.calls import Hosts, duration_of, links_of, own_stores
 from sim.manifests.compose_files import Files
 from sim.manifests.containers import Container, Variable, describe
@@ -41,6 +41,7 @@ class _Reader:
         self.values = {name: of.value or "" for name, of in self.outer.items()}
         self.unknown: dict[str, None] = {}
         """Variables without a value that stand where a number is needed."""
+        self.hosts: dict[str, Host] = {}
         containers = {name: self._container(of) for name, of in self.services.items()}
         self.is_swarm = any(key in of.map("deploy") for of in self.services.values() for key in OF_SWARM)
         self.heals = self.is_swarm or any(of.product == "autoheal" for of in containers.values())
@@ -133,6 +134,7 @@ class _Reader:
         if count == 0 or is_off or name in self.once:
             part.role = "tool"
         self._resources(part, service)
+        part.host = self._host(service)
         self._life(part, service)
         return part
 
@@ -149,6 +151,16 @@ class _Reader:
         of, key = (limits, "memory") if "memory" in limits else (service, "mem_limit")
         if size := self._value(of, key, _bytes, "a size, such as 300M"):
             part.keys["memory"] = Fact({"limit": f"{size / 2**20:.10g}MiB"}, of.where(key))
+
+    def _host(self, service: Map) -> Host | None:
+        """Return the cores to which `cpuset` pins a service. Services with the same set get equal hosts."""
+        if not service.text("cpuset"):
+            return None
+        cpus = self._value(service, "cpuset", _cpu_numbers, "CPU numbers, such as 0-3 or 0,1")
+        if not cpus:
+            return None
+        name = "cpus-" + "-".join(map(str, cpus))
+        return self.hosts.setdefault(name, Host(name, f"{service.where('cpuset')} cpuset", len(cpus)))
 
     def _life(self, part: Part, service: Map) -> None:
         if "stop_grace_period" in service:
@@ -191,6 +203,17 @@ class _Reader:
 
 def _whole(text: str) -> int | None:
     return int(text) if re.fullmatch("[0-9]{1,9}", text) else None
+
+
+def _cpu_numbers(text: str) -> list[int] | None:
+    """Return the sorted CPUs of a list such as `0-2,5`, or None if the text is not such a list."""
+    cpus: set[int] = set()
+    for item in text.split(","):
+        bounds = re.fullmatch(r"\s*([0-9]{1,4})(?:-([0-9]{1,4}))?\s*", item)
+        if not bounds or int(bounds[2] or bounds[1]) < int(bounds[1]):
+            return None
+        cpus.update(range(int(bounds[1]), int(bounds[2] or bounds[1]) + 1))
+    return sorted(cpus)
 
 
 def _cores(text: str) -> float | None:

@@ -4,50 +4,19 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, field
-from typing import NamedTuple
 
+from sim.command_lines import CommandLine, configured_workers, server_of
+from sim.command_lines import Variable as Variable
 from sim.known import Basis, Fact, Part
 from sim.stores import STORES, BrokerStore, Store, names_of
 
 
-class Variable(NamedTuple):
-    """`value` is None where the file does not have it. It may be a secret: only numbers and known names leave it."""
-
-    value: str | None
-    where: str
-
-
 @dataclass
-class Container:
-    """`command` is the entry point with its arguments, as one text. `where` is its place, or that of the image."""
+class Container(CommandLine):
+    """A container's image, command, variables and mounted configuration files."""
 
-    image: str
-    command: str
-    where: str
-    variables: dict[str, Variable] = field(default_factory=dict)
     files: list[tuple[str, str]] = field(default_factory=list)
     """Texts of settings that are mounted into it, each with its place. They may hold secrets too."""
-
-    @property
-    def product(self) -> str:
-        """`nginx` of `docker.io/library/nginx:1.27-alpine`; `mssql` of `mssql/server`."""
-        return re.sub(r":[^/]*$", "", self.image.partition("@")[0]).removesuffix("/server").rpartition("/")[2].lower()
-
-    def number(self, *names: str) -> tuple[int, str] | None:
-        """The first of these variables that is a whole number above 0, with where it stands."""
-        for name in names:
-            value, where = self.variables.get(name, (None, ""))
-            if value and re.fullmatch(r"0*[1-9][0-9]{0,5}", value.strip()):
-                return int(value), f"{where} {name}"
-        return None
-
-    def option(self, *names: str) -> tuple[int, str] | None:
-        """Likewise of the command's options, the last one; of `5:16`, the second number."""
-        more = self.variables.get("GUNICORN_CMD_ARGS", Variable("", ""))
-        for text, where in ((self.command, self.where), (more.value or "", more.where)):
-            if found := re.findall(rf"(?<!\S)({'|'.join(names)})[ =]*[\"']?(?:[0-9]+:)?([1-9][0-9]{{0,5}})\b", text):
-                return int(found[-1][1]), f"{where} {found[-1][0]}"
-        return None
 
 
 TOOLS = re.compile(
@@ -134,33 +103,20 @@ def _store(product: str) -> type[Store] | None:
 
 
 def _serving(part: Part, container: Container) -> None:
-    if workers := _workers(container):
-        part.keys["concurrency"] = Fact({"threads": {"workers": workers[0]}}, workers[1])
-    elif re.search(r"(?:^|[ /])node +(?:-\S+ +)*\S+\.[cm]?js\b", container.command):
+    part.server = server = server_of(container)
+    if server.language == "nodejs" and (server.processes is None or server.processes.value == 1):
         part.keys["concurrency"] = Fact("event_loop", f"{container.where} runs node")
+    elif not server.is_event_loop and (workers := _workers(container)):
+        part.keys["concurrency"] = Fact({"threads": {"workers": workers.value}}, workers.why)
     if procs := container.number("GOMAXPROCS"):
-        part.keys["scheduler"] = Fact({"go": {"gomaxprocs": procs[0]}}, procs[1])
+        part.keys["scheduler"] = Fact({"go": {"gomaxprocs": procs.value}}, procs.why)
 
 
-def _workers(of: Container) -> tuple[int, str] | None:
-    """Requests that an instance works on at once: its processes times their threads."""
-    command = of.command
-    if re.search(r"gevent|eventlet|uvicorn|tornado|aiohttp", command, re.IGNORECASE):
-        return None
-    threads = of.option("--threads") or of.number(
-        "SERVER_TOMCAT_THREADS_MAX", "SERVER_TOMCAT_MAX_THREADS", "RAILS_MAX_THREADS", "PHP_FPM_MAX_CHILDREN"
-    )
-    processes = None
-    if re.search(r"\b(gunicorn|uwsgi|puma|unicorn)\b", command) or "GUNICORN_CMD_ARGS" in of.variables:
-        threads = threads or (of.option("-t") if "puma" in command else None)
-        processes = of.option("--workers", "--processes", "-w") or of.number("WEB_CONCURRENCY")
-        has_settings = re.search(r"(?<!\S)(-c|--config)[ =]\S*(\.py|python:)", command)
-        if not threads and not processes and "gunicorn" in command and not has_settings:
-            return 1, f"{of.where} gunicorn has one worker by default"
-    elif re.search(r"\b(celery|sidekiq)\b", command):
-        threads = of.option("--concurrency", "-c")
-    threads = threads or of.number("GUNICORN_THREADS", "MAX_THREADS", "WORKER_THREADS", "THREADS")
-    found = [size for size in (processes or of.number("GUNICORN_WORKERS"), threads) if size]
-    if len(found) == 2:
-        return found[0][0] * found[1][0], f"{found[0][1]}: {found[0][0]} processes of {found[1][0]} threads"
-    return found[0] if found else None
+def _workers(container: Container) -> Fact | None:
+    """Return the number of requests that a replica serves at once: its processes times their threads."""
+    processes, threads = configured_workers(container)
+    if processes and threads:
+        why = f"{processes.why}: {processes.value} processes of {threads.value} threads"
+        return Fact(processes.value * threads.value, why)
+    default = server_of(container).processes
+    return processes or threads or (default and Fact(default.value, default.why))

@@ -16,7 +16,24 @@ from sim.monitoring.lines import cluster_name
 from sim.telemetry.labels import template
 
 Labels = Mapping[str, str]
-CPU = ("container_cpu_usage_seconds_total", "process_cpu_seconds_total", "process_cpu_time_seconds_total")
+CONTAINER_CPU = ("container_cpu_usage_seconds_total", "container_cpu_time_seconds_total")
+GROUP_CPU, PROCESS_CPU = "namedprocess_namegroup_cpu_seconds_total", "process_cpu_seconds_total"
+CPU = (*CONTAINER_CPU, GROUP_CPU, PROCESS_CPU, "process_cpu_time_seconds_total", "redis_cpu_seconds_total")
+"""Families of CPU time, the most complete first: a container may hold several processes."""
+_CPU_FAMILIES = {name: name for name in CPU} | {
+    "container_cpu_time": CPU[1],
+    "process_cpu_time": CPU[4],
+    "redis_cpu_user_seconds_total": CPU[5],
+    "redis_cpu_sys_seconds_total": CPU[5],
+}
+MACHINE_CORES, BOOT_TIME = ("machine_cpu_cores", "node_cpu_seconds_total"), "node_boot_time_seconds"
+MACHINE = ("machine_id", "node", "instance")
+EXPORTER = re.compile(r"(pg|redis|nginx|mysql|mongodb|memcached|haproxy)_up|\w+_exporter_build_info")
+"""Metrics that only an exporter of another server's statistics has."""
+CPU_MODE = ("cpu_mode", "state")
+POD = ("pod", "kubernetes_pod_name", "pod_name", "k8s_pod_name")
+CONTAINER = ("container", "container_name", "k8s_container_name")
+PROCESS_GROUP = ("groupname", "process_executable_name")
 CLOCKS = ("process_start_time_seconds", "process_uptime_seconds", "go_memstats_last_gc_time_seconds")
 FILE, PROCESS = "__file__", "__process__"
 """Labels of our own: what a file calls the service, and which process was scraped."""
@@ -80,8 +97,8 @@ class Metric(NamedTuple):
 def metric_of(name: str) -> Metric | None:
     """Also of a recording rule, `level:metric:operation`."""
     name = name.split(":")[1] if name.count(":") == 2 else name.replace(".", "_")
-    if name in CPU:
-        return Metric("cpu", name, "count", 0.0)
+    if name in _CPU_FAMILIES:
+        return Metric("cpu", _CPU_FAMILIES[name], "count", 0.0)
     family, piece = _PIECE.fullmatch(name).groups("quantile")  # type: ignore[union-attr]
     unit_s = next((_UNITS[word] for word in reversed(family.split("_")) if word in _UNITS), None)
     unit_s = unit_s or (1e-3 if family in ("http_server_duration", "rpc_server_duration") else 1.0)
@@ -107,7 +124,7 @@ def of_the_system(metrics: Collection[Metric]) -> set[Metric]:
 
 
 def is_wanted(name: str) -> bool:
-    return name in CLOCKS or metric_of(name) is not None
+    return name in (*CLOCKS, *MACHINE_CORES, BOOT_TIME) or metric_of(name) is not None or bool(EXPORTER.fullmatch(name))
 
 
 def first(labels: Labels, names: tuple[str, ...]) -> str:
@@ -136,10 +153,12 @@ def without_instance(labels: Labels) -> dict[str, str]:
 
 def workload_of(family: str, labels: Labels) -> str | None:
     """Whose CPU it is. None for cAdvisor's sums over a pod or a node, and for sidecars."""
-    if family != CPU[0]:
-        return service_of(labels)
-    container = first(labels, ("container", "container_name"))
-    if pod := first(labels, INSTANCE[1:4]):
+    if family == GROUP_CPU:
+        return labels.get("groupname")
+    if family not in CONTAINER_CPU:
+        return service_of(labels) or first(labels, PROCESS_GROUP)
+    container = first(labels, CONTAINER)
+    if pod := first(labels, POD):
         is_sum = not container and "id" in labels
         return None if is_sum or container in ("POD", "istio-proxy", "linkerd-proxy") else _POD.sub("", pod)
     return labels.get(COMPOSE) or _POD.sub("", container or labels.get("name", "")) or None

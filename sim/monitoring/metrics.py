@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from sim.forms.base import first_few
 from sim.known import Basis, Fact, Known, Latency, Link, Load, Part
-from sim.monitoring import families
+from sim.monitoring import cpu, families
 from sim.monitoring.counting import Counted
 from sim.monitoring.latency import of_buckets, of_quantiles
 from sim.monitoring.loads import PROBE, added, kept_routes, size_of, together
@@ -30,8 +30,11 @@ K = TypeVar("K", bound=Hashable)
 Rows = Sequence[Counted]
 
 
-def read_metrics(rows: Rows, known: Known) -> None:
-    """Adds to `known`. A service's own histogram goes before what the graph says of it."""
+def read_metrics(rows: Rows, known: Known, configured: Sequence[Part] = ()) -> None:
+    """Add the metrics to `known`. A service's own histogram takes precedence over the service graph.
+
+    `configured` are the parts of manifests, by which containers and processes are attributed to services.
+    """
     wanted = families.of_the_system({of.metric for of in rows})
     kinds = _by((of for of in rows if of.metric in wanted), lambda of: of.metric.kind)
     calls, splits = _by_way_of_splits(_once(kinds["istio"]))
@@ -48,7 +51,7 @@ def read_metrics(rows: Rows, known: Known) -> None:
     idle = [name for name, of in known.parts.items() if of.routes and all(map(PROBE.fullmatch, of.routes))]
     for name in idle if len(idle) < len(known.parts) and not known.links else ():
         del known.parts[name]
-    _cpu(kinds["cpu"], known)
+    _cpu(kinds["cpu"], known, configured)
     known.warnings += _of_labels([*served, *calls, *kinds["tempo"]], known)
 
 
@@ -257,15 +260,18 @@ def _ratio(one: Load, other: Load) -> float:
     return one.count / other.count if None in (one.per_s, other.per_s) else size_of(one) / size_of(other)
 
 
-def _cpu(rows: Rows, known: Known) -> None:
-    """A container's goes before that of its process, which may be one of several."""
+def _cpu(rows: Rows, known: Known, configured: Sequence[Part]) -> None:
+    """Add CPU usage. That of a container takes precedence over that of its process, which may be one of several."""
     for family in reversed(families.CPU):
-        own = [of for of in rows if of.metric.family == family]
-        for name, of in _by(own, lambda row: families.workload_of(row.metric.family, row.labels)).items():
-            if name is None or not (used := _load([], of)).count:
+        own = [row for row in rows if row.metric.family == family]
+        for name, counters in cpu.by_service(own, [*configured, *known.parts.values()]).items():
+            if not (used := _load([], counters)).count:
                 continue
             if used.per_s:
                 known.busy_cores[name] = Fact(used.per_s, used.why, Basis.OBSERVED)
+                known.cpu_series.pop(name, None)
+                if used.course and len(used.course[0]) >= 3:
+                    known.cpu_series[name] = used.course
             if name in known.parts and (routes := list(known.parts[name].routes.values())):
                 served = together([replace(load, latency=None) for load in routes])
                 if (used.per_s is None) == (served.per_s is None):

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from sim.errors import DsimError
 from sim.forms.base import first_few
-from sim.known import Known
+from sim.known import Known, Part
 from sim.monitoring.counting import Counted, Scrape, counted
+from sim.monitoring.cpu import machine_cores, without_exporters
 from sim.monitoring.families import is_wanted, metric_of
 from sim.monitoring.lines import line_of
 from sim.monitoring.logs import Logs, Router
@@ -36,6 +37,8 @@ class Monitoring:
         self.since_s, self.logs = since_s or USUAL_SINCE_S, Logs()
         self.scrapes: list[Scrape] = []
         self.asked: dict[str, list[Counted]] = {}
+        self.machines: list[Scrape] = []
+        """What servers answered about the cores of machines."""
 
     @property
     def has_read(self) -> bool:
@@ -48,6 +51,7 @@ class Monitoring:
             self.scrapes.append(server.scrape())
         else:
             self.asked[server.where] = list(server.counted(self.since_s))
+            self.machines.append(server.machines())
 
     def takes(self, file: Path, head: str) -> bool:
         """Reads it, if it is of metrics or a log by its first letters. Raises: DsimError."""
@@ -71,21 +75,26 @@ class Monitoring:
             return False
         return True
 
-    def known(self, router: Router, left_out: list[str], has_others: bool) -> list[Known]:
+    def known(
+        self, router: Router, left_out: list[str], has_others: bool, configured: Sequence[Part] = ()
+    ) -> list[Known]:
         """Logs first: they know more of a request. Why something tells nothing is added to `left_out`."""
         found = [self.logs.known(router)] if self.logs.files else []
         if found and not found[0].parts:
             left_out.append(f"{self.logs.files[0]}: has only connections; must have requests of HTTP")
         known, rows = Known(), [row for of in self.asked.values() for row in of]
-        named, self.merged = as_one(rows + counted(self.scrapes, known, left_out), self.same)
-        read_metrics(named, known)
+        named, self.merged = as_one(
+            rows + counted(list(map(without_exporters, self.scrapes)), known, left_out), self.same
+        )
+        read_metrics(named, known, configured)
+        known.machine_cores = machine_cores(self.scrapes + self.machines)
         names = [of.where for of in self.scrapes] + list(self.asked)
         known.read = [f"the metrics of {listed(first_few(names, 3))}"]
         if not known.parts:
-            is_of_use = bool(known.busy_cores and (has_others or found))
+            is_of_use = bool((known.busy_cores or known.machine_cores) and (has_others or found))
             left_out += [_lack(of) for of in self.scrapes if all(one.name for one in of.series) and not is_of_use]
             left_out += [f"{of}: counted no request in that time; {NEEDED}; try a longer --since" for of in self.asked]
-        return [of for of in (*found, known) if of.parts or of.busy_cores]
+        return [of for of in (*found, known) if of.parts or of.busy_cores or (of.machine_cores and has_others)]
 
 
 def _is_log(lines: list[str]) -> bool:

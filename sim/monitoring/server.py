@@ -26,6 +26,10 @@ TIMEOUT_S = 30.0
 MOST_BYTES = 256 << 20
 STEPS, LEAST_STEP_S = 96, 120.0
 """A rate needs some scrapes within its step."""
+_CPU_LABELS = (
+    *("id", "name", "instance", "k8s_pod_name", families.COMPOSE),
+    *(*families.CONTAINER[1:], *families.PROCESS_GROUP, *families.CPU_MODE),
+)
 _HINTS = dict.fromkeys((401, 403), "write USER:PASSWORD@ before the host")
 _HINTS |= {400: "does it need https://?", 404: "is it a Prometheus?"}
 _CERTIFICATES = dict.fromkeys((9, 10), "renew it, or check the clock of this machine")
@@ -50,6 +54,8 @@ class Server:
         """Checks the certificate and its name, by the system's authorities or those of `SSL_CERT_FILE`."""
         self.path = re.sub(r"/(graph|query|api/v1.*)$", "", url.path.rstrip("/"))
         self.where = url.netloc.rpartition("@")[2]
+        self.names: list[str] = []
+        """The names of its metrics, once `counted` has asked for them."""
         self.now_s = 0.0
         """By its own clock, at its last answer; 0 if it does not say."""
         login = base64.b64encode(unquote(f"{url.username}:{url.password or ''}").encode()).decode()
@@ -118,7 +124,8 @@ class Server:
 
     def counted(self, since_s: float) -> Iterator[Counted]:
         """Sums are the server's work. Rates are those of the time for which it has data. Raises: DsimError."""
-        metrics = {name: of for name in self._names() if (of := families.metric_of(name))}
+        self.names = self._names()
+        metrics = {name: of for name in self.names if (of := families.metric_of(name))}
         end_s = self.now_s or max((of.last for of in self._ask("vector(time())")), default=0.0) // 1.0
         wanted = families.of_the_system(metrics.values())
         counters = {of.family: name for name, of in metrics.items() if of.piece in ("count", "failed") and of in wanted}
@@ -126,6 +133,12 @@ class Server:
         for name, metric in metrics.items():
             if span_s := spans_s.get(metric.family):
                 yield from self._of_name(_selector(name), metric, *span_s)
+
+    def machines(self) -> Scrape:
+        """Return the current series that tell the cores of machines. Raises: DsimError."""
+        asked = [name for name in families.MACHINE_CORES if name in self.names]
+        found = [series for name in asked for series in self._ask(f'{name}{{mode=~"idle|"}}')]
+        return Scrape(self.where, found, None, is_query=True)
 
     def _span_s(self, selector: str, since_s: float, end_s: float) -> tuple[float, float] | None:
         """From when to when there is data; asked again in smaller steps if that is only at the end."""
@@ -138,13 +151,13 @@ class Server:
 
     def _of_name(self, selector: str, metric: Metric, start_s: float, end_s: float) -> Iterator[Counted]:
         is_cpu, length_s = metric.kind == "cpu", end_s - start_s
-        more = (*families.INSTANCE[1:4], *(("id", "name", "container_name", families.COMPOSE) if is_cpu else ()))
+        more = (*families.INSTANCE[1:4], *(_CPU_LABELS if is_cpu else ()))
         by, window = ", ".join((*families.READ, *more, "le", "quantile")), f"{selector}[{length_s:.0f}s]"
         if metric.piece == "quantile":
             for of in self._ask(f"avg by ({by}) ({selector} > 0)", time=end_s):
                 yield from [Counted(metric, of.labels, self.where, of.last)] * ("quantile" in of.labels)
             return
-        courses = self._courses(selector, by, start_s, end_s) if metric.piece == "count" and not is_cpu else {}
+        courses = self._courses(selector, by, start_s, end_s) if metric.piece == "count" else {}
         for of in self._ask(f"sum by ({by}) (increase({window}))", time=end_s):
             labels = of.labels if is_cpu else families.without_instance(of.labels)
             yield Counted(metric, labels, self.where, of.last, of.last / length_s, courses.get(of.key))

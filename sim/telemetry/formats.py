@@ -9,8 +9,9 @@ from collections.abc import Mapping
 from typing import Any
 
 from sim.telemetry import otlp
-from sim.telemetry.labels import CONSUMER, INSTANCE, INTERNAL, KINDS, OF_SERVERS, SENDERS, WANTED, instance_of
-from sim.telemetry.otlp import number_of
+from sim.telemetry.labels import CONSUMER, INSTANCE, INTERNAL, KINDS, OF_SERVERS, SENDERS, SERVER, WANTED, instance_of
+from sim.telemetry.otlp import number_of, upper_bits
+from sim.telemetry.processes import SCOPE, process_of
 from sim.telemetry.spans import Collector
 
 OTHERS = {
@@ -49,7 +50,7 @@ def read_document(document: Any, to: Collector) -> str:
 
 def _jaeger(trace: Mapping[str, Any], to: Collector) -> None:
     """Of a trace, or of a span that names its own process."""
-    processes = {key: _process(process) for key, process in (trace.get("processes") or {}).items()}
+    processes = {key: _process(process, to) for key, process in (trace.get("processes") or {}).items()}
     text, trace_id = None, 0
     for span in [trace] if "spanID" in trace else trace.get("spans") or ():
         if span["traceID"] != text:
@@ -61,9 +62,13 @@ def _jaeger(trace: Mapping[str, Any], to: Collector) -> None:
             parent, link = number_of(first["spanID"]), None
         else:
             kind, parent, link = _related(span, trace_id, kind)
-        process = _process(span["process"]) if span.get("process") else processes[span["processID"]]
+        process = _process(span["process"], to) if span.get("process") else processes[span["processID"]]
         about = *process, span.get("operationName") or "", kind, False, *tags.items()
         to.add((trace_id, number_of(span["spanID"]), parent), int(span["startTime"]), int(span["duration"]), about)
+        if not parent:
+            to.root_ids.extend((trace_id, upper_bits(span["traceID"])))
+        if kind == SERVER and process not in to.scopes:
+            to.scopes[process] = next((str(tag.get("value")) for tag in span["tags"] if tag["key"] in SCOPE), "")
         if link:
             to.link(*link)
 
@@ -81,10 +86,13 @@ def _related(span: Mapping[str, Any], trace_id: int, kind: int) -> tuple[int, in
     return kind, before if of_trace == trace_id else 0, link
 
 
-def _process(process: Mapping[str, Any]) -> tuple[str, str]:
-    return process.get("serviceName") or "", instance_of(
-        {of["key"]: of.get("value") for of in process.get("tags") or ()}
-    )
+def _process(process: Mapping[str, Any], to: Collector) -> tuple[str, str]:
+    """Register a process, and return its service and instance."""
+    resource = {tag["key"]: tag.get("value") for tag in process.get("tags") or ()}
+    where = process.get("serviceName") or "", instance_of(resource)
+    if where not in to.processes:
+        to.processes[where] = process_of(resource)
+    return where
 
 
 def _zipkin(span: Mapping[str, Any], to: Collector) -> None:
@@ -111,3 +119,9 @@ def _zipkin(span: Mapping[str, Any], to: Collector) -> None:
     )
     ids = number_of(span["traceId"]), number_of(span["id"]), number_of(span.get("parentId"))
     to.add(ids, int(span.get("timestamp") or 0), int(span.get("duration", -1)), (*about, *found.items()))
+    if not ids[2]:
+        to.root_ids.extend((ids[0], upper_bits(span["traceId"])))
+    if (where := about[:2]) not in to.processes:
+        to.processes[where] = process_of(tags)
+    if kind == SERVER and where not in to.scopes:
+        to.scopes[where] = next((str(tags[key]) for key in SCOPE if key in tags), "")

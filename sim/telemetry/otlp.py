@@ -12,6 +12,7 @@ from typing import Any
 import msgspec
 
 from sim.telemetry.labels import CONSUMER, INTERNAL, KINDS, OF_SERVERS, SENDERS, WANTED, instance_of
+from sim.telemetry.processes import ASYNC_SCOPES, process_of
 from sim.telemetry.spans import Collector
 
 KEYS = ("resourceSpans", "batches", "resource_spans")
@@ -57,12 +58,32 @@ class Span(_Part):
     links: list[Link] | None = None
 
 
+class ScopeName(_Part):
+    name: str | None = None
+
+
 class Scope(_Part):
+    scope: ScopeName | None = None
     spans: list[Span] | None = None
 
 
+class ArrayValue(_Part):
+    values: list[Value | None] | None = None
+
+
+class ResourceValue(Value):
+    """Only resources have arrays that are read, so the attributes of spans skip them."""
+
+    array_value: ArrayValue | None = None
+
+
+class ResourceAttribute(_Part):
+    key: str = ""
+    value: ResourceValue | None = None
+
+
 class Resource(_Part):
-    attributes: list[Attribute] | None = None
+    attributes: list[ResourceAttribute] | None = None
 
 
 class Batch(_Part):
@@ -112,6 +133,11 @@ def number_of(text: str | None) -> int:
     return int.from_bytes(b64decode(text)[-8:]) if text[-1] == "=" else int(text[-16:], 16)
 
 
+def upper_bits(text: str) -> int:
+    """Return the first 64 bits of a trace id in hex or in base64; 0 if it has only 64."""
+    return int.from_bytes(b64decode(text)[-16:-8]) if text[-1:] == "=" else int(text[-32:-16] or "0", 16)
+
+
 def read_message(message: Message, to: Collector) -> None:
     """Raises: ValueError for an id or a time that is none."""
     for batch in message.resource_spans:
@@ -121,8 +147,21 @@ def read_message(message: Message, to: Collector) -> None:
             if of.value
         }
         where = str(resource.get("service.name") or ""), instance_of(resource)
+        if where not in to.processes:
+            to.processes[where] = process_of(resource | _arrays(batch.resource))
         for scope in batch.scope_spans or batch.instrumentation_library_spans or ():
+            if scope.scope and scope.scope.name in ASYNC_SCOPES:
+                to.scopes[where] = scope.scope.name
             _read_spans(scope.spans or [], where, to)
+
+
+def _arrays(resource: Resource | None) -> dict[str, list[str]]:
+    """Return the attributes that are arrays of texts, such as `process.command_args`."""
+    return {
+        item.key: [value.string_value or "" for value in item.value.array_value.values or () if value]
+        for item in (resource and resource.attributes) or ()
+        if item.value and item.value.array_value
+    }
 
 
 def _read_spans(spans: list[Span], where: tuple[str, str], to: Collector) -> None:
@@ -138,5 +177,7 @@ def _read_spans(spans: list[Span], where: tuple[str, str], to: Collector) -> Non
         start_ns, end_ns = int(span.start_time_unix_nano or 0), int(span.end_time_unix_nano or 0)
         ids = number_of(span.trace_id), number_of(span.span_id), number_of(span.parent_span_id)
         to.add(ids, start_ns // 1000, (end_ns - start_ns) // 1000, tuple(about))
+        if not ids[2]:
+            to.root_ids.extend((ids[0], upper_bits(span.trace_id)))
         if kind == CONSUMER and span.links:
             to.link(number_of(span.links[0].trace_id), number_of(span.links[0].span_id))

@@ -8,7 +8,8 @@ from typing import Any
 
 import numpy as np
 
-from sim.telemetry.labels import CONSUMER, SENDERS, SERVER, Label, label_of, without_values
+from sim.telemetry.labels import CONSUMER, SENDERS, SERVER, UNKNOWN, Label, label_of, without_values
+from sim.telemetry.processes import ASYNC_SCOPES, Process
 
 NONE, MISSING = -1, -2
 """Instead of the row of a parent: the span has none; it names one that is not in the files."""
@@ -32,6 +33,12 @@ class Spans:
     labels: list[Label]
     notes: list[str]
     """What was left out."""
+    processes: dict[tuple[str, str], Process]
+    """The process behind each pair of `Label.service` and `Label.instance`."""
+    epoch_s: float
+    """The Unix time of time 0."""
+    root_ids: np.ndarray
+    """Shape (roots, 2), sorted: the last and the first 64 bits of the trace id of each span without a parent."""
 
     def __len__(self) -> int:
         return len(self.label)
@@ -39,6 +46,14 @@ class Spans:
     def column(self, name: str) -> np.ndarray:
         """A field of each span's label."""
         return np.asarray(np.array([getattr(label, name) for label in self.labels])[self.label])
+
+    def upper_bits(self, trace: np.ndarray) -> np.ndarray:
+        """Return the first 64 bits of these traces' ids; 0 where the id is shorter or the root span is missing."""
+        if not len(self.root_ids):
+            return np.zeros_like(trace)
+        lower, upper = self.root_ids.T
+        rows = np.minimum(np.searchsorted(lower, trace), len(lower) - 1)
+        return np.where(lower[rows] == trace, upper[rows], np.uint64(0))
 
 
 @dataclass
@@ -50,6 +65,10 @@ class Collector:
     links: array[int] = field(default_factory=lambda: array("Q"))
     labels: dict[Label, int] = field(default_factory=dict)
     known: dict[tuple[Any, ...], int] = field(default_factory=dict)
+    root_ids: array[int] = field(default_factory=lambda: array("Q"))
+    processes: dict[tuple[str, str], Process] = field(default_factory=dict)
+    scopes: dict[tuple[str, str], str] = field(default_factory=dict)
+    """The instrumentation scope of each process's server spans."""
 
     def __len__(self) -> int:
         return len(self.ids) // 3
@@ -91,7 +110,20 @@ class Collector:
         start_s = (start_us[rows] - (start_us[rows[0]] if len(rows) else 0)) / 1e6
         parents = _parents(own[rows], above[rows], linked[rows], kind[rows])
         ends_s = start_s + length_us[rows] / 1e6
-        return Spans(trace[rows], parents, start_s, ends_s, label[rows], labels, notes)
+        epoch_s = float(start_us[rows[0]]) / 1e6 if len(rows) else 0.0
+        roots = np.frombuffer(self.root_ids, np.uint64).reshape(-1, 2)
+        roots = roots[np.argsort(roots[:, 0])]
+        return Spans(
+            trace[rows], parents, start_s, ends_s, label[rows], labels, notes, self._processes(), epoch_s, roots
+        )
+
+    def _processes(self) -> dict[tuple[str, str], Process]:
+        return {
+            (str(service) or UNKNOWN, str(instance)): (
+                process.with_event_loop() if self.scopes.get((service, instance)) in ASYNC_SCOPES else process
+            )
+            for (service, instance), process in self.processes.items()
+        }
 
 
 def _key(trace: np.ndarray, span: np.ndarray) -> np.ndarray:

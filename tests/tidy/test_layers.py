@@ -8,7 +8,7 @@ LAYERS = (
     ("sim",),  # the version, and names that are imported when they are used
     ("sim.cache", "sim.startup"),
     ("sim.errors", "sim.known", "sim.moved", "sim.names", "sim.words"),
-    ("sim.parameters",),
+    ("sim.command_lines", "sim.parameters"),
     ("sim.special",),
     ("sim.readings",),
     ("sim.units", "sim.numbers", "sim.grid", "sim.encodings"),
