@@ -2,5 +2,6 @@
 
 from sim.analysis.explain import explain, explain_scenario
 from sim.analysis.explanation import Explanation
+from sim.analysis.ranges import SaturationRange, saturation_range
 
-__all__ = ["Explanation", "explain", "explain_scenario"]
+__all__ = ["Explanation", "SaturationRange", "explain", "explain_scenario", "saturation_range"]

@@ -56,7 +56,7 @@ def explain_scenario(scenario: Scenario | str | Path, variant: str | None = None
 def explain(model: Model) -> Explanation:
     """Demands, utilizations, bottleneck and saturation load of a model by operational analysis."""
     with np.errstate(invalid="ignore", over="ignore"):  # means may be infinite
-        return _analysis(model).explanation()
+        return analyse(model).explanation()
 
 
 class Loads(NamedTuple):
@@ -72,13 +72,14 @@ class Loads(NamedTuple):
 
 def loads_of(model: Model) -> Loads:
     with np.errstate(invalid="ignore", over="ignore"):
-        return _analysis(model).loads()
+        return analyse(model).loads()
 
 
-def _analysis(model: Model) -> _Analysis:
-    found = _Analysis(_at_most(model), {})
+def analyse(model: Model) -> Analysis:
+    """Return the flows and stations of a model, with its caches warm and its autoscalers at their maximum."""
+    found = Analysis(_at_most(model), {})
     hits = hits_of(found.model, found.traffic, found.wanted)
-    return _Analysis(found.model, hits) if hits else found
+    return Analysis(found.model, hits) if hits else found
 
 
 def _at_most(model: Model) -> Model:
@@ -92,7 +93,7 @@ def _scaled_up(service: Service) -> Service:
     return replace(service, instances=old, spare=service.new_instances, stoppable=may_stop, standby=None)
 
 
-class _Analysis:
+class Analysis:
     """The steps of the analysis, each from those before it."""
 
     def __init__(self, model: Model, hits: Hits) -> None:

@@ -41,6 +41,7 @@ def open_rate(arrivals: Arrivals, duration_s: float) -> OpenRate:
             burst_per_s = arrivals.each / min(max(arrivals.within_s, PEAK_WINDOW_S), arrivals.period_s)
             return OpenRate(mean, max(burst_per_s, mean), "in a round")
         case Trace():
+            mean = arrivals.playing_rate(duration_s)
             return OpenRate(mean, max(_fullest_second(arrivals, duration_s), mean), "in its fullest second")
         case _:
             return OpenRate(mean, mean)

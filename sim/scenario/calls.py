@@ -16,6 +16,7 @@ from sim.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.registries import Registry
 from sim.scenario.channels import Channels
 from sim.scenario.findings import Findings
+from sim.scenario.scales import scaled_steps
 from sim.scenario.services import EVERY_CALLEE, INLINE, EndpointParts, ServiceForm
 from sim.steps.cached import Cached
 from sim.steps.call import Call
@@ -309,10 +310,10 @@ class CallerScope:
         self._check_calls()
 
     def steps(self, forms: Sequence[StepForm]) -> tuple[Any, ...]:
-        result = []
+        result: list[Step] = []
         for form in forms:
             try:
-                result.append(self._behind_cache(form.resolve(self)))
+                result += scaled_steps(self._behind_cache(form.resolve(self)), self.caller)
             except (MistakeError, MistakesError) as error:
                 self.findings.add_error(form, error)
         return tuple(result)

@@ -10,7 +10,7 @@ from typing import Any
 
 from sim.forms.scalar import written
 from sim.model import Model
-from sim.scenario.document import FILE_ONLY, ScenarioForm
+from sim.scenario.document import EVIDENCE, FILE_ONLY, ScenarioForm
 from sim.scenario.judge import judge
 from sim.scenario.loader import Scenario
 from sim.scenario.patch import apply_variant, read_variants
@@ -64,7 +64,8 @@ class Side:
         patched, _ = apply_variant(without(whole, *FILE_ONLY), read_variants(whole)[0][self.model.variant])
         judge(patched, self.variant, self.scenario.file.folder)
         found = {key: value for key, value in patched.items() if key != "scenario"}
-        return found | {key: whole[key] for key in ("variants", "expect", "play") if self.is_whole and key in whole}
+        sections = ("variants", "expect", "play", *EVIDENCE)
+        return found | {key: whole[key] for key in sections if self.is_whole and key in whole}
 
 
 def changes(old: Any, new: Any, path: Path = ()) -> Iterator[Change]:

@@ -36,6 +36,7 @@ from sim.registries import RegistryField, StoreField
 from sim.scenario.expectations import ExpectForm
 from sim.scenario.judged import JudgeBy
 from sim.scenario.machines import NetworkForm, PoolForm
+from sim.scenario.origins import BASES
 from sim.scenario.rollouts import RolloutForm
 from sim.scenario.services import EVERY_CALLEE, ServiceForm
 from sim.scenario.traffic import TrafficForm
@@ -48,7 +49,9 @@ A_SERVICE = "{api: {cpu: exponential(8ms)}}"
 MISSING = "the key services is missing"
 
 
-FILE_ONLY = ("variants", "baseline", "expect", "play", "include")
+EVIDENCE = ("unknowns", "origins")
+"""Sections that say how well the file's values are known. Overrides may change them; variants may not."""
+FILE_ONLY = ("variants", "baseline", "expect", "play", "include", *EVIDENCE)
 """Sections about the file as a whole; the document of a variant has none of them."""
 TEXTS = ("title", "description", "question", "predict", "look_at")
 PLAY_SCHEMA = {
@@ -62,6 +65,22 @@ PLAY_SCHEMA = {
         ]
     },
 }
+UNKNOWNS_SCHEMA = {
+    "type": "object",
+    "additionalProperties": {
+        "type": "object",
+        "properties": {"pessimistic": {}, "optimistic": {}, "about": {"type": "string"}, "narrow": {"type": "string"}},
+        "additionalProperties": False,
+        "anyOf": [{"required": ["pessimistic"]}, {"required": ["optimistic"]}],
+    },
+}
+_ORIGIN_SCHEMA = {
+    "type": "object",
+    "properties": {"basis": choices_schema(*BASES), "source": {"type": "string"}},
+    "additionalProperties": False,
+    "required": ["basis"],
+}
+ORIGINS_SCHEMA = {"type": "object", "additionalProperties": any_of(choices_schema(*BASES), _ORIGIN_SCHEMA)}
 INCLUDE_SCHEMA = one_or_several({"type": "string", "pattern": r"^[^/\s]"})
 
 
@@ -134,6 +153,23 @@ class DefaultsForm(Form):
     shape = "a mapping such as {calls: {timeout: 250ms}}"
 
     calls: CallPolicyForm = declare("the widest call policy", "{timeout: 250ms}", CallPolicyForm())
+
+
+Rate = Annotated[float, *field_of(Parameter("rate", above=0.0))]
+
+
+class RecordedForm(Form):
+    """The load at which the system was observed, in user requests a second, all traffic together."""
+
+    shape = "a mapping such as {rate: 11.4/s, peak: 30/s}"
+
+    rate: Rate = require("the mean load of the recording, all traffic together", "11.4/s")
+    peak: Rate | None = declare("the highest load that was observed", "30/s", left_out="`rate`")
+
+    @property
+    def highest_per_s(self) -> float:
+        """Return the highest load for which there is evidence."""
+        return max(self.rate, self.peak or 0.0)
 
 
 def _count_services(value: Any) -> Any:
@@ -252,6 +288,14 @@ class ScenarioForm(Form):
     play: Annotated[Any, WithJsonSchema(PLAY_SCHEMA)] = declare(
         "what readers may change on the page", "{run.load: 50%..300%}"
     )
+    unknowns: Annotated[Any, WithJsonSchema(UNKNOWNS_SCHEMA)] = declare(
+        "keys whose true value is not known, with their pessimistic and optimistic values",
+        "{services.api.cores: {pessimistic: 1, optimistic: 8}}",
+    )
+    origins: Annotated[Any, WithJsonSchema(ORIGINS_SCHEMA)] = declare(
+        "whether values were measured, configured, inferred or assumed", "{services.api.cores: assumed}"
+    )
+    recorded: RecordedForm | None = declare("the load at which the system was observed", "{rate: 11.4/s}")
     include: Annotated[Any, WithJsonSchema(INCLUDE_SCHEMA)] = declare(
         "other files, merged below this one", "parts/network.yaml"
     )

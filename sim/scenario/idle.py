@@ -18,6 +18,7 @@ from sim.scenario.placement import Placement
 from sim.scenario.services import EVERY_CALLEE, OF_CONNECTIONS
 from sim.steps.cached import Cached
 from sim.steps.cpu import Cpu
+from sim.steps.io import Io
 from sim.steps.step import calls_in, walk
 from sim.traffic import Cron, Every, Ramp, Spike, Steps, Trace
 from sim.traffic.varying import Piecewise
@@ -47,6 +48,7 @@ def weigh_all(
     _weigh_arrivals(form, sources, findings)
     _weigh_caches(form, services, sources, findings)
     _weigh_slowdowns(form, services, findings)
+    _weigh_scales(form, services, findings)
     _weigh_spares(form, findings)
     _weigh_starts(form, faults, placement, findings)
     _weigh_drains(form, faults, system, placement, findings)
@@ -68,6 +70,18 @@ def _weigh_connections(
             if getattr(service, key) is not None:
                 text = f"no client opens connections to {name}; remove it, or write transport: tcp in its callers"
                 findings.weigh(form, ("services", name, key), name in dialled, text)
+
+
+def _weigh_scales(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    """Note `cpu_scale`, `io_scale` and `cpu_share` in a service that has no step to apply them to."""
+    for service in services:
+        written = form.services[service.name]
+        for key, kind, kinds in (("cpu_scale", "cpu", Cpu), ("io_scale", "io", Io), ("cpu_share", "cpu or io", Cpu)):
+            if key in written.given:
+                wanted = kinds if written.cpu_share is None else (Cpu, Io)
+                applies = any(isinstance(step, wanted) for step in walk(service.steps))
+                text = f"{service.name} has no {kind} step; remove it"
+                findings.weigh(form, ("services", service.name, key), applies, text)
 
 
 def _weigh_slowdowns(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from sim.claims import Expectation
 from sim.errors import DsimError, ScenarioErrors
@@ -15,7 +16,8 @@ from sim.forms.named_files import noting_files, only_files
 from sim.forms.spellings import is_noting
 from sim.model import Model
 from sim.plugins import load_plugin
-from sim.scenario.document import FILE_ONLY, TEXTS, ScenarioForm
+from sim.scenario.corners import Assignment, VariantDocument, blamed, judge_with
+from sim.scenario.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
 from sim.scenario.expectations import Known, read_expectations, with_spans
 from sim.scenario.files import other_kind, read_scenario
 from sim.scenario.findings import Finding
@@ -23,9 +25,12 @@ from sim.scenario.gallery import locate, plugins_of
 from sim.scenario.includes import Document, read_document
 from sim.scenario.judge import Judgement, gather, judge, mixed_warmups, notes_of
 from sim.scenario.notes import Note
+from sim.scenario.origins import Origins, read_origins
 from sim.scenario.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
 from sim.scenario.play import Knob, read_play, try_out
-from sim.scenario.tree import Map, entries_of, without
+from sim.scenario.reader import Problem
+from sim.scenario.tree import Map, Mark, copy_tree, entries_of, without
+from sim.scenario.unknowns import Corner, Unknown, read_unknowns, unpinned
 
 Overrides = Iterable[str] | Mapping[str, Any]
 
@@ -39,6 +44,15 @@ class ScenarioFile:
     folder: Path | None
     is_foreign: bool = False
     """It came from somebody else, so neither it nor a change of it may name a file."""
+
+
+class Assigned(NamedTuple):
+    """A variant with some unknowns at their pessimistic or optimistic values."""
+
+    form: ScenarioForm
+    model: Model
+    skipped: tuple[Unknown, ...] = ()
+    """Unknowns that kept the file's value, because the other value conflicts with what the variant changes."""
 
 
 @dataclass(frozen=True)
@@ -68,6 +82,17 @@ class Scenario:
     file: ScenarioFile | None = field(default=None, repr=False, compare=False)
     named_files: frozenset[str] = field(default=frozenset(), repr=False, compare=False)
     """The files of numbers and graphs that it names."""
+    unknowns: tuple[Unknown, ...] = ()
+    """All declared unknowns, pinned ones included; `unknowns_in` returns those that vary in a variant."""
+    origins: Origins = field(default_factory=Origins, repr=False)
+    """How the file's values were obtained, by dotted key; `origins.lookup(key)` applies the longest prefix."""
+    documents: Mapping[str, VariantDocument] = field(default_factory=dict, repr=False, compare=False)
+    """The document of each variant in which unknowns vary."""
+
+    @property
+    def recorded(self) -> RecordedForm | None:
+        """Return the load at which the system was observed, if the file gives it."""
+        return next(iter(self.forms.values())).recorded
 
     @property
     def title(self) -> str:
@@ -92,8 +117,10 @@ class Scenario:
         other, kept = self.changed(overrides, [variant]), {variant: self.resolve(variant)}
         model = replace(other.models[variant], variant=name)
         forms = {variant: self.forms[variant], name: other.forms[variant]}
+        documents = {variant: self.documents.get(variant), name: other.documents.get(variant)}
         return replace(
             self,
+            documents={key: document for key, document in documents.items() if document},
             variants=(variant, name),
             forms=forms,
             models={**kept, name: model},
@@ -118,6 +145,57 @@ class Scenario:
         if variant not in self.models:
             raise DsimError(f"{self.name}: {unknown('variant', variant, self.variants)}")
         return self.changed(overrides, [variant]).models[variant] if overrides else self.models[variant]
+
+    def unknowns_in(self, variant: str) -> tuple[Unknown, ...]:
+        """Return the unknowns that vary in a variant: those that neither it nor an override pins."""
+        return self.documents[variant].unknowns if variant in self.documents else ()
+
+    def corner(self, corner: Corner) -> Scenario:
+        """Return the scenario with every unknown at its "pessimistic" or "optimistic" value, in all variants.
+
+        The result has no unknowns and cannot be changed further: apply overrides first. Raises ScenarioErrors.
+        """
+        assigned = {variant: self.at_corner(variant, corner) for variant in self.models}
+        forms = {variant: result.form for variant, result in assigned.items()}
+        models = {variant: result.model for variant, result in assigned.items()}
+        return replace(self, forms=forms, models=models, unknowns=(), documents={}, file=None)
+
+    def at_corner(self, variant: str, corner: Corner) -> Assigned:
+        """Return one variant with every unknown at its value in a corner. Raises ScenarioErrors."""
+        if (variant, corner) not in self._corners:
+            self._corners[variant, corner] = self.assigned(variant, dict.fromkeys(self.unknowns_in(variant), corner))
+        return self._corners[variant, corner]
+
+    @cached_property
+    def _corners(self) -> dict[tuple[str, Corner], Assigned]:
+        return {}
+
+    def assigned(self, variant: str, values: Assignment) -> Assigned:
+        """Return one variant with each given unknown at its value in the given corner.
+
+        Raises: ScenarioErrors for a value that is invalid in the file itself, without variants and overrides.
+        """
+        model = self.resolve(variant)
+        values = {entry: corner for entry, corner in values.items() if entry.value(corner) is not None}
+        if not values:
+            return Assigned(self.forms[variant], model)
+        assert self.file is not None
+        judgement = self._judge(self.documents[variant].tree, values, variant)
+        if judgement.form and judgement.model and not judgement.findings:
+            return Assigned(judgement.form, with_spans(judgement.model, self.expectations))
+        culprits = blamed(judgement.findings, values)
+        in_file = self._judge(without(self.file.document.tree, *FILE_ONLY), values, variant).findings
+        if not culprits or set(in_file) & set(judgement.findings):
+            name, advice = self.file.name, "(with the values under unknowns:; --set unknowns=null ignores them)"
+            errors = [finding.mark.text(name) + finding.text for finding in judgement.findings]
+            raise ScenarioErrors(errors if culprits else [f"{error} {advice}" for error in errors])
+        rest = self.assigned(variant, {entry: corner for entry, corner in values.items() if entry not in culprits})
+        return rest._replace(skipped=(*culprits, *rest.skipped))
+
+    def _judge(self, tree: Map, values: Assignment, variant: str) -> Judgement:
+        assert self.file is not None
+        with only_files(frozenset()) if self.file.is_foreign else nullcontext():
+            return judge_with(tree, values, variant, self.file.folder, self.forms[variant])
 
 
 def load(path: str | Path, overrides: Overrides = (), *, plugins: Iterable[str | Path] = ()) -> Scenario:
@@ -183,8 +261,9 @@ def _read(
     def told(findings: Iterable[Finding]) -> list[str]:
         return [finding.mark.text(name) + finding.text for finding in findings]
 
-    changes = read_overrides(given)
+    evidence, changes, wrong_evidence = _evidence(document.tree, read_overrides(given))
     patches, problems = read_variants(document.tree)
+    all_patches = list(patches.values())
     are_all = only is None or set(patches) <= set(only)
     patches = {variant: patch for variant, patch in patches.items() if are_all or variant in (only or ())}
     base = without(document.tree, *FILE_ONLY)
@@ -206,7 +285,10 @@ def _read(
     claims = document.tree if only is None else without(document.tree, "expect")  # they may name other variants
     expectations, wrong_claims = read_expectations(claims, name, known, explored=bool(changes))
     play, wrong_knobs = read_play(document.tree)
+    unknowns, wrong_unknowns = read_unknowns(evidence, [base, *all_patches, *documents.values()])
+    origins, wrong_origins = read_origins(evidence)
     problems = [*document.problems, *problems, *wrong_claims, *wrong_knobs, *mixed_warmups(judged)]
+    problems += [*wrong_evidence, *wrong_unknowns, *wrong_origins]
     without_plugin = {v: told(judgement.findings) for v, judgement in judged.items() if judgement.lacks_plugin}
     if len(without_plugin) == len(judged):
         without_plugin = {}
@@ -219,6 +301,7 @@ def _read(
     models = {v: with_spans(judgement.model, expectations) for v, judgement in judged.items() if judgement.model}
     first = next(iter(forms.values()))
     texts = {key: getattr(first, key) for key in TEXTS if getattr(first, key)}
+    varying = {v: unpinned(unknowns, patches[v], (key for key, _, _ in changes), documents[v]) for v in models}
     return Scenario(
         name=first.scenario,
         texts=texts,
@@ -233,4 +316,32 @@ def _read(
         without_plugin=without_plugin,
         file=file,
         named_files=frozenset(named_files),
+        unknowns=unknowns,
+        origins=origins,
+        documents={v: VariantDocument(documents[v], entries) for v, entries in varying.items() if entries},
     )
+
+
+Change = tuple[str, Any, Mark]
+
+
+def _evidence(tree: Map, changes: Iterable[Change]) -> tuple[Map, list[Change], list[Problem]]:
+    """Return the sections of `EVIDENCE` with their overrides applied, the remaining overrides, and any errors."""
+    sections = without(tree, *(key for key in tree if key not in EVIDENCE))
+    remaining: list[Change] = []
+    problems: list[Problem] = []
+    for key, value, mark in changes:
+        name, _, entry = key.partition(".")
+        if name not in EVIDENCE:
+            remaining.append((key, value, mark))
+            continue
+        sections = copy_tree(sections)
+        if entry and name not in sections:
+            sections.put(name, Map(mark), mark)
+        section = sections.get(name)
+        is_new = entry and isinstance(section, Map) and not any(f"{entry}.".startswith(f"{old}.") for old in section)
+        if is_new and value is not None:
+            sections[name].put(entry, value, mark)  # the dots belong to the new entry's name
+        else:
+            problems += apply_override(sections, key, value, mark)
+    return sections, remaining, problems

@@ -28,6 +28,9 @@ FIXED: dict[Path, str] = {
     ("baseline",): "there is one baseline",
     ("expect",): "a claim names its variant",
     ("play",): "the page offers the same for every variant",
+    ("unknowns",): "a variant pins an unknown by setting its key",
+    ("origins",): "it is about the file's own values",
+    ("recorded",): "there is one recording",
     ("include",): "files are included before variants are made",
     **dict.fromkeys(
         (("description",), ("question",), ("predict",), ("look_at",), ("judge_by",)), "it is about the whole scenario"

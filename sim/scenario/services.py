@@ -27,6 +27,7 @@ from sim.forms import (
 )
 from sim.forms.base import Mistake, not_one, read_as, rename_keys, with_version
 from sim.forms.fields import (
+    MOST_LOAD,
     Count,
     Duration,
     Identifier,
@@ -194,6 +195,7 @@ class ElectedForm(Form):
     lease: Duration = declare("how long the lock outlives a silent leader", "10s", LEASE_S)
 
 
+Scale = Annotated[float, *field_of(Parameter("percentage", at_least=0.0, at_most=MOST_LOAD))]
 Counted = Annotated[int, *count_field(1, MOST_COUNTED)]
 OF_CONNECTIONS = "max_connections", "keep_alive", "max_connection_age", "max_requests_per_connection"
 """Keys of a service, in the order of `Accepting`."""
@@ -263,6 +265,13 @@ class ServiceForm(Form):
     cpu: DistributionField | None = declare("core time", "exponential(8ms)")
     io: DistributionField | None = declare("a wait", "exponential(20ms)")
     fail: Probability | None = declare("the share of requests that fail", "0.1%")
+    cpu_scale: Scale = declare("a factor on all its `cpu` steps", "150%", "100%")
+    io_scale: Scale = declare("a factor on all its `io` steps", "150%", "100%")
+    cpu_share: Probability | None = declare(
+        "splits every `cpu` and `io` step, after the scales: this share needs a core, and the rest is a wait",
+        "60%",
+        left_out="steps are as written",
+    )
     calls: dict[Reference, CallPolicyForm] = declare("how it calls others", "{orders: {timeout: 500ms}}", {})
     consume: dict[Reference, ConsumeField] = declare(
         "queues whose messages it handles", "{jobs.mail: {prefetch: 20}}", {}

@@ -41,6 +41,7 @@ __all__ = ["KINDS", "STEP_FORMS", "HookedStep", "lower_step", "register", "run_t
 KINDS: dict[type, Any] = {
     cpu.Cpu: cpu,
     io.Io: io,
+    io.IoRemainder: io,
     disk.DiskOperation: disk,
     call.Call: call,
     cached.Cached: cached,

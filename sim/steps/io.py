@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, ClassVar
 
 from pydantic import Field
 
@@ -31,6 +31,13 @@ class Io(Step):
 
     def time(self, at: Place) -> Any:
         return at.wait(self.wait)
+
+
+@dataclass(frozen=True, slots=True)
+class IoRemainder(Io):
+    """The waiting part of a step that `cpu_share` has split. It uses the same draw as the CPU part before it."""
+
+    shares_draw: ClassVar[bool] = True
 
 
 class IoForm(StepForm):

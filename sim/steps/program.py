@@ -81,8 +81,10 @@ class Program:
         """Emit steps one after the other; `level` is the number of repeats around them in this task."""
         from sim.steps import lower_step
 
-        entry = len(self.rows)
-        for number, step in enumerate(steps):
+        entry, number = len(self.rows), -1
+        for step in steps:
+            if not step.shares_draw:  # a step's draws are keyed by its path
+                number += 1
             lower_step(step, self, f"{path}/{number}", level)
         return entry
 

@@ -107,6 +107,8 @@ class Step:
     """Does it run the steps inside it several times in a row?"""
     can_fail: ClassVar[bool] = False
     """May it end the handler, so that nothing behind it happens for certain?"""
+    shares_draw: ClassVar[bool] = False
+    """Whether the step uses the random numbers of the step before it."""
 
     def parts(self) -> tuple[Sequence[Step], ...]:
         """The lists of steps inside it."""

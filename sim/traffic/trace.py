@@ -52,6 +52,8 @@ class Trace(Arrivals):
     sizes_bytes: np.ndarray | None = field(default=None, repr=False, compare=False)
     """float64."""
     origin: str = field(default="times", compare=False)
+    speed: float = field(default=1.0, compare=False)
+    """How many times as fast as recorded the trace is played."""
     digest: str = field(init=False, repr=False)
 
     @classmethod
@@ -89,10 +91,14 @@ class Trace(Arrivals):
 
     def scaled(self, load: float) -> Trace:
         """The same requests, sent in a shorter or a longer time."""
-        return replace(self, times_s=self.times_s / load)
+        return replace(self, times_s=self.times_s / load, speed=self.speed * load)
 
     def mean_rate(self, until_s: float) -> float:
         return float(np.searchsorted(self.times_s, until_s, side="right")) / until_s
+
+    def playing_rate(self, until_s: float) -> float:
+        """Return the mean rate, without the idle time that playing the trace faster leaves at the end of a run."""
+        return self.mean_rate(min(until_s, max(float(self.times_s[-1]), until_s / self.speed)))
 
     def lower(self) -> Process:
         return Process(TRACE, data=self.times_s, length=self.times_s.size)

@@ -486,6 +486,9 @@ SERVICES = {
     "ServiceForm.steps": case(PLAIN, "services.api", "{steps: [{cpu: 1ms}]}", "{steps: [{io: 2ms}]}"),
     "ServiceForm.cpu": case(PLAIN, "services.api.cpu", "exponential(4ms)", "8ms"),
     "ServiceForm.io": case(PLAIN, "services.api.io", "1ms", "exponential(1ms)"),
+    "ServiceForm.cpu_scale": case(PLAIN, "services.api.cpu_scale", "50%", "150%"),
+    "ServiceForm.io_scale": case(PLAIN, "services.api.io_scale", "50%", "150%", also="services.api.io=1ms"),
+    "ServiceForm.cpu_share": case(PLAIN, "services.api.cpu_share", "0%", "60%", also="services.api.cores=0.5"),
     "ServiceForm.fail": case(PLAIN, "services.api.fail", "10%", "50%"),
     "ServiceForm.memory": case(
         HOLDING, "services.api.memory", "{limit: 40MB, per_request: 12MB}", "{per_request: 30MB}"

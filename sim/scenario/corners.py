@@ -1,0 +1,41 @@
+"""Resolve a variant with some of its unknowns at their pessimistic or optimistic values."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from sim.scenario.document import ScenarioForm
+from sim.scenario.findings import Finding
+from sim.scenario.judge import Judgement, judge
+from sim.scenario.patch import Problems, apply_override
+from sim.scenario.tree import Map, copy_tree
+from sim.scenario.unknowns import KEY, Corner, Unknown
+
+Assignment = Mapping[Unknown, Corner]
+"""The corner whose value each unknown takes. Unknowns that are left out keep the file's value."""
+
+
+@dataclass(frozen=True, slots=True)
+class VariantDocument:
+    """The document of a variant with all overrides applied, and the unknowns that still vary in it."""
+
+    tree: Map = field(repr=False)
+    unknowns: tuple[Unknown, ...]
+
+
+def judge_with(tree: Map, values: Assignment, variant: str, folder: Path | None, like: ScenarioForm) -> Judgement:
+    """Resolve a document with these values. Services that they leave unchanged are taken from `like`."""
+    tree, problems = copy_tree(tree), Problems()
+    for unknown, corner in values.items():
+        if unknown.entry is not None and corner in unknown.entry:
+            value, mark = copy_tree(unknown.entry[corner]), unknown.entry.marks[corner]
+            problems.add(apply_override(tree, unknown.key, value, mark))
+    return judge(tree, variant, folder, like).with_problems(problems)
+
+
+def blamed(findings: tuple[Finding, ...], values: Assignment) -> list[Unknown]:
+    """Return the unknowns at whose values errors were found."""
+    keys = {finding.mark.path[1] for finding in findings if finding.mark.path[:1] == (KEY,)}
+    return [unknown for unknown in values if unknown.key in keys]

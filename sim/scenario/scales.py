@@ -1,0 +1,32 @@
+"""Apply a service's `cpu_scale`, `io_scale` and `cpu_share` to its resolved steps."""
+
+from __future__ import annotations
+
+from sim.distributions import Distribution
+from sim.distributions.composed import Scaled
+from sim.scenario.services import ServiceForm
+from sim.steps.cpu import Cpu
+from sim.steps.io import Io, IoRemainder
+from sim.steps.step import Step
+
+
+def scaled_steps(step: Step, service: ServiceForm) -> tuple[Step, ...]:
+    """Return the steps that replace one step: itself, a scaled copy, or a CPU part and a wait with the same draw."""
+    if isinstance(step, Cpu):
+        duration, scale, share = step.work, service.cpu_scale, 1.0
+    elif isinstance(step, Io):
+        duration, scale, share = step.wait, service.io_scale, 0.0
+    else:
+        return (step,)
+    if service.cpu_share is not None:
+        share = service.cpu_share
+    if share == 1.0:
+        return (Cpu(_scaled(duration, scale), step.draw),)
+    if share == 0.0:
+        return (Io(_scaled(duration, scale), step.draw),)
+    work, wait = _scaled(duration, scale * share), _scaled(duration, scale * (1.0 - share))
+    return Cpu(work, step.draw), IoRemainder(wait, step.draw)
+
+
+def _scaled(duration: Distribution, factor: float) -> Distribution:
+    return duration if factor == 1.0 else Scaled(duration, factor)

@@ -1,0 +1,148 @@
+"""The section `unknowns:`: keys whose true value is not known, each with a pessimistic and an optimistic value.
+
+The file's own value of such a key is the most plausible one. Loading checks only the shape of the section, because a
+fitted file may have hundreds of entries; the values are checked when a corner is resolved (`sim.scenario.corners`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Literal
+
+from sim.forms import MistakeError, show, unknown
+from sim.forms.scalar import written
+from sim.scenario.kinds import scenario
+from sim.scenario.patch import NAMED_SECTIONS, UNREACHABLE
+from sim.scenario.reader import Problem
+from sim.scenario.renames import in_new_names
+from sim.scenario.services import EVERY_CALLEE
+from sim.scenario.tree import Map, entries_of
+
+KEY = "unknowns"
+Corner = Literal["pessimistic", "optimistic"]
+CORNERS: tuple[Corner, ...] = ("pessimistic", "optimistic")
+PHRASES = ("about", "narrow")
+ENTRY_EXAMPLE = "{pessimistic: 1, optimistic: 8}"
+NOT_VARIED = frozenset({*UNREACHABLE, KEY, "origins", "recorded", "run", "scenario"})
+"""Sections that do not describe the simulated system."""
+KeyPath = tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Unknown:
+    """A key whose true value is not known."""
+
+    key: str
+    """The dotted key, as `--set` takes it."""
+    pessimistic: str | None = None
+    """The value as `--set` takes it; None stands for the file's own value."""
+    optimistic: str | None = None
+    about: str = ""
+    """A noun phrase for what is not known: "whether web is CPU-bound"."""
+    narrow: str = ""
+    """A noun phrase for the data that would decide it: "its CPU metric or one load test"."""
+    entry: Map | None = field(default=None, repr=False, compare=False)
+    """The entry as it was read, with the lines of its values."""
+
+    @property
+    def subject(self) -> str:
+        """Return the phrase that names this unknown in a sentence."""
+        return self.about or self.key
+
+    def value(self, corner: Corner) -> str | None:
+        """Return the value in a corner, or None if the file's own value applies there."""
+        return self.pessimistic if corner == "pessimistic" else self.optimistic
+
+
+def read_unknowns(tree: Map, documents: Sequence[Map]) -> tuple[tuple[Unknown, ...], list[Problem]]:
+    """Return the declared unknowns and their errors. A key must name an entry that one of `documents` has."""
+    section = tree.get(KEY)
+    if section is None:
+        return (), []
+    if not isinstance(section, Map):
+        example = f"write e.g. {KEY}: {{services.db.cores: {ENTRY_EXAMPLE}}}"
+        return (), [(tree.marks[KEY], f"got {show(section)}; must be a mapping of keys to their values; {example}")]
+    names = {name: {e for document in documents for e in entries_of(document, name) or ()} for name in NAMED_SECTIONS}
+    unknowns, problems = [], []
+    for key, entry in section.items():
+        try:
+            _check_key(key, names)
+            unknowns.append(_read_entry(key, entry))
+        except MistakeError as error:
+            problems.append((section.marks[key], error.text))
+    return tuple(unknowns), problems
+
+
+def _check_key(key: str, names: Mapping[str, set[str]]) -> None:
+    section, _, rest = key.partition(".")
+    if not all(key.split(".")) or "=" in key or section in NOT_VARIED:
+        raise MistakeError(f"got {show(key)}; must be a key of the system as --set takes it, such as services.db.cores")
+    if rest and section in names:
+        parts = rest.split(".")
+        if not any(".".join(parts[:length]) in names[section] for length in range(1, len(parts) + 1)):
+            raise MistakeError(unknown(f"entry of {section}", parts[0], sorted(names[section])))
+
+
+def _read_entry(key: str, entry: Any) -> Unknown:
+    if isinstance(entry, Map):
+        for name, value in entry.items():
+            if name not in (*CORNERS, *PHRASES):
+                raise MistakeError(unknown("key", name, (*CORNERS, *PHRASES)))
+            if name in PHRASES and not (isinstance(value, str) and value.isprintable()):
+                raise MistakeError(f"got {show(value)} for {name}; must be a phrase on one line")
+    if not isinstance(entry, Map) or not any(corner in entry for corner in CORNERS):
+        raise MistakeError(f"got {show(entry)}; must have pessimistic, optimistic or both; write e.g. {ENTRY_EXAMPLE}")
+    pessimistic, optimistic = (written(entry[corner]) if corner in entry else None for corner in CORNERS)
+    return Unknown(key, pessimistic, optimistic, str(entry.get("about", "")), str(entry.get("narrow", "")), entry)
+
+
+def unpinned(unknowns: Sequence[Unknown], patch: Map, overridden: Iterable[str], document: Map) -> tuple[Unknown, ...]:
+    """Return the unknowns that still vary in a variant.
+
+    An unknown is pinned if the variant's `patch` or an override sets its key, or a key above or below it. It is ignored
+    if it is about something that the variant's `document` does not have.
+    """
+    if not unknowns:
+        return ()
+    replaced = patch.get("replace", [])
+    keys = [*_leaf_keys(patch), *overridden, *map(str, replaced if isinstance(replaced, list) else [replaced])]
+    pinned = {key_path(key) for key in keys}
+    above = {path[:length] for path in pinned for length in range(1, len(path))}
+
+    def varies(path: KeyPath) -> bool:
+        is_set = path in above or any(path[:length] in pinned for length in range(1, len(path) + 1))
+        return not is_set and _is_present(path, document)
+
+    return tuple(entry for entry in unknowns if varies(key_path(entry.key)))
+
+
+def key_path(key: str) -> KeyPath:
+    """Split a dotted key, with aliases such as `replicas` replaced by the usual names."""
+    place, parts = scenario(), []
+    for part in in_new_names(key.split(".")):
+        parts.append(place.usual(str(part)))
+        place = place.below(parts[-1])
+    return tuple(parts)
+
+
+def _leaf_keys(patch: Map, prefix: str = "") -> Iterator[str]:
+    """Yield the dotted keys that a merge patch sets or deletes."""
+    for key, value in patch.items():
+        if isinstance(value, Map):
+            yield from _leaf_keys(value, f"{prefix}{key}.")
+        else:
+            yield prefix + key
+
+
+def _is_present(path: KeyPath, document: Map) -> bool:
+    """Return whether the document has the service, node group or traffic class, and the callee, that a key names."""
+
+    def has(section: str, name: str) -> bool:
+        return isinstance(document.get(section), Map) and name in document[section]
+
+    if len(path) > 2 and path[0] in ("services", "nodes", "traffic") and not has(path[0], path[1]):
+        return False
+    if len(path) > 3 and (path[0], path[2]) == ("services", "calls") and path[3] != EVERY_CALLEE:
+        return has("services", path[3]) or has("stores", path[3])
+    return True
