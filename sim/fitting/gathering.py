@@ -13,6 +13,7 @@ from sim.errors import DsimError
 from sim.fitting import clocks, names
 from sim.fitting.recording import Attempts, Endpoint, Recording, Role, Visits, groups
 from sim.fitting.roles import roles_of
+from sim.fitting.splitting import split_by_shape
 from sim.fitting.writing import so_many
 from sim.forms.base import first_few
 from sim.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, Label
@@ -25,6 +26,8 @@ FROM_OUTSIDE = 0.2
 """Share of an endpoint's requests whose parents are missing, from which on they come from a caller without traces."""
 MOST_ENDPOINTS = 40
 """Of a service. The rarest of more become one."""
+LINKED = 0.8
+"""Share of sends that must have a consumer's span for these links to tell where each message goes."""
 ROLES: dict[int, Role] = {SERVER: "serves", CONSUMER: "consumes"}
 Key = tuple[str, Role, str, str]
 """Of an endpoint: service, role, method, operation."""
@@ -91,7 +94,8 @@ class _Gathering:
             of_key[service, role, label.method, label.operation].append(part)
             if role == "serves" and not label.is_route:
                 paths[service, label.method].add(label.operation)
-        visits = {key: np.concatenate(parts) for key, parts in of_key.items()}
+        split = self._split(of_key, rows)
+        visits = {key: np.concatenate(parts) for key, parts in split.items()}
         merged: dict[Key, Key] = {}
         for (service, method), of in paths.items():
             behaviour = cache(lambda path, s=service, m=method: self._behaviour(visits[s, "serves", m, path]))
@@ -103,6 +107,17 @@ class _Gathering:
         common = _common(counts)
         for key, part in visits.items():
             found[part] = self._number(common[merged.get(key, key)])
+        return found
+
+    def _split(self, endpoints: Mapping[Key, list[np.ndarray]], rows: np.ndarray) -> dict[Key, list[np.ndarray]]:
+        """Split endpoints by the shapes of their statements or paths. Each part indexes `rows` and has one label."""
+        length_s = self.spans.end_s[rows] - self.spans.start_s[rows]
+        found: dict[Key, list[np.ndarray]] = defaultdict(list)
+        for key, parts in endpoints.items():
+            labelled = [(self.labels[self.spans.label[rows[part[0]]]], part) for part in parts]
+            is_fixed = key[1] == "consumes" or key in self.keys
+            for suffix, members in ({"": parts} if is_fixed else split_by_shape(labelled, length_s)).items():
+                found[*key[:3], key[3] + suffix] += members
         return found
 
     @cache  # noqa: B019 - it lives as long as the one gathering does
@@ -187,6 +202,7 @@ class _Gathering:
                 callee[part] = like
             else:
                 unknown[self._untraced(of)].append(part)
+        unknown = self._split(unknown, calls)
         common = _common(Counter({key: sum(map(len, parts)) for key, parts in self._by_route(unknown, calls).items()}))
         for key, parts in unknown.items():
             callee[np.concatenate(parts)] = self._number(common[key])
@@ -236,9 +252,9 @@ class _Gathering:
         spans, roles = self.spans, self.roles
         senders, readers = [np.zeros(0, np.int64)], [np.zeros(0, np.int64)]
         for (number,), part in groups(spans.label, among=self._sends() & self.wanted & (roles.owner >= 0)):
-            for reader in sorted(self._readers()[_queue(self.labels[number])]):
-                senders.append(part)
-                readers.append(np.full(len(part), reader))
+            for reader, sends in self._deliveries(self.labels[number], part).items():
+                senders.append(sends)
+                readers.append(np.full(len(sends), reader))
         rows = self.handlers
         follows = (
             (roles.kind[rows] == CONSUMER)
@@ -250,6 +266,18 @@ class _Gathering:
         at_s = np.clip(spans.start_s[sent], spans.start_s[owner], spans.end_s[owner])
         callee, nobody = np.concatenate([*readers, self.endpoint[follows]]), np.full(len(sent), NONE)
         return Attempts(at_s, at_s, nobody > 0, self.visit[owner], callee, nobody, 0.0 * at_s)
+
+    def _deliveries(self, label: Label, sends: np.ndarray) -> dict[int, np.ndarray]:
+        """Return the sends that reach each consuming endpoint.
+
+        Every consumer of a named queue gets every message. Sends that name no queue may go to different ones, so each
+        reaches only the consumers that were seen to handle it, provided that the traces link nearly all of them.
+        """
+        readers = sorted(self._readers()[_queue(label)])
+        via = self.roles.via[self.handlers]
+        if label.queue or len(readers) < 2 or np.isin(sends, via).mean() < LINKED:
+            return dict.fromkeys(readers, sends)
+        return {reader: sends[np.isin(sends, via[self.endpoint == reader])] for reader in readers}
 
     def _without_client(self, visits: Visits) -> Attempts:
         """Calls that only their servers wrote down. All of one pair of instances move by the same time, so that most

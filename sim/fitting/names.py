@@ -15,6 +15,7 @@ from sim.forms.base import unknown
 from sim.forms.parameters import as_identifier
 from sim.forms.scalar import resolve_scalar
 from sim.telemetry.labels import ID, Label
+from sim.telemetry.patterns import ANY_PATH
 from sim.words import bare
 
 LONGEST = 48
@@ -85,6 +86,7 @@ def _is_number(host: str) -> bool:
 
 def endpoint_name(method: str, operation: str) -> str:
     """`get_rooms` of `GET /rooms/*`."""
+    operation = operation.replace(ANY_PATH, "any_path").replace("{", "").replace("}", "")
     words = [part for part in re.split(r"[/ ]", operation) if part not in ("", ID)]
     return identifier("_".join([method.lower()] * bool(method) + (words or ["root"])), "_")
 

@@ -19,6 +19,9 @@ TOGETHER = 0.08
 AGAIN = 0.85
 """Share of failed attempts that another must follow."""
 NO_WAIT_S = 0.002
+SURPRISING_FAILURES = 3.0
+"""Where so many failed calls are expected, a recording has none only 5 % of the time."""
+MOST_ASSUMED_ATTEMPTS = 10
 
 
 @dataclass
@@ -32,6 +35,8 @@ class Policy:
     """By key."""
     goes_elsewhere: bool = False
     """No retry asked the instance that had just failed."""
+    observed_attempts: int = 1
+    """The attempts that the traces show. `retry` may assume more, so compare a configured limit with this number."""
 
 
 @dataclass(frozen=True)
@@ -112,12 +117,30 @@ def _retry(recording: Recording, rows: np.ndarray, policy: Policy, found: Polici
         gave_up += [tries] * bool(attempts.failed[row] and tries > 1)
     most = int(np.median(gave_up)) if gave_up else max(waits_s) + 1
     policy.retry = {"attempts": most, "backoff": _backoff([np.maximum(waits_s[n], 0.0) for n in range(1, most)])}
+    policy.goes_elsewhere = _goes_elsewhere(recording, {row: again for row, again in following.items() if again >= 0})
+    is_explained = bool(gave_up) or policy.goes_elsewhere  # Another instance is reason enough for a retry to succeed.
+    allowed = most if is_explained else _attempts_needed(most, len(rows), 1.0 - float(is_good.mean()))
+    policy.retry["attempts"], policy.observed_attempts = allowed, most
     if any(of.sum() >= 3 and kind not in on for kind, of in kinds.items()):
         policy.retry["on"] = on
-    policy.goes_elsewhere = _goes_elsewhere(recording, {row: of for row, of in following.items() if of >= 0})
-    policy.why["retry"] = f"seen in {so_many(len(waits_s[1]), 'call')}" + "; more attempts may be allowed" * (
-        not gave_up
-    )
+    policy.why["retry"] = f"seen in {so_many(len(waits_s[1]), 'call')}"
+    if allowed > most:
+        policy.why["retry"] += f"; none needed more than {most} attempts, and {allowed} are assumed so that as few fail"
+    elif not gave_up:
+        policy.why["retry"] += "; more attempts may be allowed"
+
+
+def _attempts_needed(observed: int, attempts: int, failure_share: float) -> int:
+    """Return the limit of attempts to assume where no call gave up, and none needed more than `observed`.
+
+    Simulated attempts fail independently. If that would exhaust the observed limit in several of the recorded calls,
+    the limit is raised until less than half a call is expected to fail.
+    """
+    calls = attempts * (1.0 - failure_share)
+    if calls * failure_share**observed < SURPRISING_FAILURES:
+        return observed
+    limits = range(observed, MOST_ASSUMED_ATTEMPTS)
+    return next((limit for limit in limits if calls * failure_share**limit < 0.5), max(observed, MOST_ASSUMED_ATTEMPTS))
 
 
 def _goes_elsewhere(recording: Recording, following: dict[int, int]) -> bool:

@@ -19,6 +19,11 @@ DEEPEST = 20
 SLACK_S = 0.005
 """By so much a span may stick out of the call that it is taken to answer."""
 
+ROUNDING_S = 2e-6
+"""Times are cut to microseconds."""
+PAIRED = 0.8
+"""Share of a statement's spans that must come in pairs for the statement to count as traced twice."""
+
 
 @dataclass(frozen=True)
 class Roles:
@@ -69,7 +74,7 @@ def _row(rows: np.ndarray) -> np.ndarray:
 def _roles(spans: Spans, parent: np.ndarray, service: np.ndarray) -> Roles:
     kind, polls = spans.column("kind"), spans.column("is_polling")
     polls &= np.isin(service, service[(kind == CONSUMER) & ~polls]) | (kind == CLIENT)
-    is_idle = polls | _is_passed_on(spans, parent, service)
+    is_idle = polls | _is_passed_on(spans, parent, service) | spans.column("is_connect") | _is_duplicate(spans, parent)
     has_kinds = np.isin(service, service[np.isin(kind, (SERVER, CLIENT))])
     enters = (parent < 0) | (service[_row(parent)] != service)
     kind = np.where(is_idle, INTERNAL, np.where((kind == INTERNAL) & ~has_kinds & enters, SERVER, kind))
@@ -88,6 +93,29 @@ def _roles(spans: Spans, parent: np.ndarray, service: np.ndarray) -> Roles:
     via = np.where(is_handler & below_call & is_call[_row(stop)], stop, NONE)
     owner = np.maximum(nearest(parent, is_handler), NONE)
     return Roles(kind, is_handler, is_call, owner, via, nearest(parent, np.zeros(len(spans), bool)) == MISSING)
+
+
+def _is_duplicate(spans: Spans, parent: np.ndarray) -> np.ndarray:
+    """Mark the outer span of each query that both an ORM and its driver traced, as siblings.
+
+    SQLAlchemy's span encloses that of psycopg2 without being its parent. Two concurrent queries may look the same, so
+    the spans of a statement count as duplicates only if nearly all of them come in such pairs.
+    """
+    found = np.zeros(len(spans), bool)
+    shapes = np.array([label.shape if label.kind == CLIENT and label.store else 0 for label in spans.labels])
+    rows = np.flatnonzero((shapes > 0)[spans.label] & (parent >= 0))
+    if len(rows) < 2:
+        return found
+    rows = rows[np.argsort(parent[rows], kind="stable")]
+    statement = np.unique(shapes, return_inverse=True)[1][spans.label[rows]]
+    start_s, end_s = spans.start_s[rows], spans.end_s[rows]
+    overlaps = (np.diff(parent[rows]) == 0) & (start_s[1:] < end_s[:-1] - ROUNDING_S)
+    is_alone = ~np.append(False, overlaps[:-1]) & ~np.append(overlaps[1:], False)
+    is_outer = overlaps & is_alone & (np.diff(statement) == 0) & (end_s[1:] <= end_s[:-1] + ROUNDING_S)
+    is_outer = np.append(is_outer, False)
+    is_doubled = 2 * np.bincount(statement, is_outer) >= PAIRED * np.bincount(statement)
+    found[rows[is_outer & is_doubled[statement]]] = True
+    return found
 
 
 def _is_passed_on(spans: Spans, parent: np.ndarray, service: np.ndarray) -> np.ndarray:

@@ -10,6 +10,7 @@ import numpy as np
 from sim.errors import DsimError
 from sim.fitting.laws import time_text
 from sim.fitting.recording import Recording, groups
+from sim.fitting.sampling import sampled_share
 from sim.fitting.writing import so_many
 from sim.numbers import declared_time, write
 from sim.special import special
@@ -110,19 +111,8 @@ def _weights(recording: Recording, sampled: float | None) -> tuple[np.ndarray, s
     if kept.any():
         usual = float(np.median(kept[kept > 0.0])) if np.mean(kept > 0.0) > 0.5 else 1.0
         return 1.0 / np.where(kept > 0.0, kept, usual), "as they say themselves"
-    share = _by_ids(np.unique(recording.trace))
+    share = sampled_share(recording.trace, recording.trace_upper)
     return np.full(len(kept), 1.0 / share), "as their ids show" * (share < 1.0)
-
-
-def _by_ids(trace: np.ndarray) -> float:
-    """`TraceIdRatioBased` of Go and Python keeps the traces whose last 64 bits are below a bound. Powers of two do not
-    count: some programs just draw fewer bits."""
-    share = trace / 2.0**64
-    most = float(share.max()) * (1.0 + 1.0 / len(share))
-    if len(share) < 100 or not 1e-4 < most < 0.95 or abs(share.mean() / most - 0.5) > 1.5 / np.sqrt(len(share)):
-        return 1.0
-    is_power = abs(np.log2(most) - round(np.log2(most))) < 10.0 / len(share)
-    return 1.0 if is_power else float(f"{most:.2g}")
 
 
 def _tail(length_s: np.ndarray) -> str:

@@ -13,7 +13,7 @@ from functools import lru_cache
 from typing import Literal, NamedTuple
 
 from sim.monitoring.lines import cluster_name
-from sim.telemetry.labels import template
+from sim.telemetry.labels import route_template
 
 Labels = Mapping[str, str]
 CONTAINER_CPU = ("container_cpu_usage_seconds_total", "container_cpu_time_seconds_total")
@@ -172,7 +172,7 @@ def route_of(labels: Labels) -> str:
     method = first(labels, METHOD)
     if not path:
         return method if len(method) > 7 else ""
-    path = template(re.sub(r"^\w+://[^/]*", "", path), "/")
+    path = route_template(re.sub(r"^\w+://[^/]*", "", path))
     return path if " " in path or not method else f"{method.upper()} {path}"
 
 

@@ -10,6 +10,8 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
+from sim.telemetry import patterns
+
 INTERNAL, SERVER, CLIENT, PRODUCER, CONSUMER = range(1, 6)
 """Kinds of spans, by OTLP's numbers."""
 SENDERS = (CLIENT, PRODUCER)
@@ -22,6 +24,8 @@ ID = "*"
 """Stands for a part of a path that differs from request to request."""
 UNKNOWN = "unknown"
 METHODS = frozenset({"GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"})
+CONNECTS = ("connect", "pg.connect", "pg-pool.connect")
+"""Span names of OpenTelemetry's instrumentations for SQLAlchemy (0.66b2) and node-postgres (0.76)."""
 _NAMES = {
     "method": ("http.request.method", "http.method"),
     "route": ("http.route", "url.template"),
@@ -39,7 +43,7 @@ _NAMES = {
     "table": ("db.collection.name", "db.sql.table", "db.mongodb.collection"),
     "statement": ("db.query.text", "db.statement", "sql.query"),
     "broker": ("messaging.system",),
-    "queue": ("messaging.destination.name", "messaging.destination", "message_bus.destination"),
+    "queue": ("messaging.destination.name", "messaging.destination", "message_bus.destination", "kafka.topic"),
     "action": ("messaging.operation.type", "messaging.operation"),
     "error": ("error", "otel.status_code"),
     "sampler": ("sampler.type",),
@@ -109,6 +113,12 @@ class Label(NamedTuple):
     kept: float
     """The probability with which its trace was sampled; 0: it does not say."""
     is_tail_sampled: bool
+    is_connect: bool
+    """A database client waits for a connection from its pool, or opens one. It sends no query."""
+    shape: int
+    """Tells apart the SQL statements or the routes that share an operation; 0 if there is nothing to tell apart."""
+    shape_name: str
+    """A few words that describe the shape, such as `count search` or `depth 2`."""
 
 
 def instance_of(resource: Mapping[str, Any]) -> str:
@@ -150,7 +160,22 @@ def label_of(service: str, instance: str, name: str, kind: int, failed: bool, at
         kind == SERVER and of["cluster"].startswith("inbound|"),
         _kept(of),
         bool(of["tail"]),
+        kind == CLIENT and bool(of["store"]) and name in CONNECTS,
+        *_shape(of),
     )
+
+
+def _shape(attributes: Mapping[str, str]) -> tuple[int, str]:
+    """Return `Label.shape` and `Label.shape_name`."""
+    if attributes["statement"]:
+        return patterns.statement_shape(attributes["statement"])
+    route = attributes["route"]
+    is_regex = patterns.is_regex(route)
+    shape = patterns.checksum(route) if is_regex else 0
+    if route.strip("/*") and attributes["url"] and patterns.is_catch_all(route_template(route) if is_regex else route):
+        path = _URL.match(attributes["url"])[2]  # type: ignore[index]
+        return shape, f"depth {sum(map(bool, path.split('/')))}"
+    return shape, ""
 
 
 def _operation(name: str, of: Mapping[str, str]) -> tuple[str, str, bool]:
@@ -166,7 +191,7 @@ def _operation(name: str, of: Mapping[str, str]) -> tuple[str, str, bool]:
         table = of["table"] or (found[1] if (found := _TABLE.search(of["statement"][:2000])) else "")
         return "", template(f"{verb} {table}".strip().lower(), " "), True
     if of["route"].strip("/*") or of["route"] == "/":
-        return method, template(of["route"], "/"), True
+        return method, route_template(of["route"]), True
     path = _URL.match(of["url"])[2] or ("/" if of["url"] else "")  # type: ignore[index]
     path = path or next((word for word in words if word.startswith("/")), "")
     if path and method:
@@ -174,6 +199,11 @@ def _operation(name: str, of: Mapping[str, str]) -> tuple[str, str, bool]:
     if "/" in name and " " not in name and "." in name.rpartition("/")[0]:  # package.Service/Method
         return "", name.rpartition("/")[2].lower(), True
     return "", template(name.lower(), "/" if "/" in name else " "), "/" not in name
+
+
+def route_template(route: str) -> str:
+    """Return the readable form of a route that a server declared, which may be a regular expression."""
+    return patterns.readable_route(route) if patterns.is_regex(route) else template(route, "/")
 
 
 def template(path: str, between: str) -> str:
