@@ -11,6 +11,9 @@ from sim.errors import DsimError
 from sim.fitting.names import routes
 from sim.forms.base import first_few
 from sim.known import Known
+from sim.loadtests.reading import NEEDED as LOAD_TESTS
+from sim.loadtests.reading import distinct, format_of, read_load_test
+from sim.loadtests.stage import Stage
 from sim.manifests.compose import read_compose
 from sim.manifests.compose_files import is_compose
 from sim.manifests.documents import Map, decoded, documents, label_of, text_of
@@ -20,15 +23,16 @@ from sim.monitoring.reading import Monitoring
 from sim.monitoring.server import ADDRESS
 from sim.telemetry.documents import NAMED, STANDARD_INPUT, first_bytes, standard_input
 
-NEEDED = "must be traces, Compose files, manifests of Kubernetes, metrics of Prometheus, or access logs"
+NEEDED = "must be traces, Compose files, manifests of Kubernetes, metrics of Prometheus, access logs, or load tests"
 HEAD = 1 << 16
 """Bytes by which a file's kind is told."""
-IN_FOLDERS = re.compile(r"\.(ya?ml|prom|metrics|txt|log)(\.|$)", re.IGNORECASE)
+IN_FOLDERS = re.compile(r"\.(ya?ml|prom|metrics|txt|log|csv|tsv|jtl)(\.|$)", re.IGNORECASE)
 """Read in folders, beside those that are named like traces."""
 _YAML = re.compile(r"^[ \"']*(apiVersion|kind|services|version|include|image|build)[\"']? *:", re.MULTILINE)
 _JSON = re.compile(
     r'\s*\{(?:\s*"(?:apiVersion|kind|metadata|spec|items|services|networks)"\s*:|\s*"name"\s*:\s*"[^"]*",\s*"(?:services|networks)")'
 )
+_TABLE = re.compile(r"\.(csv|tsv|jtl)(\.|$)", re.IGNORECASE)
 _PLAIN_COMPOSE = re.compile(r"(docker-)?compose\.ya?ml")
 
 
@@ -39,6 +43,8 @@ class Sources:
     notes: list[str] = field(default_factory=list)
     merged: set[str] = field(default_factory=set)
     """Services of metrics that are part of others by now."""
+    stages: list[Stage] = field(default_factory=list)
+    """The stages of all load tests. Their notes are not in `notes`."""
 
 
 def read_sources(
@@ -76,6 +82,7 @@ class _Sorting:
         self.compose: list[tuple[Path, Map]] = []
         self.objects: list[Map] = []
         """Of Kubernetes."""
+        self.load_tests: list[list[Stage]] = []
         self.unbuilt: list[str] = []
         """What to run for the kustomizations and charts in folders."""
         self.left_out: list[str] = []
@@ -97,7 +104,7 @@ class _Sorting:
         if not named:
             has = f"{len(inside)} other files, such as {min(inside).name}" if inside else "no files"
             raise DsimError(
-                f"{path}: has {has}; must have files named .json, .jsonl, .yaml, .prom or .log, also .gz or .zst"
+                f"{path}: has {has}; must have files named .json, .jsonl, .yaml, .prom, .log or .csv, also .gz or .zst"
             )
         before = len(self.compose)
         charts = {file.parent for file in named if file.name == "Chart.yaml"}
@@ -123,9 +130,13 @@ class _Sorting:
             self.left_out += [f"{label_of(file)}: is only read if you name it" for file in others]
 
     def _file(self, file: Path, *, is_named: bool) -> None:
+        if file.suffix.lower() not in (".yaml", ".yml") and format_of(file):
+            return self.load_tests.append(read_load_test(file))
         head = decoded(first_bytes(file, HEAD))
         if self.monitoring.takes(file, head):
-            return
+            return None
+        if is_named and _TABLE.search(file.name):
+            raise DsimError(f"{file}: has no columns that dsim knows; {LOAD_TESTS}")
         is_json = head.lstrip()[:1] in ("{", "[") and not head.lstrip().startswith("{{")
         if _JSON.match(head) if is_json else _YAML.search(head) or file.suffix.lower() in (".yaml", ".yml"):
             self._manifests(file, is_named=is_named)
@@ -133,6 +144,7 @@ class _Sorting:
             self.traces.append(file)
         else:
             raise DsimError(f"{file}: is of no kind that dsim reads")
+        return None
 
     def _manifests(self, file: Path, *, is_named: bool) -> None:
         text = decoded(standard_input().read()) if str(file) == STANDARD_INPUT else text_of(file)
@@ -170,15 +182,16 @@ class _Sorting:
 
     def sources(self) -> Sources:
         known = [read_compose(self.compose)] if self.compose else []
-        known = [*self._cluster(is_alone=not (known or self.traces or self.monitoring.has_read)), *known]
+        stages = distinct(self.load_tests)
+        known = [*self._cluster(is_alone=not (known or self.traces or stages or self.monitoring.has_read)), *known]
         configured = [part for manifests in known for part in manifests.parts.values()]
         known += self.monitoring.known(routes, self.left_out, bool(known or self.traces), configured)
         told = first_few([text.replace(f"; {NEEDED}", "") for text in self.left_out], 3)
-        if not any(of.parts or not of.busy_cores for of in known) and not self.traces:
+        if not any(of.parts or not of.busy_cores for of in known) and not self.traces and not stages:
             needed = f"; {NEEDED}" * (not self.monitoring.has_read)
             raise DsimError(f"{'; '.join(told) or 'got no files'}{needed}")
         notes = [f"Left out: {'; '.join(told)}."] * bool(told)
-        return Sources(list(dict.fromkeys(self.traces)), known, notes, self.monitoring.merged)
+        return Sources(list(dict.fromkeys(self.traces)), known, notes, self.monitoring.merged, stages)
 
 
 def _is_hidden(file: Path) -> bool:

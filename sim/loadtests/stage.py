@@ -3,7 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+
+QUANTILES = (0.5, 0.9, 0.95, 0.99)
+"""The quantiles that readers keep."""
+MOSTLY_SUCCESSFUL = 0.8
+"""Latencies that include failed requests are only kept if at least this share succeeded."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -58,3 +63,17 @@ class Stage:
         if self.rate_per_s is not None:
             return f"{self.rate_per_s:.3g}/s" if self.rate_per_s < 1000 else f"{self.rate_per_s:,.0f}/s"
         return "1 user" if self.users == 1 else f"{self.users:,} users"
+
+
+def think_time_s(users: float, requests_per_s: float, mean_latency_s: float) -> float:
+    """Return the think time that Little's law implies, or 0 where it is within the error of the measurement."""
+    cycle_s = users / requests_per_s
+    return cycle_s - mean_latency_s if mean_latency_s < 0.93 * cycle_s else 0.0
+
+
+def with_mixed_latencies(stage: Stage) -> Stage:
+    """Return a stage whose tester reports one latency for successful and failed requests, without it if many failed."""
+    if (stage.error_share or 0.0) <= 1.0 - MOSTLY_SUCCESSFUL:
+        return stage
+    note = f"The latencies of {stage.source} include many failed requests, so only its throughput and errors are used."
+    return replace(stage, mean_s=None, quantiles_s={}, notes=(*stage.notes, note))
