@@ -73,7 +73,8 @@ class CommandLine:
 
     def runs(self, programs: str) -> bool:
         """Return whether a word of the command, without its folder, matches the regular expression."""
-        return bool(re.search(rf"(?:^|[\s/\"'])(?:{programs})(?=$|[\s\"';:])", self.command))
+        command = re.sub(r"(?<!\S)--(?:name|role|type|mode|user)[ =]\S+", "", self.command)  # As in `--role node`.
+        return bool(re.search(rf"(?:^|[\s/\"'])(?:{programs})(?=$|[\s\"';])", command))
 
     def number(self, *names: str) -> Fact | None:
         """Return the first of these variables that is a positive integer."""

@@ -25,7 +25,7 @@ def sampled_share(lower: np.ndarray, upper: np.ndarray | None = None) -> float:
     """
     lower, rows = np.unique(lower, return_index=True)
     upper = np.zeros_like(lower) if upper is None else upper[rows]
-    return next((share for numbers in _sampler_numbers(lower, upper) if (share := _upper_bound(numbers)) < 1.0), 1.0)
+    return min(map(_upper_bound, _sampler_numbers(lower, upper)))
 
 
 def _sampler_numbers(lower: np.ndarray, upper: np.ndarray) -> Iterator[np.ndarray]:

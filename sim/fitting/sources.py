@@ -19,14 +19,16 @@ from sim.manifests.compose_files import is_compose
 from sim.manifests.documents import Map, decoded, documents, label_of, text_of
 from sim.manifests.kubernetes.objects import is_object, tool_needed
 from sim.manifests.kubernetes.reader import read_kubernetes
+from sim.manifests.nginx_syntax import is_nginx_file
 from sim.monitoring.reading import Monitoring
 from sim.monitoring.server import ADDRESS
 from sim.telemetry.documents import NAMED, STANDARD_INPUT, first_bytes, standard_input
+from sim.telemetry.protobuf import is_protobuf
 
 NEEDED = "must be traces, Compose files, manifests of Kubernetes, metrics of Prometheus, access logs, or load tests"
 HEAD = 1 << 16
 """Bytes by which a file's kind is told."""
-IN_FOLDERS = re.compile(r"\.(ya?ml|prom|metrics|txt|log|csv|tsv|jtl)(\.|$)", re.IGNORECASE)
+IN_FOLDERS = re.compile(r"\.(ya?ml|prom|metrics|txt|log|csv|tsv|jtl|pb|binpb|proto)(\.|$)", re.IGNORECASE)
 """Read in folders, beside those that are named like traces."""
 _YAML = re.compile(r"^[ \"']*(apiVersion|kind|services|version|include|image|build)[\"']? *:", re.MULTILINE)
 _JSON = re.compile(
@@ -80,6 +82,8 @@ class _Sorting:
         self.monitoring = monitoring
         self.traces: list[Path] = []
         self.compose: list[tuple[Path, Map]] = []
+        self.nginx: list[Path] = []
+        """Configurations of nginx that were named; they belong to a service of the Compose files."""
         self.objects: list[Map] = []
         """Of Kubernetes."""
         self.load_tests: list[list[Stage]] = []
@@ -104,7 +108,8 @@ class _Sorting:
         if not named:
             has = f"{len(inside)} other files, such as {min(inside).name}" if inside else "no files"
             raise DsimError(
-                f"{path}: has {has}; must have files named .json, .jsonl, .yaml, .prom, .log or .csv, also .gz or .zst"
+                f"{path}: has {has}; must have files named .json, .jsonl, .yaml, .prom, .log, .csv or .pb, "
+                "also .gz or .zst"
             )
         before = len(self.compose)
         charts = {file.parent for file in named if file.name == "Chart.yaml"}
@@ -130,9 +135,13 @@ class _Sorting:
             self.left_out += [f"{label_of(file)}: is only read if you name it" for file in others]
 
     def _file(self, file: Path, *, is_named: bool) -> None:
+        if is_protobuf(first_bytes(file, 4096)):
+            return self.traces.append(file)
         if file.suffix.lower() not in (".yaml", ".yml") and format_of(file):
             return self.load_tests.append(read_load_test(file))
         head = decoded(first_bytes(file, HEAD))
+        if is_named and is_nginx_file(file, head):
+            return self.nginx.append(file)
         if self.monitoring.takes(file, head):
             return None
         if is_named and _TABLE.search(file.name):
@@ -181,7 +190,9 @@ class _Sorting:
         return found
 
     def sources(self) -> Sources:
-        known = [read_compose(self.compose)] if self.compose else []
+        if self.nginx and not self.compose:
+            raise DsimError(f"{self.nginx[0]}: is an nginx configuration; also give the Compose file with its services")
+        known = [read_compose(self.compose, self.nginx)] if self.compose else []
         stages = distinct(self.load_tests)
         known = [*self._cluster(is_alone=not (known or self.traces or stages or self.monitoring.has_read)), *known]
         configured = [part for manifests in known for part in manifests.parts.values()]

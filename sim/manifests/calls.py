@@ -108,7 +108,8 @@ def _has_rows(part: Part) -> bool:
 
 def _addresses(container: Container, hosts: Hosts) -> Iterator[tuple[str, str]]:
     for text, where in container.files:
-        yield from ((part, f"{where} a file of its settings") for part in _named_in(text, hosts, is_address=False))
+        named = _named_in(re.sub(r"(?<!\S)#.*", "", text[:16_000]), hosts, is_address=False)
+        yield from ((part, f"{where} a file of its settings") for part in named)
     for name, (value, where) in container.variables.items():
         upper = _upper(name)
         if _NOT_A_CALL.search(upper):

@@ -11,9 +11,11 @@ from sim.errors import DsimError
 from sim.forms.base import first_few
 from sim.known import Fact, Host, Known, Link, Part
 from sim.manifests.calls import Hosts, duration_of, links_of, own_stores
-from sim.manifests.compose_files import Files
-from sim.manifests.containers import Container, Variable, describe
-from sim.manifests.documents import Map
+from sim.manifests.compose_files import Files, merged
+from sim.manifests.containers import Container, Variable, describe, runs_nginx
+from sim.manifests.documents import Map, label_of, text_of
+from sim.manifests.mounts import mounted_files, unmounted_files
+from sim.manifests.nginx import nginx_links
 from sim.manifests.variables import interpolate, read_variables
 from sim.units import format_duration
 from sim.words import listed
@@ -26,13 +28,16 @@ IS_NOT_CALLED = re.compile(r"(.*[-_])?(consumer|worker)s?")
 """They fetch their work. Who depends on one only wants it to run."""
 
 
-def read_compose(files: Sequence[tuple[Path, Map]]) -> Known:
-    """Later files override earlier ones; `.env` stands beside the first. Raises: DsimError."""
-    return _Reader(files).known
+def read_compose(files: Sequence[tuple[Path, Map]], nginx: Sequence[Path] = ()) -> Known:
+    """Read Compose files. Later files override earlier ones; `.env` stands beside the first. Raises: DsimError.
+
+    `nginx` are configuration files that the user named; they are read as if the nginx service mounted them.
+    """
+    return _Reader(files, nginx).known
 
 
 class _Reader:
-    def __init__(self, files: Sequence[tuple[Path, Map]]) -> None:
+    def __init__(self, files: Sequence[tuple[Path, Map]], nginx: Sequence[Path]) -> None:
         self.known = Known()
         self.files = Files(self.known.notes)
         everything = self.files.services(files)
@@ -48,17 +53,53 @@ class _Reader:
         self.once = self._run_once()
         for name, service in self.services.items():
             self.known.parts[name] = self._part(name, service, everything.where(name), containers[name])
+        self._mount_nginx(files, containers, nginx)
         self.names = self._join_brokers(containers)
         aliases = {host: part.name for part in self.known.parts.values() for host in part.also}
         hosts = Hosts(self.known.parts, aliases | self.names)
         for name, part in self.known.parts.items():
-            self.known.links += links_of(part, containers[name], hosts, self._needed(self.services[name]))
+            guessed = links_of(part, containers[name], hosts, self._needed(self.services[name]))
+            proxied = nginx_links(part, containers[name], hosts, self.known.notes, resolves_replicas=True)
+            if part.role == "proxy" and proxied:
+                guessed = []
+            self.known.links += {link.callee: link for link in (*guessed, *proxied)}.values()
         self.known.links += own_stores(self.known.parts, self.known.links)
         self._routed_by_labels(containers)
         self.known.read.append(f"{len(self.services)} Compose service{'s' * (len(self.services) != 1)}")
         if self.unknown:
             text = f"No value of {listed(first_few(list(self.unknown), 5))} is known, so what it sets was left out."
             self.known.warnings.append(f"{text} Write it into .env, beside {files[0][0].name}.")
+
+    def _mount_nginx(
+        self, files: Sequence[tuple[Path, Map]], containers: dict[str, Container], named: Sequence[Path]
+    ) -> None:
+        """Give each container the texts of its nginx configuration."""
+        configs = Map()
+        for _, document in files:
+            configs = merged(configs, document.map("configs"))
+        paths = {
+            name: list(mounted_files(service, configs, self.files.folders, self._text))
+            for name, service in self.services.items()
+        }
+        proxies = [name for name, container in containers.items() if runs_nginx(self.known.parts[name], container)]
+        mounted = {path.resolve() for found in paths.values() for path in found}
+        if others := [path for path in named if path.resolve() not in mounted]:
+            if len(proxies) != 1:
+                raise DsimError(
+                    f"{others[0]}: is an nginx configuration that no service mounts, and {len(proxies)} services run "
+                    "nginx; add it to the volumes of its service"
+                )
+            paths[proxies[0]] = [
+                path for path in named if path in others or path.resolve() in map(Path.resolve, paths[proxies[0]])
+            ]
+        for name in proxies:
+            paths[name] = paths[name] or unmounted_files(self.services[name], files[0][0].parent, len(proxies) == 1)
+        for name, found in paths.items():
+            for path in found:
+                if path.is_file():
+                    containers[name].files.append((text_of(path), label_of(path)))
+                else:
+                    self.known.notes.append(f"{name} mounts {path.name}, which is not there, so calls may be missing.")
 
     def _join_brokers(self, containers: dict[str, Container]) -> dict[str, str]:
         """`kafka-1` and `kafka-2` are one cluster. Gives the part of each service."""

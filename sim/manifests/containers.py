@@ -49,7 +49,7 @@ PROXIES = {
     "kong": {"timeout": "60s"},
 }
 """With their defaults: nginx' `proxy_read_timeout`, Envoy's `RouteAction.timeout`, Caddy's `lb_policy`, Kong's
-`read_timeout`. Of their own files of settings, only addresses are read."""
+`read_timeout`. Only nginx's own configuration is read in full; of the others, only addresses are."""
 
 
 def is_tool(container: Container, name: str = "") -> bool:
@@ -91,6 +91,11 @@ def describe(part: Part, container: Container, *, needs_others: bool = False) ->
         part.role = "database"
     else:
         _serving(part, container)
+
+
+def runs_nginx(part: Part, container: Container) -> bool:
+    """Return whether a described part is a proxy that reads nginx's configuration."""
+    return part.role == "proxy" and bool(re.search("nginx|openresty", f"{container.image} {part.name}"))
 
 
 def _is_known(product: str) -> bool:

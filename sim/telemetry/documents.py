@@ -16,6 +16,7 @@ import zlib
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from functools import lru_cache
+from itertools import chain
 from pathlib import Path
 from typing import IO, Any
 
@@ -56,11 +57,20 @@ def first_bytes(file: Path, most: int) -> bytes:
         raise DsimError(f"{file}: cannot be read ({error.strerror})") from None
 
 
-def documents(file: Path, of_line: Callable[[str], Any], on_bytes: Callable[[int], None]) -> Iterator[Any]:
+def documents(
+    file: Path, of_line: Callable[[str], Any], on_bytes: Callable[[int], None], is_binary: Callable[[bytes], bool]
+) -> Iterator[Any]:
     """`of_line` may decode a line in a quicker way, or return None. `on_bytes` is told how much of the file has been
-    read. Raises: DsimError; CutShortError after all whole ones."""
+    read. A file whose first bytes satisfy `is_binary` is one document: an iterator of its unpacked bytes.
+    Raises: DsimError; CutShortError after all whole ones."""
     with _opened(file) as raw:
-        text, told = _Text(_decoded(_unpacked(raw, file), file), file), 0
+        chunks = _unpacked(raw, file)
+        first = next(chunks, b"")
+        chunks = chain([first], chunks)
+        if is_binary(first[:4096]):
+            yield _reporting(chunks, raw, on_bytes)
+            return
+        text, told = _Text(_decoded(chunks, file), file), 0
         while text.next_letter():
             end = text.text.find("\n", text.at)
             if end > 0 and (document := of_line(text.text[text.at : end])) is not None:
@@ -73,6 +83,12 @@ def documents(file: Path, of_line: Callable[[str], Any], on_bytes: Callable[[int
                 if text.filled != told:
                     told = text.filled
                     on_bytes(raw.tell() if raw.seekable() else 0)
+
+
+def _reporting(chunks: Iterator[bytes], raw: io.BufferedReader, on_bytes: Callable[[int], None]) -> Iterator[bytes]:
+    for chunk in chunks:
+        yield chunk
+        on_bytes(raw.tell() if raw.seekable() else 0)
 
 
 def whole_lines(file: Path) -> Iterator[str]:
@@ -150,7 +166,7 @@ def _decoded(chunks: Iterator[bytes], file: Path) -> Iterator[str]:
         if decoder is None:
             decoder = codecs.getincrementaldecoder(encoding_of(chunk))(errors="replace")
             if re.search(r"[\x00-\x08\x0e-\x1a]", start := decoder.decode(chunk[:200])):
-                raise DsimError(f"{file}: is binary, perhaps Protocol Buffers; must be JSON; export with format: json")
+                raise DsimError(f"{file}: is binary, but not OTLP in Protocol Buffers; export traces as OTLP or JSON")
             yield start
             chunk = chunk[200:]
         yield decoder.decode(chunk)

@@ -5,14 +5,16 @@ from __future__ import annotations
 import gc
 from collections.abc import Callable, Iterable
 from pathlib import Path
+from types import GeneratorType
 
 from sim.errors import DsimError
 from sim.telemetry.documents import STANDARD_INPUT, CutShortError, documents
 from sim.telemetry.formats import read_document
 from sim.telemetry.otlp import message_of
+from sim.telemetry.protobuf import is_protobuf, read_protobuf
 from sim.telemetry.spans import Collector, Spans
 
-NEEDED = "must be traces as OTLP/JSON, or the JSON of Jaeger, Zipkin (version 2) or Tempo"
+NEEDED = "must be traces as OTLP, in JSON or Protocol Buffers, or the JSON of Jaeger, Zipkin (version 2) or Tempo"
 MOST_NAMED = 3
 
 
@@ -55,7 +57,10 @@ def _read(file: Path, to: Collector, on_bytes: Callable[[int], None]) -> tuple[s
     """What the file has besides traces, and why it ended early."""
     other = ""
     try:
-        for number, document in enumerate(documents(file, message_of, on_bytes), 1):
+        for number, document in enumerate(documents(file, message_of, on_bytes, is_protobuf), 1):
+            if isinstance(document, GeneratorType):
+                read_protobuf(document, file, to)
+                continue
             try:
                 other = read_document(document, to) or other
             except (KeyError, TypeError, ValueError, AttributeError, OverflowError, RecursionError) as error:

@@ -166,13 +166,13 @@ def _container(body: Map, pod: Map, of: Object, objects: Objects, notes: list[st
 
 
 def _mounted(body: Map, pod: Map, of: Object, objects: Objects) -> Iterator[tuple[str, str]]:
-    """The files of ConfigMaps, without their comments."""
+    """Yield the text and the place of each file that is mounted from a ConfigMap."""
     volumes = {volume.text("name"): volume.map("configMap").text("name") for volume in pod.maps("volumes")}
     for mount in body.maps("volumeMounts"):
         if found := objects.named("ConfigMap", of.namespace, volumes.get(mount.text("name"), "")):
             data = found.body.map("data")
             for key in [mount.text("subPath")] if mount.text("subPath") in data else data:
-                yield re.sub(r"(?<!\S)#.*", "", data.text(key)[: 4 * LONGEST_VALUE]), data.where(key)
+                yield data.text(key), data.where(key)
 
 
 def _from_maps(body: Map, of: Object, objects: Objects, notes: list[str]) -> Iterator[tuple[str, Variable]]:

@@ -16,6 +16,7 @@ from sim.manifests.kubernetes.pods import JOBS, Workload, workloads
 from sim.manifests.kubernetes.scalers import budget, scale
 from sim.manifests.kubernetes.services import Services
 from sim.manifests.kubernetes.zones import place
+from sim.manifests.nginx import nginx_links
 from sim.stores import STORES, Store
 from sim.words import listed
 
@@ -86,6 +87,8 @@ def _calls(found: Sequence[Workload], services: Services, known: Known) -> list[
         for container in of.containers:
             part = of.part if container is of.containers[0] else Part(of.part.name, "")
             links = {link.callee: link for link in links_of(part, container, hosts[here])} | links
+            proxied = nginx_links(part, container, hosts[here], known.notes, resolves_replicas=False)
+            links |= {link.callee: link for link in proxied}
         own = [link for link in links.values() if of.part.name not in known.parts[link.callee].weights]
         known.links += sorted(own, key=lambda link: _line(link.why))
         known.warnings += _doubled(own, known)
