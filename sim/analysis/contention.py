@@ -31,6 +31,7 @@ MOST_POOLS = MOST_CENTERS = 8
 """Only the busiest pools, and the busiest stations behind each, are analysed."""
 MOST_DEPTH = 64
 BISECTIONS = 12
+NOTABLE = 0.05
 NEGLIGIBLE = 0.01
 """Corrections below this share of the bound are dropped."""
 
@@ -77,7 +78,7 @@ def pool_limit(analysis: Analysis) -> PoolLimit | None:
         rates = network.rates_behind(service)
         factor = network.largest_factor(service, rates, bound)
         if factor < (limit.factor if limit else bound * (1.0 - NEGLIGIBLE)):
-            limit = PoolLimit(factor, tuple(dict.fromkeys(name for name, _ in rates)))
+            limit = PoolLimit(factor, network.holding_services(service, rates))
     return limit
 
 
@@ -119,6 +120,14 @@ class _Network:
                         level[edge.callee] += rate * edge.attempts
                         total[edge.callee] += rate * edge.attempts
         return total
+
+    def holding_services(self, pool: Service, rates: Mapping[EndpointName, float]) -> tuple[str, ...]:
+        """Return the services in which the pool's workers spend a notable share of their time, the most first."""
+        held: dict[str, float] = defaultdict(float)
+        for name, rate in rates.items():
+            held[name[0]] += rate * float(self.analysis.times.residence[name].mean.mean())
+        notable = [name for name in held if held[name] >= NOTABLE * held[pool.name]]
+        return tuple(sorted(notable, key=lambda name: -held[name]))
 
     def largest_factor(self, service: Service, rates: Mapping[EndpointName, float], bound: float) -> float:
         """Return the factor on the declared load that the workers of a service just sustain, at most `bound`."""

@@ -44,13 +44,26 @@ from sim.traffic import Closed
 if TYPE_CHECKING:
     from sim.scenario import Scenario
 
+NOTICEABLE = 0.05
+"""Contention that lowers the saturation load by more than this share gets a sentence."""
+
 
 def explain_scenario(scenario: Scenario | str | Path, variant: str | None = None) -> Explanation:
     """Explain one variant of a scenario, by default its baseline. Raises DsimError for a name that is none."""
+    from sim.analysis.outlook import outlook  # it builds on this module
     from sim.scenario import scenario_of
 
     scenario = scenario_of(scenario)
-    return explain(scenario.resolve(variant or scenario.baseline))
+    variant = variant or scenario.baseline
+    found, limit = explain(scenario.resolve(variant)), outlook(scenario, variant)
+    sentences = limit.sentences(sum(source.rate_per_s for source in found.sources))
+    rates = {"value": limit.saturation.value, "low": limit.saturation.low, "high": limit.saturation.high}
+    if limit.is_contended and rates["value"] < (1.0 - NOTICEABLE) * sum(s.saturation_per_s for s in found.sources):
+        sentences.append(
+            f"Under contention, workers are held longer and run out at {words.rate(rates['value'])}. The figures below "
+            "ignore that, and are upper bounds."
+        )
+    return replace(found, outlook=tuple(sentences), saturation_per_s=rates)
 
 
 def explain(model: Model) -> Explanation:

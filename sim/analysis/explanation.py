@@ -170,6 +170,10 @@ class Explanation:
     """Sentences on policies that do nothing in this system."""
     verdict: tuple[str, ...] = ()
     limits: tuple[str, ...] = ()
+    outlook: tuple[str, ...] = ()
+    """Sentences that come before the verdict: the saturation range across the unknowns, and contention for workers."""
+    saturation_per_s: dict[str, float] | None = None
+    """`value`, `low` and `high` of the saturation range. None if a model was explained without its scenario."""
 
     @property
     def bottleneck(self) -> tuple[StationLoad, ...]:

@@ -14,13 +14,17 @@ from sim.analysis.contention import pool_limit
 from sim.analysis.explain import Analysis, analyse
 from sim.analysis.stations import NOWHERE
 from sim.model import Model
+from sim.names import Numbered
 from sim.scenario.unknowns import CORNERS, Corner, Unknown, key_path
+from sim.traffic import Closed, Diurnal
+from sim.traffic.varying import Piecewise
 from sim.words import listed
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario
 
-MOST_PROBES = 12
+MOST_CANDIDATES = 8
+MOST_PROBES = 16
 PROBED_SERVICES = 120
 """The extra resolves that rank the unknowns are limited in number, and in their services taken together."""
 LEAST_INFLUENCE = 0.03
@@ -33,8 +37,8 @@ class SaturationPoint:
     """The saturation load of one model in user requests a second, all traffic together; inf if nothing limits it."""
 
     rate_per_s: float
-    offered_per_s: float
-    """The declared load."""
+    planned_peak_per_s: float
+    """The declared load, with ramps, spikes and daily cycles at their highest rate."""
     services: tuple[str, ...] = ()
     """The services whose settings decide the saturation load."""
     is_contended: bool = False
@@ -96,13 +100,14 @@ def saturation_point(model: Model) -> SaturationPoint:
     with np.errstate(invalid="ignore", over="ignore"):  # means may be infinite
         analysis = analyse(model)
         offered = float(analysis.wanted.sum())
+        peak = _planned_peak(analysis)
         if analysis.traffic.endless:
-            return SaturationPoint(math.nan, offered)
+            return SaturationPoint(math.nan, peak)
         if analysis.saturation.factor == math.inf:
-            return SaturationPoint(math.inf, offered)
+            return SaturationPoint(math.inf, peak)
         if limit := pool_limit(analysis):
-            return SaturationPoint(offered * limit.factor, offered, limit.services, is_contended=True)
-        return SaturationPoint(offered * analysis.saturation.factor, offered, _limiting_services(analysis))
+            return SaturationPoint(offered * limit.factor, peak, limit.services, is_contended=True)
+        return SaturationPoint(offered * analysis.saturation.factor, peak, _limiting_services(analysis))
 
 
 def saturation_range(scenario: Scenario, variant: str | None = None) -> SaturationRange:
@@ -111,7 +116,11 @@ def saturation_range(scenario: Scenario, variant: str | None = None) -> Saturati
     Raises: DsimError for an unknown variant, or for an invalid value under `unknowns:`.
     """
     variant = variant or scenario.baseline
-    point = saturation_point(scenario.resolve(variant))
+    return range_around(scenario, variant, saturation_point(scenario.resolve(variant)))
+
+
+def range_around(scenario: Scenario, variant: str, point: SaturationPoint) -> SaturationRange:
+    """Return the saturation range of a variant whose saturation load at the file's own values is known."""
     if not scenario.unknowns_in(variant) or math.isnan(point.rate_per_s):
         return SaturationRange(point.rate_per_s, point.rate_per_s, point.rate_per_s)
     corners = {corner: saturation_point(scenario.at_corner(variant, corner).model) for corner in CORNERS}
@@ -120,6 +129,15 @@ def saturation_range(scenario: Scenario, variant: str | None = None) -> Saturati
     if not found.is_wide:
         return found
     return SaturationRange(found.value, found.low, found.high, _influential(scenario, variant, point, corners))
+
+
+def _planned_peak(analysis: Analysis) -> float:
+    """Return the total open load at its planned peak. The bursts of random or replayed arrivals do not count."""
+    return sum(
+        rate.peak_per_s if isinstance(source.arrivals, Piecewise | Diurnal) else rate.mean_per_s
+        for source, rate in zip(analysis.model.sources, analysis.asked, strict=True)
+        if not isinstance(source.arrivals, Closed)
+    )
 
 
 def _limiting_services(analysis: Analysis) -> tuple[str, ...]:
@@ -134,9 +152,10 @@ def _limiting_services(analysis: Analysis) -> tuple[str, ...]:
         if any(full.intersection(rows.tolist()) for rows in (seating.node, seating.own, seating.workers, seating.rate))
     ]
     names.sort(key=lambda name: -work[name])
-    for row in sorted(full):
-        if stations.places[row].kind in ("pool", "rate limit"):
-            names += stations.places[row].name.split(" → ")
+    places = {stations.places[row].name for row in full}
+    for edge in analysis.traffic.edges:
+        if any(f"{client} → {edge.service}" in places for client in (edge.client, edge.caller)):  # a caller's pool
+            names += [edge.client, edge.service]
     if any(stations.places[row].kind in ("workers", "pool") for row in full):
         names += [edge.service for edge in analysis.traffic.edges if edge.client in names]
     return tuple(dict.fromkeys(names))
@@ -148,7 +167,7 @@ def _influential(
     """Rank the unknowns by how far each moves a corner's saturation load when it alone takes its opposite value."""
     unknowns, model = scenario.unknowns_in(variant), scenario.resolve(variant)
     limiting = [name for end in (corners["pessimistic"], point, corners["optimistic"]) for name in end.services]
-    candidates = _related(unknowns, limiting, model) or list(unknowns)
+    candidates = (_related(unknowns, limiting, model) or list(unknowns))[:MOST_CANDIDATES]
     probed = candidates[: min(MOST_PROBES, PROBED_SERVICES // len(model.services)) // len(CORNERS)]
     if len(candidates) == 1:
         return tuple(candidates)
@@ -164,7 +183,7 @@ def _influential(
 
 def _related(unknowns: Iterable[Unknown], services: Sequence[str], model: Model) -> list[Unknown]:
     """Return the unknowns about these services and their nodes, in the order of the services, then global ones."""
-    nodes = {service.name: {i.node.rpartition("-")[0] for i in service.instances} for service in model.services}
+    nodes = {service.name: {Numbered.read(i.node).group for i in service.instances} for service in model.services}
     order: dict[tuple[str, ...], int] = {}
     for name in services:
         for subject in (("services", name), ("stores", name), *(("nodes", n) for n in sorted(nodes.get(name, ())))):

@@ -34,7 +34,7 @@ def print_explanation(found: Explanation, console: Console) -> None:
     title = f": {found.title}" if found.title else ""
     name = f"[bold]{escape(found.scenario)}[/bold], variant {escape(found.variant)}{escape(title)}"
     console.print(name, highlight=False)
-    _print_lines(console, found.verdict)
+    _print_lines(console, (*found.outlook, *found.verdict))
     for table in (_traffic, _stations, _endpoints, _calls, _placement, _links):
         grid = table(found)
         if grid.rows:

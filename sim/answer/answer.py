@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from heapq import nlargest
 
+from sim.analysis.outlook import Outlook
 from sim.answer.cause import Cause, cause_of
 from sim.answer.claims import spaced
 from sim.answer.connections import connections
@@ -17,6 +18,7 @@ from sim.answer.fates import fates_sentence
 from sim.answer.idle_faults import idle_faults
 from sim.answer.queues import Queue, queues
 from sim.answer.releases import Release, releases
+from sim.answer.saturation import bottleneck_sentence
 from sim.answer.stations import Station, cores_busy, mean_use, stations, workers_busy
 from sim.answer.traffic import Traffic, classes, complete, in_order, total
 from sim.experiment import Results
@@ -108,6 +110,13 @@ class Answer:
     cause: Cause | None = None
     judged: str = ""
     """The value of what the scenario's question is about, if it says so: `time of a job 7.3 s`."""
+    outlook: Outlook | None = None
+    """None where it changes no line, and for results from a folder of an older version."""
+
+    @property
+    def first_lines(self) -> dict[str, str]:
+        """Return the lines about unknowns and extrapolation by label; they come before all others."""
+        return self.outlook.lines(self.all_traffic.estimates["offered_per_s"].value) if self.outlook else {}
 
     @property
     def instance_hours(self) -> Estimate | None:
@@ -130,6 +139,7 @@ class Answer:
         fault or a release did comes first: a scenario that has one asks about it."""
         of = self.all_traffic
         found = {
+            **self.first_lines,
             "Answer": self.judged,
             "Why": self.why,
             "Effects": ". ".join(effect.sentence for effect in self.effects),
@@ -146,7 +156,7 @@ class Answer:
         found["Queues"] = "; ".join(queue.sentence for queue in self.queues)
         for name, extra in self.extras.items():
             found[MEASURES[name].heading or MEASURES[name].label.capitalize()] = extra.sentence
-        found["Bottleneck"] = "" if self.bottleneck is None else self.bottleneck.sentence
+        found["Bottleneck"] = bottleneck_sentence(self.outlook, self.bottleneck)
         found["Slowest"] = self.cause.sentence if self.cause and not self.cause.is_trouble else ""
         found["Failed" if self.failures.failed else "Late"] = self.failures.sentence
         found["Connections"] = ". ".join(self.hazards)
@@ -176,7 +186,7 @@ def answer(results: Results, variant: str, most_services: int | None = None) -> 
 
 def in_short(results: Results, variant: str) -> Answer:
     """What `lines` and `alerts` need: without classes, services and workers. It takes a third of the time."""
-    busiest = stations(results, variant)
+    bottleneck = next(iter(stations(results, variant)), None)
     never, growing, fates = stuck(results, variant), growth(results, variant), results.only([variant]).fates()
     seen = list(connections(results.models[variant], results.of(variant)))
     waiting, is_deadlocked = queues(results, variant), any(map(deadlock_of, results.of(variant)))
@@ -184,7 +194,7 @@ def in_short(results: Results, variant: str) -> Answer:
         variant,
         total(results, variant),
         (),
-        busiest[0] if busiest else None,
+        bottleneck,
         failures_of(results, variant),
         never,
         None if never else growing,
@@ -201,6 +211,7 @@ def in_short(results: Results, variant: str) -> Answer:
         hazards=tuple(of.sentence for of in seen if not of.has_struck),
         cause=None if is_deadlocked else cause_of(results.models[variant], results.of(variant), waiting),
         judged=judged_text(results, variant),
+        outlook=results.outlook(variant, only_if_shown=True),
     )
 
 

@@ -74,11 +74,17 @@ class Station:
         return f"{self.what}: {self.state}"
 
     @property
-    def state(self) -> str:
-        """`41 % busy, full at 400/s`"""
+    def utilization_text(self) -> str:
+        """Return the utilization in words: `41 % busy`."""
         busy = "always busy" if self.busy >= FULL else f"{write(self.busy, 'share', 2)} busy"
         if self.busy < FULL and self.full_s > 0.0:
             busy += f" (full for {write(self.full_s, 'time', 2)})"
+        return busy
+
+    @property
+    def state(self) -> str:
+        """`41 % busy, full at 400/s`"""
+        busy = self.utilization_text
         if not self.full_at_per_s > 0.0:  # not known, or nothing was finished
             return busy
         return f"{busy}, full at {write(self.full_at_per_s, digits=2)}{' calls' if self.in_calls else ''}/s"

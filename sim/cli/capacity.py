@@ -98,7 +98,10 @@ def _least(
     if as_json:
         tried = [{"value": one.value, "holds": one.holds, "why": one.why} for one in found.tried]
         enough = None if found.enough is None else found.enough.value
-        print_json({"key": found.key, "claim": claim, "enough": enough, "tried": tried, "answer": found.sentences})
+        ends = {"low": found.corners.get("optimistic", enough), "high": found.corners.get("pessimistic", enough)}
+        across = {"value": enough, **ends, "depends_on": [unknown.key for unknown in found.depends_on]}
+        document = {"key": found.key, "claim": claim, "enough": enough, "range": across, "tried": tried}
+        print_json({**document, "answer": found.sentences})
     elif not given.quiet:
         for sentence in found.sentences:
             print_rich(partial(say, text=sentence))

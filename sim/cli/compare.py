@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
     from sim.experiment import Results
     from sim.experiment.comparison import Comparison
+    from sim.scenario import Scenario
 
 CHANGED = "changed"
 """The variant with what `--change` says."""
@@ -98,7 +99,11 @@ def compare(
                 enough, confidence = enough_replications(look, share, read_budget(given.replications, budget))
                 given = replace(given, replications=enough)
             results = simulate(scenario, variants, stage, given, out)
-        comparison = results.compare(results.variants[0], margin=share, confidence=confidence)
+
+        def run_corner(corner: Scenario, replications: int) -> Results:
+            return simulate(corner, None, stage, replace(given, replications=replications))
+
+        comparison = results.compare(results.variants[0], margin=share, confidence=confidence, corners=run_corner)
         folder = plots or (out / PLOTS if out else None)
         pictures: list[Path] = []
         if folder:

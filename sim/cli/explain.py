@@ -106,7 +106,7 @@ def _spellings(scenario: Scenario) -> dict[str, str]:
 
 
 def _in_short(found: Explanation) -> str:
-    return " ".join(found.verdict[:2])
+    return " ".join((*found.outlook[:1], *found.verdict[:2]))
 
 
 def _document(scenario: Scenario, variant: str | None) -> dict[str, Any]:

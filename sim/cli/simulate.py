@@ -61,6 +61,7 @@ def simulate(
     """Run it, as `run_scenario` does. Recorded requests are kept even when no folder was named."""
     from sim.experiment import run_scenario
 
+    scenario.check_unknowns(variants)
     folder = out or (_own_folder(scenario) if scenario.records else None)
     with watched(stage, given) as (progress, executor):
         return run_scenario(

@@ -6,23 +6,28 @@ import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from sim.analysis import Explanation, explain, words
+from sim.analysis.outlook import Outlook, outlook
+from sim.analysis.ranges import saturation_point
 from sim.claims import Claim
 from sim.errors import DsimError, ScenarioErrors
 from sim.experiment.busiest import Busiest, busiest
+from sim.experiment.capacity_range import CORNER_EXECUTIONS, POINT_EXECUTIONS, CapacityRange, within_budget
 from sim.experiment.fates import Fates
 from sim.experiment.goals import Goal, KeepsUp, read_goals
 from sim.experiment.judging import judge
-from sim.experiment.load_search import EveryLoadError, LoadSearch, NoLoadError, Trial
+from sim.experiment.load_search import SCOUTS, EveryLoadError, LoadSearch, NoLoadError, Trial
 from sim.experiment.runner import Progress, check_plan, check_workers, run_scenario
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model
 from sim.scenario import Scenario, scenario_of
+from sim.scenario.unknowns import CORNERS, Corner
 from sim.statistics import Estimate
 from sim.statistics.crossing import Excess, crossing
 
@@ -90,6 +95,20 @@ class Capacity:
     """What is full first, and at which load, without simulating."""
     growing: tuple[str, ...] = ()
     """Services whose autoscaler may add instances."""
+    across: CapacityRange | None = None
+    """The range across the unknowns; None if the variant has none."""
+    values: str = ""
+    """With unknowns, which of their values `load` and `curve` belong to: `most plausible`, or `pessimistic` if no
+    limit was found with the most plausible ones."""
+    is_limit: bool = True
+    """False if the claim held up to the highest load that was tried, which `load` then is."""
+    outlook: Outlook | None = None
+    """None if the scenario has neither unknowns nor a recorded load."""
+
+    @property
+    def amount(self) -> float:
+        """Return the capacity in requests a second, or in users if all traffic is closed."""
+        return self.load.value * (self.declared_per_s or self.declared_users)
 
     @property
     def rate_per_s(self) -> Estimate:
@@ -183,15 +202,54 @@ def find_capacity(
     found, without = [], {}
     for name, model in models.items():
         first = replications or max(model.run.replications, REPLICATIONS)
-        search = _Search(scenario, model, goals[name], seed, workers, executor, progress)
+        search = partial(_Search, scenario, goals[name], seed, workers, executor, progress)
+        limit = outlook(scenario, name) if scenario.unknowns_in(name) or scenario.recorded else None
         try:
-            found.append(search.find(first))
+            if limit and limit.unknowns:
+                capacity = _across_unknowns(scenario, name, search, first, limit)
+            else:
+                capacity = search(model).find(first)
+            found.append(replace(capacity, outlook=limit))
         except DsimError as error:
             without[name] = str(error)
     if not found:
         raise ScenarioErrors(list(without.values()))
-    found.sort(key=lambda of: -(of.users.value or of.rate_per_s.value))
+    found.sort(key=lambda one: (one.values == "pessimistic", one.users.value or one.rate_per_s.value), reverse=True)
     return Capacities(scenario.name, claim, tuple(found), without)
+
+
+def _across_unknowns(
+    scenario: Scenario, variant: str, search: Callable[..., _Search], replications: int, limit: Outlook
+) -> Capacity:
+    """Search with the most plausible values, then more coarsely in both corners. Raises: DsimError as `find` does."""
+    model = scenario.resolve(variant)
+    try:
+        point = search(model, POINT_EXECUTIONS if math.isfinite(limit.saturation.value) else CORNER_EXECUTIONS)
+        found = point.find(replications)
+    except DsimError as error:
+        raise DsimError(f"{error} (with the most plausible values of the unknowns)") from None
+    runs = {"pessimistic": min(replications, REPLICATIONS), "optimistic": min(replications, SCOUTS)}
+    corners: dict[Corner, Capacity | None] = {}
+    for corner in CORNERS:
+        other = scenario.at_corner(variant, corner).model
+        try:
+            is_same = other == model
+            corners[corner] = found if is_same else search(other, CORNER_EXECUTIONS, is_coarse=True).find(runs[corner])
+        except DsimError:
+            corners[corner] = None  # no load meets the claim
+    ends = [found, *filter(None, corners.values())]
+    limits = [end.amount for end in ends if end.is_limit]
+    low = 0.0 if None in corners.values() else min(limits or [end.amount for end in ends])
+    high = max(limits) if len(limits) == len(ends) else math.inf
+    if found.declared_per_s and all(end.is_limit or end.amount < limit.saturation.high for end in ends):
+        # The analysis bounds what a coarse search overshoots, and what was too much work to simulate.
+        high = max(min(high, limit.saturation.high), found.amount, low)
+    causes = limit.saturation.depends_on or scenario.unknowns_in(variant)
+    unit = "/s" if found.declared_per_s else " users"
+    across = CapacityRange(found.amount if found.is_limit else math.inf, low, high, unit, causes)
+    if not found.is_limit and corners["pessimistic"] is not None:
+        return replace(corners["pessimistic"], across=across, values="pessimistic")
+    return replace(found, across=across, values="most plausible")
 
 
 class _Search:
@@ -200,13 +258,17 @@ class _Search:
     def __init__(
         self,
         scenario: Scenario,
-        model: Model,
         goals: tuple[Goal, ...],
         seed: int | None,
         workers: int | None,
         executor: Executor | None,
         progress: Callable[[Attempt], None],
+        model: Model,
+        executions: int | None = None,
+        *,
+        is_coarse: bool = False,
     ) -> None:
+        """With `executions`, runs are kept to about so many handler executions, and finding no limit is no error."""
         self.scenario, self.model, self.goals = scenario, model, goals
         self.seed, self.workers, self.executor, self.progress = seed, workers, executor, progress
         self.explained: Explanation = explain(model)
@@ -216,16 +278,27 @@ class _Search:
         self.conditions: tuple[Goal | KeepsUp, ...] = (*goals, *(KeepsUp(source.name) for source in opened))
         self.points: dict[float, Point] = {}
         self.is_open = bool(opened)
+        self.is_coarse, self.ceiling, self.most = is_coarse, math.inf, self.explained.factor
+        if executions is not None:
+            self.model, self.ceiling = within_budget(model, self.explained, executions)
+            if (point := saturation_point(model)).is_contended:
+                self.most = point.rate_per_s / sum(source.rate_per_s for source in self.explained.sources)
 
     def find(self, replications: int) -> Capacity:
         users = None if self.is_open else self.declared_users
-        self.search = LoadSearch(self._try, self.explained.factor, replications, users, not self.is_open)
+        self.search = LoadSearch(
+            self._try, self.most, replications, users, not self.is_open, ceiling=self.ceiling, is_coarse=self.is_coarse
+        )
+        is_limit = True
         try:
             load = self.search.find()
         except NoLoadError:
             raise DsimError(self._no_load()) from None
         except EveryLoadError:
-            raise DsimError(self._every_load()) from None
+            if math.isinf(self.ceiling):
+                raise DsimError(self._every_load()) from None
+            highest = max(self.points)
+            load, is_limit = Estimate(highest, highest, highest), False
         curve = tuple(self.points[at] for at in sorted(self.points))
         return Capacity(
             self.model.variant,
@@ -233,11 +306,12 @@ class _Search:
             self.declared_per_s,
             self.declared_users,
             self.goals,
-            self._binding(),
+            self._binding() if is_limit else self.goals[0],
             curve,
             self.search.replications,
             self.explained,
             tuple(of.name for of in self.model.services if of.most > len(of.instances)),
+            is_limit=is_limit,
         )
 
     def _try(self, load: float, replications: int) -> Trial:
@@ -258,7 +332,7 @@ class _Search:
             judge(results, Claim("", rate, ">", 0.0), self.model.variant).value.value
             for rate in ("offered", "throughput")
         )
-        is_beyond = not load <= self.explained.factor
+        is_beyond = not load <= self.most
         measured = [
             [(0.0, 1.0) if isinstance(of, KeepsUp) and not is_beyond else of.measure(run) for run in runs]
             for of in self.conditions

@@ -31,7 +31,7 @@ def compare_results(before: Compared, now: Compared | None = None, variant: str 
     """
     before = _results(before)
     if now is None:
-        return compare(before, variant)
+        return before.compare(variant)
     now = _results(now)
     sides = {BEFORE: _of_one_variant(before, variant), NOW: _of_one_variant(now, variant)}
     seeds = [results.runs[0].seed for results in sides.values()]
@@ -49,7 +49,9 @@ def compare_results(before: Compared, now: Compared | None = None, variant: str 
         if run.replication in numbers
     ]
     warmup = now.warmup if now.caveat else before.warmup
-    together = Results(models, runs, before.wall_s + now.wall_s, warmup=warmup)
+    known = {name: results.outlook(results.variants[0], only_if_shown=True) for name, results in sides.items()}
+    outlooks = {name: found for name, found in known.items() if found}
+    together = Results(models, runs, before.wall_s + now.wall_s, warmup=warmup, outlooks=outlooks)
     return compare(together, BEFORE)
 
 

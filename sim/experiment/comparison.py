@@ -32,6 +32,9 @@ from sim.statistics.means import CONFIDENCE
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sim.analysis.outlook import Outlook
+    from sim.experiment.robustness import Robustness
+
 
 KEYS = ("variant", "source", "metric")
 Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
@@ -97,6 +100,12 @@ class Comparison:
     """By name and variant, the measures that are told only where they matter."""
     changes: tuple[tuple[Meaning, str, str], ...] = ()
     """Where one of those differs from the baseline: what that means, the variant, and a sentence."""
+    outlooks: Mapping[str, Outlook] = field(default_factory=dict)
+    """By variant; empty if the scenario has neither unknowns nor a recorded load."""
+    offered_per_s: Mapping[str, float] = field(default_factory=dict)
+    """The measured load of each variant in `outlooks`."""
+    robustness: tuple[Robustness, ...] = ()
+    """Whether the verdicts hold across the unknowns; empty if there are none, or the corners were not simulated."""
 
     @property
     def instance_hours(self) -> Mapping[str, Estimate]:
@@ -164,7 +173,17 @@ def compare(
     measured = {variant: results.measured(variant) for variant in results.variants}
     extras = {of.name: {variant: own[of.name] for variant, own in measured.items()} for of in extra}
     changes = tuple(change for of in extra for change in _changes(of, measured, baseline))
-    return Comparison(baseline, replications, found, results.fates(), notes, results.caveat, extras, changes)
+    outlooks = _outlooks(results)
+    offered = {variant: measured[variant]["offered_per_s"].value for variant in outlooks}
+    fates = results.fates()
+    return Comparison(baseline, replications, found, fates, notes, results.caveat, extras, changes, outlooks, offered)
+
+
+def _outlooks(results: Replications) -> dict[str, Outlook]:
+    if results.scenario is not None and not results.scenario.unknowns and results.scenario.recorded is None:
+        return {}
+    outlooks = {variant: found for variant in results.variants if (found := results.outlook(variant))}
+    return outlooks if any(found.unknowns or found.recorded_per_s for found in outlooks.values()) else {}
 
 
 def differences(

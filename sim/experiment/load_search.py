@@ -27,6 +27,7 @@ HOPELESS = 4.0
 """Of what can be carried, where no more is answered than before."""
 NEAR, FAR = 1.01, 1.1
 """Neighbouring loads are close enough with this factor between them; with the second one where nothing is steep."""
+COARSE = 1.05
 PRECISION = 0.02
 """Half of the interval over the value, from which on no replications are added."""
 PATIENCE = 4
@@ -73,6 +74,10 @@ class LoadSearch:
     """Replications of the loads around the answer, at least."""
     users: int | None = None
     is_closed: bool = False
+    ceiling: float = math.inf
+    """No higher load is tried; a claim that holds there counts as holding at every load."""
+    is_coarse: bool = False
+    """Whether to stop at neighbours that are `COARSE` apart, and to add no replications."""
     trials: dict[float, Trial] = field(default_factory=dict)
     """By load, each with the most replications that were run."""
     replications: int = 0
@@ -99,7 +104,7 @@ class LoadSearch:
                 continue
             found = self.estimate()
             most = PATIENCE * self.wanted
-            if not found.half_width > PRECISION * found.value or self.replications >= most:
+            if self.is_coarse or not found.half_width > PRECISION * found.value or self.replications >= most:
                 return found
             needed = self.replications * (found.half_width / (PRECISION * found.value)) ** 2
             self.replications = min(max(math.ceil(needed), self.replications + 1), most)
@@ -125,7 +130,7 @@ class LoadSearch:
         """The load to run now; None when the answer lies between two neighbours that are close enough."""
         below, above = self.neighbours()
         if below is None and above is None:
-            return self._whole(self._start)
+            return self._whole(min(self._start, self.ceiling))
         if above is None:
             assert below is not None
             return self._higher(below)
@@ -138,14 +143,14 @@ class LoadSearch:
         if tried := [load for load in self.trials if load > below.load]:
             return min(tried)
         most = self.most if self._is_known else 1.0
-        if below.load >= MOST * most or self._is_hopeless(below):
+        if below.load >= min(MOST * most, self.ceiling) or self._is_hopeless(below):
             raise EveryLoadError
         if not self._is_known or (self.is_closed and below.load >= most):
             higher = below.load * UNKNOWN[1]
         else:
             higher = below.load + max(most / STEPS, below.load * OVERLOAD if below.load >= most else 0.0)
             higher = min(higher, max(self._foreseen(), below.load * FAR))
-        return max(self._whole(higher), below.load + 1.0 / self.users if self.users else 0.0)
+        return max(self._whole(min(higher, self.ceiling)), below.load + 1.0 / self.users if self.users else 0.0)
 
     def _foreseen(self) -> float:
         """A load that fails, if the excess goes on to rise as it did: what lies far beyond takes long to simulate."""
@@ -175,7 +180,8 @@ class LoadSearch:
         """Aims a little beyond the crossing, on the side whose neighbour is farther away; now and then at the middle,
         which helps where the excess jumps."""
         rise, factor = above.height - below.height, above.load / below.load
-        if factor <= NEAR or (factor <= FAR and (rise <= STEEP or self.replications < self.wanted)):
+        near = COARSE if self.is_coarse else NEAR
+        if factor <= near or (factor <= FAR and (rise <= STEEP or self.replications < self.wanted)):
             return None
         level = 0.4 * STEEP if above.height > -below.height else -0.4 * STEEP
         self._steps += 1

@@ -20,6 +20,7 @@ from sim.observed.run import Run
 from sim.statistics import Estimate
 
 if TYPE_CHECKING:
+    from sim.analysis.outlook import Outlook
     from sim.scenario import Scenario
 
 
@@ -51,6 +52,20 @@ class Replications:
     """How many of the runs had been computed before."""
     scenario: Scenario | None = None
     """What was run; None where the results were read from a folder."""
+    outlooks: dict[str, Outlook] = field(default_factory=dict, compare=False)
+    """The outlooks that were read from a folder or computed so far, by variant; see `outlook`."""
+
+    def outlook(self, variant: str, *, only_if_shown: bool = False) -> Outlook | None:
+        """Return the saturation range and the unknowns of a variant; None for a folder of an older version.
+
+        With `only_if_shown`, it is not computed where it cannot change any printed line.
+        """
+        if variant not in self.outlooks and self.scenario is not None:
+            from sim.analysis.outlook import outlook, outlook_if_shown  # workers need no analysis
+
+            if found := (outlook_if_shown if only_if_shown else outlook)(self.scenario, variant):
+                self.outlooks[variant] = found
+        return self.outlooks.get(variant)
 
     @property
     def variants(self) -> list[str]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Literal
 
@@ -17,6 +19,7 @@ from sim.statistics.means import CONFIDENCE
 if TYPE_CHECKING:
     import pandas as pd
 
+    from sim.scenario import Scenario
     from sim.scenario.notes import Note
 
 
@@ -139,11 +142,32 @@ class Results(Replications):
         return blast_table(blasts(found, {variant: len(self.of(variant)) for variant in self.variants}))
 
     def compare(
-        self, baseline: str | None = None, *, margin: float = 0.05, confidence: float = CONFIDENCE
+        self,
+        baseline: str | None = None,
+        *,
+        margin: float = 0.05,
+        confidence: float = CONFIDENCE,
+        corners: bool | Callable[[Scenario, int], Results] = True,
     ) -> Comparison:
         """Every variant against the baseline (by default the scenario's), in pairs on common random numbers.
 
         `margin`: differences within this share of the baseline's value count as equal. `confidence`: with which all
-        verdicts on primary metrics hold at once.
+        verdicts on primary metrics hold at once. `corners`: whether to simulate the pessimistic and optimistic values
+        of the scenario's unknowns too, for `Comparison.robustness`; or a function that runs so many replications of
+        a scenario with the seed of these results.
         """
-        return compare(self, baseline, margin=margin, confidence=confidence)
+        comparison = compare(self, baseline, margin=margin, confidence=confidence)
+        if not corners or not comparison.outlooks:
+            return comparison
+        from sim.experiment.checking import unrecorded
+        from sim.experiment.robustness import robustness
+        from sim.experiment.runner import run_scenario
+
+        def again(scenario: Scenario, replications: int) -> Comparison:
+            if callable(corners):
+                results = corners(unrecorded(scenario), replications)
+            else:
+                results = run_scenario(unrecorded(scenario), replications=replications, seed=self.runs[0].seed)
+            return compare(results, comparison.baseline, margin=margin, confidence=confidence)
+
+        return replace(comparison, robustness=robustness(self, comparison, again))

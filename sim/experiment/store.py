@@ -64,6 +64,7 @@ def manifest(results: Results) -> dict[str, Any]:
         "warmup": None if results.warmup is None else asdict(results.warmup),
         "runs": [_run_facts(run) for run in results.runs],
         **vars(results.origin),
+        "outlooks": {variant: found.to_json() for variant in results.variants if (found := results.outlook(variant))},
         "expectations": [asdict(expectation) for expectation in results.origin.expectations],
     }
 
@@ -74,6 +75,8 @@ def load_results(directory: str | Path) -> Results:
     Those of older versions, too. Raises: DsimError where the folder is none of results, is incomplete or damaged, or
     was written by a newer version.
     """
+    from sim.analysis.outlook import Outlook  # workers need no analysis
+
     folder = Path(directory)
     facts = _read_manifest(folder)
     tables = {name: read_table(folder / f"{name}.parquet", columns) for name, columns in TABLES.items()}
@@ -90,7 +93,8 @@ def load_results(directory: str | Path) -> Results:
         )
         origin = Origin(**given)
         warmup = None if facts["warmup"] is None else Warmup(**facts["warmup"])
-        return Results(models, runs, facts["wall_s"], folder, origin=origin, warmup=warmup)
+        outlooks = {variant: Outlook.from_json(data) for variant, data in facts.get("outlooks", {}).items()}
+        return Results(models, runs, facts["wall_s"], folder, origin=origin, warmup=warmup, outlooks=outlooks)
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise DsimError(f"{folder}: its manifest and its tables do not fit together ({error!r}); {REPAIR}") from error
 

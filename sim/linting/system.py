@@ -11,6 +11,7 @@ from typing import Any
 
 from sim.analysis.explain import loads_of
 from sim.analysis.explanation import StationLoad
+from sim.analysis.outlook import outlook
 from sim.model import CallPolicy, Service
 from sim.names import Endpoint
 from sim.scenario import Scenario
@@ -52,6 +53,7 @@ class System:
         self.model = scenario.resolve(variant)
         self.form = scenario.forms[variant]
         self.loads = loads_of(self.model)
+        self.outlook = outlook(scenario, variant) if scenario.unknowns_in(variant) or scenario.recorded else None
         self.services = {service.name: service for service in self.model.services}
         self.endpoints = {endpoint.name: endpoint for endpoint in self.loads.endpoints}
         self.edges = [

@@ -13,6 +13,7 @@ from typing import Any
 
 import numpy as np
 
+from sim.analysis.outlook import outlook_if_shown
 from sim.engine import simulate
 from sim.errors import DsimError
 from sim.experiment import Results
@@ -110,7 +111,8 @@ class Baked:
         for model in experiment.models:
             runs = [run for run in experiment.runs if run.variant == model.variant]
             state = _State(model.variant, {}).to_dict()
-            self.own[model.variant] = Seen(state, model, runs, self._knobs[model.variant], experiment.warmup)
+            knobs, limit = self._knobs[model.variant], outlook_if_shown(self.scenario, model.variant)
+            self.own[model.variant] = Seen(state, model, runs, knobs, experiment.warmup, outlook=limit)
         traced = {}
         for variant, seen in self.own.items():
             self.own[variant], traced[variant] = _with_messages(seen, one_in_for(seen.model, JOURNEYS_AMONG))
@@ -140,13 +142,19 @@ class Baked:
             number = order[turn]
             state, own = self._moved[number], self.own[self._moved[number].variant]
             seen = Seen(state.to_dict(), experiment.models[0], list(experiment.runs), own.knobs, experiment.warmup)
+            seen.outlook = outlooks[turn]
             seen, _ = _with_messages(seen, one_in_for(seen.model, MESSAGES_OF))
             found[number] = self._entry(seen, own, {self.variants.index(state.variant): own})
             took_s[number] = sum(run.wall_s for run in experiment.runs)
             tell(len(found), _share_done(took_s, self.positions))
 
         states = [self._moved[number] for number in order]
-        run_all([[for_page(changed(self.scenario, of.to_dict()).resolve(of.variant))] for of in states], take)
+        groups, outlooks = [], []
+        for state in states:
+            scenario = changed(self.scenario, state.to_dict())
+            groups.append([for_page(scenario.resolve(state.variant))])
+            outlooks.append(outlook_if_shown(scenario, state.variant))
+        run_all(groups, take)
         self.states += [found[number] for number in sorted(found)]
 
     def _entry(self, seen: Seen, file: Seen | None, before: Mapping[int, Seen]) -> Figures:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
+from sim.analysis.outlook import outlook_if_shown
 from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
 from sim.observed.run import Run
@@ -121,7 +122,8 @@ def _name(state: State) -> str:
 
 def _look_up(scenario: Scenario, state: State) -> Shared:
     found, variant = changed(scenario, state), state["variant"]
-    return Shared(state, for_page(found.resolve(variant)), [], [], given=found.forms[variant].given)
+    model, given = for_page(found.resolve(variant)), found.forms[variant].given
+    return Shared(state, model, [], [], given=given, outlook=outlook_if_shown(found, variant))
 
 
 def _result(task: asyncio.Task[Any]) -> Shared | None:

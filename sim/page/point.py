@@ -6,6 +6,7 @@ from dataclasses import asdict, dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from sim.analysis.outlook import Outlook
 from sim.answer.cause import Cause
 from sim.experiment import Results
 from sim.experiment.warmup import Warmup
@@ -40,6 +41,8 @@ class Seen:
     """What was found, where the scenario left it to be found."""
     given: Any = None
     """The variant as it is written, to tell what an edit of the file changed."""
+    outlook: Outlook | None = None
+    """The saturation range and the unknowns of the state."""
     _looks: dict[int, Look] = field(default_factory=dict, init=False, repr=False)
 
     def look(self, replications: int) -> Look:
@@ -47,7 +50,8 @@ class Seen:
         if replications not in self._looks:
             runs = self.runs[:replications]
             outlines = {self.model.variant: self.outline}
-            self._looks[replications] = Look(Results(outlines, runs, 0.0, warmup=self.warmup))
+            outlooks = {self.model.variant: self.outlook} if self.outlook else {}
+            self._looks[replications] = Look(Results(outlines, runs, 0.0, warmup=self.warmup, outlooks=outlooks))
         return self._looks[replications]
 
     @property
@@ -93,6 +97,7 @@ def point(
         "of": of,
         "view": view,
         "answer": answer,
+        "outlook": _outlook(found.answer.first_lines),
         "cause": found.answer.cause and asdict(found.answer.cause),
         "unfolded": _unfolded(now.system, found.answer.cause),
         "changed": change,
@@ -104,6 +109,12 @@ def point(
         "others": [good(other) for other in runs if other is not runs[view]] if fates_differ else [],
         **through_time(now, now.runs[view]),
     }
+
+
+def _outlook(lines: dict[str, str]) -> str:
+    """Return the lines about unknowns and extrapolation as one paragraph, which appears below the headline."""
+    starts = {"Saturation": "It ", "Extrapolated": "Extrapolated: ", "Replay": "Replay: "}
+    return " ".join(f"{starts.get(label, '')}{text}." for label, text in lines.items())
 
 
 def _unfolded(system: Structure, cause: Cause | None) -> list[int]:

@@ -41,7 +41,7 @@ def _plot(results: Results) -> SimpleNamespace:
 
     def forest(baseline: str | None = None) -> plots.Picture:
         """The paired differences from the baseline with their intervals and verdicts, as `Results.compare` has them."""
-        return plots.forest(results.compare(baseline))
+        return plots.forest(results.compare(baseline, corners=False))
 
     return SimpleNamespace(forest=forest, **{draw.__name__: MethodType(draw, results) for draw in drawn})
 

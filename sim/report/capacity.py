@@ -12,6 +12,7 @@ from matplotlib.ticker import FuncFormatter, LogLocator, NullLocator
 from sim.analysis import words
 from sim.analysis.sentences import name_stations
 from sim.experiment.capacity import Capacities, Capacity, Point
+from sim.experiment.capacity_range import CapacityRange
 from sim.experiment.goals import KeepsUp
 from sim.experiment.load_search import PRECISION
 from sim.grid import Grid, paragraph, to_html
@@ -31,8 +32,17 @@ def answers(found: Capacities) -> list[str]:
     """A sentence a variant, the one that carries most first; then those that have no answer, with the reason."""
     first, *others = found
     name = first.variant if others or found.without else found.scenario
-    lines = [f"{name} carries {_amount(first)} with {found.claim}; {_first_full(first)}"]
+    if first.across:
+        lines = [f"{name} {first.across.sentence(found.claim)}"]
+    else:
+        lines = [f"{name} carries {_amount(first)} with {found.claim}; {_first_full(first)}"]
     for of in others:
+        if of.across:
+            lines.append(f"{of.variant} {of.across.sentence(found.claim)}")
+            continue
+        if first.values == "pessimistic" or not first.is_limit:
+            lines.append(f"{of.variant} carries {_amount(of)}; {_first_full(of)}")
+            continue
         share = 1.0 - _size(of) / _size(first)
         less = f"{abs(100.0 * share):.0f} % {'less' if share > -0.005 else 'more'}"
         lines.append(f"{of.variant} carries {_amount(of)}, {less}; {_first_full(of)}")
@@ -59,7 +69,13 @@ def remarks(found: Capacities) -> list[str]:
 
 
 def _remarks(of: Capacity) -> Iterator[str]:
-    if isinstance(of.binding, KeepsUp):
+    if of.outlook and (beyond := of.outlook.extrapolation(of.rate_per_s.value)):
+        yield f"This is an extrapolation: {words.rate(of.rate_per_s.value)} is {beyond}."
+    if of.across:
+        yield f"The figures below are those of the {of.values} values; {_first_full(of)}."
+    if not of.is_limit:
+        yield "The claim held at the highest load that was tried; higher loads were not simulated."
+    elif isinstance(of.binding, KeepsUp):
         yield "The claim alone would allow more, but beyond this load the queues grow without end."
     elif len(of.goals) > 1:
         yield f"{of.binding.claim.text} fails first."
@@ -68,7 +84,7 @@ def _remarks(of: Capacity) -> Iterator[str]:
             f"Each load arrives at once, and the autoscaler of {listed(of.growing)} needs time to follow. With all "
             f"instances that it may start, the system is full at {_full_at(of)}."
         )
-    if of.load.half_width > PRECISION * of.load.value:
+    if of.values != "pessimistic" and of.load.half_width > PRECISION * of.load.value:
         yield (
             f"After {of.replications} runs of each load the answer is known to "
             f"±{100.0 * of.load.half_width / of.load.value:.0f} %; longer runs (run.duration) narrow it."
@@ -113,6 +129,8 @@ def _first_full(of: Capacity) -> str:
 
 def _full_at(of: Capacity) -> str:
     """As `dsim explain` and `dsim run` say it; empty where that is not known."""
+    if of.across:
+        return ""  # one figure would contradict the range
     is_known = of.explained is not None and 0.0 < of.explained.factor < math.inf and not of.declared_users
     return words.rate(of.declared_per_s * of.explained.factor) if of.explained and is_known else ""
 
@@ -192,9 +210,24 @@ def capacity_document(found: Capacities) -> dict[str, Any]:
         "answers": answers(found),
         "notes": remarks(found),
         "variants": found.summary().reset_index().to_dict("records"),
+        "ranges": {one.variant: _range(one) for one in found},
         "first_full": {of.variant: _stations(of) for of in found},
         "curve": found.curve().to_dict("records"),
         "without": dict(found.without),
+    }
+
+
+def _range(capacity: Capacity) -> dict[str, Any]:
+    """Return the range across the unknowns; without unknowns all three figures are equal."""
+    amount = capacity.amount
+    across = capacity.across or CapacityRange(amount, amount, amount)
+    return {
+        "value": across.value,
+        "low": across.low,
+        "high": across.high,
+        "unit": "requests/s" if capacity.declared_per_s else "users",
+        "depends_on": [unknown.key for unknown in across.depends_on],
+        "curve_values": capacity.values or None,
     }
 
 

@@ -10,13 +10,23 @@ from rich.text import Text
 
 from sim.answer import Answer, answers, not_compared, runs_sentence, verdicts
 from sim.answer.traffic import MOST_IN_ORDER
+from sim.answer.unknowns import comparison_lines
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison, Difference, Meaning
 from sim.grid import Grid, paragraph, to_html
 from sim.numbers import MISSING, measured
 from sim.report.evidence import evidence
 from sim.report.screen import heading, say, show, show_fitting
-from sim.report.summary import cell, explained, last_cells, print_claims, print_notes, variants_grid
+from sim.report.summary import (
+    cell,
+    explained,
+    first_lines_html,
+    last_cells,
+    print_claims,
+    print_first_lines,
+    print_notes,
+    variants_grid,
+)
 
 STYLES: dict[Meaning, str] = {
     "better": "bold blue", "worse": "bold red", "differs": "bold", "equal": "dim", "undecided": "bold yellow",
@@ -33,6 +43,7 @@ def print_comparison(results: Results, comparison: Comparison, console: Console,
     found = answers(results, most_services=0)
     many = len(found) > MOST_IN_ORDER
     heading(console, results.title, runs_sentence(results))
+    print_first_lines(comparison_lines(comparison), console)
     console.print()
     if many:
         show_fitting(console, variants_grid(found, comparison))
@@ -124,6 +135,6 @@ def _narrower(of: Difference) -> str:
 def comparison_html(comparison: Comparison) -> str:
     """For a notebook: the verdicts, and the primary metrics side by side."""
     rows = [[verdict.meaning, verdict.variant, verdict.text] for verdict in verdicts(comparison)]
-    return to_html(Grid(against(comparison), ["", "", ""], rows, names=3)) + paragraph(
-        [*not_compared(comparison), *comparison.notes]
-    )
+    table = to_html(Grid(against(comparison), ["", "", ""], rows, names=3))
+    first = first_lines_html(comparison_lines(comparison))
+    return first + table + paragraph([*not_compared(comparison), *comparison.notes])

@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import math
-from dataclasses import asdict, fields
+from dataclasses import asdict, fields, replace
 from typing import TYPE_CHECKING, Any
 
-from sim.answer import answer, verdicts
+from sim.analysis.outlook import Outlook
+from sim.answer import Answer, answer, verdicts
 from sim.answer.claims import claim_sentence
 from sim.answer.fates import fates_sentences
+from sim.answer.saturation import saturation_load
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
 from sim.experiment.estimates import gauge_estimates
 from sim.experiment.judging import judge_all
 from sim.experiment.registry import is_logged
+from sim.experiment.robustness import Robustness
 from sim.report.availability import is_told
 from sim.report.faults import fault_sentences
 from sim.report.unheard import unheard_sentences
@@ -66,8 +69,23 @@ def comparison_document(results: Results, comparison: Comparison) -> dict[str, A
         "verdicts": [asdict(verdict) for verdict in verdicts(comparison)],
         "differences": [{field.name: getattr(of, field.name) for field in fields(of)} for of in comparison.differences],
         "notes": comparison.notes,
+        "across_unknowns": {entry.variant: _robustness(entry) for entry in comparison.robustness},
     }
     return {**document(results), "comparison": _plain(found)}
+
+
+def _robustness(entry: Robustness) -> dict[str, Any]:
+    causes = [unknown.key for unknown in entry.depends_on]
+    verdicts = {"verdict": entry.verdict, **{str(corner): word for corner, word in entry.corners.items()}}
+    return {"holds": entry.holds, **verdicts, "depends_on": causes, "sentence": entry.sentence}
+
+
+def _answer(found: Answer, outlook: Outlook | None) -> dict[str, Any]:
+    data = asdict(replace(found, outlook=None))
+    del data["outlook"]
+    causes = outlook.saturation.depends_on if outlook else ()
+    data["saturation_per_s"] = asdict(saturation_load(outlook, found.bottleneck))
+    return {**data, "saturation_depends_on": [unknown.key for unknown in causes]}
 
 
 def _variant(results: Results, variant: str) -> dict[str, Any]:
@@ -77,7 +95,11 @@ def _variant(results: Results, variant: str) -> dict[str, Any]:
     return {
         "replications": len(runs),
         "stopped": [run.stopped for run in runs],
-        "answer": {**asdict(found), **{name: of and asdict(of) for name, of in older.items()}, "lines": found.lines},
+        "answer": {
+            **_answer(found, results.outlook(variant)),
+            **{name: of and asdict(of) for name, of in older.items()},
+            "lines": found.lines,
+        },
         "sources": {traffic.name: traffic.estimates for traffic in found.classes},
         **{f"{kind}s": gauge_estimates(runs, kind, caveat=results.caveat) for kind in kinds},
     }

@@ -20,6 +20,7 @@ from sim.numbers import declared_time, write
 from sim.report.screen import heading, say
 
 UNEXPLAINED = 0.99
+RANGE_KEYS = ("value", "low", "high")
 OUTCOMES = {
     "harmless": "Tried, did no harm",
     "not_cured": "Tried; the trial hurts, but the cure does not help, so the cause is another",
@@ -38,6 +39,12 @@ def verdict(found: Lint) -> str:
     if not tried:
         return "No suspicion could be tried." if found.not_tried else "No findings: no rule suspects anything."
     return f"No findings: {_count(tried, 'suspicion')} {'was' if tried == 1 else 'were'} tried, and none confirmed."
+
+
+def first_sentences(found: Lint) -> list[str]:
+    """Return the saturation range, what is unknown, and how far the load lies beyond the recorded one."""
+    system = found.system
+    return system.outlook.sentences(sum(system.loads.rates_per_s.values())) if system.outlook else []
 
 
 def proof(of: Finding) -> list[tuple[str, str]]:
@@ -96,6 +103,10 @@ def print_command(console: Console, label: str, text: str) -> None:
 def print_lint(found: Lint, console: Console, full: bool) -> None:
     heading(console, found.system.file, _count(len(found.findings) + len(found.dropped), "suspicion"))
     console.print()
+    for sentence in (first := first_sentences(found)):
+        say(console, sentence)
+    if first:
+        console.print()
     say(console, verdict(found))
     groups = list(_groups(found, full))
     for number, (of, others) in enumerate(groups, 1):
@@ -156,10 +167,13 @@ def _dropped_document(of: Dropped) -> dict[str, Any]:
 
 def lint_document(found: Lint) -> dict[str, Any]:
     """Plain data; numbers may be inf or nan."""
+    outlook = found.system.outlook
     return {
         "scenario": found.system.scenario.name,
         "variant": found.system.variant,
         "answer": verdict(found),
+        "unknowns": first_sentences(found),
+        "saturation_per_s": {key: getattr(outlook.saturation, key) for key in RANGE_KEYS} if outlook else None,
         "availability": found.availability,
         "findings": [_finding_document(found, of) for of in found.findings],
         "not_confirmed": [_dropped_document(of) for of in found.dropped if of.outcome != "not_tried"],
@@ -178,7 +192,8 @@ def lint_html(found: Lint) -> str:
             f"<table>{rows}</table>See it: <code>{escape(found.command(of))}</code>{cure}"
             f"{paragraph([_likewise(others)]) if others else ''}</li>"
         )
-    return f"<h4>{escape(verdict(found))}</h4><ol>{''.join(items)}</ol>{paragraph(remarks(found))}"
+    first = paragraph(sentences) if (sentences := first_sentences(found)) else ""
+    return f"{first}<h4>{escape(verdict(found))}</h4><ol>{''.join(items)}</ol>{paragraph(remarks(found))}"
 
 
 Lint._repr_html_ = lint_html  # type: ignore[attr-defined]

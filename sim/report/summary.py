@@ -12,6 +12,7 @@ from rich.text import Text
 
 from sim.answer import Answer, answers, runs_sentence
 from sim.answer.claims import claim_lines
+from sim.answer.unknowns import Line, variant_lines
 from sim.answer.verdicts import in_a_word
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
@@ -77,8 +78,28 @@ def _print_block(answer: Answer, console: Console, named: bool) -> None:
         say(console, text, Text(f"  {label}", "dim"), indent=LABELS)
 
 
+def print_first_lines(lines: Sequence[Line], console: Console) -> None:
+    """Print the labelled lines about unknowns and extrapolation, if there are any."""
+    if lines:
+        console.print()
+    for label, text in lines:
+        say(console, text, Text(label, "dim"), indent=LABELS - 2)
+
+
+def first_lines_html(lines: Sequence[Line]) -> str:
+    """Return the same lines for a notebook or a report."""
+    return to_html(Grid("", ["", ""], [list(line) for line in lines], names=2)) if lines else ""
+
+
+def _first_lines(found: Sequence[Answer]) -> list[Line]:
+    outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
+    offered = {answer.variant: answer.all_traffic.estimates["offered_per_s"].value for answer in found}
+    return variant_lines(outlooks, offered)
+
+
 def _print_rows(found: Sequence[Answer], console: Console) -> None:
     """A row a variant, then what is remarkable of each."""
+    print_first_lines(_first_lines(found), console)
     console.print()
     show_fitting(console, variants_grid(found))
     alerts = [f"{answer.variant}: {alert}" for answer in found for alert in answer.alerts]
@@ -204,7 +225,7 @@ def results_html(results: Results) -> str:
     found = answers(results, MOST_SERVICES)
     parts = [f"<h4>{escape(results.title)}</h4>"]
     if len(found) > MOST_BLOCKS:
-        parts.append(to_html(variants_grid(found)))
+        parts += [first_lines_html(_first_lines(found)), to_html(variants_grid(found))]
     for answer in found:
         alerts = [f"{answer.variant}: {alert}" if len(found) > 1 else alert for alert in answer.alerts]
         parts.append("".join(f"<p><b>{escape(alert)}</b></p>" for alert in alerts))

@@ -10,9 +10,11 @@ from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Finding
 from sim.scenario.judge import Judgement, judge
 from sim.scenario.patch import Problems, apply_override
-from sim.scenario.tree import Map, copy_tree
+from sim.scenario.tree import Map, copy_tree, value_at
 from sim.scenario.unknowns import KEY, Corner, Unknown
 
+PLAIN_KEYS = frozenset({"concurrency", "cores", "cpu_scale", "cpu_share", "io_scale", "scheduler"})
+"""Keys of a service that exclude no other key. They are set directly: `apply_override` takes 2 ms a key."""
 Assignment = Mapping[Unknown, Corner]
 """The corner whose value each unknown takes. Unknowns that are left out keep the file's value."""
 
@@ -31,8 +33,20 @@ def judge_with(tree: Map, values: Assignment, variant: str, folder: Path | None,
     for unknown, corner in values.items():
         if unknown.entry is not None and corner in unknown.entry:
             value, mark = copy_tree(unknown.entry[corner]), unknown.entry.marks[corner]
-            problems.add(apply_override(tree, unknown.key, value, mark))
+            if value is not None and (service := _service_with_plain_key(tree, unknown.key)) is not None:
+                service.put(unknown.key.rpartition(".")[2], value, mark)
+            else:
+                problems.add(apply_override(tree, unknown.key, value, mark))
     return judge(tree, variant, folder, like).with_problems(problems)
+
+
+def _service_with_plain_key(tree: Map, key: str) -> Map | None:
+    """Return the service that a key such as `services.web.cores` belongs to, if the key is one of `PLAIN_KEYS`."""
+    section, *rest = key.split(".")
+    if section != "services" or len(rest) != 2 or rest[1] not in PLAIN_KEYS:
+        return None
+    service = value_at(tree, (section, rest[0]))
+    return service if isinstance(service, Map) else None
 
 
 def blamed(findings: tuple[Finding, ...], values: Assignment) -> list[Unknown]:

@@ -13,7 +13,7 @@ from typing import Any
 
 from pydantic import Field, ValidationError
 
-from sim.forms import mistakes_in
+from sim.forms import Form, mistakes_in
 from sim.forms.base import READ, Location, Mistake
 from sim.model import Model
 from sim.plugins import PLUGIN_OPTION
@@ -96,12 +96,30 @@ def judge(document: Map, variant: str, folder: Path | None, like: ScenarioForm |
     return Judgement(form, model, tuple(findings), left_out | findings.idle)
 
 
-def _in_common(document: Map, like: ScenarioForm | None) -> dict[int, ServiceForm]:
+def _in_common(document: Map, like: ScenarioForm | None) -> dict[int, Form]:
     services = document.get("services")
     if like is None or not isinstance(services, Map) or _bits_of_labels(like.given) != _bits_of_labels(document):
         return {}
-    pairs = ((services.get(name), form) for name, form in like.services.items())
-    return {id(given): form for given, form in pairs if isinstance(given, Map) and is_copy(given, form.given)}
+    common: dict[int, Form] = {}
+    for name, form in like.services.items():
+        if isinstance(given := services.get(name), Map):
+            common |= {id(given): form} if is_copy(given, form.given) else _steps_in_common(given, form)
+    return common
+
+
+def _steps_in_common(service: Map, like: ServiceForm) -> dict[int, Form]:
+    """Return the forms of the unchanged steps of a changed service, by the id of their mapping."""
+    lists = [(service.get("steps"), like.steps or ())]
+    for name, parts in (like.endpoints or {}).items():
+        endpoint = value_at(service, ("endpoints", name))
+        lists.append((endpoint.get("steps") if isinstance(endpoint, Map) else endpoint, parts.steps))
+    return {
+        id(given): form
+        for steps, forms in lists
+        if isinstance(steps, list)
+        for given, form in zip(steps, forms, strict=False)
+        if isinstance(given, Map) and is_copy(given, form.given)
+    }
 
 
 def _bits_of_labels(document: Mapping[str, Any]) -> dict[str, int]:

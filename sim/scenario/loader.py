@@ -30,7 +30,7 @@ from sim.scenario.patch import apply_override, apply_variant, override_texts, re
 from sim.scenario.play import Knob, read_play, try_out
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Mark, copy_tree, entries_of, without
-from sim.scenario.unknowns import Corner, Unknown, read_unknowns, unpinned
+from sim.scenario.unknowns import CORNERS, Corner, Unknown, read_unknowns, unpinned
 
 Overrides = Iterable[str] | Mapping[str, Any]
 
@@ -150,15 +150,29 @@ class Scenario:
         """Return the unknowns that vary in a variant: those that neither it nor an override pins."""
         return self.documents[variant].unknowns if variant in self.documents else ()
 
-    def corner(self, corner: Corner) -> Scenario:
-        """Return the scenario with every unknown at its "pessimistic" or "optimistic" value, in all variants.
+    def corner(
+        self, corner: Corner, variants: Iterable[str] | None = None, *, only: Collection[Unknown] | None = None
+    ) -> Scenario:
+        """Return the scenario with its unknowns at their "pessimistic" or "optimistic" values.
 
+        `variants` selects variants and `only` selects unknowns; the default is all of them.
         The result has no unknowns and cannot be changed further: apply overrides first. Raises ScenarioErrors.
         """
-        assigned = {variant: self.at_corner(variant, corner) for variant in self.models}
+        assigned = {
+            variant: self.at_corner(variant, corner)
+            if only is None
+            else self.assigned(variant, {entry: corner for entry in self.unknowns_in(variant) if entry in only})
+            for variant in variants or self.models
+        }
         forms = {variant: result.form for variant, result in assigned.items()}
         models = {variant: result.model for variant, result in assigned.items()}
-        return replace(self, forms=forms, models=models, unknowns=(), documents={}, file=None)
+        return replace(self, variants=tuple(models), forms=forms, models=models, unknowns=(), documents={}, file=None)
+
+    def check_unknowns(self, variants: Iterable[str] | None = None) -> None:
+        """Resolve both corners of these variants, by default of all. Raises ScenarioErrors for an invalid value."""
+        for variant in variants or self.models:
+            for corner in CORNERS if self.unknowns_in(variant) else ():
+                self.at_corner(variant, corner)
 
     def at_corner(self, variant: str, corner: Corner) -> Assigned:
         """Return one variant with every unknown at its value in a corner. Raises ScenarioErrors."""

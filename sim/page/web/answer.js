@@ -10,13 +10,15 @@ export function answer(root, page) {
   const spread = make("small");
   const aside = make("small", { className: "aside" });
   const cause = make("p", { id: "cause" });
+  const outlook = make("p", { id: "outlook", hidden: true });
   const change = make("div", { id: "change" });
   const foot = make("p", { id: "against" });
   const runs = make("div", { id: "runs", role: "group", "aria-label": "Runs", onkeydown: step });
   const spoken = make("p", { className: "unseen", role: "status" });
   const notices = make("div", { id: "notices", role: "alert" });
   const evidence = document.querySelector("#evidence dl");
-  root.append(make("h2", { id: "big" }, text, spread, aside), cause, change, runs, sureButton(page), foot, notices, spoken);
+  const headline = make("div", { id: "headline" }, make("h2", { id: "big" }, text, spread, aside), outlook);
+  root.append(headline, cause, change, runs, sureButton(page), foot, notices, spoken);
   addEventListener("resize", () => fit(cause));
 
   let announcement = 0;
@@ -27,6 +29,8 @@ export function answer(root, page) {
     say(text, point.answer.text);
     say(spread, point.answer.spread);
     say(aside, point.answer.aside);
+    say(outlook, point.outlook);
+    outlook.hidden = !point.outlook;
     say(cause, point.cause ? `${point.cause.sentence}.` : "");
     cause.classList.toggle("trouble", Boolean(point.cause?.is_trouble));
     fit(cause);
@@ -128,9 +132,9 @@ function lines(point, { texts, notes = [] }) {
   return all.map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value)));
 }
 
-function sentence({ answer, cause, changed }) {
+function sentence({ answer, outlook, cause, changed }) {
   const change = changed && `${changed.what}: ${changed.verdict}, ${changed.text}`;
-  return [answer.text, cause?.sentence, change].filter(Boolean).join(". ");
+  return [answer.text, outlook.slice(0, -1), cause?.sentence, change].filter(Boolean).join(". ");
 }
 
 function bar([topic, sentence], page) {

@@ -1,0 +1,64 @@
+"""One saturation load for a run's answer, from the analysis and from the utilization that the run measured."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+from sim.analysis.outlook import Outlook
+from sim.answer.stations import FULL, Station
+from sim.numbers import write
+
+AGREEMENT = 0.05
+"""Within this share, the analytic figure is preferred to the measured one, because it has no sampling noise."""
+
+
+@dataclass(frozen=True, slots=True)
+class SaturationLoad:
+    """User requests a second, all traffic together: inf where there is no bound, nan where it cannot be computed."""
+
+    value: float = math.nan
+    low: float = math.nan
+    high: float = math.nan
+
+
+def saturation_load(outlook: Outlook | None, bottleneck: Station | None) -> SaturationLoad:
+    """Return the range across the unknowns or, without unknowns, the one figure that the Bottleneck line supports.
+
+    A run also sees retries, faults, locks and plugins, which the analysis does not. So the measured figure wins where
+    the two disagree, unless the reason is contention that only begins at a higher load.
+    """
+    if outlook is not None and outlook.unknowns:
+        return SaturationLoad(outlook.saturation.value, outlook.saturation.low, outlook.saturation.high)
+    analytic = math.nan if outlook is None else outlook.saturation.value
+    measured = _measured(bottleneck)
+    agrees = math.isnan(measured) or abs(analytic - measured) <= AGREEMENT * measured
+    rate = analytic if agrees or _workers_run_out_first(outlook, bottleneck) else measured
+    return SaturationLoad(rate, rate, rate)
+
+
+def bottleneck_sentence(outlook: Outlook | None, bottleneck: Station | None) -> str:
+    """Return the Bottleneck line. With unknowns it gives no saturation load, since the range does."""
+    if bottleneck is None:
+        return ""
+    if outlook is None:
+        return bottleneck.sentence
+    if outlook.unknowns:
+        return f"{bottleneck.what}: {bottleneck.utilization_text}"
+    if _workers_run_out_first(outlook, bottleneck):
+        rate = write(outlook.saturation.value, digits=2)
+        return f"{bottleneck.what}: {bottleneck.utilization_text}; under contention, workers run out at {rate}/s"
+    return bottleneck.sentence
+
+
+def _measured(bottleneck: Station | None) -> float:
+    """Return the saturation load by the utilization law, or nan if it was not measured in user requests."""
+    if bottleneck is None or bottleneck.in_calls or not bottleneck.full_at_per_s > 0.0:
+        return math.nan
+    return bottleneck.full_at_per_s
+
+
+def _workers_run_out_first(outlook: Outlook | None, bottleneck: Station | None) -> bool:
+    if outlook is None or bottleneck is None or not outlook.is_contended or bottleneck.busy >= FULL:
+        return False
+    return outlook.saturation.value < (1.0 - AGREEMENT) * _measured(bottleneck)

@@ -1,0 +1,43 @@
+"""The first lines of an answer about several variants of a scenario with unknowns or a recorded load."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from sim.analysis.outlook import LABELS, POINT_VALUES, Outlook
+from sim.analysis.ranges import dependence
+from sim.experiment.comparison import Comparison
+from sim.words import listed
+
+Line = tuple[str, str]
+"""A label and a sentence. The label is empty if it would repeat the one above."""
+
+
+def variant_lines(outlooks: Mapping[str, Outlook], offered_per_s: Mapping[str, float]) -> list[Line]:
+    """Return each variant's first lines. Variants that share a line are named together, or not at all if all do."""
+    sharing: dict[str, dict[str, list[str]]] = {label: {} for label in LABELS}
+    for variant, outlook in outlooks.items():
+        lines = outlook.lines(offered_per_s.get(variant, 0.0))
+        if outlook.unknowns:
+            lines["Saturation"] = outlook.saturation.extent
+            lines["Unknowns"] = outlook.skipped_sentence
+        for label, text in lines.items():
+            if text:
+                sharing[label].setdefault(text, []).append(variant)
+    if any(outlook.unknowns for outlook in outlooks.values()):
+        causes = dict.fromkeys(entry for outlook in outlooks.values() for entry in outlook.saturation.depends_on)
+        text = f"{POINT_VALUES}; the range {dependence(list(causes))}" if causes else POINT_VALUES
+        sharing["Unknowns"] = {text: list(outlooks), **sharing["Unknowns"]}
+    return [
+        (label if number == 0 else "", text if len(variants) == len(outlooks) else f"{listed(variants)}: {text}")
+        for label, texts in sharing.items()
+        for number, (text, variants) in enumerate(texts.items())
+    ]
+
+
+def comparison_lines(comparison: Comparison) -> list[Line]:
+    """Return whether the verdicts hold across the unknowns, followed by the first lines of the variants."""
+    lines = [("Verdict", f"{entry.variant}: {entry.sentence}") for entry in comparison.robustness]
+    if not lines and comparison.replications > 1 and any(found.unknowns for found in comparison.outlooks.values()):
+        lines = [("Verdict", "not checked across the unknowns; for that, compare the variants of the scenario file")]
+    return [*lines, *variant_lines(comparison.outlooks, comparison.offered_per_s)]

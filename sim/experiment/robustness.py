@@ -1,0 +1,103 @@
+"""Check whether the verdict of a comparison holds across the unknowns, by simulating both corners as well."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from sim.analysis.ranges import dependence
+from sim.scenario.unknowns import CORNERS, Corner, Unknown
+
+if TYPE_CHECKING:
+    from sim.experiment.comparison import Comparison
+    from sim.experiment.replications import Replications
+    from sim.scenario import Scenario
+
+MOST_REPLICATIONS = 5
+MOST_SUSPECTS = 3
+"""If a verdict changes, so many unknowns are simulated one by one to find the cause."""
+DECIDED = ("worse", "better", "differs")
+CompareAgain = Callable[["Scenario", int], "Comparison"]
+"""Runs so many replications of a scenario's variants, and compares them as the original runs were."""
+
+
+@dataclass(frozen=True, slots=True)
+class Robustness:
+    """The verdict on one variant at the most plausible values of the unknowns, and in both corners."""
+
+    variant: str
+    verdict: str
+    """One of `worse`, `better`, `differs` (or several joined by `and`), `equal` and `undecided`."""
+    corners: Mapping[Corner, str]
+    depends_on: tuple[Unknown, ...] = ()
+
+    @property
+    def holds(self) -> bool:
+        """Return whether both corners have the same verdict as the most plausible values."""
+        return all(verdict == self.verdict for verdict in self.corners.values())
+
+    @property
+    def sentence(self) -> str:
+        """Return whether the verdict holds, or else how it changes and what that depends on."""
+        if self.holds and self.verdict == "undecided":
+            return "undecided across the unknowns: with pessimistic and optimistic values too"
+        if self.holds:
+            return f"the verdict holds across the unknowns: {self.verdict} with pessimistic and optimistic values too"
+        is_open = all(verdict in (self.verdict, "undecided") for verdict in self.corners.values())
+        start = "is not confirmed across" if is_open else "changes with"
+        ends = ", ".join(f"{verdict} with {corner} ones" for corner, verdict in self.corners.items())
+        text = f"the verdict {start} the unknowns: {self.verdict} with the most plausible values, {ends}"
+        return "; ".join(filter(None, (text, dependence(self.depends_on))))
+
+
+def robustness(results: Replications, comparison: Comparison, again: CompareAgain) -> tuple[Robustness, ...]:
+    """Return an entry for each variant in whose comparison an unknown varies; none for results from a folder."""
+    scenario, baseline = results.scenario, comparison.baseline
+    if scenario is None or comparison.replications == 1:
+        return ()
+    others = [name for name in results.variants if name != baseline]
+    affected = [name for name in others if scenario.unknowns_in(name) or scenario.unknowns_in(baseline)]
+    if not affected:
+        return ()
+    replications = min(comparison.replications, MOST_REPLICATIONS)
+    corners = {corner: again(scenario.corner(corner, results.variants), replications) for corner in CORNERS}
+
+    def culprits(variant: str, corner: Corner) -> tuple[Unknown, ...]:
+        suspects, verdict = _suspects(results, (variant, baseline)), verdict_on(comparison, variant)
+        if len(suspects) == 1:
+            return suspects
+        tried = suspects[:MOST_SUSPECTS]
+        alone = (scenario.corner(corner, results.variants, only=[unknown]) for unknown in tried)
+        changes = [verdict_on(again(changed, replications), variant) != verdict for changed in alone]
+        return tuple(unknown for unknown, changed in zip(tried, changes, strict=True) if changed) or suspects
+
+    found = []
+    for variant in affected:
+        verdict = verdict_on(comparison, variant)
+        ends = {corner: verdict_on(corners[corner], variant) for corner in CORNERS}
+        differing = [corner for corner in CORNERS if ends[corner] != verdict]
+        causes = dict.fromkeys(unknown for corner in differing for unknown in culprits(variant, corner))
+        found.append(Robustness(variant, verdict, ends, tuple(causes)))
+    return tuple(found)
+
+
+def verdict_on(comparison: Comparison, variant: str) -> str:
+    """Return all verdicts on a variant's primary metrics in one phrase. Identical values count as equal."""
+    primary = [entry for entry in comparison.differences if entry.primary and entry.variant == variant]
+    meanings = {entry.meaning for entry in primary} | {word for word, name, _ in comparison.changes if name == variant}
+    if decided := [word for word in DECIDED if word in meanings]:
+        return " and ".join(decided)
+    is_equal = all(
+        entry.verdict == "equal" or (entry.difference.has_interval and entry.base.value == entry.other.value)
+        for entry in primary
+    )
+    return "equal" if primary and is_equal else "undecided"
+
+
+def _suspects(results: Replications, variants: Sequence[str]) -> tuple[Unknown, ...]:
+    """Return the unknowns of these variants, first those that their saturation loads depend on."""
+    assert results.scenario is not None
+    outlooks = filter(None, map(results.outlook, variants))
+    influential = [unknown for outlook in outlooks for unknown in outlook.saturation.depends_on]
+    return tuple(dict.fromkeys([*influential, *(u for name in variants for u in results.scenario.unknowns_in(name))]))
