@@ -13,13 +13,15 @@ from collections.abc import Mapping, Sequence
 from sim.known import Basis, Fact, Part
 from sim.monitoring import families
 from sim.monitoring.counting import Counted, Scrape
+from sim.stores import STORES, Store
 from sim.words import bare
 
-_EXPORTED_PRODUCTS = re.compile(r".*exporter.*|postgres(ql)?|mysqld?|mariadb|redis|memcached|mongo(db)?|nginx|haproxy")
+_EXPORTED_PRODUCTS = re.compile(
+    "|".join([".*exporter.*|mysqld?|mariadb|mongo(db)?|nginx|haproxy", *(kind.images for kind in families.EXPORTED)])
+)
 """Jobs whose `process_cpu_seconds_total` is that of an exporter, because the server itself has no such metric."""
-_EXPORTER_PORTS = (":9104", ":9113", ":9121", ":9187")
-"""The default ports of the exporters for MySQL, nginx, Redis and PostgreSQL."""
-_EXECUTABLES = {"postmaster": "postgres", "postgresql": "postgres", "redis-server": "redis"}
+_EXPORTER_PORTS = (":9104", ":9113", *(f":{kind.exporter_port}" for kind in families.EXPORTED))
+"""The default ports of the exporters for MySQL, nginx and the stores."""
 
 
 def without_exporters(scrape: Scrape) -> Scrape:
@@ -87,8 +89,8 @@ def _by_suffix(name: str, parts: Sequence[Part]) -> str:
 
 def _by_product(name: str, parts: Sequence[Part]) -> str:
     """Return the only store that runs the executable `name`, as `db` for the process group `postgres`."""
-    kind = _EXECUTABLES.get(name, name)
-    stores = [part.name for part in parts if part.store and kind in part.store.value]
+    kinds = {key for key, kind in STORES.items() if issubclass(kind, Store) and re.fullmatch(kind.images, name)}
+    stores = [part.name for part in parts if part.store and kinds & part.store.value.keys()]
     return stores[0] if len(stores) == 1 else ""
 
 

@@ -13,22 +13,32 @@ from functools import lru_cache
 from typing import Literal, NamedTuple
 
 from sim.monitoring.lines import cluster_name
+from sim.stores import STORES, Store
 from sim.telemetry.labels import route_template
 
 Labels = Mapping[str, str]
+EXPORTED = [kind for kind in STORES.values() if issubclass(kind, Store) and kind.exporter_port]
+"""Stores whose metrics come from an exporter."""
 CONTAINER_CPU = ("container_cpu_usage_seconds_total", "container_cpu_time_seconds_total")
 GROUP_CPU, PROCESS_CPU = "namedprocess_namegroup_cpu_seconds_total", "process_cpu_seconds_total"
-CPU = (*CONTAINER_CPU, GROUP_CPU, PROCESS_CPU, "process_cpu_time_seconds_total", "redis_cpu_seconds_total")
+CPU = (
+    *CONTAINER_CPU,
+    GROUP_CPU,
+    PROCESS_CPU,
+    "process_cpu_time_seconds_total",
+    *(counter for kind in EXPORTED for counter in kind.cpu_counters[:1]),
+)
 """Families of CPU time, the most complete first: a container may hold several processes."""
 _CPU_FAMILIES = {name: name for name in CPU} | {
     "container_cpu_time": CPU[1],
     "process_cpu_time": CPU[4],
-    "redis_cpu_user_seconds_total": CPU[5],
-    "redis_cpu_sys_seconds_total": CPU[5],
+    **{counter: kind.cpu_counters[0] for kind in EXPORTED for counter in kind.cpu_counters},
 }
 MACHINE_CORES, BOOT_TIME = ("machine_cpu_cores", "node_cpu_seconds_total"), "node_boot_time_seconds"
 MACHINE = ("machine_id", "node", "instance")
-EXPORTER = re.compile(r"(pg|redis|nginx|mysql|mongodb|memcached|haproxy)_up|\w+_exporter_build_info")
+EXPORTER = re.compile(
+    rf"(pg|nginx|mysql|mongodb|haproxy|{'|'.join(kind.kind for kind in EXPORTED)})_up|\w+_exporter_build_info"
+)
 """Metrics that only an exporter of another server's statistics has."""
 CPU_MODE = ("cpu_mode", "state")
 POD = ("pod", "kubernetes_pod_name", "pod_name", "k8s_pod_name")

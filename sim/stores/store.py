@@ -37,6 +37,12 @@ class Store(Registry):
     """Likewise, those of its dashboards, which `dsim fit` leaves out."""
     workloads: ClassVar[str] = ""
     """Likewise, the names of workloads that are taken for such a broker, whatever their image."""
+    exporter_port: ClassVar[int] = 0
+    """The default port of its Prometheus exporter, if that is a process of its own."""
+    cpu_counters: ClassVar[tuple[str, ...]] = ()
+    """Metrics of that exporter that add up to the CPU time of the server."""
+    queue_tag: ClassVar[str] = ""
+    """The tag in which Zipkin's instrumentation names the queue or topic of a message."""
     usual_call: ClassVar[str] = ""
     """The endpoint that `dsim fit` lets its clients call, where it only knows that they do."""
 

@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
+from sim.stores import STORES, Store
 from sim.telemetry import patterns
 
 INTERNAL, SERVER, CLIENT, PRODUCER, CONSUMER = range(1, 6)
@@ -26,6 +27,7 @@ UNKNOWN = "unknown"
 METHODS = frozenset({"GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"})
 CONNECTS = ("connect", "pg.connect", "pg-pool.connect")
 """Span names of OpenTelemetry's instrumentations for SQLAlchemy (0.66b2) and node-postgres (0.76)."""
+_QUEUE_TAGS = [kind.queue_tag for kind in STORES.values() if issubclass(kind, Store) and kind.queue_tag]
 _NAMES = {
     "method": ("http.request.method", "http.method"),
     "route": ("http.route", "url.template"),
@@ -43,7 +45,7 @@ _NAMES = {
     "table": ("db.collection.name", "db.sql.table", "db.mongodb.collection"),
     "statement": ("db.query.text", "db.statement", "sql.query"),
     "broker": ("messaging.system",),
-    "queue": ("messaging.destination.name", "messaging.destination", "message_bus.destination", "kafka.topic"),
+    "queue": ("messaging.destination.name", "messaging.destination", "message_bus.destination", *_QUEUE_TAGS),
     "action": ("messaging.operation.type", "messaging.operation"),
     "error": ("error", "otel.status_code"),
     "sampler": ("sampler.type",),

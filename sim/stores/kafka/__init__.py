@@ -41,6 +41,7 @@ class Kafka(BrokerStore):
         "3.9": {"linger_s": 0.0, "fence_check_share": 0.0},
     }
     traced_as = "kafka"
+    queue_tag = "kafka.topic"
     images = r"(cp-|kafka-)?kafka(-native)?|cp-server"
     tools, workloads = "kafka-ui|kafdrop|akhq", "(.*-)?kafka"
     has_leader = finds_its_servers = uses_disk = True

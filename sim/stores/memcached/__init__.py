@@ -37,6 +37,7 @@ class Memcached(CacheStore):
     kind = "memcached"
     versions: ClassVar = {"1.6": {}}
     traced_as = images = "memcached"
+    exporter_port = 9150
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
     memory_bytes: float = setting("size", "how much its pages may take (`-m`)", 64 * PAGE, **SIZE)

@@ -67,6 +67,7 @@ class Postgres(Store):
     versions: ClassVar = {"17": {}}
     traced_as = "postgresql"
     images = r"postgres(ql)?(-repmgr|-ha)?|postgis|timescaledb(-ha)?|pgvector|spilo.*|patroni"
+    exporter_port = 9187
     usual_call = "read"
     has_leader = True
     uses_disk = True

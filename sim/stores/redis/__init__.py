@@ -55,6 +55,8 @@ class RedisCache(CacheStore):
     has_locks = has_leader = True
     checks = ("fencing",)
     images = r"redis(-stack(-server)?|-server|-cluster)?|valkey|keydb|dragonfly"
+    exporter_port = 9121
+    cpu_counters = ("redis_cpu_user_seconds_total", "redis_cpu_sys_seconds_total")
     example = "{redis: {memory: 100MB, evict: allkeys-lru}}"
 
     nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
