@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from sim import network, report
     from sim.analysis import explain_scenario as explain
     from sim.answer.least import find_least as least
+    from sim.calibration.files import calibrate_file as calibrate
     from sim.experiment import Results, load_results
     from sim.experiment import run_scenario as run
     from sim.experiment.capacity import find_capacity as capacity
@@ -40,6 +41,7 @@ __version__ = "0.1.0"
 __all__ = [
     "Results",
     "__version__",
+    "calibrate",
     "capacity",
     "compare",
     "explain",
@@ -62,6 +64,7 @@ __all__ = [
 
 _HOMES = {
     "Results": ("sim.experiment", "Results"),
+    "calibrate": ("sim.calibration.files", "calibrate_file"),
     "capacity": ("sim.experiment.capacity", "find_capacity"),
     "compare": ("sim.experiment.changes", "compare_results"),
     "explain": ("sim.analysis", "explain_scenario"),
@@ -87,7 +90,7 @@ def __getattr__(name: str) -> Any:
     if name not in _HOMES:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}; it offers {', '.join(__all__)}")
     module, attribute = _HOMES[name]
-    if module.startswith(("sim.experiment", "sim.fitting", "sim.linting")):
+    if module.startswith(("sim.calibration", "sim.experiment", "sim.fitting", "sim.linting")):
         shown_by = f"sim.report.{name}" if name in ("capacity", "fit", "lint", "sweep") else "sim.report"
         import_module(shown_by)  # gives results their pictures, and their tables in notebooks
     value = import_module(f"sim.{name}") if module == "sim" else getattr(import_module(module), attribute)

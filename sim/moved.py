@@ -40,6 +40,7 @@ MOVED = {
     "sim.kernel.row_types": "sim.compiled.row_types",
     "sim.kernel.wal": "sim.stores.postgres.wal",
     "sim.page.gesture": "sim.page.difference",
+    "sim.page.layout": "sim.scenario.layout",
     "sim.registries.dns.operator": "sim.registries.dns.lookups",
     "sim.registries.redlock": "sim.stores.redlock",
     "sim.registries.redlock.locks": "sim.stores.redlock.locks",

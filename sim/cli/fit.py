@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -14,13 +14,17 @@ from sim.cli.errors import exit_status
 from sim.cli.output import print_json, print_rich
 from sim.errors import DsimError
 
+if TYPE_CHECKING:
+    from sim.fitting.calibration_input import CalibrationInput
+
 
 def fit(
     traces: Annotated[
         list[str],
         typer.Argument(
             help="Files or folders, in any mix: traces (OTLP/JSON, Jaeger, Zipkin, Tempo), Compose files, manifests of "
-            "Kubernetes, metrics of Prometheus, access logs. - is standard input, http://HOST:9090 a Prometheus.",
+            "Kubernetes, metrics of Prometheus, access logs, load tests (k6, Locust, JMeter, wrk, vegeta, CSV). "
+            "Or a scenario and load tests, to calibrate it. - is standard input, http://HOST:9090 a Prometheus.",
             show_default=False,
             metavar="FILES…",
         ),
@@ -44,15 +48,22 @@ def fit(
     as_json: options.AsJson = False,
     quiet: options.Quiet = False,
 ) -> None:
-    """Write a scenario from the traces, manifests and metrics of your system, and say how well it agrees."""
+    """Write a scenario from the traces, manifests, metrics and load tests of your system, or calibrate your own."""
     with exit_status("nothing was written"):
         from sim.experiment.folder import check_file
+        from sim.fitting.calibration_input import read_calibration_input
         from sim.fitting.fit import fit_traces
         from sim.report.fit import fit_document, print_fit
 
         check_file(out)
         if out.is_file() and out.stat().st_size and not force:
             raise DsimError(f"{out}: is there already, perhaps with your changes; give --force, or another --out")
+        if given := read_calibration_input(traces):
+            unused = {"--sampled": sampled, "--rate": rate, "--same": same, "--since": since}
+            if option := next((name for name, value in unused.items() if value), None):
+                raise DsimError(f"{option}: is for traces and metrics, and only load tests were given; leave it out")
+            _calibrate(given, out, full=full, as_json=as_json, quiet=quiet)
+            return
         with _progress(quiet) as progress:
             found = fit_traces(
                 traces,
@@ -70,6 +81,25 @@ def fit(
             print_json(fit_document(found, str(out)))
         elif not quiet:
             print_rich(lambda console: print_fit(found, str(out), console, full))
+
+
+def _calibrate(given: CalibrationInput, out: Path, *, full: bool, as_json: bool, quiet: bool) -> None:
+    from dataclasses import replace
+
+    from sim.calibration.files import calibrate_alone, calibrate_file
+    from sim.report.calibration import calibration_document, print_calibration
+
+    with _progress(quiet) as progress:
+        if given.scenario:
+            calibration = calibrate_file(given.scenario, given.stages, progress=progress)
+        else:
+            calibration = calibrate_alone(out.stem, given.stages, progress)
+    calibration = replace(calibration, notes=(*calibration.notes, *given.notes))
+    calibration.save(out)
+    if as_json:
+        print_json(calibration_document(calibration, str(out)))
+    elif not quiet:
+        print_rich(lambda console: print_calibration(calibration, str(out), console, full))
 
 
 def _pairs(texts: Sequence[str]) -> dict[str, str]:

@@ -59,6 +59,18 @@ def read_sources(
     return sorting.sources()
 
 
+def is_load_test(file: Path) -> bool:
+    """Tell whether a file is the result of a load test. Raises: DsimError."""
+    is_regular = file.is_file() or str(file) == STANDARD_INPUT  # looking into a pipe would consume it
+    return is_regular and file.suffix.lower() not in (".yaml", ".yml") and format_of(file) is not None
+
+
+def files_in(folder: Path) -> list[Path]:
+    """Return the files below a folder that may be sources, judged by their names."""
+    inside = [file for file in folder.rglob("*") if file.is_file() and not _is_hidden(file.relative_to(folder))]
+    return sorted(file for file in inside if NAMED.search(file.name) or IN_FOLDERS.search(file.name))
+
+
 def read_objects(places: Iterable[str | Path]) -> list[Map]:
     """Only the manifests of Kubernetes. Raises: DsimError."""
     sorting = _Sorting(Monitoring(None))
@@ -137,7 +149,7 @@ class _Sorting:
     def _file(self, file: Path, *, is_named: bool) -> None:
         if is_protobuf(first_bytes(file, 4096)):
             return self.traces.append(file)
-        if file.suffix.lower() not in (".yaml", ".yml") and format_of(file):
+        if is_load_test(file):
             return self.load_tests.append(read_load_test(file))
         head = decoded(first_bytes(file, HEAD))
         if is_named and is_nginx_file(file, head):

@@ -15,9 +15,9 @@ from pathlib import Path
 from typing import Any
 
 from sim.errors import DsimError, ScenarioErrors
-from sim.page.layout import lines_of
 from sim.plugins import loaded_plugins
 from sim.scenario import Scenario
+from sim.scenario.layout import lines_of
 from sim.scenario.loader import load_foreign
 
 MARK = "#link="

@@ -15,17 +15,15 @@ from sim.forms.fields import read_identifier
 from sim.model import Model
 from sim.page.acts import State, changed, overrides
 from sim.page.labels import plain_value
-from sim.page.layout import Place, lines_of, top, with_entries
 from sim.scenario import Scenario, kinds, load_text
 from sim.scenario.document import FILE_ONLY
 from sim.scenario.files import decode
+from sim.scenario.layout import STEP, indent_step, lines_of, top, with_entries
 from sim.scenario.patch import read_variants
 from sim.scenario.resolved import plain
 from sim.scenario.tree import Map, copy_tree, without
 
 VARIANTS, FAILURES = "variants", "failures"
-STEP = 2
-"""Spaces of a level, where a file does not show its own."""
 COPY = "copy the text and put it into the file by hand"
 
 
@@ -161,17 +159,11 @@ def _entries(scenario: Scenario, name: str, patch: Mapping[str, Any]) -> dict[st
 def _with_more(text: str, section: str, entries: Mapping[str, Any]) -> str:
     whole = top(text)
     if section not in whole.entries:
-        return with_entries(text, whole, {section: entries}, _step(whole))
+        return with_entries(text, whole, {section: entries}, indent_step(whole))
     place = whole.entries[section]
     if not place.entries:
         raise DsimError(f"The {section} of this file stand in another place of it; {COPY}.")
-    return with_entries(text, place, entries, _step(whole))
-
-
-def _step(whole: Place) -> int:
-    """What a level of the file is indented by."""
-    columns = (place.column for place in whole.entries.values() if place.entries and not place.is_flow)
-    return next(columns, STEP) or STEP
+    return with_entries(text, place, entries, indent_step(whole))
 
 
 def _check(scenario: Scenario, state: State, name: str, text: str) -> None:

@@ -36,6 +36,7 @@ LAYERS = (
     ("sim.notes",),
     ("sim.experiment",),
     ("sim.answer", "sim.loadtests", "sim.manifests", "sim.monitoring", "sim.telemetry"),
+    ("sim.calibration",),
     ("sim.fitting", "sim.linting"),
     ("sim.report",),
     ("sim.page",),

@@ -12,6 +12,8 @@ from sim.scenario import syntax
 
 WIDTH = 110
 """Of a line that is still written as one."""
+STEP = 2
+"""Spaces of a level, where a file does not show its own."""
 
 
 class Place(NamedTuple):
@@ -21,6 +23,9 @@ class Place(NamedTuple):
     column: int = 0
     is_flow: bool = False
     entries: Mapping[str, Place] = {}
+    key_start: int = 0
+    """Where the key of a mapping's entry begins."""
+    key_end: int = 0
 
 
 def top(text: str) -> Place:
@@ -53,9 +58,16 @@ def _mapping(event: Any, events: Iterator[Any], text: str) -> Place:
         if not entries:
             column = key.start_mark.column
         after = _place(key, events, text).end
-        entries[str(getattr(key, "value", ""))] = value = _place(next(events), events, text)
+        value = _place(next(events), events, text)._replace(key_start=int(key.start_mark.index), key_end=after)
+        entries[str(getattr(key, "value", ""))] = value
         end = max(after, value.end)
     return Place(_end(key) if event.flow_style else end, column, bool(event.flow_style), entries)
+
+
+def indent_step(whole: Place) -> int:
+    """Return the number of spaces by which a level of the file is indented."""
+    columns = (place.column for place in whole.entries.values() if place.entries and not place.is_flow)
+    return next(columns, STEP) or STEP
 
 
 def with_entries(text: str, mapping: Place, entries: Mapping[str, Any], step: int) -> str:

@@ -1,0 +1,1 @@
+"""Fit the uncertain values of a scenario to the stages of load tests."""

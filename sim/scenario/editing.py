@@ -1,0 +1,136 @@
+"""Change values in the text of a scenario file, keeping its comments and layout."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from yaml import ScalarEvent
+
+from sim.forms.scalar import written
+from sim.scenario import syntax
+from sim.scenario.layout import STEP, Place, indent_step, lines_of, top, with_entries
+from sim.scenario.loader import Scenario
+from sim.scenario.reader import read_tree
+from sim.scenario.unknowns import key_path
+
+_FILE_NAME = re.compile(r"[^\s(),=\"']+")
+
+
+def with_value(text: str, path: Sequence[str], value: Any) -> str:
+    """Return the text with a value at a path of keys; None removes the entry. Missing mappings are added.
+
+    A list, an alias or an empty mapping on the path is rewritten as a whole. The caller should load the result,
+    because a change below an anchor also changes its aliases.
+    """
+    place = whole = top(text)
+    keys: list[str] = []
+    for depth, part in enumerate(path):
+        key = _spelling(place, keys, part)
+        if key is None:
+            entries = _changed(None, path[depth:], value)
+            if value is None:
+                return text
+            if depth == 0 and len(path) > 1 and not whole.is_flow:
+                return _with_section(text, part, entries[part], whole)
+            return with_entries(text, place, entries, indent_step(whole))
+        parent, place, rest = place, place.entries[key], path[depth + 1 :]
+        keys.append(key)
+        if rest and not place.entries:
+            return _replaced(text, place, _changed(_data(text, keys), rest, value))
+    if value is not None:
+        return _replaced(text, place, value)
+    if len(parent.entries) == 1:
+        return with_value(text, keys[:-1], None)
+    if parent.is_flow:
+        before = re.search(r",\s*\Z", text[: place.key_start])
+        after = re.match(r"\s*,\s*", text[place.end :])
+        start, end = (
+            before.start() if before and not after else place.key_start,
+            place.end + (after.end() if after else 0),
+        )
+        return text[:start] + text[end:]
+    line_end = text.find("\n", place.end)
+    return text[: text.rfind("\n", 0, place.key_start) + 1] + (text[line_end + 1 :] if line_end >= 0 else "")
+
+
+def _with_section(text: str, name: str, entries: Mapping[str, Any], whole: Place) -> str:
+    """Add a section in block style, so that each later entry gets a line of its own."""
+    newline, step = "\r\n" if "\r\n" in text else "\n", indent_step(whole)
+    lines = [line for key, value in entries.items() for line in lines_of(key, value, whole.column + step, step)]
+    line_end = re.compile(r"\r?\n|\Z").search(text, whole.end)
+    assert line_end is not None
+    section = newline.join(["", "", f"{' ' * whole.column}{name}:", *lines])
+    return text[: line_end.start()] + section + text[line_end.start() :]
+
+
+def _spelling(place: Place, keys: Sequence[str], part: str) -> str | None:
+    """Return the key as the file spells it, which may be an alias such as `replicas`."""
+    if part in place.entries:
+        return part
+    wanted = key_path(".".join([*keys, part]))
+    return next((key for key in place.entries if key_path(".".join([*keys, key])) == wanted), None)
+
+
+def _data(text: str, keys: Sequence[str]) -> Any:
+    value: Any = read_tree(text, "")[0]
+    for key in keys:
+        value = value[key]
+    return value
+
+
+def _changed(data: Any, path: Sequence[str], value: Any) -> Any:
+    """Return a copy of plain data with a value at a path."""
+    if not path:
+        return value
+    if isinstance(data, list) and path[0].isdigit():
+        return [_changed(item, path[1:], value) if n == int(path[0]) else item for n, item in enumerate(data)]
+    entries = dict(data) if isinstance(data, Mapping) else {}
+    entries[path[0]] = _changed(entries.get(path[0]), path[1:], value)
+    return {key: item for key, item in entries.items() if key != path[0] or item is not None}
+
+
+def _replaced(text: str, place: Place, value: Any) -> str:
+    gap = re.compile(r"\s*:[ \t]*").match(text, place.key_end)
+    is_on_line = gap is not None and gap.end() < place.end and text[gap.end()] not in "\r\n#"
+    lead = gap[0] if gap and is_on_line else ": "
+    return f"{text[: place.key_end]}{lead}{written(value)}{text[place.end :]}"
+
+
+def without_layout(text: str) -> str:
+    """Return the same document written anew, with its aliases expanded and without comments."""
+    tree = read_tree(text, "")[0]
+    return "".join(f"{line}\n" for key, value in tree.items() for line in lines_of(key, value, 0, STEP))
+
+
+def relocated(scenario: Scenario, folder: Path) -> str:
+    """Return the text of a scenario for a file in another folder: the files that it names are still found."""
+    assert scenario.file is not None
+    text, home = scenario.text, scenario.file.folder or Path()
+    if home.resolve() == folder.resolve():
+        return text
+    included = {os.path.abspath(home / name) for name in list(scenario.files)[1:]}
+
+    def moved(name: str) -> str:
+        if os.path.isabs(name) or os.path.abspath(home / name) not in included | scenario.named_files:
+            return name
+        return Path(os.path.relpath(os.path.realpath(home / name), folder.resolve())).as_posix()
+
+    for start, end, value in reversed(list(_scalars(text))):
+        new = moved(value)
+        if new == value and "(" in value:  # the short form, such as trace(arrivals.csv)
+            head, _, arguments = value.partition("(")
+            new = f"{head}({_FILE_NAME.sub(lambda match: moved(match[0]), arguments)}"
+        if new != value:
+            text = text[:start] + written(new) + text[end:]
+    return text
+
+
+def _scalars(text: str) -> Iterator[tuple[int, int, str]]:
+    for event in syntax.events(text):
+        if isinstance(event, ScalarEvent) and event.style not in ("|", ">") and event.value:
+            assert event.start_mark and event.end_mark
+            yield event.start_mark.index, event.end_mark.index, event.value
