@@ -19,6 +19,7 @@ from sim.calibration.parameters import Parameter
 MOST_SCREENED, MOST_VARIED = 40, 10
 LEAST_INFLUENCE = 0.02
 """A parameter that moves latency and capacity by less than this share is not varied."""
+FAR_FROM_SATURATION = 3.0
 LONGEST_STEP = 1.5
 """The largest change of a parameter in one step, in standard deviations of its prior."""
 MOST_STEPS, MOST_DESCENTS = 6, 4
@@ -46,8 +47,13 @@ def search(evaluator: Evaluator, parameters: Sequence[Parameter], reserve: float
     """Return the best values of the parameters. The search stops when the share `reserve` of the budget is left."""
     point: Point = {parameter: parameter.start for parameter in parameters}
     affordable = (evaluator.budget_left - reserve) / evaluator.share_of_one_evaluation
-    start = _toward_capacity(evaluator, point, parameters[:MOST_SCREENED])
-    varied = _influential(evaluator, start, parameters[:MOST_SCREENED])[: int(np.clip(affordable / 4, 3, MOST_VARIED))]
+    screened = parameters[:MOST_SCREENED]
+    start = _toward_capacity(evaluator, point, screened)
+    if evaluator.capacity_per_s(start) > FAR_FROM_SATURATION * evaluator.load_per_s:
+        # So far from any limit, nothing has an influence. The limits that are nearest show at the pessimistic end.
+        corner = {**start, **{parameter: 0 for parameter in screened if not parameter.is_open_ended}}
+        start = corner if evaluator.capacity_per_s(corner) > evaluator.load_per_s else start
+    varied = _influential(evaluator, start, screened)[: int(np.clip(affordable / 4, 3, MOST_VARIED))]
 
     def has_budget() -> bool:
         return evaluator.budget_left > reserve

@@ -19,7 +19,7 @@ NOTE = (
 _UNTESTED = """\
 unknowns:
   services.system.cpu_scale: {pessimistic: 200%, about: the CPU time of the system}
-  services.system.cpu_share: {optimistic: 0%, about: whether the system computes or waits}
+  services.system.cpu_share: {pessimistic: 100%, optimistic: 0%, about: whether the system computes or waits}
 
 """
 _NORMAL_QUANTILES = {0.9: 1.282, 0.95: 1.645, 0.99: 2.326}
