@@ -15,7 +15,7 @@ from sim.page.baked import Baked
 from sim.report import document
 from sim.report.capacity import answers
 from tests.cli.command import Command
-from tests.unknowns.site import SITE, SLEEPING, SYSTEM, site
+from tests.unknowns.website import SITE, SLEEPING, SYSTEM, site
 
 RANGE = "saturates between 32 and 200 requests/s (most likely 40)"
 OLD_FOLDER = Path(__file__).parents[1] / "compatibility" / "results" / "format5"

@@ -11,7 +11,7 @@ from sim.scenario import load_text
 from sim.scenario.origins import Origin
 from sim.steps.cpu import Cpu
 from sim.steps.io import Io
-from tests.unknowns.site import SYSTEM, site
+from tests.unknowns.website import SYSTEM, site
 
 UNCONTENDED = """\
 run: {duration: 5s, replications: 1, record: all}

@@ -10,7 +10,7 @@ import pytest
 import sim
 from sim.analysis import saturation_range
 from sim.scenario import Scenario, load_text
-from tests.unknowns.site import SLEEPING, SYSTEM, site
+from tests.unknowns.website import SLEEPING, SYSTEM, site
 
 WORK = "exponential(10ms)"
 SHORT = "{gamma: {mean: 1ms, cv: 0.4}}"
