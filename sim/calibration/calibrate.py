@@ -174,6 +174,11 @@ def _warnings(evaluator: Evaluator, best: Point, results: Sequence[StageResult])
         )
     if evidence.is_near_saturation and math.isinf(evaluator.capacity_per_s(best)):
         yield "The system saturated in the test, but nothing in the scenario limits it; add its cores, workers or pool."
+    elif evidence.capacity_per_s and not 0.85 < evaluator.capacity_per_s(best) / evidence.capacity_per_s < 1.15:
+        yield (
+            f"The test saturated at {write(evidence.capacity_per_s, 'rate')}, but the saturation load calculated for "
+            f"the scenario is {write(evaluator.capacity_per_s(best), 'rate')}; dsim capacity finds it by simulation."
+        )
     measured = evidence.background_errors
     if measured is not None and abs(measured - evaluator.background_errors) > 0.02:
         real, simulated = (write(share, "share", 2) for share in (measured, evaluator.background_errors))

@@ -135,7 +135,7 @@ class Evaluator:
                     utilization ** math.sqrt(2.0 * station.capacity + 2.0) / (1.0 - utilization) / self.load_per_s
                 )
         capacity_per_s = saturation.rate_per_s * self.load_per_s / float(analysis.wanted.sum())
-        return Bounds(capacity_per_s, idle_s, idle_s + waiting_s, saturation.services)
+        return Bounds(float(capacity_per_s), idle_s, idle_s + waiting_s, saturation.services)
 
     def figures(self, point: Point) -> list[Figures] | None:
         """Simulate all stages, or return None if the point is not valid."""

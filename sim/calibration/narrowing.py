@@ -45,13 +45,15 @@ def narrow(evaluator: Evaluator, best: Point, spare: Sequence[Parameter]) -> End
         lowest, highest = (evaluator.capacity_per_s(_at_end(best, declared, direction)) for direction in (-1, 1))
         lowest_per_s = min((1.0 - drift) * evaluator.capacity_per_s(best), lowest)
         high_per_s = min(high_per_s, max((1.0 + drift) * evaluator.capacity_per_s(best), highest))
+        if lowest >= 0.97 * evaluator.capacity_per_s(best) < evaluator.capacity_per_s({}) * 0.9:
+            lowest_per_s = min(lowest_per_s, low_per_s)  # the fit ran into that end, so the truth may lie beyond it
     else:
         lowest_per_s = 0.0
 
     def corner(target_per_s: float, direction: int) -> Point:
         target_per_s = max(target_per_s, lowest_per_s)
         point = _corner(evaluator, best, declared, target_per_s, direction)
-        if direction * (target_per_s / evaluator.capacity_per_s(point) - 1.0) > 0.03:
+        if direction * (math.log(target_per_s) - math.log(evaluator.capacity_per_s(point))) > 0.03:
             point = _corner(evaluator, point, extra, target_per_s, direction, widens=False)
         return point
 
@@ -97,7 +99,9 @@ def _lowest_compatible(evaluator: Evaluator, best: Point, low_per_s: float, corn
         residuals = evaluator.evidence.residuals(figures, evaluator.background_errors, level_error=0.2)
         return float(residuals @ residuals)
 
-    floor_per_s = (1.0 - DRIFT if evaluator.evidence.may_be_saturated else 1.1) * evaluator.evidence.carried_per_s
+    if evaluator.evidence.may_be_saturated:
+        return corner(min(low_per_s, (1.0 - DRIFT) * evaluator.evidence.carried_per_s))
+    floor_per_s = 1.1 * evaluator.evidence.carried_per_s
     for factor in (1.0, 1.2, 1.6, 2.5):
         if 0.0 < factor * floor_per_s < low_per_s:
             point = corner(factor * floor_per_s)

@@ -14,9 +14,11 @@ from sim.errors import DsimError, ScenarioErrors
 from sim.model import Model
 from sim.scenario import Scenario, load_text
 from sim.scenario.editing import with_value, without_layout
+from sim.scenario.pasted import cleaned
 from sim.scenario.patch import read_variants, value_of
 from sim.scenario.reader import parse
 from sim.scenario.resolved import plain
+from sim.scenario.syntax import NOT_YAML
 from sim.scenario.unknowns import CORNERS, key_path
 from sim.units import format_rate
 
@@ -46,8 +48,8 @@ def rewrite(
     edits += _recorded(scenario, load_per_s)
     wanted = _content(scenario.resolve(scenario.baseline, changes))
     for keeps_layout in (True, False):
-        with suppress(ScenarioErrors):
-            text = scenario.text if keeps_layout else without_layout(scenario.text)
+        with suppress(ScenarioErrors, *NOT_YAML):
+            text = cleaned(scenario.text, scenario.file.name) if keeps_layout else without_layout(scenario.text)
             for path, value in edits:
                 text = with_value(text, path, value)
             result = load_text(text, scenario.file.name, folder=scenario.file.folder, tries_play=False)
