@@ -36,7 +36,8 @@ def single_service(name: str, stages: Sequence[Stage]) -> str:
     # Queueing on one core would explain latency up to 1 / (capacity - rate). The rest is waiting.
     load_per_s = min(fastest.throughput_per_s or fastest.rate_per_s or capacity_per_s, 0.7 * capacity_per_s)
     cpu_s = min(1.0 / capacity_per_s, latency_s / (1.0 + 0.3 * load_per_s * latency_s))
-    io_s = max(latency_s - cpu_s / (1.0 - 0.7 * load_per_s * cpu_s), 0.1 * latency_s)
+    cpu_s = 1.0 / capacity_per_s if evidence.capacity_per_s else cpu_s
+    io_s = max(latency_s - cpu_s / (1.0 - 0.7 * load_per_s * cpu_s), 0.03 * latency_s)
     variation = _variation(fastest)
     rate_per_s = min(carried_per_s, 0.7 * capacity_per_s)
     duration_s = float(np.clip(30_000 / rate_per_s, 20.0, 300.0))

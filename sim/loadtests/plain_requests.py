@@ -66,6 +66,8 @@ def _successes(table: Table, key: str) -> np.ndarray:
             verdicts[cell] = False
         else:
             raise table.refusal(key, cells.index(cell), "must be an HTTP status, ok, error or timeout")
+    if set(cells) == {""}:
+        raise table.refusal(key, 0, "the whole column is empty; fill it in or remove it")
     if not is_flag and set(cells) == {"0"}:
         raise table.refusal(key, 0, "0 may be gRPC's OK or a failed connection; write ok or error")
     return np.array([verdicts[cell] for cell in cells])

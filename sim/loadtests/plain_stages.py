@@ -38,7 +38,7 @@ def _statistic(key: str) -> float | None:
     if name in ("median", "med"):
         return 0.5
     match = re.fullmatch(r"p_?(\d\d)[._]?(\d*)|(\d\d)\.?(\d*)(?:th)?(?:_pct(?:_line)?|_percentile|th)", name)
-    if not match or name == "p100":
+    if not match or re.match(r"p?_?100", name):
         return None
     return float(f"0.{match[1] or match[3]}{match[2] or match[4] or ''}") or None
 

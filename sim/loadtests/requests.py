@@ -15,6 +15,8 @@ from sim.loadtests.stage import QUANTILES, Stage, think_time_s
 MOST_BINS = 900
 FEWEST_REQUESTS = 20
 """A period with fewer requests is not a stage."""
+SHORTEST_STEP = 8
+"""In a closed test, a change of the rate for fewer bins is a stall or the end of the test, and not a stage."""
 LONGEST_PAUSE_S = 30.0
 """A longer time without requests separates two runs in one file."""
 
@@ -114,8 +116,11 @@ class _Run:
         periods = periods_of_users(requests.users[np.minimum(middles, len(requests.users) - 1)])
         if len(periods) > 3:
             return periods
-        # With a fixed number of users, a timer may still change the rate.
-        return [(first + a, first + b) for first, last in periods for a, b in periods_of_rate(counts[first:last])]
+        found = []
+        for first, last in periods:  # with a fixed number of users, a timer may still change the rate
+            steps = [(first + a, first + b) for a, b in periods_of_rate(counts[first:last]) if b - a >= SHORTEST_STEP]
+            found += steps if len(steps) > 1 else [(first, last)]
+        return found
 
     def _stage(self, from_s: float, to_s: float) -> Stage | None:
         requests, duration_s = self.requests, to_s - from_s

@@ -22,6 +22,8 @@ MISSING = frozenset(("", "-", "–", "—", "n/a", "#n/a", "na", "nan", "null", 
 _EPOCH_S = (6e8, 5e9)
 """Unix times from 1989 to 2128, which tell their unit by their magnitude."""
 _TOTALS = frozenset(("total", "totals", "grand total", "sum", "average", "mean", "avg"))
+_COMMENT = re.compile(r"```|#(?![A-Z]+[/!?])")
+"""A comment or a Markdown fence, but not an error of a spreadsheet such as #DIV/0!."""
 _LONGEST_TEST_S = 7 * 86400.0
 
 HeaderTest = Callable[[Sequence[str]], bool]
@@ -37,6 +39,8 @@ def key_of(name: str) -> str:
 
 def find_header(text: str, is_header: HeaderTest) -> tuple[str, int] | None:
     """Return the separator and the number of lines above the header, or None if no early line is such a header."""
+    if text[:100].lstrip().startswith(("{", "[")):  # JSON, whose lines may have thousands of commas
+        return None
     for number, line in enumerate(text[: 1 << 16].split("\n")[:MOST_TITLE_ROWS]):
         for separator in sorted((sign for sign in SEPARATORS if sign in line), key=line.count, reverse=True):
             cells = next(csv.reader([line.replace("\r", "")], delimiter=separator, skipinitialspace=True))
@@ -110,7 +114,9 @@ class Table:
         cells = self.cells(key)
         if re.search(r"\d[-/.]\w+[-/.]\d+[T ,]|[A-Za-z]{3}.*\d:\d\d", cells[0]):
             return self._dates_s(key, cells)
-        if rounded := next((row for row, cell in enumerate(cells, 1) if re.search(r"^\d[.,]\d{0,7}E\+", cell)), 0):
+        if rounded := next(
+            (row for row, cell in enumerate(cells, 1) if re.search(r"^\d[.,]\d{0,7}E\+(09|1)", cell)), 0
+        ):
             raise self.refusal(key, rounded - 1, "a spreadsheet has rounded these times; give the original file")
         values = self.numbers(key, is_required=True)
         for unit_s in (1.0, 1e-3, 1e-6, 1e-9):
@@ -151,7 +157,7 @@ def read_table(text: str, is_header: HeaderTest) -> Table:
     try:
         for row in reader:
             first = next((cell.strip() for cell in row if cell.strip()), "")
-            if not first or first.startswith("#") or row == header or first.rstrip(":").lower() in _TOTALS:
+            if not first or _COMMENT.match(first) or row == header or first.rstrip(":").lower() in _TOTALS:
                 continue
             if any(cell.strip() for cell in row[len(header) :]):
                 raise DsimError(
