@@ -78,7 +78,7 @@ def pool_limit(analysis: Analysis) -> PoolLimit | None:
         rates = network.rates_behind(service)
         factor = network.largest_factor(service, rates, bound)
         if factor < (limit.factor if limit else bound * (1.0 - NEGLIGIBLE)):
-            limit = PoolLimit(factor, network.holding_services(service, rates))
+            limit = PoolLimit(float(factor), network.holding_services(service, rates))
     return limit
 
 

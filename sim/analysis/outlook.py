@@ -98,7 +98,7 @@ class Outlook:
         """Return plain data for a result folder. Rates are text, because JSON has no infinity."""
         found = self.saturation
         return {
-            "saturation": [repr(rate) for rate in (found.value, found.low, found.high)],
+            "saturation": [repr(float(rate)) for rate in (found.value, found.low, found.high)],
             "depends_on": [[u.key, u.pessimistic, u.optimistic, u.about, u.narrow] for u in found.depends_on],
             "is_contended": self.is_contended,
             "unknowns": self.unknowns,

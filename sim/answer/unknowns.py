@@ -16,15 +16,16 @@ Line = tuple[str, str]
 def variant_lines(outlooks: Mapping[str, Outlook], offered_per_s: Mapping[str, float]) -> list[Line]:
     """Return each variant's first lines. Variants that share a line are named together, or not at all if all do."""
     sharing: dict[str, dict[str, list[str]]] = {label: {} for label in LABELS}
+    has_unknowns = any(outlook.unknowns for outlook in outlooks.values())
     for variant, outlook in outlooks.items():
         lines = outlook.lines(offered_per_s.get(variant, 0.0))
-        if outlook.unknowns:
+        if has_unknowns:
             lines["Saturation"] = outlook.saturation.extent
             lines["Unknowns"] = outlook.skipped_sentence
         for label, text in lines.items():
             if text:
                 sharing[label].setdefault(text, []).append(variant)
-    if any(outlook.unknowns for outlook in outlooks.values()):
+    if has_unknowns:
         causes = dict.fromkeys(entry for outlook in outlooks.values() for entry in outlook.saturation.depends_on)
         text = f"{POINT_VALUES}; the range {dependence(list(causes))}" if causes else POINT_VALUES
         sharing["Unknowns"] = {text: list(outlooks), **sharing["Unknowns"]}
@@ -37,7 +38,11 @@ def variant_lines(outlooks: Mapping[str, Outlook], offered_per_s: Mapping[str, f
 
 def comparison_lines(comparison: Comparison) -> list[Line]:
     """Return whether the verdicts hold across the unknowns, followed by the first lines of the variants."""
-    lines = [("Verdict", f"{entry.variant}: {entry.sentence}") for entry in comparison.robustness]
+    sharing: dict[str, list[str]] = {}
+    for entry in comparison.robustness:
+        sharing.setdefault(entry.sentence, []).append(entry.variant)
+    texts = [f"{listed(variants)}: {sentence}" for sentence, variants in sharing.items()]
+    lines = [("Verdict" if number == 0 else "", text) for number, text in enumerate(texts)]
     if not lines and comparison.replications > 1 and any(found.unknowns for found in comparison.outlooks.values()):
         lines = [("Verdict", "not checked across the unknowns; for that, compare the variants of the scenario file")]
     return [*lines, *variant_lines(comparison.outlooks, comparison.offered_per_s)]

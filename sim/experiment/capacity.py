@@ -108,7 +108,7 @@ class Capacity:
     @property
     def amount(self) -> float:
         """Return the capacity in requests a second, or in users if all traffic is closed."""
-        return self.load.value * (self.declared_per_s or self.declared_users)
+        return self.rate_per_s.value if self.declared_per_s else float(math.floor(self.users.value + 1e-9))
 
     @property
     def rate_per_s(self) -> Estimate:

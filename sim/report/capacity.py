@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -38,7 +39,9 @@ def answers(found: Capacities) -> list[str]:
         lines = [f"{name} carries {_amount(first)} with {found.claim}; {_first_full(first)}"]
     for of in others:
         if of.across:
-            lines.append(f"{of.variant} {of.across.sentence(found.claim)}")
+            is_repeated = first.across and set(of.across.depends_on) <= set(first.across.depends_on)
+            across = replace(of.across, depends_on=()) if is_repeated else of.across
+            lines.append(f"{of.variant} {across.sentence(found.claim)}")
             continue
         if first.values == "pessimistic" or not first.is_limit:
             lines.append(f"{of.variant} carries {_amount(of)}; {_first_full(of)}")
@@ -72,7 +75,8 @@ def _remarks(of: Capacity) -> Iterator[str]:
     if of.outlook and (beyond := of.outlook.extrapolation(of.rate_per_s.value)):
         yield f"This is an extrapolation: {words.rate(of.rate_per_s.value)} is {beyond}."
     if of.across:
-        yield f"The figures below are those of the {of.values} values; {_first_full(of)}."
+        yield f"Latencies and loads below are those of the {of.values} values."
+        yield f"With the {of.values} values, {_first_full(of)}."
     if not of.is_limit:
         yield "The claim held at the highest load that was tried; higher loads were not simulated."
     elif isinstance(of.binding, KeepsUp):

@@ -18,6 +18,7 @@ from tests.cli.command import Command
 from tests.unknowns.website import SITE, SLEEPING, SYSTEM, site
 
 RANGE = "saturates between 32 and 200 requests/s (most likely 40)"
+FEW_WORKERS = "services.web.concurrency.threads.workers=2"
 OLD_FOLDER = Path(__file__).parents[1] / "compatibility" / "results" / "format5"
 
 
@@ -74,9 +75,9 @@ def test_the_bottleneck_line_knows_of_contention_for_workers() -> None:
     assert found["lines"]["Bottleneck"].endswith("workers run out at 30/s")
 
 
-@pytest.mark.parametrize("file", ["site.yaml", "sleeping.yaml"])
-def test_a_result_folder_keeps_the_answer(file: str) -> None:
-    fresh = answer(file, "--out", "kept")
+@pytest.mark.parametrize("arguments", [["site.yaml"], ["sleeping.yaml"], ["site.yaml", "--set", FEW_WORKERS]])
+def test_a_result_folder_keeps_the_answer(arguments: list[str]) -> None:
+    fresh = answer(*arguments, "--out", "kept")
     kept = document(sim.load_results("kept"))["variants"]["baseline"]["answer"]
     assert (kept["saturation_per_s"], kept["lines"]) == (fresh["saturation_per_s"], fresh["lines"])
 
