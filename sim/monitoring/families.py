@@ -52,7 +52,7 @@ CLUSTER = "envoy_cluster_name"
 SERVICE = (CLUSTER, *_NAMED, "job", "deployment", "workload")
 INSTANCE = ("service_instance_id", "pod", "kubernetes_pod_name", "pod_name", "exported_instance", "instance", PROCESS)
 ROUTE = ("http_route", "route", "uri", "handler", "path", "grpc_method", "rpc_method", "span_name", "url", "view")
-ROUTE_TOO = ("http_target", "endpoint")
+ROUTE_TOO = ("http_target", "url_rule", "endpoint")
 """`endpoint` is also the name of the port that the operator of Prometheus scrapes."""
 METHOD = ("http_request_method", "http_method", "method")
 STATUS = (

@@ -22,6 +22,7 @@ OTHERS = {
     "context": "what a console exporter prints",
 }
 """What people may take for traces, by a key that it has."""
+_INSTANCE = frozenset(INSTANCE)
 _OF_JAEGER = WANTED | {"span.kind"}
 
 
@@ -97,7 +98,7 @@ def _process(process: Mapping[str, Any], to: Collector) -> tuple[str, str]:
 
 def _zipkin(span: Mapping[str, Any], to: Collector) -> None:
     """Any tag `error` is a failure, even an empty one."""
-    tags, local, remote = (span.get(key) or {} for key in ("tags", "localEndpoint", "remoteEndpoint"))
+    tags, local, remote = span.get("tags") or {}, span.get("localEndpoint") or {}, span.get("remoteEndpoint") or {}
     found = {
         "peer.service": remote.get("serviceName"),
         "net.peer.ip": remote.get("ipv4"),
@@ -106,9 +107,7 @@ def _zipkin(span: Mapping[str, Any], to: Collector) -> None:
     kind = KINDS.get(span.get("kind"), INTERNAL)
     found = found if kind in SENDERS else {}
     found |= {key: tags[key] for key in tags if key in (WANTED if kind in SENDERS else OF_SERVERS)}
-    instance = (
-        instance_of(tags) if any(key in tags for key in INSTANCE) else local.get("ipv4") or local.get("ipv6") or ""
-    )
+    instance = (local.get("ipv4") or local.get("ipv6") or "") if _INSTANCE.isdisjoint(tags) else instance_of(tags)
     failed = tags.get("error", "false") != "false"
     about = (
         local.get("serviceName") or "",

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
+from functools import lru_cache
 from typing import Any, NamedTuple
 
 from sim.stores import STORES, Store
@@ -78,9 +79,15 @@ OF_SERVERS = WANTED - {*_NAMES["host"], *_NAMES["port"]}
 def without_values(attributes: Iterable[tuple[str, Any]]) -> list[tuple[str, Any]]:
     """With 0 for the ids and numbers that make each path and query another one. Their label stays the same."""
     return [
-        (key, _VALUES[key].sub(_zero, value) if key in _VALUES and isinstance(value, str) else value)
+        (key, _normalized(key, value) if key in _VALUES and isinstance(value, str) else value)
         for key, value in attributes
     ]
+
+
+@lru_cache(maxsize=1 << 10)
+def _normalized(key: str, value: str) -> str:
+    """Return the text without its values. The cache pays off for long statements with a constant, as in `LIMIT 21`."""
+    return _VALUES[key].sub(_zero, value)
 
 
 def _zero(found: re.Match[str]) -> str:

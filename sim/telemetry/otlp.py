@@ -165,7 +165,10 @@ def _arrays(resource: Resource | None) -> dict[str, list[str]]:
 
 
 def _read_spans(spans: list[Span], where: tuple[str, str], to: Collector) -> None:
+    trace_text, trace_id = "", 0
     for span in spans:
+        if span.trace_id != trace_text:
+            trace_id = number_of(trace_text := span.trace_id)
         kind = KINDS.get(span.kind, INTERNAL)
         about: list[Any] = [*where, span.name or "", kind, span.status is not None and span.status.code in ERROR]
         wanted = WANTED if kind in SENDERS else OF_SERVERS
@@ -175,7 +178,7 @@ def _read_spans(spans: list[Span], where: tuple[str, str], to: Collector) -> Non
         if span.trace_state:
             about.append(("w3c.tracestate", span.trace_state))
         start_ns, end_ns = int(span.start_time_unix_nano or 0), int(span.end_time_unix_nano or 0)
-        ids = number_of(span.trace_id), number_of(span.span_id), number_of(span.parent_span_id)
+        ids = trace_id, number_of(span.span_id), number_of(span.parent_span_id)
         to.add(ids, start_ns // 1000, (end_ns - start_ns) // 1000, tuple(about))
         if not ids[2]:
             to.root_ids.extend((ids[0], upper_bits(span.trace_id)))
