@@ -63,7 +63,8 @@ def test_json_has_the_range_and_null_for_no_bound() -> None:
 
 def test_without_unknowns_json_agrees_with_the_bottleneck_line() -> None:
     assert answer("plain.yaml")["saturation_per_s"] == pytest.approx({"value": 40, "low": 40, "high": 40})
-    slowed = answer("plain.yaml", "--set", "run.load=30%", "--set", "failures.hot={at: 0s, slow: web-1, factor: 0.5}")
+    unanalysed = "services.web.slowdown=[{requests: 1, times: 2}]"
+    slowed = answer("plain.yaml", "--set", "run.load=30%", "--set", unanalysed)
     assert slowed["saturation_per_s"]["value"] == slowed["saturation_per_s"]["high"] < 25
     assert f"full at {slowed['saturation_per_s']['value']:.0f}/s" in slowed["lines"]["Bottleneck"]
 
