@@ -1,4 +1,4 @@
-"""What manifests, metrics and logs tell about a system. Each reader gives one `Known`; `sim.fitting` joins them.
+"""What is known about a real system. Each source gives one `Known`; `sim.fitting` merges them and writes a scenario.
 
 Values are plain data as a scenario has them (`"500ms"`, `{"limit": "200m"}`). Nothing here may hold a secret, a
 client's address or a query string: readers take names and numbers, never a variable's text.
@@ -23,6 +23,11 @@ class Basis(IntEnum):
     CONFIGURED = 2
     OBSERVED = 3
 
+    @property
+    def label(self) -> str:
+        """The word for it in the `origins` of a scenario."""
+        return ("assumed", "inferred", "configured", "measured")[self]
+
 
 @dataclass(frozen=True)
 class Fact:
@@ -31,6 +36,8 @@ class Fact:
     value: Any
     why: str
     basis: Basis = Basis.CONFIGURED
+    is_block: bool = False
+    """Whether the value is written on several lines, however short it is."""
 
 
 Keys = dict[str, Fact]
@@ -93,6 +100,60 @@ class Host:
     cores: int | None = None
 
 
+@dataclass(frozen=True)
+class Uncertain:
+    """The plausible values of a key that the data cannot decide. An end that is None is the scenario's own value."""
+
+    pessimistic: Any
+    optimistic: Any
+    about: str
+    """A noun phrase, such as `whether web is CPU-bound`."""
+    narrow: str
+    """What would narrow the range, such as `its CPU metric or one load test`."""
+
+
+@dataclass(frozen=True)
+class Observed:
+    """What traces showed of a service's concurrency. Settings that contradict it are not used."""
+
+    most_at_once: int
+    """The highest number of concurrent requests in all instances together."""
+    slowest_s: dict[str, float]
+    """The slowest successful call to each service that it calls."""
+    attempts: dict[str, int]
+    """The most attempts that a call to each of them was seen to make."""
+    has_instances: bool
+    """Whether the spans tell its instances apart."""
+    limit: str
+    """The limit that was found, or why none was, in words."""
+    has_limit: bool
+    pools: dict[str, str]
+    """Its connection pools in words, by the service that they connect to."""
+
+
+@dataclass
+class Handler:
+    """An endpoint of a service, as the scenario will have it."""
+
+    steps: list[Any]
+    basis: Basis
+    comment: str = ""
+    is_block: bool = True
+    """Whether each step is written on a line of its own."""
+    route: str = ""
+    """Its name in the source, such as `GET /rooms/*`."""
+    recorded: Load | None = None
+    """What the simulated endpoint is checked against."""
+    label: str = ""
+    """Its name in the table of recorded and simulated figures; empty if it has no row there."""
+    unseen_s: np.ndarray | None = None
+    """A sample of the time that requests spend at the service outside of what was recorded."""
+    callees: tuple[str, ...] = ()
+    """The endpoints that it calls, as `service.endpoint`."""
+    suspicion: str = ""
+    """The likeliest reason, should the simulated endpoint differ from the recorded one."""
+
+
 @dataclass
 class Part:
     """Something that runs, under its name in the source. `origin` is as `Deployment cart, app.yaml:3`."""
@@ -126,6 +187,15 @@ class Part:
     """Core-seconds for each request."""
     server: Server = Server()
     host: Host | None = None
+    handlers: dict[str, Handler] = field(default_factory=dict)
+    """By endpoint name. Only parts with handlers become services."""
+    calls: dict[str, Keys] = field(default_factory=dict)
+    """Its call policies, by service or `service.endpoint`. Every service that it calls has an entry."""
+    unknowns: dict[str, Uncertain] = field(default_factory=dict)
+    """By key of the service."""
+    observed: Observed | None = None
+    per_s: float = math.nan
+    """Requests a second in the scenario; nan if no rate is known."""
 
 
 @dataclass
@@ -159,5 +229,9 @@ class Known:
     """The same over time: times in seconds since 1970, and the busy cores between each two of them."""
     machine_cores: Fact | None = None
     """The number of cores, where the metrics describe exactly one machine."""
+    traffic: dict[str, Fact] = field(default_factory=dict)
+    """The scenario's sources by name; each value is a mapping with `to` and `arrivals`."""
+    unknowns: dict[tuple[str, ...], Uncertain] = field(default_factory=dict)
+    """Those that are not keys of a service, by path."""
     warnings: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)

@@ -25,6 +25,7 @@ MOVED = {
     "sim.experiment.together": "sim.observed.run",
     "sim.experiment.tracing": "sim.experiment.live",
     "sim.experiment.windows": "sim.observed.windows",
+    "sim.fitting.configured": "sim.fitting.merging",
     "sim.forms.health": "sim.forms.clients",
     "sim.forms.priority": "sim.forms.weights",
     "sim.forms.transport": "sim.forms.clients",

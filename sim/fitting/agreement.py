@@ -1,4 +1,4 @@
-"""Recorded beside simulated: does the scenario give again what it was made from, and if not, where does it differ?"""
+"""Check a fitted scenario: simulate it at the recorded load, and say where it differs from the recording."""
 
 from __future__ import annotations
 
@@ -8,17 +8,14 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from sim.engine import simulate
-from sim.fitting.scenario import Draft
-from sim.fitting.sketch import Sketch
-from sim.known import Load
-from sim.monitoring.loads import size_of
+from sim.known import Handler, Known
+from sim.monitoring.latency import Draws
 from sim.numbers import write
 from sim.observed.run import Run
 from sim.scenario import Scenario
 
 APART = 0.2
 """Share by which recorded and simulated may differ without a word."""
-FEW = 100
 VISITS = 400_000
 """About so many are simulated."""
 MOST_RUNS = 8
@@ -28,7 +25,7 @@ LONGER = 9.0
 
 @dataclass(frozen=True)
 class Figures:
-    """Of an endpoint, as its own spans see it. Latencies are those of answered requests."""
+    """The figures of an endpoint, as its own spans or metrics see it. Latencies are those of successful requests."""
 
     p50_s: float
     p99_s: float
@@ -38,7 +35,7 @@ class Figures:
 
 @dataclass(frozen=True)
 class Agreement:
-    """Of a class of traffic."""
+    """The recorded and simulated figures of one class of traffic."""
 
     source: str
     shown: str
@@ -49,18 +46,35 @@ class Agreement:
     """Where they differ, and what may be the reason; empty where they agree."""
 
 
-def agreements(draft: Draft, scenario: Scenario) -> list[Agreement]:
-    check, found = _Check(draft, scenario), []
-    for (source, number), entry in zip(draft.sources.items(), draft.traffic.entries, strict=True):
-        figures = check.recorded(number), check.simulated(number)
-        found.append(
-            Agreement(source, draft.recording.endpoints[number].shown, entry.per_s, *figures, check.why(number))
+def agreements(system: Known, scenario: Scenario) -> list[Agreement]:
+    """Return a row for each endpoint that has a label."""
+    handlers = {
+        f"{part.name}.{name}": handler for part in system.parts.values() for name, handler in part.handlers.items()
+    }
+    rows = [
+        (name, handler, handler.recorded) for name, handler in handlers.items() if handler.label and handler.recorded
+    ]
+    if not rows:
+        return []
+    order = {name: place for place, name in enumerate(system.traffic)}
+    rows.sort(key=lambda row: order.get(row[1].label, len(order)))
+    model, per_s = scenario.resolve(scenario.baseline), sum(load.per_s or 0.0 for *_, load in rows)
+    visits_per_s = max(float(np.nansum([part.per_s for part in system.parts.values()])), per_s)
+    count = min(VISITS / (visits_per_s * model.run.duration_s), MOST_RUNS)
+    if any(part.observed for part in system.parts.values()):
+        count = min(count, 1.0 + LONGER * sum(load.count for *_, load in rows) / (per_s * model.run.duration_s))
+    check = _Check(handlers, [simulate(model, number) for number in range(max(int(count), 1))])
+    return [
+        Agreement(
+            handler.label, handler.route, load.per_s or 0.0, _recorded(handler), check.simulated(name), check.why(name)
         )
-    return found
+        for name, handler, load in rows
+    ]
 
 
-def _simulated(runs: list[Run], endpoint: str) -> Figures:
-    scopes = [run.scope("endpoint", endpoint) for run in runs]
+def simulated_figures(runs: list[Run], endpoints: list[str]) -> Figures:
+    """Return the figures of these endpoints together."""
+    scopes = [run.scope("endpoint", endpoint) for run in runs for endpoint in endpoints]
     counts = np.sum([scope.latency.histogram for scope in scopes], axis=0)
     together = replace(scopes[0].latency, bins=np.flatnonzero(counts), bin_counts=counts[counts > 0])
     ended = sum(sum(scope.cohort.outcomes.values()) for scope in scopes)
@@ -68,40 +82,57 @@ def _simulated(runs: list[Run], endpoint: str) -> Figures:
     return Figures(p50_s, p99_s, 1.0 - int(counts.sum()) / ended if ended else np.nan, ended)
 
 
-def agreements_without_traces(sketch: Sketch, scenario: Scenario) -> list[Agreement]:
-    """Of each endpoint that was measured, but for those that only stand behind the same route of a proxy."""
-    flows, rows = sketch.flows, []
-    for name, routes in sketch.measured.endpoints.items():
-        whole = sum(size_of(load) for _, load in routes.values() if load)
-        if name not in sketch.stores and flows.rates[name] and not any(link.routes for link in flows.into[name]):
-            rows += [
-                (name, route, *of, flows.rates[name] * size_of(of[1]) / whole) for route, of in routes.items() if of[1]
-            ]
-    if not rows:
-        return []
-    model = scenario.resolve(scenario.baseline)
-    count = min(VISITS / (sum(flows.rates.values()) * model.run.duration_s), MOST_RUNS)
-    runs, found = [simulate(model, number) for number in range(max(int(count), 1))], []
-    for name, route, endpoint, load, per_s in rows:
-        assert load
-        simulated, source = _simulated(runs, f"{name}.{endpoint}"), f"{name}.{endpoint}".removesuffix(".main")
-        sample_s = load.latency.sample_s if load.latency and load.errors != 1.0 else np.zeros(0)
-        p50_s, p99_s = np.quantile(sample_s, [0.5, 0.99]).tolist() if len(sample_s) else (np.nan, np.nan)
-        low, high = load.latency.seen_s if load.latency else (0.0, 0.0)
-        p50_s, p99_s = (of if low <= of <= high else np.nan for of in (p50_s, p99_s))
-        recorded = Figures(p50_s, p99_s, np.nan if load.errors is None else load.errors, round(load.count))
-        difference = next(_differences(sample_s, recorded, simulated), "")
-        why = f"{difference}. {_likely(sketch, name, load)}" * bool(difference)
-        found.append(Agreement(source, route, per_s, recorded, simulated, why))
-    return found
+def _sample_s(handler: Handler) -> np.ndarray:
+    load = handler.recorded
+    return load.latency.sample_s if load and load.latency and load.errors != 1.0 else np.zeros(0)
 
 
-def _likely(sketch: Sketch, name: str, load: Load) -> str:
-    if {"cores", "concurrency"} & sketch.parts[name].keys.keys():
-        return f"The recorded times of {name} have its waits in them, and its limits make requests wait once more."
-    if sketch.graph.calls[name] and not load.own:
-        return "Metrics do not say which requests make which calls, or in which order; traces do."
-    return "Few requests were recorded; record for longer." if load.count < FEW else "Its times fit no simple law."
+def _recorded(handler: Handler) -> Figures:
+    load, sample_s = handler.recorded, _sample_s(handler)
+    assert load
+    quantiles_s = np.quantile(sample_s, [0.5, 0.99]).tolist() if len(sample_s) else (np.nan, np.nan)
+    low, high = load.latency.seen_s if load.latency else (0.0, 0.0)
+    p50_s, p99_s = (time_s if low <= time_s <= high else np.nan for time_s in quantiles_s)
+    return Figures(p50_s, p99_s, np.nan if load.errors is None else load.errors, round(load.count))
+
+
+def visible_shares(handler: Handler) -> tuple[float, float]:
+    """Return the shares of p50 and p99 at the service that its spans show."""
+    sample_s = _sample_s(handler)
+    if handler.unseen_s is None or not len(sample_s):
+        return 1.0, 1.0
+    repeated_s = np.tile(sample_s, len(handler.unseen_s) // len(sample_s) + 1)
+    whole_s = repeated_s + np.resize(Draws().shuffled(handler.unseen_s), len(repeated_s))
+    p50, p99 = np.quantile(sample_s, [0.5, 0.99]) / np.quantile(whole_s, [0.5, 0.99])
+    return float(p50), float(p99)
+
+
+class _Check:
+    def __init__(self, handlers: dict[str, Handler], runs: list[Run]) -> None:
+        self.handlers, self.runs = handlers, runs
+
+    def simulated(self, name: str) -> Figures:
+        """Return the figures as spans would show them: without the time before a span starts and after it ends."""
+        found, (p50, p99) = simulated_figures(self.runs, [name]), visible_shares(self.handlers[name])
+        return replace(found, p50_s=p50 * found.p50_s, p99_s=p99 * found.p99_s)
+
+    def difference(self, name: str) -> str:
+        handler = self.handlers[name]
+        if handler.recorded is None:
+            return ""
+        return next(_differences(_sample_s(handler), _recorded(handler), self.simulated(name)), "")
+
+    def why(self, entry: str) -> str:
+        """Return how an endpoint differs. The difference begins in the deepest endpoint that differs too."""
+        if not (first := self.difference(entry)):
+            return ""
+        path = [entry]
+        while below := next(
+            (name for name in self.handlers[path[-1]].callees if name not in path and self.difference(name)), ""
+        ):
+            path.append(below)
+        where = f" It begins in {path[-1]}, where {self.difference(path[-1])}." if path[1:] else ""
+        return f"{first}.{where} {self.handlers[path[-1]].suspicion}"
 
 
 def _differences(length_s: np.ndarray, recorded: Figures, simulated: Figures) -> Iterator[str]:
@@ -120,82 +151,3 @@ def _differences(length_s: np.ndarray, recorded: Figures, simulated: Figures) ->
         most / max(min(recorded.count, simulated.count), 1)
     ):
         yield f"{write(simulated.errors, 'share', 2)} fail instead of {write(recorded.errors, 'share', 2)}"
-
-
-class _Check:
-    def __init__(self, draft: Draft, scenario: Scenario) -> None:
-        self.draft, model = draft, scenario.resolve(scenario.baseline)
-        each = sum(map(draft.per_s, draft.endpoints)) * model.run.duration_s
-        count = min(VISITS / each, MOST_RUNS, 1.0 + LONGER * draft.traffic.length_s / model.run.duration_s)
-        self.runs: list[Run] = [simulate(model, number) for number in range(max(int(count), 1))]
-
-    def _lengths_s(self, number: int) -> np.ndarray:
-        visits, rows = self.draft.recording.visits, self.draft.handlers.visits_of[number]
-        rows = rows[~visits.failed[rows]]
-        return np.sort(
-            visits.end_s[rows] - visits.start_s[rows] + visits.waited_s[rows] + self.draft.handlers.lag_s[number]
-        )
-
-    def recorded(self, number: int) -> Figures:
-        length_s, count = self._lengths_s(number), len(self.draft.handlers.visits_of[number])
-        p50_s, p99_s = np.quantile(length_s, [0.5, 0.99]).tolist() if len(length_s) else (np.nan, np.nan)
-        return Figures(p50_s, p99_s, 1.0 - len(length_s) / count, count)
-
-    def simulated(self, number: int) -> Figures:
-        return _simulated(self.runs, str(self.draft.recording.endpoints[number]))
-
-    def differences(self, number: int) -> Iterator[str]:
-        if number not in self.draft.handlers.visits_of or self.draft.recording.endpoints[number].role == "untraced":
-            return
-        length_s, recorded, simulated = self._lengths_s(number), self.recorded(number), self.simulated(number)
-        yield from _differences(length_s, recorded, simulated)
-
-    def why(self, entry: int) -> str:
-        """The deepest endpoint that differs too is where it begins."""
-        if not (first := next(self.differences(entry), "")):
-            return ""
-        called, at, seen = self.draft.handlers.called, entry, {entry}
-        while (
-            below := next(
-                (of for of in sorted(called.get(at, ())) if of not in seen and any(self.differences(of))), None
-            )
-        ) is not None:
-            seen.add(at := below)
-        endpoint = self.draft.recording.endpoints[at]
-        where = f" It begins in {endpoint}, where {next(self.differences(at))}." if at != entry else ""
-        return f"{first}.{where} {self._reason(at)}"
-
-    def _sick(self, number: int) -> str:
-        """The service of this endpoint, or of one that it calls, if most of its failures are those of one instance."""
-        visits = self.draft.recording.visits
-        for of in (number, *sorted(self.draft.handlers.called.get(number, ()))):
-            rows = self.draft.handlers.visits_of.get(of, np.zeros(0, np.int64))
-            at, failures = np.unique(visits.instance[rows[visits.failed[rows]]], return_counts=True)
-            is_one = failures.sum() >= 20 and failures.max() > 0.85 * failures.sum() and at[failures.argmax()] >= 0
-            if is_one and np.mean(visits.instance[rows] == at[failures.argmax()]) < 0.6:
-                return self.draft.recording.endpoints[of].service
-        return ""
-
-    def _reason(self, number: int) -> str:
-        draft, service = self.draft, self.draft.recording.endpoints[number].service
-        capacity = draft.waiting.capacities.get(service)
-        if draft.traffic.tail:
-            return "Tail sampling has kept too many slow traces."
-        if (
-            capacity
-            and capacity.workers
-            and not draft.recording.visits.waited_s[draft.handlers.visits_of[number]].any()
-        ):
-            return f"The simulation counts the wait for a thread of {service}, which no span shows."
-        if sick := self._sick(number):
-            return f"One instance of {sick} failed much more often than the others; in the scenario all fail alike."
-        if draft.traffic.swing:
-            return f"Perhaps because {draft.traffic.swing}."
-        if len(draft.handlers.visits_of[number]) < FEW:
-            return "Few requests were recorded; record for longer."
-        if draft.handlers.called.get(number):
-            return (
-                "Its calls may be slow together, as for large requests or during a stall, or depend on who asks; the "
-                "simulation draws each by itself."
-            )
-        return "Its requests may come in bursts, or have been slow for a part of the recording only."

@@ -10,16 +10,16 @@ import numpy as np
 from sim.fitting.counts import percentages
 from sim.fitting.laws import time_text
 from sim.fitting.measured import Measured
-from sim.fitting.scenario import duration_for
-from sim.fitting.traffic import length_text, rate_text
+from sim.fitting.traffic import duration_for, length_text, rate_text
 from sim.fitting.writing import Said
-from sim.known import Load
+from sim.known import Basis, Fact, Load
 from sim.monitoring.loads import Course, size_of
 from sim.numbers import write
 
 MOST_VISITS = 2_000_000
 """Of one run that follows a recording."""
 MOST_STEPS = 48
+PROFILE_S = 1800.0
 LENGTHS_S = (96, 240, 480, 720, 1440, 2880, 7200, 14400, 43200)
 """In which a course may be played: a day in 24 min is an hour a minute."""
 
@@ -35,6 +35,12 @@ def swing(course: Course | None) -> Course | None:
     return None if is_steady else (edges, counts / np.diff(edges))
 
 
+def profile(course: Course | None) -> Course | None:
+    """Return the rate over time if the scenario should follow it. Changes within a short recording are incidental:
+    the scenario then has the mean rate, as it does from traces, and `run.load` scales that."""
+    return swing(course) if course is not None and np.ptp(course[0]) >= PROFILE_S else None
+
+
 class Arrivals:
     """`sources` is the traffic, `run` its section, `files` what it needs beside the scenario."""
 
@@ -44,7 +50,7 @@ class Arrivals:
         self.peak = 1.0
         """The highest rate, as a factor on the mean."""
         basis, self.visits_per_s = self.flows.basis, sum(self.flows.rates.values())
-        self.courses = {entry: course for entry, load in basis.items() if (course := swing(load.course))}
+        self.courses = {entry: course for entry, load in basis.items() if (course := profile(load.course))}
         self.logged_s = max((self._times_s(entry).max() for entry in basis if self._is_logged(entry)), default=0.0)
         self.begin_s = min((at[0] for at, _ in self.courses.values()), default=0.0)
         self.length_s = max((at[-1] - self.begin_s for at, _ in self.courses.values()), default=0.0)
@@ -85,7 +91,7 @@ class Arrivals:
             return {"duration": time_text(duration_for(sum(self.flows.users.values()), self.visits_per_s))}
         return {"duration": "5min" if len(self.flows.rates) < 50 else "1min"}
 
-    def _source(self, entry: str) -> Said:
+    def _source(self, entry: str) -> Fact:
         routes = [(f"{entry}.{name}", load) for name, load in self.measured.endpoints[entry].values()]
         shares = percentages([size_of(load) if load else 1.0 for _, load in routes])
         names = [name for name, _ in routes]
@@ -97,10 +103,16 @@ class Arrivals:
             arrivals, why = self._logged(entry, routes), f"{basis.why}: as they came" + ", at --rate" * self.is_given
         elif entry in self.courses:
             arrivals, why = self._steps(entry), f"{why}, over time; {write(per_s, 'rate')} on average"
+        elif basis and (course := swing(basis.course)):
+            self.peak = max(self.peak, peak := float(course[1].max() / course[1].mean()))
+            self.flows.graph.known.notes.append(peak_note(peak))
         elif not basis and not self.flows.graph.parts[entry].is_entry:
             why += "; nobody is known to call it"
         to = Said(to, is_block=True) if len(routes) > 3 else to
-        return Said({"to": to, "arrivals": arrivals}, why, is_block=len(routes) > 1 or not isinstance(arrivals, str))
+        known = (
+            Basis.CONFIGURED if self.is_given else Basis.OBSERVED if basis and self.flows.has_rates else Basis.ASSUMED
+        )
+        return Fact({"to": to, "arrivals": arrivals}, why, known, len(routes) > 1 or not isinstance(arrivals, str))
 
     def _logged(self, entry: str, routes: list[tuple[str, Load | None]]) -> Any:
         each = [self._times_s(entry, load) for _, load in routes]
@@ -121,6 +133,10 @@ class Arrivals:
         self.peak = max(self.peak, float(rates.max() / rates.mean()))
         starts_s, rates = (at[:-1] - self.begin_s) / self.faster, rates * self.flows.users[entry] / rates.mean()
         return {"steps": [{"at": _at(of), "rate": rate_text(rate)} for of, rate in zip(starts_s, rates, strict=True)]}
+
+
+def peak_note(peak: float) -> str:
+    return f"The scenario has one rate. For the peak of the metrics: --set run.load={100 * peak:.0f}%."
 
 
 def _at(time_s: float) -> str:

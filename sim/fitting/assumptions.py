@@ -5,12 +5,18 @@ from __future__ import annotations
 import math
 from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from difflib import SequenceMatcher
 
 from sim.fitting.capacities import Capacity, Waiting
+from sim.fitting.cpu_model import Plan, percentage
 from sim.fitting.policies import Policy
 from sim.fitting.traffic import Traffic
 from sim.fitting.writing import Path
+from sim.known import Uncertain
 from sim.numbers import declared_time
+
+ASKED = 5
+"""The number of questions that are printed, and whose keys stand ready in the file."""
 
 
 @dataclass(frozen=True)
@@ -37,18 +43,43 @@ def still_open(
             yield replace(of, line=next(lines[path[:end]] for end in range(len(path), 0, -1) if path[:end] in lines))
 
 
+def after_changes(assumptions: Iterable[Assumption], keys: Container[str], old: str, new: str) -> list[Assumption]:
+    """Return the questions that calibrating these keys has not answered, with their lines in the new text."""
+    matcher = SequenceMatcher(None, old.splitlines(), new.splitlines(), autojunk=False)
+    moved = {
+        before + 1: min(first + before - start, max(last - 1, first)) + 1
+        for _, start, end, first, last in matcher.get_opcodes()
+        for before in range(start, end)
+    }
+    return [
+        replace(question, line=moved[question.line])
+        for question in assumptions
+        if ".".join(map(str, (*question.path, question.write.partition(":")[0]))) not in keys
+    ]
+
+
 def full_at(capacity: Capacity, scale: float) -> float:
     """The factor on the load at which a limit that was seen is reached; inf where none was."""
-    limits = [(capacity.workers, capacity.mean), (capacity.cores, capacity.working)]
-    return min((size / (used * scale) for size, used in limits if size and used), default=math.inf)
+    workers = capacity.mean * scale / capacity.workers if capacity.workers else 0.0
+    return 1.0 / max(workers, capacity.utilization) if workers or capacity.utilization else math.inf
 
 
 def assumptions(
-    services: Mapping[str, str], waiting: Waiting, calls: Mapping[tuple[str, str], Policy], traffic: Traffic
+    services: Mapping[str, str],
+    waiting: Waiting,
+    calls: Mapping[tuple[str, str], Policy],
+    traffic: Traffic,
+    unpooled_services: Container[str] = (),
 ) -> list[Assumption]:
-    """What matters soonest comes first. `services`: the role of each; `calls`: by caller and callee."""
+    """What matters soonest comes first. `services`: the role of each; `calls`: by caller and callee;
+    `unpooled_services`: those whose runtime has no pool of workers."""
     capacities = {name: waiting.capacities[name] for name in services if name in waiting.capacities}
-    found = [of for name, capacity in capacities.items() for of in _of_service(name, services[name], capacity, traffic)]
+    found = [
+        question
+        for name, capacity in capacities.items()
+        if name not in unpooled_services
+        for question in _of_service(name, services[name], capacity, traffic)
+    ]
     unpooled = {pair[1] for pair in calls if services[pair[0]] != "pool" and pair not in waiting.pools}
     behind_pools = {callee for _, callee in calls} - unpooled
     found = [of for of in found if of.path[1] not in behind_pools]  # it gets no more at once than its pools let pass
@@ -63,18 +94,39 @@ def assumptions(
     return sorted(found, key=lambda of: (of.from_load, of.path))
 
 
+def most_at_once(capacity: Capacity, traffic: Traffic) -> int:
+    """Return the highest number of requests that one instance served at once, also if the traces are a sample."""
+    return max(capacity.most, likely_most(capacity.mean * traffic.scale)) if traffic.is_sampled else capacity.most
+
+
+def likely_most(mean: float) -> int:
+    """Return a number of concurrent requests that was almost surely reached, given their mean."""
+    return math.ceil(mean + 3.0 * math.sqrt(mean))
+
+
+def unseen_pool(name: str, most: int) -> Uncertain:
+    """Return the unknown of a service that served `most` requests at once without showing a limit."""
+    about = f"how many requests {name} can serve at once"
+    return Uncertain({"threads": {"workers": most + 1}}, None, about, "its manifest or one load test")
+
+
+def cpu_question(name: str, plan: Plan) -> Iterator[Assumption]:
+    """Yield the question about a service's CPU demand, unless that was measured or estimated."""
+    if "cpu_share" in plan.unknowns:
+        assumed = f"{percentage(plan.share)} of it was assumed to be." if plan.share else "It was taken as waiting."
+        load = 1.0 / plan.worst_utilization if plan.worst_utilization else math.inf
+        question = f"Is the self time of {name} CPU-bound?"
+        yield Assumption(load, question, f"{assumed} Its CPU metric would tell.", "cpu_share: 50%", ("services", name))
+
+
 def _of_service(name: str, role: str, capacity: Capacity, traffic: Traffic) -> Iterator[Assumption]:
-    mean, working, path = capacity.mean * traffic.scale, capacity.working * traffic.scale, ("services", name)
+    mean, path = capacity.mean * traffic.scale, ("services", name)
     if capacity.workers is None and role != "job" and mean > 0.0:
-        most = max(capacity.most, math.ceil(mean + 3.0 * math.sqrt(mean))) if traffic.is_sampled else capacity.most
+        most = most_at_once(capacity, traffic)
         seen = "sampled traces do not show it" if traffic.is_sampled else f"none showed with up to {most} at once"
         example = f"concurrency: {{threads: {{workers: {2 ** math.ceil(math.log2(most + 1))}}}}}"
         question = f"How many requests can {name} work on at once?"
         yield Assumption(most / mean, question, f"No limit was assumed; {seen}.", example, path)
-    if capacity.cores is None and role not in ("pool", "untraced") and working > 0.0:
-        cores = max(capacity.most_working, math.ceil(working))
-        question = f"Is the own time of {name} work for a CPU?"
-        yield Assumption(cores / working, question, "It was taken as waiting.", "cpu instead of io, and cores: 4", path)
 
 
 def _of_calls(caller: str, callee: str, policy: Policy, load: float) -> Assumption:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-import numpy as np
-
 from sim.fitting.limits import Limit
 
 OFTEN = 20
@@ -20,12 +18,9 @@ class Capacity:
     most: int
     """At work at once."""
     mean: float
-    working: float = 0.0
-    """On their own work, on average."""
-    most_working: int = 1
-    """As many as often did their own work at once without slowing each other."""
     workers: int | None = None
-    cores: int | None = None
+    utilization: float = 0.0
+    """Of its CPU under all requests, not only the sampled ones; 0 unless the demand was measured or estimated."""
     waits: int = 0
     lag_s: float = 0.0
     """A worker is taken for so much longer than its span. The callers' own time is shorter by as much."""
@@ -55,8 +50,8 @@ class Waiting:
     """Of the recording."""
     capacities: dict[str, Capacity] = field(default_factory=dict)
     pools: dict[tuple[str, str], Pool] = field(default_factory=dict)
-    speed: np.ndarray = field(default_factory=lambda: np.ones(0))
-    """Of each visit: the share of its own time that was work, and not waiting for a core."""
+    slacks_s: dict[str, float] = field(default_factory=dict)
+    """The resolution of each service's clocks."""
 
     def instances(self, service: str) -> int:
         return self.capacities[service].instances if service in self.capacities else 1

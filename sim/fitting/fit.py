@@ -1,43 +1,39 @@
-"""From traces, manifests and metrics to a scenario, with how well it agrees with them and what they could not tell."""
+"""Fit a scenario to the traces, manifests, metrics, logs and load tests of a real system.
+
+All sources take one path: readers → `joined` → a description of the services (`Draft` from traces, else `Sketch`) →
+`Merge` with the configured settings → `Writer` → calibration against load tests → `agreements`.
+"""
 
 from __future__ import annotations
 
+import atexit
 import os
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+import shutil
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
-from itertools import islice
+from functools import cached_property
 from pathlib import Path
-from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Any, NamedTuple
+from tempfile import mkdtemp
+from typing import TYPE_CHECKING
 
-from sim.errors import DsimError, ScenarioErrors
+from sim.analysis.ranges import SaturationRange, saturation_range
+from sim.calibration.calibrate import calibrate
+from sim.calibration.result import Calibration
+from sim.errors import DsimError
 from sim.experiment.folder import write_whole
-from sim.fitting import clocks
-from sim.fitting.agreement import Agreement, agreements, agreements_without_traces
-from sim.fitting.assumptions import Assumption, still_open
-from sim.fitting.beside_traces import add_measured, true_rate
-from sim.fitting.configured import Configured, with_settings
-from sim.fitting.gathering import gather
-from sim.fitting.instances import part_slow_ones
-from sim.fitting.joining import joined
+from sim.fitting.agreement import Agreement, agreements
+from sim.fitting.assumptions import Assumption, after_changes, still_open
+from sim.fitting.backtest import Backtest, backtest_metrics, backtest_traces
+from sim.fitting.description import Description, Options, describe_metrics, describe_traces
 from sim.fitting.names import identifier
-from sim.fitting.recording import Recording
-from sim.fitting.scenario import Draft, Service
-from sim.fitting.sketch import Sketch
 from sim.fitting.sources import NEEDED, Sources, read_sources
-from sim.fitting.traffic import Traffic, length_text, traffic_of
-from sim.fitting.waiting import waiting_of
-from sim.fitting.writing import Path as Place
-from sim.fitting.writing import so_many, text_of
+from sim.fitting.writer import Service
 from sim.forms.base import unknown
-from sim.known import Known
 from sim.monitoring.server import ADDRESS
-from sim.numbers import write
 from sim.scenario import Scenario, load_text
 from sim.telemetry.reading import NoSpansError, read_spans
+from sim.telemetry.spans import Spans
 from sim.units import UnitError, parse_duration, parse_rate, parse_share
-from sim.words import bare, listed
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -63,6 +59,15 @@ class Fit:
     """What was left out, joined or corrected."""
     files: Mapping[str, bytes] = field(default_factory=dict)
     """What the scenario needs beside it, by name."""
+    backtest: Backtest | None = None
+    """How well the quiet periods of the recording predict its busiest one, if it has both."""
+    calibration: Calibration | None = None
+    """What load tests, or traces of several loads, changed."""
+
+    @cached_property
+    def saturation(self) -> SaturationRange:
+        """The load at which the scenario saturates, across its unknowns."""
+        return saturation_range(self.scenario)
 
     def save(self, file: str | Path) -> None:
         for name, content in self.files.items():
@@ -71,8 +76,8 @@ class Fit:
 
     def changed(self, changes: Mapping[str, object] | Iterable[str]) -> Scenario:
         """The scenario with other values, by keys as for `--set`."""
-        with _beside(self.files) as folder:
-            return load_text(self.text, f"{self.scenario.name}.yaml", changes, folder=folder)
+        folder = self.scenario.file.folder if self.scenario.file else None
+        return load_text(self.text, f"{self.scenario.name}.yaml", changes, folder=folder)
 
     def summary(self) -> pd.DataFrame:
         """A row a class of traffic: recorded beside simulated."""
@@ -103,7 +108,8 @@ def fit_traces(
 
     Args:
         traces: files or folders, in any mix: traces (OTLP/JSON, Jaeger, Zipkin, Tempo), Compose files, manifests of
-            Kubernetes, metrics of Prometheus, access logs; `-` is standard input, `http://host:9090` a Prometheus.
+            Kubernetes, metrics of Prometheus, access logs, load tests; `-` is standard input, `http://host:9090` a
+            Prometheus.
         sampled: the share of all traces that these are, such as `10%`, where they do not say it themselves.
         rate: instead, the real number of all requests, such as `400/s`.
         same: services that are to have another one's name: `{"cart-v2": "cart"}`.
@@ -116,46 +122,78 @@ def fit_traces(
         raise DsimError("--sampled and --rate: both say how many requests there were; give one of them")
     places = [place for of in traces for place in ([of] if isinstance(of, str | os.PathLike) else of)]
     sources = read_sources(places, _since_s(since, places), same)
-    same, named = same or {}, {name for known in sources.known for name in (*known.parts, *known.busy_cores)}
-    named |= sources.merged
-    traced = _traced(sources, identifier(name), share, per_s, same, named, progress) if sources.traces else None
-    if not traced and (wrong := next((of for of in same if of not in named), None)):
-        raise DsimError(f"--same: {unknown('service', wrong, named)}")
-    known = joined(sources.known, traced.draft.endpoints if traced else (), same)
+    options = Options(identifier(name), share, per_s, same or {})
+    description, backtest = _describe(sources, options, progress)
     progress("writing the scenario", 0.8)
-    draft = traced.draft if traced else Sketch(identifier(name), known, per_s)
-    files = draft.arrivals.files if isinstance(draft, Sketch) else {}
-    if traced:
-        add_measured(traced.draft, known)
-    recorded = listed([*([traced.recorded] if traced else []), *known.read])
-    why = "traces show only what happened" if traced else "comments say where each value comes from"
-    above = [f"Written by dsim fit from {recorded}.", f"Change what you know better; {why}."]
-    settings = None
-    if sources.known:
-        settings = Configured(draft.tree, known, draft.callees, *((traced.draft, traced.nameless) if traced else ()))
-    with _beside(files) as folder:
-        text, lines, scenario = _loaded(draft.tree, above, f"{name}.yaml", settings, known, folder)
+    folder = _beside(description.files)
+    written, calibration = description.write(f"{name}.yaml", folder), None
+    assumptions = list(still_open(description.assumptions, description.writer.settings, written.lines))
+    if stages := [*sources.stages, *description.stages()]:
+        calibration = calibrate(
+            written.text,
+            f"{name}.yaml",
+            stages,
+            folder=folder,
+            progress=lambda doing, done: progress(doing, 0.8 + 0.1 * done),
+        )
+        assumptions = after_changes(
+            assumptions, [change.key for change in calibration.changed], written.text, calibration.text
+        )
+    final = calibration or written
     progress("simulating it", 0.9)
     return Fit(
-        text,
-        scenario,
-        recorded,
-        tuple(with_settings(draft.services(), draft.tree, settings.facts) if settings else draft.services()),
-        tuple(agreements(draft, scenario) if isinstance(draft, Draft) else agreements_without_traces(draft, scenario)),
-        tuple(still_open(draft.assumptions, settings.facts if settings else {}, lines)),
-        (*(traced.warnings if traced else ()), *known.warnings),
-        (*(traced.notes if traced else ()), *known.notes, *sources.notes),
-        files,
+        final.text,
+        final.scenario,
+        description.recorded,
+        description.services(),
+        tuple(agreements(description.system, final.scenario)),
+        tuple(assumptions),
+        (*description.warnings, *(calibration.warnings if calibration else ())),
+        (*description.notes, *sources.notes, *(calibration.notes if calibration else ())),
+        description.files,
+        backtest,
+        calibration,
     )
 
 
-@contextmanager
-def _beside(files: Mapping[str, bytes]) -> Iterator[Path | None]:
-    """A folder with these files, while a scenario that names them is read."""
-    with TemporaryDirectory() as folder:
-        for name, content in files.items():
-            Path(folder, name).write_bytes(content)
-        yield Path(folder) if files else None
+def _describe(
+    sources: Sources, options: Options, progress: Callable[[str, float], None]
+) -> tuple[Description, Backtest | None]:
+    named = {name for known in sources.known for name in (*known.parts, *known.busy_cores)} | sources.merged
+    spans = _read_spans(sources, progress) if sources.traces else None
+    if spans is None:
+        if wrong := next((name for name in options.same if name not in named), None):
+            raise DsimError(f"--same: {unknown('service', wrong, named)}")
+        description = describe_metrics(sources.known, options)
+        return description, backtest_metrics(description.known)
+    progress("following requests", READING)
+    description = describe_traces(spans, sources.known, options, named)
+    return description, backtest_traces(spans, sources.known, options, named, description.periods)
+
+
+def _read_spans(sources: Sources, progress: Callable[[str, float], None]) -> Spans | None:
+    """Return the spans; None if the files have none, and other sources know something."""
+    try:
+        spans = read_spans(sources.traces, lambda done: progress("reading", READING * done))
+    except NoSpansError as error:
+        if not sources.known:
+            raise DsimError(f"{error.files}; {NEEDED}") from None
+        sources.notes.append(f"Left out: {error.files}.")
+        return None
+    if not len(spans):
+        raise DsimError(f"{' '.join(spans.notes)} No span is left; must be spans that have ended")
+    return spans
+
+
+def _beside(files: Mapping[str, bytes]) -> Path | None:
+    """Return a folder with these files. It lasts until the process ends, since a scenario rereads them when changed."""
+    if not files:
+        return None
+    folder = Path(mkdtemp(prefix="dsim-"))
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    for name, content in files.items():
+        (folder / name).write_bytes(content)
+    return folder
 
 
 def _since_s(since: str | float | None, places: Iterable[str | Path]) -> float | None:
@@ -170,78 +208,6 @@ def _since_s(since: str | float | None, places: Iterable[str | Path]) -> float |
     return since_s
 
 
-class _Traced(NamedTuple):
-    draft: Draft
-    recorded: str
-    nameless: set[str]
-    """Services whose spans do not say which instance wrote them."""
-    warnings: list[str]
-    notes: list[str]
-
-
-def _traced(
-    sources: Sources,
-    name: str,
-    share: float | None,
-    per_s: float | None,
-    same: Mapping[str, str],
-    named: Container[str],
-    progress: Callable[[str, float], None],
-) -> _Traced | None:
-    """None where the files have no spans, and others know something. `named`: the services that those others have."""
-    try:
-        spans = read_spans(sources.traces, lambda done: progress("reading", READING * done))
-    except NoSpansError as error:
-        if not sources.known:
-            raise DsimError(f"{error.files}; {NEEDED}") from None
-        sources.notes.append(f"Left out: {error.files}.")
-        return None
-    if not len(spans):
-        raise DsimError(f"{' '.join(spans.notes)} No span is left; must be spans that have ended")
-    progress("following requests", READING)
-    written = {of.service for of in spans.labels}
-    recording = gather(spans, {one: other for one, other in same.items() if one in written or one not in named})
-    count, is_tail = len(spans), any(of.is_tail_sampled for of in spans.labels)
-    told_apart = {bare(same.get(of.service, of.service)) for of in spans.labels if of.instance}
-    del spans
-    part_slow_ones(recording)
-    traffic = traffic_of(recording, share, per_s, is_tail)
-    if share is None and per_s is None and (measured := true_rate(sources.known, recording, traffic, same)):
-        traffic = traffic_of(recording, None, measured[0], is_tail, measured[1])
-    recording.notes += clocks.differences(recording)
-    progress("looking for limits", 0.75)
-    draft = Draft(name, recording, traffic, waiting_of(recording, traffic.length_s, traffic.is_sampled))
-    recorded = f"{so_many(count, 'span')} of {so_many(len(recording.entries), 'request')}"
-    return _Traced(
-        draft,
-        f"{recorded} in {length_text(traffic.length_s)}",
-        {service for service in draft.endpoints if bare(service) not in told_apart},
-        _warnings(recording, traffic),
-        [*_notes(traffic), *dict.fromkeys(recording.notes)],
-    )
-
-
-def _loaded(
-    tree: dict[str, Any], above: list[str], file: str, settings: Configured | None, known: Known, folder: Path | None
-) -> tuple[str, dict[Place, int], Scenario]:
-    """A setting that the scenario cannot have is left out, with the reason."""
-    while True:
-        text, lines = text_of(tree, above)
-        try:
-            return text, lines, load_text(text, file, folder=folder, tries_play=settings is None)
-        except ScenarioErrors as errors:
-            blamed = {
-                path: told for told in errors.messages for path in islice(settings.blamed(told) if settings else (), 1)
-            }
-            if not settings or not blamed:
-                raise
-            for path, told in blamed.items():
-                reason = told.split(": ", 2)[-1].partition("; ")[0]
-                what = f"{path[-1]} of {path[1]}" if len(path) > 2 else path[-1]
-                known.warnings.append(f"Left out: {what} ({settings.facts[path].why}): {reason}.")
-                settings.drop(path)
-
-
 def _read(key: str, value: str | float | None, parse: Callable[[str], float], most: float) -> float | None:
     try:
         number = parse(value) if isinstance(value, str) else value
@@ -250,23 +216,3 @@ def _read(key: str, value: str | float | None, parse: Callable[[str], float], mo
     if number is not None and not 0.0 < number <= most:
         raise DsimError(f"--{key}: got {value}; must be above 0, and at most {'100%' if most == 1.0 else '10M/s'}")
     return number
-
-
-def _warnings(recording: Recording, traffic: Traffic) -> list[str]:
-    found = []
-    if traffic.tail:
-        found.append(
-            f"These traces look tail-sampled: {traffic.tail}. Then slow requests are too many, and the scenario is too "
-            "slow. Record before the sampler."
-        )
-    if len(recording.entries) < 200:
-        found.append("Few requests were recorded, so times and shares are rough, and limits cannot be seen.")
-    return found
-
-
-def _notes(traffic: Traffic) -> list[str]:
-    found = ["All traces are taken to be there. If they were sampled, say so: --sampled 10%, or --rate 400/s."]
-    if traffic.how:
-        kept = write(min(1.0 / traffic.scale, 1.0), "share", 2)
-        found = [f"{kept} of all traces were kept, {traffic.how}. Rates are those of all requests."]
-    return found + [f"During the recording {traffic.swing}."] * bool(traffic.swing)

@@ -46,6 +46,7 @@ class _Gathering:
         service = np.unique([self.named[label.service] for label in self.labels], return_inverse=True)[1][spans.label]
         self.roles = roles = roles_of(spans, service)
         self.keys: dict[Key, int] = {}
+        self.stores: dict[str, str] = {}
         self.wanted = ~self._probes()
         self.handlers = np.flatnonzero(roles.is_handler & self.wanted)
         if not len(self.handlers):
@@ -157,7 +158,9 @@ class _Gathering:
         found = visits.joined(unseen), attempts, entries, spans.trace[first], kept
         addresses = sorted({label.address for label in self.labels})
         upper = spans.upper_bits(spans.trace[first])
-        return Recording(self._named(), *found, headless, self.notes, processes, addresses, spans.epoch_s, upper)
+        recording = Recording(self._named(), *found, headless, self.notes, processes, addresses, spans.epoch_s, upper)
+        recording.stores, recording.nameless = self.stores, self._nameless()
+        return recording
 
     def _processes(self) -> tuple[list[Process], np.ndarray]:
         """Return the processes, and the index of each label's process. No two services share a process."""
@@ -169,11 +172,14 @@ class _Gathering:
         index = {key: number for number, key in enumerate(sorted(found))}
         return [found[key] for key in index], np.array([index[key] for key in keys])
 
+    def _nameless(self) -> set[str]:
+        return self._handling() - {self.named[label.service] for label in self.labels if label.instance}
+
     def _note_names(self) -> None:
         for name in sorted({*self.named.values()}):
             if len(raw := sorted(raw for raw, of in self.named.items() if of == name)) > 1:
                 self.notes.append(f"{listed(raw)} were taken as one service, {name}.")
-        if nameless := sorted(self._handling() - {self.named[of.service] for of in self.labels if of.instance}):
+        if nameless := sorted(self._nameless()):
             self.notes.append(
                 f"The spans of {listed(first_few(nameless, 3))} do not say which instance wrote them, so all count as "
                 "one; set service.instance.id."
@@ -224,6 +230,8 @@ class _Gathering:
             service = self.named[label.service]  # a library that names its spans after the server
         if (service, "serves", label.method, label.operation) in self.keys:
             return service, "serves", label.method, label.operation
+        if label.store and not label.queue:
+            self.stores[service] = label.store.lower()
         return service, "untraced", label.method, label.operation
 
     def _handling(self) -> set[str]:

@@ -10,6 +10,7 @@ import numpy as np
 from sim.fitting import counts
 from sim.fitting.capacities import Waiting
 from sim.fitting.laws import law_of, time_text
+from sim.fitting.own_time import Work
 from sim.fitting.policies import Policies
 from sim.fitting.recording import Recording, groups
 from sim.fitting.shapes import Call, Calls, Shapes
@@ -55,6 +56,10 @@ class Handlers:
         self.looked_at = min(MOST_CALLS / max(len(self.owner), 1), 1.0)
         self.called: dict[int, set[int]] = {}
         """By endpoint, those that its steps call."""
+        self.self_s, self.speed = np.ones(len(visits)), np.ones(len(visits))
+        """Each visit's self time, and the share of it that was not waiting for a core. `TraceCpu` sets them."""
+        self.work: dict[int, Work] = {}
+        """By endpoint; the others only wait."""
 
     def _join_attempts(self, spent_s: np.ndarray) -> None:
         """Calls, in the order of their visits and starts. The waits between attempts are the simulation's too."""
@@ -146,16 +151,15 @@ class Handlers:
     def _usual(self, endpoint: int, rows: np.ndarray, optional: set[int]) -> list[Any]:
         about = self.recording.endpoints[endpoint]
         seen = f"of {so_many(len(rows), 'message' if about.role == 'consumes' else 'request')}"
-        capacity = self.waiting.capacities.get(about.service)
-        work = "cpu" if capacity and capacity.cores else "io"
+        work = self.work.get(endpoint, Work())
         has_calls = bool((self.begins[rows + 1] > self.begins[rows]).any())
         if has_calls and len(rows) > (most := max(LEAST_LOOKED_AT, int(self.looked_at * len(rows)))):
             rows = rows[_spread(len(rows))[::-1] < most / len(rows)]
-        length_s, speed = self.length_s[rows] + self.lag_s[endpoint], self.waiting.speed[rows]
+        length_s, speed = self.length_s[rows] + self.lag_s[endpoint], self.speed[rows]
         self.called[endpoint] = set()
         if not has_calls:
-            told = f"as callers saw {so_many(len(rows), 'call')}" if about.role == "untraced" else f"own time {seen}"
-            return [Said({work: law_of(length_s * speed)}, told)]
+            told = f"as callers saw {so_many(len(rows), 'call')}" if about.role == "untraced" else f"self time {seen}"
+            return [*work.steps(length_s * speed, told), *work.background()]
 
         def call(callee: int) -> Any:
             self.called[endpoint].add(callee)
@@ -163,14 +167,17 @@ class Handlers:
             step = {"publish": f"{self.broker}.{of.service}"} if of.role == "consumes" else {"call": str(of)}
             return Said(step | {"optional": True}, "requests went on when it failed") if callee in optional else step
 
-        shapes = Shapes(call, work, float(length_s.mean()), float(speed.mean()))
+        shapes = Shapes(call, work, float(length_s.mean()), self._mean_speed(rows))
         waited_for, left_behind = self._requests(rows)
         steps = shapes.block(waited_for, length_s, seen, speed)
         if any(left_behind):
             spans_s = np.array([sum(of.spent_s for of in calls) for calls in left_behind])
             behind = {"need": 1, "of": [{"io": "1us"}, shapes.block(left_behind, 0.0 * spans_s, "")]}
             steps.append(Said({"parallel": behind}, "the answer does not wait for these"))
-        return steps
+        return [*steps, *work.background()]
+
+    def _mean_speed(self, rows: np.ndarray) -> float:
+        return float(np.average(self.speed[rows], weights=self.self_s[rows] + 1e-9))
 
     def _requests(self, rows: np.ndarray) -> tuple[list[Calls], list[Calls]]:
         """Of each visit the calls that it waits for, and those of endpoints that usually answer after its end."""

@@ -2,24 +2,38 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from sim.fitting.names import identifier, unique
-from sim.known import Fact, Keys, Known, Link, Part
+from sim.known import Fact, Keys, Known, Link, Part, Server
+from sim.manifests.containers import OWN_STORE
 from sim.monitoring.spelling import are_alike
 from sim.numbers import write
 from sim.words import bare
 
 UNNAMED = "web"
 """The service of measurements that name none."""
+UPSTREAM = "upstream"
+"""What the reader of access logs calls an upstream that has only an address."""
+CACHES = ("redis", "valkey", "memcached")
 
 
-def joined(sources: Sequence[Known], traced: Collection[str], same: Mapping[str, str]) -> Known:
-    """`traced`: the services that traces have; their names hold. `same`: other names for some."""
+def joined(
+    sources: Sequence[Known], traced: Collection[str], same: Mapping[str, str], stores: Mapping[str, str] | None = None
+) -> Known:
+    """Join the parts of all sources by name.
+
+    Args:
+        traced: the services that traces have, entry points first; their names hold.
+        same: other names for some.
+        stores: the kind of each traced service that is a database.
+    """
     found, links = Known(), dict[tuple[str, str], Link]()
+    same = _store_names(sources, traced, stores or {}) | _upstream_name(sources, traced) | dict(same)
     for source in sources:
         names = _names(source, found, traced, same)
         found.warnings += _misspelt(source, names, [*traced, *found.parts])
@@ -35,6 +49,10 @@ def joined(sources: Sequence[Known], traced: Collection[str], same: Mapping[str,
             links[pair] = replace(high, keys=best(low.keys, high.keys), load=high.load or low.load)
         found.sections = source.sections | found.sections
         found.busy_cores |= {names.get(of, same.get(of, of)): fact for of, fact in source.busy_cores.items()}
+        found.cpu_series |= {
+            names.get(name, same.get(name, name)): series for name, series in source.cpu_series.items()
+        }
+        found.machine_cores = found.machine_cores or source.machine_cores
         found.read += source.read
         found.warnings += source.warnings
         found.notes += source.notes
@@ -43,6 +61,37 @@ def joined(sources: Sequence[Known], traced: Collection[str], same: Mapping[str,
         if name in found.parts and found.parts[name].role == "split":
             _as_one(found, found.parts[name], traced)
     return found
+
+
+def _store_names(sources: Sequence[Known], traced: Collection[str], stores: Mapping[str, str]) -> dict[str, str]:
+    """Match databases by their kind. Spans call them `postgresql` or by an address, and manifests call them `db`."""
+    parts = {name: part for source in reversed(sources) for name, part in source.parts.items()}
+    kinds = {name: next(iter(part.store.value)) if part.store else "" for name, part in parts.items()}
+    kinds = {name: kind for name, kind in kinds.items() if parts[name].role == "database"}
+    workloads = (name for source in sources for name in source.busy_cores if name not in parts)
+    kinds |= {name: re.sub("^(db|database)$", "", name) for name in workloads if OWN_STORE.fullmatch(name)}
+    named, known = {bare(name) for name in traced}, {bare(name) for name in (*parts, *kinds)}
+    kinds = {name: kind for name, kind in kinds.items() if bare(name) not in named}
+    unmatched, found = {name: kind for name, kind in stores.items() if bare(name) not in known}, {}
+    for name, kind in list(unmatched.items()):
+        alike = [other for other in kinds if kinds[other] and kind.startswith(kinds[other])]
+        if len(alike) == 1 and list(unmatched.values()).count(kind) == 1:
+            found[alike[0]] = name
+    unmatched = {name: kind for name, kind in unmatched.items() if name not in found.values() and kind not in CACHES}
+    others = [name for name in kinds if not kinds[name]]
+    return found | ({others[0]: next(iter(unmatched))} if len(others) == len(unmatched) == 1 else {})
+
+
+def _upstream_name(sources: Sequence[Known], traced: Collection[str]) -> dict[str, str]:
+    """Name the upstream of a log that does not name it: the only service that users or a proxy can be calling."""
+    others = [source for source in sources if UPSTREAM not in source.parts]
+    if len(others) == len(sources):
+        return {}
+    links = [(source.parts[link.caller].role, link.callee) for source in others for link in source.links]
+    services = [name for source in others for name, part in source.parts.items() if part.role == "service"]
+    behind_proxy = {callee for role, callee in links if role == "proxy" and callee in services}
+    candidates = behind_proxy or set(list(traced)[:1]) or set(services) - {callee for _, callee in links}
+    return {UPSTREAM: candidates.pop() or UNNAMED} if len(candidates) == 1 else {}
 
 
 def best(*keys: Keys) -> Keys:
@@ -120,8 +169,9 @@ def _apart(old: Part, new: Part) -> list[str]:
 
 def _both(old: Part, new: Part) -> Part:
     found: dict[str, Any] = {key: best(getattr(new, key), getattr(old, key)) for key in ("keys", "called", "calling")}
-    for key in ("store", "rollout", "cpu_s", "routes", "outside", "weights", "is_entry"):
+    for key in ("store", "rollout", "cpu_s", "routes", "outside", "weights", "is_entry", "host"):
         found[key] = getattr(old, key) or getattr(new, key)
+    found["server"] = new.server if old.server == Server() else old.server
     role = new.role if old.role == "service" else old.role
     return replace(old, role=role, also=old.also + new.also, remarks=old.remarks + new.remarks, **found)
 

@@ -1,9 +1,8 @@
-"""How many at once: four signs of a limit in the times of spans. All times of an instance are of one clock.
+"""How many at once: three signs of a limit in the times of spans. All times of an instance are of one clock.
 
 - `held_back`: while N are at work, others are there and do not start, though they usually start soon.
 - `handed_over`: nothing tells when they came. With N at work, the next starts the moment that another ends.
 - `queued_inside`: the wait lies within the spans. They are as long as a queue in front of N servers makes them.
-- `shared_cores`: work takes longer while more than N do it, as processor sharing makes it.
 """
 
 from __future__ import annotations
@@ -216,37 +215,6 @@ def _spread(length_s: np.ndarray, kind: np.ndarray) -> float:
 def _usual(values: np.ndarray, kind: np.ndarray) -> np.ndarray:
     """For each row the mean of its kind."""
     return np.asarray((np.bincount(kind, values) / np.maximum(np.bincount(kind), 1))[kind])
-
-
-def shared_cores(
-    start_s: np.ndarray, end_s: np.ndarray, kind: np.ndarray, parts: Parts, slack_s: float
-) -> Limit | None:
-    """With n at work on N cores, each goes on at min(1, N / n) of its speed. With the right N, its work does not depend
-    on how many it found."""
-    found, length_s = at_once(start_s, end_s, parts, slack_s)[0] - 1, end_s - start_s
-    before, best = _dependence(length_s, kind, found), None
-    for size in range(1, min(int(found.max()), 64) + 1) if before >= SURE else ():
-        work_s = np.zeros(len(start_s))
-        for rows in parts:
-            times_s = np.concatenate([start_s[rows], end_s[rows]])
-            order = np.argsort(times_s, kind="stable")
-            busy = np.cumsum(np.repeat([1, -1], len(rows))[order])[:-1]
-            done_s = np.empty(len(order))
-            done_s[order] = np.append(0.0, np.cumsum(np.diff(times_s[order]) * size / np.maximum(busy, size)))
-            work_s[rows] = done_s[len(rows) :] - done_s[: len(rows)]
-        if work_s.sum() > 0.98 * length_s.sum():
-            break
-        change = _excess(work_s, kind, found) / _excess(length_s, kind, found)
-        if abs(change) < (best[0] if best else 0.3) and _is_same_work(work_s, kind, found >= size):
-            best = abs(change), Limit(size, length_s - work_s, int(np.sum(found >= size)))
-    return best[1] if best else None
-
-
-def _is_same_work(work_s: np.ndarray, kind: np.ndarray, is_crowded: np.ndarray) -> bool:
-    """Shared cores slow all in a crowd. Where a few wait for something else, the others seem to have less work."""
-    logs = np.log(work_s + 1e-6)
-    logs -= _usual(logs, kind)
-    return bool(is_crowded.all() or abs(logs[is_crowded].mean() - logs[~is_crowded].mean()) < 0.2)
 
 
 def _excess(length_s: np.ndarray, kind: np.ndarray, found: np.ndarray) -> float:

@@ -10,9 +10,11 @@ from typing import Any
 import numpy as np
 
 from sim.fitting.counts import percentages
+from sim.fitting.cpu_model import Plan
 from sim.fitting.flows import Flows
+from sim.fitting.laws import time_text
 from sim.fitting.names import endpoint_name, unique
-from sim.fitting.own_time import cpu_of, cpu_share, evenly, own_steps, rest_of, sample_of
+from sim.fitting.own_time import Work, evenly, rest_of, sample_of, without_queueing
 from sim.fitting.writing import Said
 from sim.known import Link, Load, Part
 from sim.monitoring.latency import SIZE, Draws
@@ -36,7 +38,7 @@ class Call:
 
 
 class Measured:
-    """`steps` by service and endpoint.
+    """Works out the self time and the calls of each endpoint; `steps` joins them.
 
     Args:
         call: the steps by which a link is used.
@@ -52,8 +54,8 @@ class Measured:
         """Without any latency, nothing needs the times of calls."""
         self.took: dict[tuple[str, str], tuple[np.ndarray, float]] = {}
         """Latencies and errors, by service and route."""
-        self.steps: dict[str, dict[str, list[Any]]] = {}
-        self.cpu_s: dict[str, float] = {}
+        self.parts: dict[tuple[str, str], tuple[np.ndarray, list[Any]]] = {}
+        """The self times and the steps that make calls, by service and route."""
         self.own_s: dict[str, float] = {}
         """Of those whose latencies are known."""
         for name in reversed(self.graph.order):
@@ -73,27 +75,30 @@ class Measured:
     def _service(self, part: Part) -> None:
         routes = self.endpoints[part.name]
         calls = self._shared_out(part, {route: self._calls(part, route) for route in routes})
-        plans = {route: self._plan(part, load, calls[route]) for route, (_, load) in routes.items()}
-        sizes = [size_of(load) if load else 1.0 for _, load in routes.values()]
-        own_s = float(np.average([own_s.mean() for own_s, *_ in plans.values()], weights=sizes))
-        rate = self.flows.rates[part.name] / self.flows.scale if self.flows.has_rates else self.flows.rates[part.name]
-        cpu, is_timed = cpu_of(self.graph.known, part, rate), any(of and of.latency for _, of in routes.values())
-        share = cpu_share(self.graph.known, part.name, cpu, own_s) if cpu and is_timed else None
-        self.own_s |= {part.name: own_s} if is_timed else {}
-        self.cpu_s |= {part.name: cpu.value if share is None else share * own_s} if cpu else {}
-        self.steps[part.name] = {}
-        for route, (name, load) in routes.items():
-            sample_s, called_s, way = plans[route]
-            if load and load.latency:
-                own = own_steps(sample_s, _why(load, bool(calls[route])), share, cpu.why if cpu else "")
-            else:
-                own = [Said({"cpu": f"exponential({cpu.value * 1e3:.3f}ms)"}, cpu.why) if cpu else self.work(part)]
+        for route, (_, load) in routes.items():
+            sample_s, called_s, way = self._plan(part, load, calls[route])
             steps, errors = self._with_calls(part, load, calls[route], way)
-            self.steps[part.name][name] = [*own, *steps]
-            self.took[part.name, route] = (
-                self.draws.shuffled(sample_s) + called_s if self.is_timed else called_s,
-                errors,
-            )
+            self.parts[part.name, route] = sample_s, steps
+            whole_s = self.draws.shuffled(sample_s) + called_s if self.is_timed else called_s
+            self.took[part.name, route] = whole_s, errors
+        if any(load and load.latency for _, load in routes.values()):
+            sizes = [size_of(load) if load else 1.0 for _, load in routes.values()]
+            means_s = [self.parts[part.name, route][0].mean() for route in routes]
+            self.own_s[part.name] = float(np.average(means_s, weights=sizes))
+
+    def steps(self, part: Part, route: str, plan: Plan, factor: float | None) -> list[Any]:
+        """Return the steps of a route. `factor` is its CPU demand relative to the service's, where that is known."""
+        (sample_s, calls), load = self.parts[part.name, route], self.endpoints[part.name][route][1]
+        if not load or not load.latency:
+            cpu = Said({"cpu": f"exponential({time_text(plan.cpu_s * (factor or 1.0))})"}, plan.why)
+            return [cpu if plan.is_known else self.work(part), *calls]
+        work = Work()
+        if plan.is_known:
+            self_s = float(sample_s.mean()) if factor else self.own_s[part.name]
+            work = Work.of_demand(plan.cpu_s * (factor or 1.0), plan.self_scale * self_s, plan.why)
+            work = replace(work, background_s=work.background_s * float(sample_s.mean()) / self_s)
+            sample_s = without_queueing(sample_s, plan.self_scale)
+        return [*work.steps(sample_s, _why(load, bool(self.graph.calls[part.name]))), *calls, *work.background()]
 
     def _calls(self, part: Part, route: str) -> list[Call]:
         found = []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
@@ -10,14 +11,15 @@ import numpy as np
 from sim.fitting.laws import law_of, time_text
 from sim.fitting.writing import Said
 from sim.forms.declared import DISTRIBUTION, read_declared
-from sim.known import Fact, Known, Part
+from sim.known import Basis, Fact, Keys, Known, Part
 from sim.monitoring.latency import SHARES, SIZE, Draws
 from sim.special import special
-from sim.words import bare
 
 LEAST_OWN = 0.02
 """Of a latency, whatever its calls take."""
-ALL_CPU, NO_CPU = 0.9, 0.001
+ALL_CPU, NO_CPU = 0.95, 0.001
+MAX_OUTSIDE = 0.6
+"""The most CPU time outside of self time that delays the response, as a share of the self time."""
 HELD_AT = np.array([0.1, 0.3, 0.5, 0.5, 0.7, 0.9, 0.97, 0.99, 0.99])
 
 
@@ -44,17 +46,55 @@ def rest_of(whole_s: np.ndarray, part_s: np.ndarray) -> np.ndarray:
     return np.asarray(min((shape * mean_s / shape.mean() for shape in shapes), key=miss))
 
 
-def own_steps(own_s: np.ndarray, why: str, cpu_share: float | None, cpu_why: str = "") -> list[Said]:
-    """Waiting, unless it is known which share is CPU."""
-    if cpu_share is None or cpu_share < NO_CPU:
-        return [Said({"io": law_of(own_s)}, why)]
-    if cpu_share > ALL_CPU:
-        return [Said({"cpu": law_of(own_s)}, f"{why}; all of it CPU, by {cpu_why}")]
-    cpu_s = cpu_share * own_s
-    if cpu_s.mean() < own_s[SIZE // 10]:  # nearly all had time for it: the long ones have waited
-        cpu_s = np.full(SIZE, cpu_s.mean())
-    waiting = law_of(rest_of(own_s, cpu_s), float(own_s.mean()))
-    return [Said({"cpu": law_of(cpu_s, float(own_s.mean()))}, cpu_why), Said({"io": waiting}, f"{why}, less the CPU")]
+def without_queueing(self_s: np.ndarray, scale: float) -> np.ndarray:
+    """Return times whose mean is `scale` times as large. Long times shrink most, since they are those that queued."""
+    if scale >= 1.0 or not self_s.any():
+        return self_s
+    shaped_s = np.maximum(self_s, 1e-9) ** max(scale**0.6, 0.5)
+    return np.asarray(shaped_s * scale * self_s.mean() / shaped_s.mean())
+
+
+@dataclass(frozen=True)
+class Work:
+    """How the self time of an endpoint divides into CPU time and waiting."""
+
+    cpu_share: float = 0.0
+    why: str = ""
+    """The evidence for the CPU share."""
+    scale: float = 1.0
+    """The factor on the self time that adds the CPU time outside of it."""
+    background_s: float = 0.0
+    """CPU time for each request that does not delay the response."""
+
+    @staticmethod
+    def of_demand(cpu_s: float, self_s: float, why: str) -> Work:
+        """Place all of a CPU demand. What exceeds the self time is spent in client libraries and in the server's own
+        code; beyond `MAX_OUTSIDE`, it is background work such as garbage collection."""
+        if cpu_s <= ALL_CPU * self_s:
+            return Work(cpu_s / self_s, why)
+        foreground_s = min(cpu_s, (1.0 + MAX_OUTSIDE) * self_s)
+        return Work(1.0, why, foreground_s / max(self_s, 1e-9), cpu_s - foreground_s)
+
+    def steps(self, self_s: np.ndarray, comment: str, scale_s: float = 0.0) -> list[Said]:
+        """Return the steps for a sample of self times. `scale_s` is as for `law_of`."""
+        if self.cpu_share < NO_CPU:
+            return [Said({"io": law_of(self_s, scale_s)}, comment)]
+        if self.cpu_share > ALL_CPU:
+            return [Said({"cpu": law_of(self.scale * self_s, scale_s)}, f"{comment}; all of it CPU, by {self.why}")]
+        mean_s, self_s = float(self_s.mean()), evenly(np.sort(np.maximum(self_s, 1e-6)))
+        self_s, scale_s = self_s * mean_s / self_s.mean() + 1e-9, max(scale_s, mean_s)
+        cpu_s = self.cpu_share * self_s
+        if cpu_s.mean() < self_s[SIZE // 10]:  # Nearly all had time for it, so the long ones have waited.
+            cpu_s = np.full(SIZE, cpu_s.mean())
+        waiting = Said({"io": law_of(rest_of(self_s, cpu_s), scale_s)}, f"{comment}, less the CPU")
+        return [Said({"cpu": law_of(cpu_s, scale_s)}, f"by {self.why}"), waiting]
+
+    def background(self) -> list[Said]:
+        """Return the step for the background work, if there is any."""
+        if self.background_s < 1e-6:
+            return []
+        branches = [{"io": "1us"}, {"cpu": f"exponential({time_text(self.background_s)})"}]
+        return [Said({"parallel": {"need": 1, "of": branches}}, f"more CPU than the requests took, by {self.why}")]
 
 
 def sample_of(law: Any) -> np.ndarray:
@@ -66,26 +106,10 @@ def sample_of(law: Any) -> np.ndarray:
     return np.asarray(drawn * declared.mean() / drawn.mean())
 
 
-def cpu_of(known: Known, part: Part, per_s: float | None) -> Fact | None:
-    """Core-seconds for each request, of a part that serves so many."""
-    names = {bare(name) for name in (part.name, *part.also)}
-    busy = next((fact for name, fact in known.busy_cores.items() if bare(name) in names), None)
-    return part.cpu_s or (Fact(busy.value / per_s, busy.why, busy.basis) if busy and per_s else None)
-
-
-def cpu_share(known: Known, name: str, cpu: Fact, own_s: float) -> float:
-    if cpu.value > 1.5 * own_s:
-        known.warnings.append(
-            f"{name} uses {time_text(cpu.value)} of CPU for each request, and its own time is {time_text(own_s)}. The "
-            "rest, such as work in the background, is not in the scenario."
-        )
-    return min(float(cpu.value / own_s), 1.0)
-
-
-def cores_for(known: Known, part: Part, busy: float) -> dict[str, Said]:
+def cores_for(known: Known, part: Part, busy: float) -> Keys:
     """So many that hardly a request waits for one: such waits are in the recorded times already. `busy`: cores of one
     instance, at the peak. Nothing where manifests say it."""
     if {"cores", "concurrency"} & part.keys.keys() or any(path[0] == "nodes" for path in known.sections):
         return {}
     cores = math.ceil(busy + 2.5 * math.sqrt(busy) + 0.3)
-    return {"cores": Said(cores, f"assumed: enough for the {busy:.2g} that are busy; write yours")}
+    return {"cores": Fact(cores, f"assumed: enough for the {busy:.2g} that are busy; write yours", Basis.ASSUMED)}

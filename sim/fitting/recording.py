@@ -100,6 +100,10 @@ class Recording:
     """The Unix time of time 0."""
     trace_upper: np.ndarray | None = None
     """For each entry, the first 64 bits of its trace's id; 0 where they are not known."""
+    stores: dict[str, str] = field(default_factory=dict)
+    """The kind of each database or cache that writes no spans, such as `postgresql`, by service."""
+    nameless: set[str] = field(default_factory=set)
+    """Services whose spans do not say which instance wrote them."""
 
     def services(self) -> tuple[list[str], np.ndarray]:
         """Their names, and the number of each endpoint's."""

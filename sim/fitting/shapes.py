@@ -17,8 +17,8 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from sim.fitting import counts
-from sim.fitting.laws import law_of
 from sim.fitting.limits import SURE
+from sim.fitting.own_time import Work
 from sim.fitting.writing import Said, so_many
 from sim.steps.parallel import MOST_TIMES
 
@@ -67,8 +67,7 @@ class Shapes:
 
     call: Callable[[int], Any]
     """The step that calls an endpoint."""
-    work: str
-    """`io` or `cpu`."""
+    work: Work
     scale_s: float
     """The usual time of a request."""
     speed: float = 1.0
@@ -90,7 +89,7 @@ class Shapes:
     def own(self, own_s: np.ndarray, of: str, always: bool = False) -> list[Any]:
         if not always and own_s.mean() < max(NEGLIGIBLE * self.scale_s, 5e-6):
             return []
-        return [Said({self.work: law_of(own_s, self.scale_s)}, f"own time {of}")]
+        return self.work.steps(own_s, f"self time {of}", self.scale_s)
 
     def _depends(self, own_s: np.ndarray, part: Part) -> float:
         """How much of the spread of own times lies between the branches; 0 where that is chance, or does not matter."""

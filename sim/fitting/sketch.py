@@ -1,24 +1,28 @@
-"""A scenario without traces: the parts, calls and measurements that are known, and plain assumptions for the rest."""
+"""Describe a system without traces: the parts, calls and measurements that are known, and assumptions for the rest."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterator
-from dataclasses import fields
+from dataclasses import fields, replace
 from typing import Any
 
 from sim.errors import DsimError
 from sim.fitting.arrivals import Arrivals
-from sim.fitting.assumptions import Assumption
+from sim.fitting.assumptions import Assumption, cpu_question, likely_most, unseen_pool
+from sim.fitting.cpu_metrics import measured_cpu
+from sim.fitting.cpu_model import Plan, Workload, configured_cores, percentage, plan_cpu
+from sim.fitting.database_times import infer_database_times
 from sim.fitting.flows import USUAL_PER_S, Flows
 from sim.fitting.graph import Graph
 from sim.fitting.laws import time_text
 from sim.fitting.measured import Measured
 from sim.fitting.own_time import cores_for, sample_of
-from sim.fitting.scenario import Service
+from sim.fitting.suspicions import FEW
 from sim.fitting.writing import Said
 from sim.forms.base import first_few
-from sim.known import Basis, Known, Link, Part
+from sim.known import Basis, Fact, Handler, Known, Link, Load, Part, Uncertain
+from sim.monitoring.loads import size_of
 from sim.numbers import write
 from sim.stores import STORES, BrokerStore, Store, usual
 from sim.units import format_rate
@@ -32,10 +36,12 @@ WORK = {
     "broker": {"io": "exponential(1ms)"},
 }
 """What a request is assumed to take, by role."""
+WORK_RANGE = 30.0, 0.2
+"""Factors on the assumed CPU time of a service whose requests were not timed."""
 
 
 class Sketch:
-    """`tree` is the scenario, before the settings of its parts are written into it.
+    """`described` is the system, before the settings of its parts are merged into it.
 
     Args:
         per_s: the rate of all requests, if the user knows it.
@@ -55,20 +61,20 @@ class Sketch:
             for broker in self.graph.consumes.values()
         }
         """By broker: one for each consumer."""
-        self.stores = {of: store for of, part in self.parts.items() if (store := self._store(part))}
+        self.described, self.inferred = Known(), infer_database_times(self.graph)
+        self.stores = {name: store for name, part in self.parts.items() if (store := self._store(part))}
         self.flows = Flows(self.graph, per_s)
         self.measured = Measured(self.flows, self._call, _work)
         self.arrivals = Arrivals(name, self.measured, per_s is not None)
-        self.tree = self._tree(name)
+        workloads = (self._workload(part) for part in self.parts.values() if part.name not in self.stores)
+        self.workloads = {workload.part.name: workload for workload in workloads if workload}
+        self.plans = plan_cpu(known, list(self.workloads.values()), self.described)
+        self._describe()
         self.assumptions = list(self._assumptions())
         if unused := [of for of in self.graph.parts if of not in self.parts]:
             known.notes.append(f"Nobody is known to call {listed(first_few(unused, 6))}; left out.")
 
-    @property
-    def callees(self) -> dict[str, list[str]]:
-        return {name: [link.callee for link in self.graph.calls[name]] for name in self.parts}
-
-    def _store(self, part: Part) -> Said | None:
+    def _store(self, part: Part) -> Fact | None:
         """A broker without consumers, and a store that users call, are plain services."""
         if part.name in self.queues:
             kind = self._kind(part) or usual(BrokerStore)
@@ -77,6 +83,7 @@ class Sketch:
             return self._sized(part, kind.stand_in(self.queues[part.name], is_busy=False), why)
         if (
             part.store is None
+            or part.name in self.inferred
             or part.role == "broker"
             or part.name in self.graph.entries
             or self.graph.calls[part.name]
@@ -84,7 +91,7 @@ class Sketch:
             return None
         return self._sized(part, part.store.value, part.origin)
 
-    def _sized(self, part: Part, store: dict[str, Any], why: str) -> Said:
+    def _sized(self, part: Part, store: dict[str, Any], why: str) -> Fact:
         """With as many brokers as run. Of other servers, their number alone does not say how they work together."""
         ((kind, keys),) = store.items()
         has_brokers = any(of.name == "brokers" for of in fields(STORES[kind]))
@@ -93,36 +100,98 @@ class Sketch:
         elif _count(part) > 1 and "replicas" not in keys:
             text = f"{part.name} has {_count(part)} servers ({part.keys['instances'].why}), and the scenario has one."
             self.known.warnings.append(f"{text} Write under stores how they work together.")
-        return Said({kind: keys}, why)
+        if (cores := configured_cores(part)) and any(field.name == "nodes" for field in fields(STORES[kind])):
+            self.described.sections["nodes", part.name] = replace(
+                cores, value={"count": _count(part), "cores": cores.value}
+            )
+            keys = keys | {"nodes": part.name}
+        return Fact({kind: keys}, why, Basis.CONFIGURED if part.store else Basis.ASSUMED)
 
     def _kind(self, part: Part) -> type[Store] | None:
         kind = part.store and STORES[next(iter(part.store.value))]
         return kind if kind and issubclass(kind, Store) else None
 
-    def _tree(self, name: str) -> dict[str, Any]:
-        tree: dict[str, Any] = {"scenario": name, "run": self.arrivals.run}
-        tree |= {"stores": Said(self.stores, is_block=True)} if self.stores else {}
-        services = {of: self._service(part) for of, part in self.parts.items() if of not in self.stores}
-        tree["services"] = Said(services, is_block=True)
-        tree["traffic"] = Said(self.arrivals.sources, is_block=True)
-        return tree | {"play": Said({"run.load": "50%..1000%"}, "the sliders of dsim play", is_block=True)}
+    def _workload(self, part: Part) -> Workload | None:
+        """Return the recorded requests of a part; None if neither their latency nor their CPU time was measured."""
+        flows, self_s = self.flows, self.measured.own_s.get(part.name)
+        per_s = flows.rates[part.name] / (flows.scale if flows.has_rates else 1.0)
+        measured = measured_cpu(self.known, part, per_s)
+        if not measured and (self_s is None or part.role in ("proxy", "split")):
+            return None
+        peak = self.arrivals.peak * flows.rates[part.name] / per_s if per_s else 1.0
+        self_s = max(self_s or (measured.cpu_s if measured else 0.0), 1e-6)
+        is_store = part.role == "database"
+        return Workload(part, part.server, per_s, _count(part), self_s, is_store=is_store, peak=peak, measured=measured)
 
-    def _service(self, part: Part) -> Said:
-        steps, found = self.measured.steps[part.name], dict[str, Any]()
-        if cpu_s := self.measured.cpu_s.get(part.name):
-            found |= cores_for(
-                self.known, part, cpu_s * self.flows.rates[part.name] * self.arrivals.peak / _count(part)
-            )
-        elif part.name not in self.measured.own_s and (busy := self._assumed_busy(part)) > 0.3:
-            found |= cores_for(self.known, part, busy)
-        if "" in (routes := self.measured.endpoints[part.name]) and len(routes) == 1:
-            found["steps"] = Said(steps["main"], is_block=True)
-        else:
-            endpoints = {name: Said(steps[name], route[:60], is_block=True) for route, (name, _) in routes.items()}
-            found["endpoints"] = Said(endpoints, is_block=True)
+    def _describe(self) -> None:
+        run, sections = self.arrivals.run, self.described.sections
+        sections[("run",)] = Fact(run, "", Basis.ASSUMED)
+        sections |= {("stores", name): store for name, store in self.stores.items()}
+        sections[("play",)] = Fact({"run.load": "50%..1000%"}, "the sliders of dsim play", Basis.ASSUMED, is_block=True)
+        self.described.parts = {
+            name: self._service(part) for name, part in self.parts.items() if name not in self.stores
+        }
+        self.described.traffic = self.arrivals.sources
+
+    def _service(self, part: Part) -> Part:
+        plan, workload = self.plans.get(part.name, Plan()), self.workloads.get(part.name)
+        service = Part(part.name, "", keys=dict(plan.keys), unknowns=dict(plan.unknowns), per_s=self.rate(part.name))
+        service.calls = {link.callee: {} for link in self.graph.calls[part.name]}
+        by_route = workload.measured.by_route if workload and workload.measured else {}
+        for route, (name, load) in self.measured.endpoints[part.name].items():
+            steps = self.measured.steps(part, route, plan, by_route.get(route))
+            basis = Basis.ASSUMED if not workload else Basis.GUESSED if part.name in self.inferred else Basis.OBSERVED
+            service.handlers[name] = handler = Handler(steps, basis, route[:60], route=route)
+            if load and self.flows.rates[part.name] and not any(link.routes for link in self.flows.into[part.name]):
+                whole = sum(size_of(other) for _, other in self.measured.endpoints[part.name].values() if other)
+                handler.recorded = replace(load, per_s=self.flows.rates[part.name] * size_of(load) / whole)
+                handler.label, handler.suspicion = (
+                    f"{part.name}.{name}".removesuffix(".main"),
+                    self._suspicion(part, load),
+                )
+        if part.name in self.measured.own_s and self._may_have_pool(part):
+            latency = self.flows.served[part.name].latency
+            mean = self.flows.rates[part.name] * self.arrivals.peak * (latency.mean_s if latency else 0.0)
+            service.unknowns["concurrency"] = unseen_pool(part.name, likely_most(mean / _count(part)))
+        elif not workload and part.name not in self.measured.own_s:
+            self._assume_work(part, service)
         if broker := self.graph.consumes.get(part.name):
-            found["consume"] = Said({f"{broker}.{part.name}": {}}, "guessed: it knows the broker, and nobody calls it")
-        return Said(found, is_block=True)
+            why = "guessed: it knows the broker, and nobody calls it"
+            service.keys["consume"] = Fact({f"{broker}.{part.name}": {}}, why, Basis.GUESSED)
+        return service
+
+    def rate(self, name: str) -> float:
+        """Return a part's requests a second; nan if no rate is known."""
+        return self.flows.rates[name] if self.per_s or self.flows.has_rates else math.nan
+
+    def _may_have_pool(self, part: Part) -> bool:
+        return part.role != "proxy" and not part.server.is_event_loop and part.server.language != "go"
+
+    def _assume_work(self, part: Part, service: Part) -> None:
+        """Give the assumed CPU time its range, and enough cores for the load that the service was seen to carry."""
+        busy = self._assumed_busy(part)
+        if busy > 0.3:
+            service.keys |= cores_for(self.known, part, busy)
+        if part.role == "service":
+            cores = (
+                limit.value if (limit := configured_cores(part)) else service.keys["cores"].value if service.keys else 1
+            )
+            high = max(min(WORK_RANGE[0], 0.9 * cores / busy if busy else math.inf), 1.0)
+            about, narrow = f"how long a request takes in {part.name}", "its traces, metrics or one load test"
+            service.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(WORK_RANGE[1]), about, narrow)
+
+    def _suspicion(self, part: Part, load: Load) -> str:
+        if (plan := self.plans.get(part.name)) and plan.utilization > 0.15:
+            return f"The recorded times of {part.name} include queueing, which metrics only allow to estimate."
+        if {"cores", "concurrency"} & part.keys.keys():
+            return f"The recorded times of {part.name} include its waits, and its limits make requests wait again."
+        if self.graph.calls[part.name] and not load.own:
+            return "Metrics do not say which requests make which calls, or in which order; traces do."
+        return (
+            "Few requests were recorded; record for longer."
+            if load.count < FEW
+            else "Its times fit no simple distribution."
+        )
 
     def _assumed_busy(self, part: Part) -> float:
         """Cores of an instance. Work that is only assumed must not overload what was seen to carry its load."""
@@ -191,30 +260,14 @@ class Sketch:
                     f"io: {time_text(latency.seen_s[0] / 4, 1)}",
                     path,
                 )
-            if self.parts[name].role != "proxy":
+            if self.parts[name].role != "proxy" and not self.parts[name].server.is_event_loop:
                 question, example = (
                     f"How many requests can {name} work on at once?",
                     "concurrency: {threads: {workers: 16}}",
                 )
                 yield Assumption(0.0, question, "No limit was assumed.", example, path)
-            if self.parts[name].role != "proxy" and name not in self.measured.cpu_s:
-                assumed = "It was taken as waiting; give metrics with process_cpu_seconds_total."
-                yield Assumption(
-                    0.0, f"Is the own time of {name} work for a CPU?", assumed, "cpu instead of io, and cores: 4", path
-                )
-
-    def services(self) -> list[Service]:
-        callees = self.callees
-        return [
-            Service(
-                name,
-                _count(part),
-                self.flows.rates[name] if self.per_s or self.flows.has_rates else math.nan,
-                "",
-                tuple(callees[name]),
-            )
-            for name, part in self.parts.items()
-        ]
+            for cpu in cpu_question(name, self.plans.get(name, Plan())):
+                yield replace(cpu, from_load=0.0)
 
 
 def _work(part: Part) -> Said:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 from typing import Any
 
@@ -25,6 +26,11 @@ EVEN, BURSTY = 0.3, 1.5
 ROUND_S = np.outer(10.0 ** np.arange(-3, 2), [1, 1.5, 2, 2.5, 3, 4, 5, 6, 7, 7.5, 8, 9]).ravel()
 """Thresholds that people give a tail sampler."""
 PARTS = 10
+RUN_VISITS, RUN_REQUESTS = 400_000, 3000
+"""The most visits and the fewest requests of one run."""
+DURATIONS_S = (10, 30, 60, 120, 300, 600, 1800, 3600, 4 * 3600, 86400)
+NEIGHBOURS = 50
+"""Consecutive requests within which the rate counts as constant."""
 
 
 @dataclass(frozen=True)
@@ -37,6 +43,8 @@ class Entry:
     arrivals: Any
     """As it stands in a scenario."""
     why: str
+    counted_by: str = ""
+    """The metric or log that gave its rate, if the traces did not."""
 
 
 @dataclass(frozen=True)
@@ -89,6 +97,12 @@ def traffic_of(
     return Traffic(entries, length_s, float(weight.mean()), how, tail, _swing(start_s, weight, length_s))
 
 
+def duration_for(per_s: float, visits_per_s: float) -> float:
+    """Return the duration of a run with these rates of user requests and of visits."""
+    wanted_s = max(RUN_REQUESTS / per_s, min(RUN_VISITS / visits_per_s, 300))
+    return min(DURATIONS_S, key=lambda duration_s: abs(math.log(duration_s / wanted_s)))
+
+
 def length_text(length_s: float) -> str:
     """`40 s`, `4 min`."""
     return declared_time(60.0 * round(length_s / 60.0) if length_s > 170.0 else float(f"{length_s:.2g}"))
@@ -137,10 +151,16 @@ def _entry(endpoint: int, start_s: np.ndarray, per_s: float, length_s: float, is
     if cv < (EVEN if len(gaps_s) >= 10 else 0.02):
         per_s = 1.0 / float(gaps_s.mean()) if len(gaps_s) < 100 else per_s
         arrivals, seen = f"constant({rate_text(per_s)})", f"{seen}, at even times"
-    elif cv > BURSTY and len(gaps_s) >= 200:
+    elif cv > BURSTY and len(gaps_s) >= 200 and (cv := _local_cv(gaps_s)) > BURSTY:
         arrivals = {"renewal": {"gap": {"gamma": {"mean": time_text(1.0 / per_s), "cv": float(f"{min(cv, 5.0):.2g}")}}}}
         seen += ", in bursts"
     return Entry(endpoint, len(start_s), per_s, arrivals, seen)
+
+
+def _local_cv(gaps_s: np.ndarray) -> float:
+    """Return the gaps' coefficient of variation within short periods. A rate or mix that changes is not a burst."""
+    periods = gaps_s[: len(gaps_s) // NEIGHBOURS * NEIGHBOURS].reshape(-1, NEIGHBOURS)
+    return float(np.sqrt(np.median(periods.var(axis=1, ddof=1) / np.maximum(periods.mean(axis=1) ** 2, 1e-18))))
 
 
 def rate_text(per_s: float) -> str:

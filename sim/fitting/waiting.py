@@ -1,11 +1,11 @@
-"""Where requests waited, and for what: threads of a service, a pool of its callers, or cores.
+"""Where requests waited, and for what: threads of a service, or a pool of its callers.
 
 Waits that a limit explains are taken out of the recording, since the simulation makes them anew.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from functools import cached_property
 from typing import NamedTuple
 
@@ -16,15 +16,18 @@ from sim.fitting.capacities import OFTEN, Capacity, Waiting
 from sim.fitting.instances import count_of
 from sim.fitting.limits import Limit, Parts
 from sim.fitting.pools import find_pools, gaps_of
-from sim.fitting.recording import SHIFT, Recording, groups, parts_of
+from sim.fitting.recording import Recording, groups, parts_of
 
 BETTER = 1.15
 """Pools of callers are taken instead of the server's threads if they explain so many times as much."""
 
 
-def waiting_of(recording: Recording, length_s: float, is_sampled: bool) -> Waiting:
-    """Changes the recording. Sampled traces do not show how many were at work."""
-    return _Search(recording, length_s).waiting(is_sampled)
+def waiting_of(recording: Recording, length_s: float, is_sampled: bool, event_loops: Container[str] = ()) -> Waiting:
+    """Find limits and take their waits out of the recording. Sampled traces do not show how many were at work.
+
+    `event_loops` are services without threads: their requests wait for the loop, which looks like a single worker.
+    """
+    return _Search(recording, length_s).waiting(is_sampled, event_loops)
 
 
 def outside_s(recording: Recording) -> np.ndarray:
@@ -74,7 +77,7 @@ class _Search:
         self.slack_s = clocks.FINE_S
         """Of the service that is being searched."""
 
-    def waiting(self, is_sampled: bool) -> Waiting:
+    def waiting(self, is_sampled: bool, event_loops: Container[str]) -> Waiting:
         recording, visits = self.recording, self.recording.visits
         served = dict(groups(self.service_of[visits.endpoint], among=visits.instance >= 0))
         for (service,), rows in served.items():
@@ -85,7 +88,7 @@ class _Search:
             parts, capacity = parts_of(visits.instance[rows]), self.found.capacities[self.names[service]]
             role = recording.endpoints[visits.endpoint[rows[0]]].role
             self.slack_s = self.slacks_s[self.names[service]]
-            if not is_sampled and role != "job":
+            if not is_sampled and role != "job" and self.names[service] not in event_loops:
                 is_found = role != "untraced" and self._threads(service, rows, parts, capacity)
                 if not is_found and role != "consumes" and service not in callers:
                     self._inside(service, rows, parts, capacity)
@@ -93,7 +96,7 @@ class _Search:
             capacity.mean = float((visits.length_s[rows] + capacity.lag_s).sum()) / self.length_s / capacity.instances
         if not is_sampled:
             find_pools(recording, self.found, self.slacks_s)
-        self._cores(is_sampled)
+        self.found.slacks_s = self.slacks_s
         return self.found
 
     def _threads(self, service: int, rows: np.ndarray, parts: Parts, capacity: Capacity) -> bool:
@@ -182,43 +185,6 @@ class _Search:
     def _keep(self, service: int, pool: _Connections) -> None:
         held_s = float(self.recording.visits.length_s[self.recording.attempts.served[pool.calls]].sum())
         self.found.add_pool(self.names[pool.caller], self.names[service], pool.limit, held_s, pool.is_per_server)
-
-    def _cores(self, is_sampled: bool) -> None:
-        recording, visits = self.recording, self.recording.visits
-        names, service_of = recording.services()
-        visit, start_s, end_s, after = self._own_times()
-        self.found.speed = np.ones(len(visits))
-        for (service,), rows in groups(service_of[visits.endpoint[visit]], among=visits.instance[visit] >= 0):
-            capacity, by = self.found.capacities[names[service]], visit[rows]
-            times, parts = (start_s[rows], end_s[rows]), parts_of(visits.instance[by])
-            slack_s = self.slacks_s.get(names[service], clocks.FINE_S)
-            capacity.working = float(np.sum(times[1] - times[0])) / self.length_s / capacity.instances
-            capacity.most_working = int(np.sort(limits.at_once(*times, parts, slack_s)[0])[-OFTEN:][0])
-            kind = np.unique(visits.endpoint[by] * (len(recording.endpoints) + 1) + after[rows], return_inverse=True)[1]
-            role = recording.endpoints[visits.endpoint[by[0]]].role
-            if not is_sampled and role != "pool" and (limit := limits.shared_cores(*times, kind, parts, slack_s)):
-                capacity.cores = limit.size
-                capacity.working -= float(limit.waited_s.sum()) / self.length_s / capacity.instances
-                own_s = np.bincount(by, times[1] - times[0], len(visits))
-                self.found.speed -= np.bincount(by, limit.waited_s, len(visits)) / np.maximum(own_s, 1e-9)
-
-    def _own_times(self) -> tuple[np.ndarray, np.ndarray, np.ndarray, np.ndarray]:
-        """The times in which visits wait for no call: visit, start, end, and 1 + the endpoint called next."""
-        visits, attempts = self.recording.visits, self.recording.attempts
-        made, every = np.flatnonzero((attempts.visit >= 0) & (attempts.length_s > 0.0)), np.arange(len(visits))
-        visit = np.concatenate([attempts.visit[made], every])
-        until = visits.key(
-            visit,
-            np.minimum(np.append((attempts.start_s - attempts.waited_s)[made], visits.end_s), visits.end_s[visit]),
-        )
-        order = np.argsort(until, kind="stable")
-        ended = np.maximum.accumulate(visits.key(visit, np.append(attempts.end_s[made], visits.end_s))[order])
-        visit, until = visit[order], until[order]
-        since = np.maximum(np.append(0, ended[:-1]), visit << SHIFT)
-        start_s, end_s = (visits.start_s[visit] + (key - (visit << SHIFT)) / 1e6 for key in (since, until))
-        slacks_s = np.array([self.slacks_s.get(of.service, clocks.FINE_S) for of in self.recording.endpoints])
-        kept = end_s > start_s + 2.0 * slacks_s[visits.endpoint[visit]]
-        return visit[kept], start_s[kept], end_s[kept], np.append(attempts.callee[made] + 1, 0 * every)[order][kept]
 
 
 def _if_longer(limit: Limit | None, gap_s: np.ndarray) -> Limit | None:

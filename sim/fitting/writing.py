@@ -8,6 +8,7 @@ from itertools import islice
 from typing import Any
 
 from sim.forms.scalar import written
+from sim.known import Basis
 
 WIDTH = 100
 """Of a line without its comment."""
@@ -22,10 +23,21 @@ class Said:
     comment: str = ""
     is_block: bool = False
     """It takes several lines, however short it is."""
+    basis: Basis | None = None
+    """How the value is known, for the scenario's `origins`."""
+    source: str = ""
+    """Where it is defined, if programs need to know."""
+    is_line: bool = False
+    """It takes one line, however long it is."""
 
 
 def so_many(count: int, noun: str) -> str:
     return f"{count:,} {noun}{'' if count == 1 else 's'}"
+
+
+def inside(value: Any) -> Any:
+    """Return the value without its own comment."""
+    return value.value if isinstance(value, Said) else value
 
 
 def bare(value: Any) -> Any:
@@ -75,6 +87,7 @@ def _lines(head: str, value: Any, indent: str, path: Path) -> Iterator[tuple[Pat
     )
     if (
         is_short
+        or said.is_line
         or not isinstance(inner, dict | list)
         or not inner
         or (len(comments) <= 1 and _is_flat(plain) and not said.is_block)

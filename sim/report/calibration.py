@@ -98,8 +98,8 @@ def calibration_document(calibration: Calibration, file: str) -> dict[str, Any]:
     """Return the result of a calibration as plain data for `--json`."""
     return {
         "file": file,
-        "saturation_per_s": _range_document(calibration.saturation),
-        "saturation_before_per_s": _range_document(calibration.saturation_before),
+        "saturation_per_s": range_document(calibration.saturation),
+        "saturation_before_per_s": range_document(calibration.saturation_before),
         "near_saturation": calibration.is_near_saturation,
         "changed": [asdict(change) for change in calibration.changed],
         "undetermined": [list(group) for group in calibration.undetermined],
@@ -109,7 +109,8 @@ def calibration_document(calibration: Calibration, file: str) -> dict[str, Any]:
     }
 
 
-def _range_document(saturation: SaturationRange) -> dict[str, float | None]:
+def range_document(saturation: SaturationRange) -> dict[str, float | None]:
+    """Return the range as plain data, with None where there is no bound."""
     ends = {"value": saturation.value, "low": saturation.low, "high": saturation.high}
     return {name: rate if rate < float("inf") else None for name, rate in ends.items()}
 

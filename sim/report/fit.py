@@ -12,22 +12,35 @@ from typing import Any
 from rich.console import Console
 
 from sim.fitting.agreement import Agreement
-from sim.fitting.assumptions import Assumption
+from sim.fitting.assumptions import ASKED, Assumption
 from sim.fitting.fit import Fit
 from sim.fitting.laws import time_text
-from sim.fitting.scenario import ASKED, Service
+from sim.fitting.writer import Service
 from sim.forms.base import first_few
 from sim.grid import Grid, paragraph, to_html
 from sim.linting.rule import RULES
 from sim.linting.suspects import command, likeliest
 from sim.linting.system import System
 from sim.numbers import write
+from sim.report.calibration import (
+    calibration_document,
+    changes_grid,
+    range_document,
+    stages_grid,
+    undetermined_sentences,
+)
 from sim.report.lint import print_command, suspicion_document
 from sim.report.screen import heading, say, show
 
 ROWS_SHOWN = 20
 MOST_TOLD = 3
 SUSPECTED = "What may hurt first. These are suspicions; nothing was simulated yet:"
+
+
+def forecast(found: Fit) -> list[str]:
+    """Return the saturation range, and how well the recording's own quiet periods predicted its busiest one."""
+    sentences = [f"It {found.saturation.sentence}."]
+    return [*sentences, *([found.backtest.sentence] if found.backtest else [])]
 
 
 def verdict(found: Fit) -> list[str]:
@@ -81,7 +94,10 @@ def agreement_grid(found: Fit, most: int | None) -> Grid:
 
 
 def _grids(found: Fit, most: int | None) -> list[Grid]:
-    return [services_grid(found, most)] + ([agreement_grid(found, most)] if found.agreements else [])
+    grids = [services_grid(found, most), *([agreement_grid(found, most)] if found.agreements else [])]
+    if calibration := found.calibration:
+        grids += [stages_grid(calibration), *([changes_grid(calibration, most)] if calibration.changed else [])]
+    return grids
 
 
 def _name(of: Agreement) -> str:
@@ -130,7 +146,7 @@ def commands(found: Fit, file: str) -> list[tuple[str, str]]:
     slowest_s = max((of.recorded.p99_s for of in found.agreements if of.recorded.p99_s > 0.0), default=0.5)
     limit, file = time_text(2.0 * slowest_s, 1), shlex.quote(file)
     lint = f"dsim lint {file}", "what hurts first? Each finding with a simulated proof and a cure"
-    if not any(map(_has_limit, found.services)):
+    if math.isinf(found.saturation.low):
         return [
             lint,
             (f"dsim play {file}", "change it in the browser"),
@@ -149,11 +165,12 @@ def print_fit(found: Fit, file: str, console: Console, full: bool) -> None:
     console.print()
     for text in found.warnings:
         say(console, text, "! ", indent=2)
-    for text in verdict(found):
+    for text in (*forecast(found), *verdict(found)):
         say(console, text)
     show(console, _grids(found, most))
+    show(console, undetermined_sentences(found.calibration) if found.calibration else ())
     if found.assumptions:
-        show(console, ["Your files cannot tell the following. What the answers depend on most comes first:"])
+        show(console, ["Your files cannot tell the following. Most influential first:"])
     for number, (question, line) in enumerate(questions(found, file, None if full else ASKED), 1):
         say(console, question, f"{number}. ", indent=4)
         say(console, line, indent=4, style="dim")
@@ -174,6 +191,11 @@ def fit_document(found: Fit, file: str) -> dict[str, Any]:
         "file": file,
         "recorded": found.recorded,
         "answer": verdict(found),
+        "forecast": forecast(found),
+        "saturation_per_s": range_document(found.saturation),
+        "backtest": found.backtest and asdict(found.backtest),
+        "calibration": found.calibration and calibration_document(found.calibration, file),
+        "origins": {key: origin.basis for key, origin in found.scenario.origins.items()},
         "warnings": found.warnings,
         "notes": found.notes,
         "suspicions": suspected(found, file, len(RULES)),
@@ -187,7 +209,7 @@ def fit_html(found: Fit) -> str:
         f"<li>{escape(a)}<br><code>{escape(b)}</code></li>" for a, b in questions(found, found.scenario.name, ASKED)
     )
     grids = "".join(map(to_html, _grids(found, ROWS_SHOWN)))
-    head = f"<h4>{escape(found.recorded)}</h4>{paragraph([*found.warnings, *verdict(found)])}"
+    head = f"<h4>{escape(found.recorded)}</h4>{paragraph([*found.warnings, *forecast(found), *verdict(found)])}"
     suspicions = "".join(
         f"<li>{escape(_suspicion(of))}<br><code>{escape(of['command'])}</code></li>"
         for of in suspected(found, f"{found.scenario.name}.yaml")

@@ -89,7 +89,8 @@ def test_a_pool_for_small_queries_on_a_slow_host_counts_as_a_limit_everywhere() 
 
     found = fit(Program(handler, 200).spans)
     assert tree(found)["services"]["web"]["calls"]["db"]["limit"]["fixed"]["concurrent"] == "2"
-    assert busy(found) == pytest.approx(40.0, rel=0.08) and "cores" not in found.text
+    assert busy(found) == pytest.approx(40.0, rel=0.08) and not any("core" in of.limit for of in found.services)
+    assert not any("cores" in service for service in tree(found)["services"].values())
     assert "services.web.calls.db.limit.fixed.concurrent" in tree(found)["play"]
     assert not [of for of in found.assumptions if "can db work on" in of.question]
 

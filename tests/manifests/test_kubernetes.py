@@ -205,7 +205,9 @@ def test_lists_and_json_say_the_same(tmp_path) -> None:
     owned = deployment("cart-5f", kind="ReplicaSet")
     owned["metadata"]["ownerReferences"] = [{"kind": "Deployment"}]
     (tmp_path / "all.json").write_text(json.dumps({"items": [*pair(), owned], "kind": "List"}, indent="\t"))
-    assert yaml.safe_load(sim.fit(tmp_path / "all.json").text) == tree(tmp_path, None, *pair())
+    from_json, from_yaml = yaml.safe_load(sim.fit(tmp_path / "all.json").text), tree(tmp_path, None, *pair())
+    assert from_json.pop("origins").keys() == from_yaml.pop("origins").keys()  # they name the files
+    assert from_json == from_yaml
 
 
 @pytest.mark.parametrize(

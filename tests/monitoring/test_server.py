@@ -77,7 +77,8 @@ def prometheus(path: str, given: dict[str, str]) -> tuple[int, str]:
 def test_a_server_is_asked_for_the_time_that_it_has() -> None:
     with serving(prometheus) as (address, asked):
         found = sim.fit(f"{address}/prom/graph?g0.expr=up", since="2h")
-    assert tree(found)["services"]["api"] == {"instances": 2, "steps": [{"io": "exponential(50ms)"}]}
+    assumed = {"cores": 1, "cpu_share": "100%", "io_scale": "95%"}
+    assert tree(found)["services"]["api"] == {"instances": 2, "steps": [{"io": "exponential(50ms)"}], **assumed}
     rates = [float(of["rate"][:-2]) for of in tree(found)["traffic"]["users"]["arrivals"]["steps"]]
     assert (rates[0], rates[-1]) == pytest.approx((1, 3), rel=0.03)
     login = "Basic " + base64.b64encode(b"ann:s3/cret").decode()

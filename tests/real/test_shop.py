@@ -35,10 +35,12 @@ def shop() -> Fit:
     return sim.fit(Path(__file__).parents[2] / "scenarios" / "traces" / "shop.jsonl.zst")
 
 
-def test_the_threads_of_stock_are_the_one_limit_that_shows() -> None:
-    assert {of.name: of.limit[:9] for of in shop().services if "busy" in of.limit} == {"stock": "4 threads"}
+def test_the_threads_of_stock_are_the_limit_long_before_the_cpu_of_front() -> None:
+    limits = {of.name: of.limit.split(", ") for of in shop().services if "busy" in of.limit}
+    assert limits.keys() == {"front", "stock"} and limits["stock"] == ["4 threads", "32 % busy"]
+    assert limits["front"][0] == "1 core" and float(limits["front"][1].split()[0]) < 12
     assert shop().assumptions[0].question == "How long does front wait for stock, and does it try again?"
-    assert not shop().warnings and not shop().scenario.notes and len(shop().text.splitlines()) < 60
+    assert not shop().warnings and not shop().scenario.notes and len(shop().text.partition("\nunknowns:")[0].splitlines()) < 70
 
 
 @pytest.mark.one_in(3)

@@ -1,6 +1,8 @@
-"""Which objects a service of a fitted scenario came from. Its comment says so, and all that a patch has to name:
+"""Which objects a service of a fitted scenario came from. Its entry under `origins` has all that a patch must name:
 
-cart:  # Deployment shop/cart, app.yaml:3; with container server, port 80, selector app=cart, Service shop/cart
+services.cart: {basis: assumed, source: "Deployment shop/cart, app.yaml:3; with container server, Service shop/cart"}
+
+Scenarios that were fitted before there was such a section have the same text as the service's comment.
 """
 
 from __future__ import annotations
@@ -13,7 +15,9 @@ from typing import Any, NamedTuple
 from sim.manifests.kubernetes.objects import VERSIONS
 
 _TITLE = r"([A-Z][A-Za-z]+)(?:\.(v\w+)(?:\.([a-z0-9.-]+))?)? (?:([\w.-]+)/)?([\w.-]+)"
-_COMMENT = re.compile(rf"^ +\"?([\w-]+)\"?:[^#\n]*# {_TITLE}, [^;\n]*:[0-9]+; with ([^;\n]*)", re.MULTILINE)
+_SOURCE = rf"{_TITLE}, [^;\n]*:[0-9]+; with ([^;\n]*)"
+_ENTRY = re.compile(rf"services\.([\w-]+) {_SOURCE}")
+_COMMENT = re.compile(rf"^ +\"?([\w-]+)\"?:[^#\n]*# {_SOURCE}", re.MULTILINE)
 ROUTES = ("VirtualService", "HTTPRoute", "GRPCRoute")
 
 
@@ -59,10 +63,12 @@ class Edit:
     remarks: list[str] = field(default_factory=list)
 
 
-def origins(texts: Iterable[str]) -> dict[str, Origin]:
-    """By the name of the service."""
+def origins(texts: Iterable[str], sources: Iterable[tuple[str, str]] = ()) -> dict[str, Origin]:
+    """Return the origin of each service, from the keys and sources of `origins`, or else from the files' comments."""
     found: dict[str, Origin] = {}
-    for line in (line for text in texts for line in _COMMENT.finditer(text)):
+    declared = {line[1]: line for key, source in sources if (line := _ENTRY.match(f"{key} {source}"))}
+    commented = (line for text in texts for line in _COMMENT.finditer(text) if line[1] not in declared)
+    for line in (*declared.values(), *commented):
         origin = found.setdefault(line[1], Origin(_name(*line.groups()[1:6])))
         for item in line[7].strip().split(", "):
             word, _, rest = item.partition(" ")

@@ -28,11 +28,10 @@ BUILT_IN = ("apps", "extensions", "autoscaling", "policy", "v1")
 
 def origins_of(*sides: Side) -> dict[str, Origin]:
     """Raises: DsimError where none came from manifests."""
-    found = origins(dict.fromkeys(text for side in sides for text in side.scenario.files.values()))
+    sources = [(key, origin.source) for side in sides for key, origin in side.scenario.origins.items()]
+    found = origins(dict.fromkeys(text for side in sides for text in side.scenario.files.values()), sources)
     if not found:
-        text = (
-            "no service has the comment that names its Deployment; make the scenario with dsim fit from your manifests"
-        )
+        text = "no service has an origin that names its Deployment; make the scenario with dsim fit from your manifests"
         raise DsimError(f"{next(iter(sides[0].scenario.files))}: {text}, and keep the comments")
     return found
 
