@@ -23,6 +23,8 @@ USUAL_DURATION_S = 60.0
 CONGESTED_SLOWDOWN = 3.0
 """An open stage that is this much slower than the fastest may have a backlog that depends on its length."""
 MOST_REPLICATIONS = 4
+LEAST_PAUSE = 0.01
+"""Closed users pause for this share of their cycle at least. Otherwise one that is rejected at once would spin."""
 
 
 class Workload:
@@ -67,6 +69,8 @@ class Workload:
         if isinstance(arrivals, Closed):
             per_s = min(arrivals.users / (arrivals.think.mean() + max(latency_s, 1e-5)), capacity_per_s)
             cycle_s = arrivals.users / per_s
+            if not arrivals.think.mean():
+                arrivals = replace(arrivals, think=Constant(LEAST_PAUSE * cycle_s))
             measured_s = max(requests / per_s, 4.0 * cycle_s)
             warmup_s = max(0.1 * measured_s, 2.0 * cycle_s, min(model.run.warmup_s, 0.3 * measured_s))
         else:
@@ -113,7 +117,7 @@ def _arrivals(stage: Stage) -> Arrivals:
         think_s = 0.0 if stage.timeout_s else think_time_s(users, stage.throughput_per_s, stage.mean_s)
     if users:
         # Testers pause for a fixed or a uniform time, and their output does not say which.
-        return Closed(users, Uniform(0.5 * think_s, 1.5 * think_s) if think_s else Constant(1e-6))
+        return Closed(users, Uniform(0.5 * think_s, 1.5 * think_s) if think_s else Constant(0.0))
     assert stage.rate_per_s is not None
     return ConstantRate(stage.rate_per_s) if stage.paced else Poisson(stage.rate_per_s)
 

@@ -114,6 +114,12 @@ def test_contradicting_stages_give_a_warning() -> None:
     assert "still misses the stage at 12/s (disturbed)" in result.warnings[0]
 
 
+def test_users_who_are_rejected_at_once_do_not_spin() -> None:
+    text = (SERVER % "20ms").replace("cores: 1,", "cores: 1, concurrency: {threads: {workers: 1, queue: 8}},")
+    (stage,) = calibrate(text, "mine.yaml", [SATURATED]).stages
+    assert stage.before.error_share is not None and 0.0 < stage.before.error_share < 0.99
+
+
 def test_errors_at_every_load_are_not_taken_for_saturation() -> None:
     result = calibrate(SERVER % "5ms", "mine.yaml", read_load_tests([DATA / "locust_stats_history.csv"]))
     assert result.saturation.value == pytest.approx(49.0, rel=0.05)
