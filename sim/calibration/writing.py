@@ -90,7 +90,7 @@ def _unknowns(best: Point, ends: Ends, is_saturated: bool) -> Iterator[Edit]:
             parameter.start,
             parameter.last,
         )
-        if is_as_declared and parameter.unknown:
+        if is_as_declared and parameter.unknown and "load test" not in parameter.unknown.narrow:
             continue
         entry = {corner: _data(parameter.text(position)) for corner, position in positions.items() if position != own}
         if entry:
@@ -106,7 +106,7 @@ def _phrases(parameter: Parameter, is_saturated: bool) -> dict[str, str]:
     about = declared.about if declared else _ABOUT[path[-1]].format(path[1])
     narrow = declared.narrow if declared else ""
     if is_saturated:
-        narrow = ""
+        narrow = " or ".join(advice for advice in narrow.split(" or ") if "load test" not in advice)
     elif not narrow or "load test" in narrow:
         narrow = NARROW
     return {name: phrase for name, phrase in (("about", about), ("narrow", narrow)) if phrase}
