@@ -31,6 +31,7 @@ from sim.fitting.slowdown import (
     rivals_at_start,
     speeds,
 )
+from sim.known import Part
 
 MIN_INTERVALS, MAX_INTERVALS = 50, 30_000
 SHARED_BY_PROCESSES, SHARED_BY_SERVICES, SHARED_WITH_STORE = 0.08, 0.25, 0.6
@@ -114,7 +115,7 @@ class Analysis:
         hosts: the machine of each service, where the traces name one.
         event_loops: services whose requests queue before their spans start.
         skipped: services whose spans do not show which of them ran together.
-        limited: services to which a manifest gives cores of their own.
+        parts: what manifests say of the services' cores.
     """
 
     def __init__(
@@ -126,10 +127,12 @@ class Analysis:
         hosts: Mapping[str, str],
         event_loops: Container[str],
         skipped: Container[str],
-        limited: Container[str],
+        parts: Mapping[str, Part],
     ) -> None:
         self.recording, self.segments, self.process = recording, segments, process
-        self.slacks_s, self.hosts, self.event_loops, self.limited = slacks_s, hosts, event_loops, limited
+        self.slacks_s, self.hosts, self.event_loops = slacks_s, hosts, event_loops
+        self.pinned = {name: part.host for name, part in parts.items() if part.host and part.host.cores}
+        self.limited = {name for name, part in parts.items() if "cores" in part.keys or name in self.pinned}
         self.found: dict[str, Contention] = {}
         self.lost_s = np.zeros(len(recording.visits))
         self.roles = {endpoint.service: endpoint.role for endpoint in recording.endpoints}
@@ -159,7 +162,10 @@ class Analysis:
         names = [name for name in names if self.hosts.get(name) or not np.ptp(self.intervals[name].machine)]
         names = sorted(names, key=busy_s.__getitem__, reverse=True)[:MAX_PAIRED]
         machine: dict[str, tuple[str, ...]] = {name: (name,) for name in self.intervals}
-        for pair in combinations(names, 2):
+        for host in set(self.pinned.values()):
+            members = tuple(name for name in self.intervals if self.pinned.get(name) == host)
+            machine |= dict.fromkeys(members, members)
+        for pair in (pair for pair in combinations(names, 2) if not self.pinned.keys() >= set(pair)):
             hosts = {self.hosts.get(name, "") for name in pair} - {""}
             is_elsewhere = len(hosts) > 1 and not all(self._is_container(name) for name in pair)
             if not is_elsewhere and machine[pair[0]] != machine[pair[1]] and self._are_neighbours(*pair):

@@ -179,11 +179,10 @@ def _host(known: Known, workload: Workload) -> Host | None:
         return Host("host", f"{' and '.join(contention.machine)} slowed each other")
     if "autoscale" in part.keys or (contention and contention.is_observed and not known.machine_cores):
         return None
-    if known.machine_cores and (part.host or workload.host):
+    host = part.host or (Host("host", f"the spans name {workload.host}") if workload.host else None)
+    if host and known.machine_cores:
         return Host("host", known.machine_cores.why, known.machine_cores.value)
-    if configured_cores(part) or contention:
-        return None
-    return Host("host", "the spans name one host") if workload.host and not part.host else part.host
+    return None if configured_cores(part) or contention else host
 
 
 def _cores(known: Known, host: Host | None, group: list[tuple[Workload, Plan]]) -> Cores:

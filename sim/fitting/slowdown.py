@@ -180,7 +180,7 @@ class Evidence:
         by_level = timeline.time_by_level(intervals.take(kept), self.levels)
         self.by_level = np.add.reduceat(by_level, np.flatnonzero(is_first[kept]))
         self.kind = np.unique(firsts.kind, return_inverse=True)[1]
-        self.met = rivals_at_start(firsts, intervals)
+        self.met, self.strangers = timeline.at_start(firsts), rivals_at_start(firsts, intervals)
         self.block = np.argsort(np.argsort(firsts.start_s, kind="stable")) * BLOCKS // len(firsts)
         typical_s = self._kind_means(self.by_level.sum(axis=1))
         self.weight = typical_s / max(float(typical_s.mean()), 1e-12)
@@ -214,7 +214,16 @@ class Evidence:
         low, high = np.clip([centre - 2.0 * remaining, centre + 2.0 * remaining], falling[0], falling[-1])
         slope = float(np.ptp(np.interp([low, high], falling, squares))) / max(high - low, 1e-12)
         error = max(float(slope * remaining), 1e-4) if slope else math.inf
-        return Slowdown(cores, squared, error, self._misfit(residuals), bool(moments[0] > SIGNIFICANT * remaining))
+        return Slowdown(cores, squared, error, self._misfit(residuals), self._is_observed(cores, residuals))
+
+    def _is_observed(self, cores: int, fitted: np.ndarray) -> bool:
+        """Return whether other requests explain a significant part of the slowdown; its own parts do not count."""
+        excess = np.minimum(np.maximum(self.met + 1.0 - cores, 0.0), self.strangers)
+        instrument = (excess - self._kind_means(excess)) * self.weight
+        is_frequent = np.count_nonzero(excess) >= MIN_OVERLAPS
+        return bool(
+            is_frequent and instrument @ self._residuals(0.0, cores) > SIGNIFICANT * self._noise(instrument, fitted)
+        )
 
     def _noise(self, instrument: np.ndarray, residuals: np.ndarray) -> float:
         """Return the standard error of their product's sum: the larger of those of samples and of periods."""

@@ -194,9 +194,9 @@ class _Reader:
             part.keys["memory"] = Fact({"limit": f"{size / 2**20:.10g}MiB"}, of.where(key))
 
     def _host(self, service: Map) -> Host | None:
-        """Return the cores to which `cpuset` pins a service. Services with the same set get equal hosts."""
+        """Return the cores that a service runs on: those of its `cpuset`, or else the machine of all containers."""
         if not service.text("cpuset"):
-            return None
+            return None if self.is_swarm else Host("host", "Compose runs all containers on one machine")
         cpus = self._value(service, "cpuset", _cpu_numbers, "CPU numbers, such as 0-3 or 0,1")
         if not cpus:
             return None

@@ -40,7 +40,11 @@ def test_the_threads_of_stock_are_the_limit_long_before_the_cpu_of_front() -> No
     assert limits.keys() == {"front", "stock"} and limits["stock"] == ["4 threads", "32 % busy"]
     assert limits["front"][0] == "1 core" and float(limits["front"][1].split()[0]) < 12
     assert shop().assumptions[0].question == "How long does front wait for stock, and does it try again?"
-    assert not shop().warnings and not shop().scenario.notes and len(shop().text.partition("\nunknowns:")[0].splitlines()) < 70
+    assert (
+        not shop().warnings
+        and not shop().scenario.notes
+        and len(shop().text.partition("\nunknowns:")[0].splitlines()) < 70
+    )
 
 
 @pytest.mark.one_in(3)
