@@ -10,9 +10,9 @@ import numpy as np
 
 from sim.fitting.assumptions import Assumption
 from sim.fitting.cpu_model import percentage
-from sim.fitting.joining import CACHES
 from sim.fitting.recording import Recording
 from sim.known import Known, Part
+from sim.stores.store import is_cache
 
 READS = ("get", "mget", "hget", "hmget", "hgetall", "getex", "gets", "get_multi")
 MISS_COST = 10.0
@@ -21,7 +21,7 @@ MISS_COST = 10.0
 
 def warm_caches(recording: Recording, described: Known) -> Iterator[Assumption]:
     """Yield a question for each cache that was only read, and widen the CPU range of its callers by rare misses."""
-    for cache in (name for name, kind in recording.stores.items() if kind in CACHES and name in described.parts):
+    for cache in (name for name, kind in recording.stores.items() if is_cache(kind) and name in described.parts):
         numbers = [number for number, endpoint in enumerate(recording.endpoints) if endpoint.service == cache]
         if any(recording.endpoints[number].shown.partition(" ")[0] not in READS for number in numbers):
             continue

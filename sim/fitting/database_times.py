@@ -7,11 +7,11 @@ from dataclasses import replace
 from sim.fitting.cpu_metrics import for_part, measured_cpu
 from sim.fitting.cpu_model import configured_cores, queueing_factor
 from sim.fitting.graph import Graph
-from sim.fitting.joining import CACHES
 from sim.fitting.names import identifier
 from sim.known import Known, Latency, Link, Load, Part
 from sim.manifests.containers import OWN_STORE
 from sim.monitoring.loads import together
+from sim.stores.store import is_cache
 from sim.words import bare
 
 BUSY_CORES = 0.03
@@ -76,7 +76,7 @@ def _with_queueing(part: Part, cpu_s: float, per_s: float) -> float:
 
 
 def _is_cache(part: Part) -> bool:
-    return bool(part.store and next(iter(part.store.value)) in CACHES)
+    return bool(part.store and is_cache(next(iter(part.store.value))))
 
 
 def _unexplained_s(graph: Graph, link: Link, latency_s: float, per_s: float) -> float:

@@ -13,13 +13,13 @@ from sim.known import Fact, Keys, Known, Link, Part, Server
 from sim.manifests.containers import OWN_STORE
 from sim.monitoring.spelling import are_alike
 from sim.numbers import write
+from sim.stores.store import is_cache, store_named
 from sim.words import bare
 
 UNNAMED = "web"
 """The service of measurements that name none."""
 UPSTREAM = "upstream"
 """What the reader of access logs calls an upstream that has only an address."""
-CACHES = ("redis", "valkey", "memcached")
 
 
 def joined(
@@ -74,10 +74,14 @@ def _store_names(sources: Sequence[Known], traced: Collection[str], stores: Mapp
     kinds = {name: kind for name, kind in kinds.items() if bare(name) not in named}
     unmatched, found = {name: kind for name, kind in stores.items() if bare(name) not in known}, {}
     for name, kind in list(unmatched.items()):
-        alike = [other for other in kinds if kinds[other] and kind.startswith(kinds[other])]
+        alike = [
+            other
+            for other in kinds
+            if kinds[other] and (store_named(kind) or kind) == (store_named(kinds[other]) or kinds[other])
+        ]
         if len(alike) == 1 and list(unmatched.values()).count(kind) == 1:
             found[alike[0]] = name
-    unmatched = {name: kind for name, kind in unmatched.items() if name not in found.values() and kind not in CACHES}
+    unmatched = {name: kind for name, kind in unmatched.items() if name not in found.values() and not is_cache(kind)}
     others = [name for name in kinds if not kinds[name]]
     return found | ({others[0]: next(iter(unmatched))} if len(others) == len(unmatched) == 1 else {})
 

@@ -12,7 +12,6 @@ from sim.fitting.contention import Analysis
 from sim.fitting.cpu_metrics import measured_cpu
 from sim.fitting.cpu_model import Plan, Workload, plan_cpu, queueing_factor
 from sim.fitting.handlers import Handlers
-from sim.fitting.joining import CACHES
 from sim.fitting.own_time import Work, without_queueing
 from sim.fitting.recording import groups
 from sim.fitting.replicas import Replicas
@@ -20,8 +19,9 @@ from sim.fitting.segments import Segments
 from sim.fitting.traffic import Traffic
 from sim.known import Basis, Fact, Known, Part, Server
 from sim.monitoring.latency import SHARES
+from sim.stores.store import store_named
 
-SINGLE_THREADED = Server("redis", Fact(1, "Redis runs commands on one thread", Basis.GUESSED), is_event_loop=True)
+SINGLE_THREADED = Server("server", Fact(1, "it runs commands on one thread", Basis.GUESSED), is_event_loop=True)
 
 
 class TraceCpu:
@@ -114,7 +114,7 @@ class TraceCpu:
         counted_per_s, users = self.counted or (users_per_s, None)
         return Workload(
             part,
-            SINGLE_THREADED if kind in CACHES[:2] else replicas.server,
+            SINGLE_THREADED if (store := store_named(kind or "")) and store.is_single_threaded else replicas.server,
             per_s,
             count,
             max(float(self.work_s[rows].mean()), 1e-6),

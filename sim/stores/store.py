@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Literal, TypeVar
@@ -43,6 +44,8 @@ class Store(Registry):
     """Metrics of that exporter that add up to the CPU time of the server."""
     queue_tag: ClassVar[str] = ""
     """The tag in which Zipkin's instrumentation names the queue or topic of a message."""
+    is_single_threaded: ClassVar[bool] = False
+    """Whether one server computes on one core, however many it has."""
     usual_call: ClassVar[str] = ""
     """The endpoint that `dsim fit` lets its clients call, where it only knows that they do."""
 
@@ -128,6 +131,24 @@ class BrokerStore(Store):
 def names_of(what: Literal["tools", "workloads"]) -> str:
     """Of all kinds, as one regular expression."""
     return "|".join(filter(None, (getattr(kind, what, "") for kind in STORES.values())))
+
+
+def store_named(name: str) -> type[Store] | None:
+    """Return the store that spans, an image or a scenario call by this name."""
+    kinds = (kind for kind in STORES.values() if issubclass(kind, Store))
+    return (
+        next(
+            (kind for kind in kinds if name in (kind.kind, kind.traced_as) or re.fullmatch(kind.images or "$^", name)),
+            None,
+        )
+        if name
+        else None
+    )
+
+
+def is_cache(name: str) -> bool:
+    """Return whether this is the name of a kind of cache."""
+    return issubclass(store_named(name) or Store, CacheStore)
 
 
 def consuming_kinds() -> list[type[Consuming]]:

@@ -54,6 +54,7 @@ class RedisCache(CacheStore):
     traced_as = "redis"
     has_locks = has_leader = True
     checks = ("fencing",)
+    is_single_threaded = True
     images = r"redis(-stack(-server)?|-server|-cluster)?|valkey|keydb|dragonfly"
     exporter_port = 9121
     cpu_counters = ("redis_cpu_user_seconds_total", "redis_cpu_sys_seconds_total")
