@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
 import numpy as np
@@ -46,6 +46,11 @@ class Agreement:
     """Where they differ, and what may be the reason; empty where they agree."""
 
 
+def at_recorded_speed(system: Known) -> dict[str, str]:
+    """Return the changes that undo what the scenario assumes of the CPU time under a higher load than the recorded."""
+    return {f"services.{name}.cpu_scale": "100%" for name, part in system.parts.items() if "cpu_scale" in part.keys}
+
+
 def agreements(system: Known, scenario: Scenario) -> list[Agreement]:
     """Return a row for each endpoint that has a label."""
     handlers = {
@@ -58,7 +63,10 @@ def agreements(system: Known, scenario: Scenario) -> list[Agreement]:
         return []
     order = {name: place for place, name in enumerate(system.traffic)}
     rows.sort(key=lambda row: order.get(row[1].label, len(order)))
-    model, per_s = scenario.resolve(scenario.baseline), sum(load.per_s or 0.0 for *_, load in rows)
+    model, per_s = (
+        scenario.resolve(scenario.baseline, at_recorded_speed(system)),
+        sum(load.per_s or 0.0 for *_, load in rows),
+    )
     visits_per_s = max(float(np.nansum([part.per_s for part in system.parts.values()])), per_s)
     count = min(VISITS / (visits_per_s * model.run.duration_s), MOST_RUNS)
     if any(part.observed for part in system.parts.values()):
@@ -104,6 +112,13 @@ def visible_shares(handler: Handler) -> tuple[float, float]:
     repeated_s = np.tile(sample_s, len(handler.unseen_s) // len(sample_s) + 1)
     whole_s = repeated_s + np.resize(Draws().shuffled(handler.unseen_s), len(repeated_s))
     p50, p99 = np.quantile(sample_s, [0.5, 0.99]) / np.quantile(whole_s, [0.5, 0.99])
+    return float(p50), float(p99)
+
+
+def entry_visibility(handlers: Iterable[Handler]) -> tuple[float, float]:
+    """Return `visible_shares` for the requests of all entry points together."""
+    rows = [(*visible_shares(h), h.recorded.per_s or 0.0) for h in handlers if h.label and h.recorded]
+    p50, p99 = np.average(np.array(rows)[:, :2], axis=0, weights=[row[2] for row in rows]) if rows else (1.0, 1.0)
     return float(p50), float(p99)
 
 

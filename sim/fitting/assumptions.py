@@ -15,6 +15,8 @@ from sim.fitting.writing import Path
 from sim.known import Uncertain
 from sim.numbers import declared_time
 
+SMALLEST_STORE_POOL = 5
+"""The fewest connections that a database is assumed to have."""
 ASKED = 5
 """The number of questions that are printed, and whose keys stand ready in the file."""
 
@@ -104,10 +106,15 @@ def likely_most(mean: float) -> int:
     return math.ceil(mean + 3.0 * math.sqrt(mean))
 
 
-def unseen_pool(name: str, most: int) -> Uncertain:
+def unseen_pool(name: str, most: int, *, is_store: bool = False) -> Uncertain:
     """Return the unknown of a service that served `most` requests at once without showing a limit."""
     about = f"how many requests {name} can serve at once"
-    return Uncertain({"threads": {"workers": most + 1}}, None, about, "its manifest or one load test")
+    return Uncertain(
+        {"threads": {"workers": max(most + 1, SMALLEST_STORE_POOL if is_store else 1)}},
+        None,
+        about,
+        "its manifest or one load test",
+    )
 
 
 def cpu_question(name: str, plan: Plan) -> Iterator[Assumption]:

@@ -9,7 +9,7 @@ import numpy as np
 
 from sim.engine import simulate
 from sim.errors import DsimError
-from sim.fitting.agreement import simulated_figures, visible_shares
+from sim.fitting.agreement import entry_visibility, simulated_figures
 from sim.fitting.cpu_metrics import for_part, on_grid
 from sim.fitting.description import Options, describe_traces
 from sim.fitting.periods import Period
@@ -95,7 +95,7 @@ def backtest_traces(
     model = scenario.resolve(scenario.baseline, changes)
     runs = [simulate(model, number) for number in range(min(max(round(REQUESTS / (duration_s * busiest.per_s)), 1), 8))]
     figures = simulated_figures(runs, list(entries))
-    p50, p99 = np.average([visible_shares(handler) for handler in entries.values()], axis=0, weights=rates)
+    p50, p99 = entry_visibility(entries.values())
     recorded = np.quantile(busiest.latencies_s, [0.5, 0.99]).tolist()
     predictions = (
         Prediction("p50", "time", recorded[0], p50 * figures.p50_s),

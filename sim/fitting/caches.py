@@ -15,6 +15,8 @@ from sim.known import Known, Part
 from sim.stores.store import is_cache
 
 READS = ("get", "mget", "hget", "hmget", "hgetall", "getex", "gets", "get_multi")
+MOST_WIDENED = 0.02
+"""A short recording does not widen the range by more than this; the question names the rest."""
 MISS_COST = 10.0
 """The pessimistic CPU time of a request that misses, as a multiple of that of one that hits."""
 
@@ -43,7 +45,9 @@ def _allow_misses(part: Part, cache: str, requests: int) -> None:
     key = next((key for key in ("cpu_scale", "io_scale") if key in part.unknowns), None)
     if key and (unknown := part.unknowns[key]).pessimistic:
         scale = (
-            float(unknown.pessimistic.removesuffix("%")) / 100.0 * (1.0 + min(3.0 / requests * (MISS_COST - 1.0), 0.05))
+            float(unknown.pessimistic.removesuffix("%"))
+            / 100.0
+            * (1.0 + min(3.0 / requests * (MISS_COST - 1.0), MOST_WIDENED))
         )
         about = f"{unknown.about}, and whether {cache} keeps hitting"
         part.unknowns[key] = replace(unknown, pessimistic=percentage(scale), about=about)

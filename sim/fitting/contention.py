@@ -34,9 +34,11 @@ from sim.fitting.slowdown import (
 from sim.known import Part
 
 MIN_INTERVALS, MAX_INTERVALS = 50, 30_000
-SHARED_BY_PROCESSES, SHARED_BY_SERVICES, SHARED_WITH_STORE = 0.08, 0.25, 0.6
+SHARED_BY_PROCESSES, SHARED_BY_SERVICES, SHARED_WITH_STORE = 0.08, 0.4, 0.6
 """How much of the slowdown that a single shared core would cause must be observed for two to count as sharing cores.
 A database needs most, because its client spans also contain CPU time of the caller."""
+MISFIT = 25.0
+"""By this much chi-square, shared cores may explain two services worse than separate ones."""
 EXCLUSIVE = 0.5
 """A smaller exclusive share of self time may be the effect of a pool of workers."""
 BRIEF_S = 0.003
@@ -84,9 +86,9 @@ def cross_slowdown(one: Intervals, other: Intervals) -> tuple[float, float]:
     return float(shares[1]), float(errors[1])
 
 
-def shares_cores(one: Intervals, other: Intervals, least: float = SHARED_BY_PROCESSES, *, mutual: bool = True) -> bool:
-    """Return whether two sets of intervals slow each other. Unless it must be `mutual`, only `one` is examined."""
-    estimates = np.array([cross_slowdown(one, other), *([cross_slowdown(other, one)] if mutual else [])])
+def shares_cores(one: Intervals, other: Intervals, least: float = SHARED_BY_PROCESSES) -> bool:
+    """Return whether two sets of intervals slow each other by at least this much."""
+    estimates = np.array([cross_slowdown(one, other), cross_slowdown(other, one)])
     shares, errors = estimates.T
     if not np.isfinite(errors).any() or (shares + 2.0 * errors < least / 2.0).any():
         return False
@@ -178,11 +180,16 @@ class Analysis:
         return len(self.hosts[name]) in (12, 64) and all(letter in "0123456789abcdef" for letter in self.hosts[name])
 
     def _are_neighbours(self, *pair: str) -> bool:
-        one, other = sorted(pair, key=lambda name: self.roles[name] == "untraced")
-        if self.roles[other] != "untraced":
-            return shares_cores(self.intervals[one], self.intervals[other], SHARED_BY_SERVICES)
-        is_possible = self.roles[one] != "untraced" and not (one in self.limited and other in self.limited)
-        return is_possible and shares_cores(self.intervals[one], self.intervals[other], SHARED_WITH_STORE, mutual=False)
+        untraced = [name for name in pair if self.roles[name] == "untraced"]
+        if len(untraced) == 2 or (untraced and self.limited.issuperset(pair)):
+            return False
+        parts = [self.intervals[name].pooled() for name in pair]
+        if not shares_cores(parts[0], parts[1], SHARED_WITH_STORE if untraced else SHARED_BY_SERVICES):
+            return False
+        # Self time can also hide short waits for the other one, such as an untraced ROLLBACK. Then one queue for both
+        # explains the times much worse than two.
+        together, *apart = (Evidence(_early(part)).candidates(CORES[-1])[0] for part in (Intervals.join(parts), *parts))
+        return together.misfit <= sum(estimate.misfit for estimate in apart) + MISFIT
 
     def _placed(self, machine: tuple[str, ...]) -> tuple[Intervals, bool, bool]:
         """Return the machine's intervals, numbered by what they compete in; whether that is a process; and whether

@@ -20,10 +20,13 @@ from sim.known import Basis, Fact, Host, Keys, Known, Part, Server, Uncertain
 ONE_CORE_A_PROCESS = ("python", "ruby", "nodejs", "php")
 DRIFT = 1.10, 0.82
 """How much more, and less, CPU a request may need at saturation than it was measured to need at a low load."""
+LOADED_EVENT_LOOP = 0.9
+"""An event loop needs less CPU for a request when it is busy than at a low load (docs/accuracy.md)."""
+EVENT_LOOP_DRIFT = 1.05, 0.74
 SYSTEMATIC = 0.07
 """Relative error of a demand that is estimated from traces, beyond its statistical error."""
-OUTSIDE_SPANS = 1.3
-"""The most CPU time that is assumed of a request, as a factor on its self time."""
+OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
+"""The most CPU time that is assumed of a request, as a factor on a service's self time and on a database's call time."""
 LEAST_SHARE = 0.05
 """The optimistic CPU share of self time about which nothing is known."""
 UNDECIDED = 0.7
@@ -106,7 +109,10 @@ def plan_cpu(known: Known, workloads: Sequence[Workload], result: Known) -> dict
         for workload, plan in group:
             if host is None:
                 _add_cores(known, workload, plan)
-            _add_range(workload, plan)
+    highest = max((plan.utilization for plan in plans.values()), default=0.0)
+    for workload in workloads:
+        plan = plans[workload.part.name]
+        _add_range(workload, plan, is_bottleneck=plan.utilization > 0.7 * highest)
     return plans
 
 
@@ -318,19 +324,22 @@ def _add_cores(known: Known, workload: Workload, plan: Plan) -> None:
             plan.unknowns["cores"] = uncertain
 
 
-def _add_range(workload: Workload, plan: Plan) -> None:
+def _add_range(workload: Workload, plan: Plan, *, is_bottleneck: bool) -> None:
     """Add what stays unknown about the demand."""
     name, contention = workload.part.name, workload.contention
     is_bound, metric = f"whether {name} is CPU-bound", "its CPU metric or one load test"
-    high = 1.0
+    high, scale = 1.0, 1.0
+    if plan.is_known and workload.server.is_event_loop and not workload.is_store and plan.utilization < 0.6:
+        scale, why = LOADED_EVENT_LOOP, "assumed: a busy event loop needs less CPU for a request than the recorded one"
+        plan.keys["cpu_scale"] = Fact(percentage(scale), why, Basis.ASSUMED)
     if workload.measured:
-        high, low = DRIFT
+        high, low = DRIFT if scale == 1.0 else EVENT_LOOP_DRIFT
         about = f"how the CPU time of a request in {name} changes with the load"
         plan.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(low), about, "one load test")
     elif contention and contention.is_observed:
         error = 2.0 * math.hypot(contention.error_s / plan.cpu_s, SYSTEMATIC)
         reach = [estimate.cores / max(estimate.share, 0.05) for estimate in contention.candidates]
-        high, low = (1.0 + error) * reach[0] / min(reach), reach[0] / max(reach) / (1.0 + 1.3 * error)
+        high, low = (1.0 + error) * reach[0] / min(reach), scale * reach[0] / max(reach) / (1.0 + 1.3 * error)
         about = f"the CPU time of a request in {name}"
         plan.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(low), about, metric)
     elif plan.share:
@@ -342,11 +351,11 @@ def _add_range(workload: Workload, plan: Plan) -> None:
         if plan.self_scale < 0.97:
             why = "assumed: the rest of the recorded time was waiting for the CPU"
             plan.keys["io_scale"] = Fact(percentage(plan.self_scale), why, Basis.ASSUMED)
-        high = 1.0 / plan.share if workload.is_store else OUTSIDE_SPANS
-        if not workload.is_store:
-            high = min(high, max(0.95 / max(plan.utilization, 1e-9), 1.0))
-            about = f"how much CPU {name} uses outside of its recorded time"
+        high = min(OUTSIDE_CALLS if workload.is_store else OUTSIDE_SPANS, max(0.95 / max(plan.utilization, 1e-9), 1.0))
+        about = f"how much CPU {name} uses outside of its recorded time"
+        if is_bottleneck or not workload.is_store:
             plan.unknowns["io_scale"] = Uncertain(percentage(high * plan.self_scale), None, about, metric)
+        high /= plan.share
     elif contention and contention.evidence and not workload.is_external:
         _add_waiting_range(workload, plan, contention.evidence)
     plan.worst_utilization = max(

@@ -16,7 +16,7 @@ from sim.words import bare
 
 BUSY_CORES = 0.03
 """A database that uses less stays a ready-made store with its usual times."""
-UNEXPLAINED = 0.7
+UNEXPLAINED = 0.85
 """The share of a caller's waiting that is assumed to be for its only database, if nothing else says."""
 LEAST_S = 0.002
 

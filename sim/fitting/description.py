@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from sim.fitting import clocks
+from sim.fitting.agreement import entry_visibility
 from sim.fitting.arrivals import peak_note, swing
 from sim.fitting.assumptions import Assumption
 from sim.fitting.beside_traces import counted_requests, disagreements, is_better, with_counted_mix
@@ -83,15 +84,20 @@ class Description:
         ]
         return self.writer.write(above, file, folder)
 
-    def stages(self) -> list[Stage]:
-        """Return the periods of the traces as stages of a load test, if they can decide what is only assumed."""
+    def stages(self, load_tests: Sequence[Stage]) -> list[Stage]:
+        """Return the stages to calibrate against.
+
+        The periods of the traces count as stages beside load tests, which need a low load to be compared with. Without
+        load tests they count if they have several loads, and are a sample that leaves the CPU demand open.
+        """
+        handlers = [handler for part in self.system.parts.values() for handler in part.handlers.values()]
         rates = [period.per_s for period in self.periods]
-        parts = self.system.parts.values()
-        is_open = any("cpu_share" in part.keys for part in parts) and self.is_sampled
-        is_visible = all(handler.unseen_s is None for part in parts for handler in part.handlers.values())
-        if not rates or max(rates) < CHANGE * min(rates) or not is_open or not is_visible:
-            return []
-        return [period.as_stage() for period in self.periods if len(period.latencies_s)]
+        is_open = self.is_sampled and any("cpu_share" in part.keys for part in self.system.parts.values())
+        is_informative = is_open and max(rates) >= CHANGE * min(rates) and all(h.unseen_s is None for h in handlers)
+        if not rates or not (load_tests or is_informative):
+            return list(load_tests)
+        visible = entry_visibility(handlers)[0]
+        return [*load_tests, *(period.as_stage(visible) for period in self.periods if len(period.latencies_s))]
 
     def services(self) -> tuple[Service, ...]:
         rows = self.rows or dict.fromkeys(self.system.parts)

@@ -128,7 +128,7 @@ def fit_traces(
     folder = _beside(description.files)
     written, calibration = description.write(f"{name}.yaml", folder), None
     assumptions = list(still_open(description.assumptions, description.writer.settings, written.lines))
-    if stages := [*sources.stages, *description.stages()]:
+    if stages := description.stages(sources.stages):
         calibration = calibrate(
             written.text,
             f"{name}.yaml",

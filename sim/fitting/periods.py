@@ -33,16 +33,19 @@ class Period:
     """The latencies of its successful requests, at their entry points."""
     endpoints: tuple[str, ...]
 
-    def as_stage(self) -> Stage:
-        """Return the period as an open stage of a load test, measured at the entry points."""
-        quantiles = (0.5, 0.9, 0.99)
+    def as_stage(self, visible: float = 1.0) -> Stage:
+        """Return the period as an open stage of a load test, measured at the entry points.
+
+        `visible` is the share of the time at an entry point that its spans show.
+        """
+        quantiles, latencies_s = (0.5, 0.9, 0.99), self.latencies_s / visible
         return Stage(
             source=f"the traces at {write(self.per_s, 'rate')}",
             duration_s=self.end_s - self.start_s,
             rate_per_s=self.per_s,
             count=len(self.traces),
-            mean_s=float(self.latencies_s.mean()),
-            quantiles_s=dict(zip(quantiles, np.quantile(self.latencies_s, quantiles).tolist(), strict=True)),
+            mean_s=float(latencies_s.mean()),
+            quantiles_s=dict(zip(quantiles, np.quantile(latencies_s, quantiles).tolist(), strict=True)),
             error_share=1.0 - len(self.latencies_s) / len(self.traces),
             endpoints=self.endpoints,
         )

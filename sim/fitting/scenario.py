@@ -155,7 +155,9 @@ class Draft:
         part.handlers = {endpoints[number].name: self._handler(number) for number in self.endpoints[service]}
         part.unknowns = dict(self._plan(service).unknowns)
         if service in self.unseen_pools and "concurrency" not in part.keys and self._server(service).language != "go":
-            part.unknowns["concurrency"] = unseen_pool(service, most_at_once(capacity, self.traffic))
+            part.unknowns["concurrency"] = unseen_pool(
+                service, most_at_once(capacity, self.traffic), is_store=service in self.recording.stores
+            )
         calls = {
             callee: list(policies.values()) for (caller, callee), policies in self.calls.items() if caller == service
         }

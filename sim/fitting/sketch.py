@@ -71,6 +71,12 @@ class Sketch:
         self.plans = plan_cpu(known, list(self.workloads.values()), self.described)
         self._describe()
         self.assumptions = list(self._assumptions())
+        unrelated = [name for name in self.graph.entries if name in self.workloads and self.workloads[name].measured]
+        if len(unrelated) > 1 and not known.links:
+            known.warnings.append(
+                f"Nothing says whether {listed(first_few(unrelated, 4))} call each other or share a machine. Each got "
+                "users and cores of its own, so the capacity may be several times too high; add manifests or traces."
+            )
         if unused := [of for of in self.graph.parts if of not in self.parts]:
             known.notes.append(f"Nobody is known to call {listed(first_few(unused, 6))}; left out.")
 
@@ -152,7 +158,9 @@ class Sketch:
         if part.name in self.measured.own_s and self._may_have_pool(part):
             latency = self.flows.served[part.name].latency
             mean = self.flows.rates[part.name] * self.arrivals.peak * (latency.mean_s if latency else 0.0)
-            service.unknowns["concurrency"] = unseen_pool(part.name, likely_most(mean / _count(part)))
+            service.unknowns["concurrency"] = unseen_pool(
+                part.name, likely_most(mean / _count(part)), is_store=part.role == "database"
+            )
         elif not workload and part.name not in self.measured.own_s:
             self._assume_work(part, service)
         if broker := self.graph.consumes.get(part.name):

@@ -243,13 +243,17 @@ class Evidence:
         if not any(self.fit(cores).is_observed for cores in counts if cores in (1, 3, 8, 24)):
             return [self.fit(1)]
 
+        observed = [estimate for estimate in map(self.fit, counts) if estimate.is_observed]
+        possible = [observed[0], *(more for more in observed[1:] if more.squared - 2.0 * more.error <= 1.0)]
+        dispersion = max(min(estimate.misfit for estimate in possible) / self.levels, 1.0)
+
         def penalty(estimate: Slowdown) -> float:
             """Work that needs a core is usually all CPU time, and small machines are more common than large ones."""
-            impossible = (max(estimate.squared - 1.0, 0.0) / estimate.error) ** 2 if estimate.cores > 1 else 0.0
-            partial = min((max(1.0 - estimate.squared, 0.0) / estimate.error) ** 2, 4.0)
-            return estimate.misfit + impossible + partial + math.log2(estimate.cores)
+            distance = (estimate.squared - 1.0) / estimate.error
+            unusual = min(distance**2, 4.0) if distance < 0.0 or estimate.cores > 1 else 0.0
+            return estimate.misfit / dispersion + unusual + math.log2(estimate.cores)
 
-        found = sorted((estimate for estimate in map(self.fit, counts) if estimate.is_observed), key=penalty)
+        found = sorted(possible, key=penalty)
         return [estimate for estimate in found if penalty(estimate) <= penalty(found[0]) + REJECTED]
 
     def least_parallelism(self) -> float:
