@@ -77,6 +77,8 @@ class Scheduler(Settings):
         example="4",
         also=("gomaxprocs",),
     )
+    tick_s: float = 0.0
+    """The period of the timer ticks at which slices end; with 0 they end exactly. Only the default sets it."""
 
 
 SCHEDULERS = {
@@ -125,10 +127,21 @@ class Clock(Settings):
 
 @dataclass(frozen=True, slots=True)
 class WarmUp(Settings):
-    """For a time drawn from `for_s`, bursts run at `speed` times what they would."""
+    """CPU bursts run at `speed` times their full speed until `for_s` has passed and `requests` have been served."""
 
-    for_s: Distribution = needed("distribution", "how long it takes", above=0, example="30s")
-    speed: float = needed("number", "share of the full speed meanwhile", above=0, below=1, example="0.3")
+    for_s: Distribution | None = setting(
+        "distribution", "how long it takes, with or without requests", None, above=0, example="30s"
+    )
+    speed: float = setting("number", "share of the full speed meanwhile", 1.0, above=0, below=1, example="0.3")
+    requests: int | None = setting(
+        "integer", "how many requests it has to serve first", None, at_least=1, at_most=10**12, example="5000"
+    )
+
+    some_of = ("for", "requests")
+
+    @classmethod
+    def required(cls) -> list[str]:
+        return ["speed"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,8 +152,21 @@ class Start(Settings):
         "distribution", "from the start to the first request", None, above=0, example="5s"
     )
     warm_up: WarmUp | None = setting("settings", "how slow it is at first", None, of=WarmUp)
+    boot_cpu: Distribution | None = setting(
+        "distribution", "CPU time that the boot needs; it lasts at least `boot`", None, above=0, example="20s"
+    )
+    boot_threads: int = setting("integer", "threads that share `boot_cpu`", 1, at_least=1, at_most=100_000, example="4")
 
-    some_of = ("boot", "warm_up")
+    some_of = ("boot", "warm_up", "boot_cpu")
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if self.boot_cpu is None and "boot_threads" in given:
+            yield Mistake(("boot_threads",), "the boot uses no CPU; remove it, or add boot_cpu: 20s", is_idle=True)
+
+    def shortest_boot_s(self, cores: float) -> float:
+        """Return the mean boot time of an instance with so many cores, on a node with nothing else to do."""
+        computing_s = self.boot_cpu.mean() / min(self.boot_threads, cores) if self.boot_cpu else 0.0
+        return max(self.boot.mean() if self.boot else 0.0, computing_s)
 
 
 @dataclass(frozen=True, slots=True)

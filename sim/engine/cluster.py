@@ -278,10 +278,13 @@ class Cluster:
         self.signal_instance(name, self.hosts.find(name).daemons)
         self.stops.note(name)
 
-    def signal_instance(self, name: str, daemons: Sequence[Daemon]) -> None:
-        """SIGTERM reaches a process, and these of its daemons."""
+    def signal_instance(self, name: str, daemons: Sequence[Daemon], *, closes_consumers: bool = True) -> None:
+        """Send SIGTERM to a process and to these of its daemons.
+
+        Without `closes_consumers`, its consumers go on until it ends, and neither commit nor leave their groups.
+        """
         self.calm.disturb()
-        self.env.control(loop.SIGN_OFF, self._instance(name))
+        self.env.control(loop.SIGN_OFF, self._instance(name), pc=int(not closes_consumers))
         host = self.hosts.find(name)
         for daemon in daemons:
             host.when_running(daemon.stopping, host.incarnation)

@@ -62,6 +62,7 @@ def add_turns(S: Any, row: int, instance: Instance, node: Node, phase: float) ->
     own, turns, cgroup = S["instance"][row], S["turns"][row], instance.cgroup
     if instance.scheduler is not None:
         own["scheduled"], own["seats"], turns["slice"] = 1, instance.scheduler.at_once, instance.scheduler.slice_s
+        turns["tick"] = instance.scheduler.tick_s
     if cgroup is not None:
         own["weight"] = cgroup.requested
         width = min(1.0, node.cores) if own["model"] == EVENT_LOOP else node.cores

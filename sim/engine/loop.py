@@ -441,7 +441,8 @@ def control(address, act, row, generation, pc, operation, amount):
     elif act == CHANGE_NETWORK:
         pass  # somebody has changed its tables; those below want to know
     elif act == SIGN_OFF:
-        ask(S, S.queues, codes.SIGN_OFF, row, 0)
+        if pc == 0:  # 1: the process will exit without closing its consumers
+            ask(S, S.queues, codes.SIGN_OFF, row, 0)
         ask(S, S.wire, codes.STOPPING, row, 0)
     elif act == TELL_MEMBER:
         rules = S.group[S.replica[row].group].rules

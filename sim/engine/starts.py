@@ -3,7 +3,8 @@
 While it boots its process is dead to callers. Then its bursts run at a fraction of the speed until it is warm: one
 step, since warm-up of just-in-time compilers shows in measurements as segments of constant speed (Barrett et al.,
 Virtual Machine Warmup Blows Hot and Cold, OOPSLA 2017). It slows requests for tens of seconds after each restart (Lion
-et al., Don't Get Caught in the Cold, Warm Up Your JVM, OSDI 2016).
+et al., Don't Get Caught in the Cold, Warm Up Your JVM, OSDI 2016). HotSpot compiles a method when its invocation count
+crosses a threshold (`Tier4InvocationThreshold`), so warm-up can be given in requests, and an idle instance stays cold.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from math import inf
 from sim.compiled.draws import stream_key
 from sim.distributions import Distribution, draw_many
 from sim.engine import loop
+from sim.engine.boot_work import BootWork
 from sim.engine.clock import Environment, Process
 from sim.model import Start
 
@@ -26,6 +28,7 @@ class Starts:
         model = env.tables.model
         self._laws: dict[str, Start] = {}
         self._on_node: dict[str, list[str]] = {}
+        self._boot_work = BootWork(env)
         for service in model.services:
             for runs, instance in service.seats:
                 if runs.start is not None or runs.probes:
@@ -56,6 +59,7 @@ class Starts:
         self._current.pop(name, None)
         if name in self._booting:
             self._booting.remove(name)
+            self._boot_work.cancel(name)
             self.env.control(loop.RESTORE_INSTANCE, self._tables.instance_row[name])
 
     def restoring_node(self, name: str) -> None:
@@ -75,24 +79,38 @@ class Starts:
         number = self._begun.get(name, 0)
         self._begun[name] = number + 1
         self._current[name], self._began_s[name] = number, self.env.now
-        if self._laws[name].boot is not None:
+        if self._laws[name].boot is not None or self._laws[name].boot_cpu is not None:
             self._booting.add(name)
             self.env.control(loop.CRASH_INSTANCE, self._tables.instance_row[name])
         self.env.process(self._start(name, number))
 
     def _start(self, name: str, number: int) -> Process:
-        law, row = self._laws[name], self._tables.instance_row[name]
-        if law.boot is not None:
-            self.boot_s[name] = self._draw(law.boot, name, "boot", number)
-            yield self.env.timeout(self.boot_s[name])
-            if self._current.get(name) != number:
+        start, row = self._laws[name], self._tables.instance_row[name]
+
+        def is_current() -> bool:
+            return self._current.get(name) == number
+
+        if start.boot is not None or start.boot_cpu is not None:
+            boot_s = 0.0 if start.boot is None else self._draw(start.boot, name, "boot", number)
+            self.boot_s[name], computed_s = boot_s, 0.0
+            if start.boot_cpu is not None:
+                work_s, began_s = self._draw(start.boot_cpu, name, "boot_cpu", number), self.env.now
+                yield from self._boot_work.run(name, work_s, start.boot_threads, is_current)
+                computed_s = self.env.now - began_s
+            yield self.env.timeout(max(boot_s - computed_s, 0.0))
+            if not is_current():
                 return
+            self.boot_s[name] = max(boot_s, computed_s)
             self._booting.remove(name)
             self.env.control(loop.RESTORE_INSTANCE, row)
-        if law.warm_up is not None:
-            self.env.control(loop.SET_OWN_SPEED, row, amount=law.warm_up.speed)
-            yield self.env.timeout(self._draw(law.warm_up.for_s, name, "warm_up", number))
-            if self._current.get(name) == number:
+        if (warm_up := start.warm_up) is None:
+            return
+        instance = self._tables.state["instance"][row]
+        instance["cold_speed"], instance["cold_requests"] = warm_up.speed, warm_up.requests or 0
+        self.env.control(loop.SET_OWN_SPEED, row, amount=1.0 if warm_up.for_s is None else warm_up.speed)
+        if warm_up.for_s is not None:
+            yield self.env.timeout(self._draw(warm_up.for_s, name, "warm_up", number))
+            if is_current():
                 self.env.control(loop.SET_OWN_SPEED, row, amount=1.0)
 
     def _draw(self, law: Distribution, name: str, what: str, number: int) -> float:

@@ -90,7 +90,8 @@ class Stops:
         yield from wait(lambda: False, hook_s)
         yield from wait(lambda: rules.on_sigterm != "ignore" and not host.paused)
         if lives() and host.is_running and rules.on_sigterm != "ignore":
-            self._cluster.signal_instance(name, [daemon for daemon in host.daemons if not daemon.is_of_pod])
+            daemons = [daemon for daemon in host.daemons if not daemon.is_of_pod]
+            self._cluster.signal_instance(name, daemons, closes_consumers=rules.on_sigterm == "finish")
             yield from wait(lambda: False, self._runs[name].drain_s)
             if lives() and rules.on_sigterm == "finish":
                 row["closed"] = 1

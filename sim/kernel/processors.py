@@ -23,6 +23,7 @@ TOLERANCE = 1e-12
 """Relative slack below which a node's demand counts as within its cores (sums of fractional caps)."""
 INSTANT = 1e-9
 """s. A burst that ends so soon after its quota or its slice is not interrupted."""
+GOLDEN_STEP = 0.6180339887498949
 add_last, remove = linked("queue_head", "queue_tail", "next", "previous")
 add_to_loop, remove_from_loop = linked("loop_head", "loop_tail", "next", "previous")
 
@@ -290,7 +291,8 @@ def change_speed(S, row):
     """Let an instance go on at what its node's speed, its own and its slowdown are now."""
     settle(S, row)
     instance = S.instance[row]
-    instance.speed = S.node[instance.node].speed * instance.own_speed * instance.pace
+    own_speed = min(instance.own_speed, instance.cold_speed) if instance.cold_requests else instance.own_speed
+    instance.speed = S.node[instance.node].speed * own_speed * instance.pace
     if instance.slowest:
         instance.speed /= data_of(S)[instance.slowdown + min(instance.in_system, instance.slowest)]
     grant(S, row, instance.share)
@@ -331,6 +333,24 @@ def unqueue(S, row, task_row):
 # Bursts -------------------------------------------------------------------------------------------------------------
 
 
+@kernel(f8, STATE, i8, inline=True)
+def time_slice(S, row):
+    """Return the seconds that a burst may run from now on; 0 means that it is not preempted.
+
+    With a timer tick, the slice ends at the first tick after it has expired. The waits for that tick are spread evenly
+    (a Weyl sequence), so that bursts of exactly one tick do not resonate with it. A burst that leaves another core free
+    is then not preempted at all, which saves the events of most bursts that nobody waits for.
+    """
+    turns, instance = S.turns[row], S.instance[row]
+    if turns.tick == 0.0:
+        return turns.slice
+    if instance.running + 1 < instance.seats:
+        return 0.0
+    turns.tick_phase += GOLDEN_STEP
+    turns.tick_phase -= np.floor(turns.tick_phase)
+    return turns.slice + turns.tick_phase * turns.tick
+
+
 @kernel(void, STATE, i8, inline=True)
 def join_processor(S, row):
     """Add a burst to its instance's running set; task.finish holds its work."""
@@ -339,7 +359,7 @@ def join_processor(S, row):
     settle(S, task.instance)
     task.state = ON_CPU
     if instance.scheduled:
-        piece, S.rest[row] = S.turns[task.instance].slice * instance.speed, 0.0
+        piece, S.rest[row] = time_slice(S, task.instance) * instance.speed, 0.0
         if piece > 0.0 and task.finish > piece + INSTANT:
             task.finish, S.rest[row] = piece, task.finish - piece
     task.finish += instance.clock

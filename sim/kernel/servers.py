@@ -298,8 +298,13 @@ def deliver(S, row):
 def leave(S, row, outcome):
     """A task leaves its settled instance, and is counted."""
     task = S.task[row]
-    S.instance[task.instance].in_system -= 1
-    if S.instance[task.instance].slowest:
+    instance = S.instance[task.instance]
+    instance.in_system -= 1
+    is_warm_now = False
+    if instance.cold_requests and outcome != codes.SHED:
+        instance.cold_requests -= 1
+        is_warm_now = instance.cold_requests == 0
+    if instance.slowest or is_warm_now:
         change_speed(S, task.instance)
     move_out(S, row)
     count_outcome(S, task.stat, outcome, task.measured, S.now - task.arrived, NO_SLO, -1)

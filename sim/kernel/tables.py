@@ -152,6 +152,8 @@ INSTANCE = row(
     ("weight", "f8"),  # on a node that is full
     ("speed", "f8"),  # core-s per s of a core that it has: its node's speed times its own
     ("own_speed", "f8"),
+    ("cold_speed", "f8"),  # upper bound of its own speed while `cold_requests` is above 0
+    ("cold_requests", "i8"),  # requests that it still has to serve until it is warm
     ("pace", "f8"),  # 1; less while a fault slows the process in all that it does
     ("slowdown", "i8"),  # place in the data of how many times as long work takes with 0, 1, 2 … tasks present
     ("slowest", "i4"),  # tasks from which on that stays as it is; 0: there is no slowdown
@@ -170,6 +172,8 @@ INSTANCE = row(
 
 TURNS = row(
     ("slice", "f8"),  # s that a burst runs at one time; 0: to its end
+    ("tick", "f8"),  # s between the timer ticks at which slices end; 0: they end exactly
+    ("tick_phase", "f8"),  # share of a tick by which the last slice was longer
     ("width", "f8"),  # cores that it uses at one time while it has quota
     ("quota", "f8"),  # core-s in each period; 0: no limit
     ("period", "f8"),  # s

@@ -58,6 +58,14 @@ class Renamed(Note):
         return f"{self.what} {self.reason}; {self.advice}."
 
 
+@dataclass(frozen=True, slots=True)
+class Caveat(Note):
+    """A line that has an effect, but probably not the intended one. It is not an error with `--strict`."""
+
+    def __str__(self) -> str:
+        return f"Warning: {self.what}{self._where}. {self.advice}."
+
+
 def described(path: Path, value: object) -> str:
     """What stands at a place, in words: `start of web`, `app-2 in crash of night`."""
     if isinstance(value, str) and path and isinstance(path[-1], int):
@@ -91,5 +99,5 @@ def _together(notes: Sequence[Note]) -> list[Note]:
 
 def refuse(notes: Iterable[Note]) -> None:
     """Raises: ScenarioErrors with a sentence for each."""
-    if messages := [note.mistake for note in notes if not isinstance(note, Renamed)]:
+    if messages := [note.mistake for note in notes if not isinstance(note, Renamed | Caveat)]:
         raise ScenarioErrors(messages)

@@ -14,16 +14,23 @@ from sim.forms.parameters import read_value, value_schema
 from sim.forms.schemas import any_of, choices_schema, one_key
 from sim.forms.settings import settings_part
 from sim.forms.spellings import is_none
-from sim.machines import AWARE_OF_LIMITS, SCHEDULERS, Cgroup, EventLoop, Scheduler
+from sim.machines import AWARE_OF_LIMITS, SCHEDULERS, Cgroup, EventLoop, Scheduler, Threads
 from sim.model import Instance, Node, Service
 from sim.parameters import Parameter
 from sim.steps.behaviour import Behaviour
 from sim.steps.cpu import Cpu
 from sim.steps.step import walk
+from sim.traffic import Arrivals, Closed
 
 _CORES = Parameter("cores", above=0.0)
 _NAMES = tuple(dict.fromkeys([*(name.partition("@")[0] for name in SCHEDULERS), *SCHEDULERS]))
 USUAL = "linux@6.6"
+TICK_S = 0.004
+"""By default Linux ends slices at timer ticks (`HRTICK` in kernel/sched/features.h; `HZ_250` in kernel/Kconfig.hz)."""
+REGULAR_CV = 0.55
+"""The largest coefficient of variation of bursts that count as regular."""
+LONGEST_SLICED_S = 0.016
+"""Longer bursts share the cores ideally, which is close to time slices and takes fewer events."""
 
 
 def _read_cores(value: Any) -> Any:
@@ -63,19 +70,33 @@ class Chosen(NamedTuple):
         return replace(self.settings, at_once=self.settings.at_once or math.ceil(usual))
 
 
-def with_usual_scheduler(service: Service, nodes: Mapping[str, Node]) -> Service:
-    """A service that names no scheduler gets Linux's, if its bursts are shorter than a slice: they are not interrupted.
-    Longer ones take turns so often that sharing the cores evenly is close to it, and takes fewer events."""
-    usual, steps = Chosen(USUAL, SCHEDULERS[USUAL]), list(walk(service.steps))
+def is_lockstep(arrivals: Arrivals) -> bool:
+    """Return whether these are closed users whose think time is regular, so that they tend to send together."""
+    return isinstance(arrivals, Closed) and math.sqrt(arrivals.think.variance()) <= REGULAR_CV * arrivals.think.mean()
+
+
+def with_usual_scheduler(service: Service, nodes: Mapping[str, Node], *, has_lockstep: bool = False) -> Service:
+    """Give a service that names no scheduler Linux's time slices, where they differ much from ideal sharing.
+
+    That is so for bursts shorter than a slice, and for regular ones of a few slices. With `has_lockstep`, regular
+    bursts of any length get slices, because ideal sharing would keep users who start together in a convoy for ever.
+    """
+    linux, steps = SCHEDULERS[USUAL], list(walk(service.steps))
     works = [step.work for step in steps if isinstance(step, Cpu)]
     if not works or isinstance(service.concurrency, EventLoop) or any(isinstance(step, Behaviour) for step in steps):
         return service
-    if not all(work.mean() + 2.0 * math.sqrt(work.variance()) < SCHEDULERS[USUAL].slice_s for work in works):
+    moments = [(work.mean(), math.sqrt(work.variance())) for work in works]
+    long = [(mean_s, deviation_s) for mean_s, deviation_s in moments if not mean_s + 2.0 * deviation_s < linux.slice_s]
+    longest_s = math.inf if has_lockstep else LONGEST_SLICED_S
+    if not all(deviation_s <= REGULAR_CV * mean_s and mean_s <= longest_s for mean_s, deviation_s in long):
         return service
+    usual = Chosen(USUAL, replace(linux, tick_s=TICK_S) if long else linux)
 
     def scheduled(instance: Instance) -> Instance:
-        at_once = nodes[instance.node].cores if instance.cgroup else instance.cores
-        return replace(instance, scheduler=usual.on(at_once, None))
+        cores = nodes[instance.node].cores if instance.cgroup else instance.cores
+        if long and isinstance(service.concurrency, Threads) and service.concurrency.workers <= cores:
+            return instance  # no thread ever waits for a core
+        return replace(instance, scheduler=usual.on(cores, None))
 
     return replace(
         service, instances=tuple(map(scheduled, service.instances)), spare=tuple(map(scheduled, service.spare))

@@ -22,7 +22,7 @@ from sim.scenario.localities import weigh_localities
 from sim.scenario.network import Zones
 from sim.scenario.placement import Placement
 from sim.scenario.plan import check_steady, check_users, run_plan
-from sim.scenario.processors import requested_cores, with_usual_scheduler
+from sim.scenario.processors import is_lockstep, requested_cores, with_usual_scheduler
 from sim.scenario.queues import connect, consumptions
 from sim.scenario.registries import (
     add_kubelets,
@@ -72,7 +72,11 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
         return CallerScope(name, service, callees, policies, stores, findings)
 
     services = [_service(name, scope_of(name, service), placement, sessions) for name, service in form.services.items()]
-    services = [s if form.services[s.name].scheduler else with_usual_scheduler(s, placement.nodes) for s in services]
+    lockstep = any(is_lockstep(source.arrivals) for source in form.traffic.values())
+    services = [
+        s if form.services[s.name].scheduler else with_usual_scheduler(s, placement.nodes, has_lockstep=lockstep)
+        for s in services
+    ]
     services = versions.added(
         services, placement, lambda name, new, parts: _endpoints(name, scope_of(name, new), parts, sessions)
     )

@@ -255,7 +255,7 @@ class ServiceForm(Form):
     scheduler: SchedulerField | None = declare(
         "bursts of CPU work take turns, as in `go`, `linux` or `cpython`; `none`: they share the cores evenly",
         "go",
-        left_out="`linux` if all bursts are shorter than 3 ms, else `none`",
+        left_out="`linux` if all bursts are short or regular, else `none`",
     )
     concurrency: ConcurrencyField = declare("how an instance serves several requests", "event_loop", "goroutines")
     endpoints: dict[Identifier, EndpointField] | None = declare(

@@ -17,7 +17,7 @@ from sim.scenario.findings import Findings
 from sim.scenario.kinds import service
 from sim.scenario.patch import Problems, merge
 from sim.scenario.placement import Placement
-from sim.scenario.processors import with_usual_scheduler
+from sim.scenario.processors import is_lockstep, with_usual_scheduler
 from sim.scenario.rollouts import RolloutForm
 from sim.scenario.services import INLINE, EndpointParts, ServiceForm
 from sim.scenario.tree import Map, Seq, copy_tree, edit, existing
@@ -115,7 +115,8 @@ class Versions:
         )
         new = Service(old.name, *what, form.drain or 0.0, limits=old.limits, spare=seats, slowdown=form.slowdown)
         new = replace(new, stop=form.stop, probes=form.probes)
-        new = new if form.scheduler else with_usual_scheduler(new, placement.nodes)
+        lockstep = any(is_lockstep(source.arrivals) for source in self._form.traffic.values())
+        new = new if form.scheduler else with_usual_scheduler(new, placement.nodes, has_lockstep=lockstep)
         self._check(rollout, old, new, placement)
         all_stop = len(old.instances)
         return replace(old, spare=old.spare + new.spare, stoppable=all_stop, version=new, canaries=roles["canary"])

@@ -501,6 +501,11 @@ SERVICES = {
     "Start.warm_up": case(
         SYSTEM, "services.api.start", "{boot: 100ms}", "{boot: 100ms, warm_up: {for: 300ms, speed: 0.1}}"
     ),
+    "Start.boot_cpu": case(SYSTEM, "services.api.start.boot_cpu", "100ms", "exponential(200ms)", as_is=False),
+    "Start.boot_threads": case(
+        SYSTEM, "services.api.start.boot_threads", "1", "2", also="services.api.start={boot_cpu: 300ms}", as_is=False
+    ),
+    "WarmUp.requests": case(SYSTEM, "services.api.start.warm_up.requests", "20", "500", also=COLD),
     "WarmUp.for": case(SYSTEM, "services.api.start.warm_up.for", "100ms", "600ms", also=COLD),
     "WarmUp.speed": case(SYSTEM, "services.api.start.warm_up.speed", "0.2", "0.05", also=COLD),
     "ServiceForm.calls": case(

@@ -150,14 +150,17 @@ def test_how_many_run_at_once(written: str, expected: Scheduler) -> None:
         ("cpu: 2.74ms, cores: 2, concurrency: {threads: {workers: 8}}", Scheduler(0.003, 2)),
         ("cpu: exponential(500us), cores: 500m", Scheduler(0.003, 32)),
         ("cpu: 1ms, scheduler: none", None),
-        ("cpu: 3ms", None),
+        ("cpu: 3ms", Scheduler(0.003, 32, 0.004)),
+        ("cpu: 3ms, concurrency: {threads: {workers: 8}}", None),
+        ("cpu: 20ms", None),
         ("cpu: exponential(2ms)", None),
-        ("steps: [{cpu: 1ms}, {repeat: {times: 2, steps: [{cpu: 9ms}]}}]", None),
+        ("steps: [{cpu: 1ms}, {repeat: {times: 2, steps: [{cpu: 90ms}]}}]", None),
+        ("steps: [{cpu: 1ms}, {repeat: {times: 2, steps: [{cpu: 9ms}]}}]", Scheduler(0.003, 32, 0.004)),
         ("cpu: 1ms, concurrency: event_loop", None),
         ("io: 1ms", None),
     ],
 )
-def test_bursts_shorter_than_a_slice_take_turns_by_default(written: str, expected: Scheduler | None) -> None:
+def test_short_and_regular_bursts_take_turns_by_default(written: str, expected: Scheduler | None) -> None:
     assert scenario(written).resolve("baseline").services[0].instances[0].scheduler == expected
 
 

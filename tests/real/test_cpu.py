@@ -46,10 +46,10 @@ def test_a_core_of_half_the_speed_is_something_else() -> None:
     assert with_a_limit("0.5", "")["p50_s"] > 2 * REAL["limited"]["p50_s"]
 
 
-def eight_threads_per_s(scheduler: str) -> float:
+def eight_threads_per_s(scheduler: str, cpu: str = "2.74ms") -> float:
     text = f"""
 run: {{duration: 20s}}
-services: {{api: {{cpu: 2.74ms, {scheduler}}}}}
+services: {{api: {{cpu: {cpu}, {scheduler}}}}}
 traffic: {{users: {{to: api, arrivals: {{closed: {{users: 8, think: 20ms}}}}}}}}
 """
     return simulate(sim.load_text(text, "threads.yaml").resolve("baseline")).scope("source", "users").throughput_per_s
@@ -60,3 +60,9 @@ def test_threads_of_cpython_take_turns() -> None:
     assert eight_threads_per_s("") == pytest.approx(REAL["threads"]["per_s"], rel=0.02)
     assert eight_threads_per_s("scheduler: none") < 0.6 * REAL["threads"]["per_s"]
     assert SCHEDULERS["cpython@3.13"].slice_s == pytest.approx(REAL["threads"]["wait_for_the_lock_s"], rel=0.05)
+
+
+def test_the_default_has_no_cliff_between_the_measured_threads_and_slightly_longer_bursts() -> None:
+    """The real core is nearly saturated, so 13 % more work per request costs 13 % of the throughput at most."""
+    expected_per_s = REAL["threads"]["per_s"] * 2.74 / 3.1
+    assert expected_per_s <= eight_threads_per_s("", "3.1ms") <= 1.0 / 0.0031 + 1.0

@@ -40,7 +40,7 @@ def disruption_budget(system: System) -> Iterator[Suspicion]:
 
 
 def _boot_s(service: Service) -> float:
-    return service.start.boot.mean() if service.start and service.start.boot else 0.0
+    return service.start.shortest_boot_s(service.instances[0].cores) if service.start else 0.0
 
 
 def _upgrade(system: System, service: Service, at_once: int) -> Trial:

@@ -4,7 +4,7 @@ A consumer that does not poll within `max_poll_interval` leaves its group (`Abst
 still works through what it has polled, but cannot commit that. So the next owner of its partitions does it again.
 
 A consumer that is told to stop ends its present record, commits what it has done, and leaves its group. It does that
-even if its process ends before the record does.
+even if its process ends before the record does. With `on_sigterm: exit` it is not told, and dies as in a crash.
 
 Departures: a busy consumer has fetched its next records ahead of time. So at links with a bandwidth, a poll waits only
 for the bytes of the poll before. A consumer learns of a new leader at once.
