@@ -49,5 +49,5 @@ def _allow_misses(part: Part, cache: str, requests: int) -> None:
             / 100.0
             * (1.0 + min(3.0 / requests * (MISS_COST - 1.0), MOST_WIDENED))
         )
-        about = f"{unknown.about}, and whether {cache} keeps hitting"
+        about = f"{unknown.about} (with rare misses of {cache})"
         part.unknowns[key] = replace(unknown, pessimistic=percentage(scale), about=about)

@@ -26,7 +26,7 @@ EVENT_LOOP_DRIFT = 1.05, 0.74
 SYSTEMATIC = 0.07
 """Relative error of a demand that is estimated from traces, beyond its statistical error."""
 OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
-"""The most CPU time that is assumed of a request, as a factor on a service's self time and on a database's call time."""
+"""The most CPU time that is assumed of a request, as a factor on self time, and on a database's call time."""
 LEAST_SHARE = 0.05
 """The optimistic CPU share of self time about which nothing is known."""
 UNDECIDED = 0.7

@@ -75,7 +75,8 @@ class Draft:
         unpooled = {name for name in self.endpoints if self._server(name).is_event_loop}
         found = assumptions(self.roles, waiting, joined, traffic, unpooled)
         self.unseen_pools = {question.path[1] for question in found if len(question.path) == 2}
-        found += [question for name in self.endpoints for question in cpu_question(name, self._plan(name))]
+        undecided = [name for name in self.endpoints if self._plan(name).share or not self._capacity(name).workers]
+        found += [question for name in undecided for question in cpu_question(name, self._plan(name))]
         self.assumptions = sorted(found, key=lambda question: (question.from_load, question.path))
         self.asked = {question.path: question for question in self.assumptions[:ASKED]}
         self._describe()

@@ -55,6 +55,7 @@ def _extending(folder: Path) -> None:
     """The files that documents speak of."""
     shutil.copytree(ROOT / "docs/extending", "docs/extending")
     shutil.copytree(ROOT / "scenarios/traces", "scenarios/traces")
+    shutil.copytree(ROOT / "scenarios/django", "scenarios/django")
 
 
 @with_blocks

@@ -25,7 +25,8 @@ def time(mean_ms: float) -> str:
 
 
 def system(web: str, db: str, per_s: int = 15, more: str = "") -> str:
-    return f"{more}\nservices: {{web: {{{web}}}, db: {{{db}}}}}\ntraffic: {{users: {{to: web, arrivals: poisson({per_s}/s)}}}}"
+    traffic = f"traffic: {{users: {{to: web, arrivals: poisson({per_s}/s)}}}}"
+    return f"{more}\nservices: {{web: {{{web}}}, db: {{{db}}}}}\n{traffic}"
 
 
 def around_query(before_ms: float, after_ms: float) -> str:
@@ -49,11 +50,9 @@ SYSTEMS = {
 
 def spans_of(text: str, one_in: int = 1):
     """Return the system's spans, with a database that writes none."""
-    about = {"db.system": "postgresql"}
+    about = {"db.system": "postgresql", "peer.service": "db"}
     spans = [span for span in simulated(text, "100s", one_in) if span.service != "db"]
-    queries = {"service": "web", "kind": CLIENT}
-    is_query = lambda span: all(getattr(span, key) == value for key, value in queries.items())  # noqa: E731
-    return [replace(span, about=about | {"peer.service": "db"}) if is_query(span) else span for span in spans]
+    return [replace(span, about=about) if (span.service, span.kind) == ("web", CLIENT) else span for span in spans]
 
 
 def capacity(text: str) -> float:

@@ -36,7 +36,8 @@ def test_a_steady_load_has_no_backtest() -> None:
 
 def test_a_mix_that_changes_is_no_burst_and_real_bursts_are() -> None:
     def arrivals(first: str) -> str:
-        text = f"services: {{web: {{endpoints: {{a: [{{io: 1ms}}], b: [{{io: 2ms}}]}}}}}}\ntraffic:\n  a: {{to: web.a, arrivals: {first}}}\n"
+        text = "services: {web: {endpoints: {a: [{io: 1ms}], b: [{io: 2ms}]}}}\n"
+        text += f"traffic:\n  a: {{to: web.a, arrivals: {first}}}\n"
         return str(tree(fit(simulated(text + "  b: {to: web.b, arrivals: poisson(5/s)}")))["traffic"]["a"]["arrivals"])
 
     assert arrivals("{steps: [{at: 0s, rate: 30/s}, {at: 25s, rate: 2/s}]}").startswith("poisson")
