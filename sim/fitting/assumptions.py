@@ -98,7 +98,8 @@ def assumptions(
 
 def most_at_once(capacity: Capacity, traffic: Traffic) -> int:
     """Return the highest number of requests that one instance served at once, also if the traces are a sample."""
-    return max(capacity.most, likely_most(capacity.mean * traffic.scale)) if traffic.is_sampled else capacity.most
+    is_incomplete = traffic.is_sampled or capacity.mean > capacity.most  # as a few traces with a given rate are
+    return max(capacity.most, likely_most(capacity.mean * traffic.scale)) if is_incomplete else capacity.most
 
 
 def likely_most(mean: float) -> int:

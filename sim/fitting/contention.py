@@ -33,7 +33,7 @@ from sim.fitting.slowdown import (
 )
 from sim.known import Part
 
-MIN_INTERVALS, MAX_INTERVALS = 50, 30_000
+MIN_INTERVALS, MAX_INTERVALS, MAX_PAIRED_INTERVALS = 50, 30_000, 8000
 SHARED_BY_PROCESSES, SHARED_BY_SERVICES, SHARED_WITH_STORE = 0.08, 0.4, 0.6
 """How much of the slowdown that a single shared core would cause must be observed for two to count as sharing cores.
 A database needs most, because its client spans also contain CPU time of the caller."""
@@ -73,7 +73,7 @@ def cross_slowdown(one: Intervals, other: Intervals) -> tuple[float, float]:
 
     It is 1 if both only compute and share one core, and 0 if they share nothing.
     """
-    until_s = min(_early(part).start_s.max(initial=0.0) for part in (one, other))
+    until_s = min(_early(part, MAX_PAIRED_INTERVALS).start_s.max(initial=0.0) for part in (one, other))
     one, other = (part.take(part.start_s <= until_s).pooled() for part in (one, other))
     if min(len(one), len(other)) < MIN_INTERVALS:
         return 0.0, math.inf
@@ -102,11 +102,11 @@ def _are_brief(calls: Intervals) -> bool:
     return bool(np.average(usual_s[:, 0], weights=usual_s[:, 0] * usual_s[:, 1] + 1e-12) < BRIEF_S)
 
 
-def _early(intervals: Intervals) -> Intervals:
-    """Return at most `MAX_INTERVALS` intervals, from one period."""
-    if len(intervals) <= MAX_INTERVALS:
+def _early(intervals: Intervals, most: int = MAX_INTERVALS) -> Intervals:
+    """Return at most so many intervals, from one period."""
+    if len(intervals) <= most:
         return intervals
-    return intervals.take(intervals.start_s < np.partition(intervals.start_s, MAX_INTERVALS)[MAX_INTERVALS])
+    return intervals.take(intervals.start_s < np.partition(intervals.start_s, most)[most])
 
 
 class Analysis:

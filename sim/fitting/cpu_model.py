@@ -29,8 +29,8 @@ OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
 """The most CPU time that is assumed of a request, as a factor on self time, and on a database's call time."""
 LEAST_SHARE = 0.05
 """The optimistic CPU share of self time about which nothing is known."""
-UNDECIDED = 0.7
-"""Complete traces that allow this CPU share, or more, have not shown that self time is waiting."""
+UNDECIDED = 0.92
+"""Complete traces that allow this CPU share, or more, have not refuted that self time is all CPU time."""
 ROUND_TRIP_S = 5e-4
 """Assumed of each call to a database for the network and the client library."""
 MANY_CORES = 8
@@ -146,20 +146,25 @@ def _demand(workload: Workload) -> Plan:
     if contention and contention.is_observed:
         return Plan(contention.cpu_s, Basis.GUESSED, "how much requests slowed each other")
     share = min(max(1.0 - ROUND_TRIP_S / workload.self_s, 0.2), 0.95) if workload.is_store else 1.0
-    if workload.is_external or (contention and contention.evidence and _is_waiting(workload, contention.evidence)):
+    if contention and contention.evidence:
+        share = min(share, _unproven_share(workload, contention.evidence))
+    if workload.is_external or not share:
         return Plan()
     return Plan(share * workload.self_s, share=share)
 
 
-def _is_waiting(workload: Workload, evidence: Evidence) -> bool:
-    """Return whether requests overlapped often enough without slowing each other.
+def _unproven_share(workload: Workload, evidence: Evidence) -> float:
+    """Return the CPU share to assume where complete traces show no significant slowdown.
 
-    A CPU limit does not slow a container that runs on a large machine until it is nearly used up.
+    It is 1 unless requests overlapped often enough to refute that. A CPU limit does not slow a container on a large
+    machine until the limit is nearly used up.
     """
-    limit = configured_cores(workload.part)
+    limit, estimate = configured_cores(workload.part), evidence.fit(1)
     if limit and _process_bound(workload) != 1:
-        return bool(workload.self_s * workload.per_s / workload.replicas > 0.6 * limit.value)
-    return evidence.fit(1).bound(2.5) < UNDECIDED
+        return float(workload.self_s * workload.per_s / workload.replicas <= 0.6 * limit.value)
+    if estimate.bound(2.5) >= UNDECIDED:
+        return 1.0
+    return estimate.share if estimate.bound(-2.5) > 0.0 else 0.0
 
 
 def _machines(
@@ -346,16 +351,22 @@ def _add_range(workload: Workload, plan: Plan, *, is_bottleneck: bool) -> None:
         plan.keys["cpu_share"] = Fact(
             percentage(plan.share), "assumed: nothing shows how much of it is CPU", Basis.ASSUMED
         )
-        worst = "100%" if plan.share < 1.0 else None
+        worst_share = 1.0
+        if contention and contention.evidence and not workload.is_store and plan.share < 1.0:
+            worst_share = contention.evidence.fit(1).bound(2.5)
+        worst = percentage(worst_share) if plan.share < worst_share else None
         plan.unknowns["cpu_share"] = Uncertain(worst, percentage(LEAST_SHARE), is_bound, metric)
         if plan.self_scale < 0.97:
             why = "assumed: the rest of the recorded time was waiting for the CPU"
             plan.keys["io_scale"] = Fact(percentage(plan.self_scale), why, Basis.ASSUMED)
-        high = min(OUTSIDE_CALLS if workload.is_store else OUTSIDE_SPANS, max(0.95 / max(plan.utilization, 1e-9), 1.0))
+        headroom = max(
+            0.95 * plan.share / worst_share * _least(plan.cores) / max(plan.utilization * plan.cores.count, 1e-9), 1.0
+        )
+        high = min(OUTSIDE_CALLS if workload.is_store else OUTSIDE_SPANS, headroom)
         about = f"how much CPU {name} uses outside of its recorded time"
         if is_bottleneck or not workload.is_store:
             plan.unknowns["io_scale"] = Uncertain(percentage(high * plan.self_scale), None, about, metric)
-        high /= plan.share
+        high *= worst_share / plan.share
     elif contention and contention.evidence and not workload.is_external:
         _add_waiting_range(workload, plan, contention.evidence)
     plan.worst_utilization = max(

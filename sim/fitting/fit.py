@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 
 from sim.analysis.ranges import SaturationRange, saturation_range
 from sim.calibration.calibrate import calibrate
+from sim.calibration.files import calibrate_alone
 from sim.calibration.result import Calibration
 from sim.errors import DsimError
 from sim.experiment.folder import write_whole
@@ -122,6 +123,10 @@ def fit_traces(
         raise DsimError("--sampled and --rate: both say how many requests there were; give one of them")
     places = [place for of in traces for place in ([of] if isinstance(of, str | os.PathLike) else of)]
     sources = read_sources(places, _since_s(since, places), same)
+    if not sources.traces and not sources.known:
+        alone = calibrate_alone(identifier(name), sources.stages, progress)
+        notes = (*alone.notes, *sources.notes)
+        return Fit(alone.text, alone.scenario, "a load test", (), (), (), alone.warnings, notes, calibration=alone)
     options = Options(identifier(name), share, per_s, same or {})
     description, backtest = _describe(sources, options, progress)
     progress("writing the scenario", 0.8)

@@ -112,9 +112,11 @@ class Recording:
 
 
 def groups(*keys: np.ndarray, among: np.ndarray | None = None) -> Iterator[tuple[tuple[int, ...], np.ndarray]]:
-    """Rows with equal keys, ascending; `among` is a mask."""
+    """Rows with equal keys, ascending; `among` is a mask. NumPy sorts keys of 16 bits in linear time."""
     rows = np.arange(len(keys[0])) if among is None else np.flatnonzero(among)
-    rows = rows[np.lexsort([key[rows] for key in reversed(keys)])]
+    columns = [key[rows] for key in reversed(keys)]
+    is_small = [len(rows) > 500 and c.dtype.kind == "i" and -(2**15) <= c.min() <= c.max() < 2**15 for c in columns]
+    rows = rows[np.lexsort([c.astype(np.int16) if small else c for c, small in zip(columns, is_small, strict=True)])]
     changes = np.flatnonzero(np.any([np.diff(key[rows]) != 0 for key in keys], axis=0)) + 1
     for part in np.split(rows, changes) if len(rows) else ():
         yield tuple(int(key[part[0]]) for key in keys), part

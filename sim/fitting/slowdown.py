@@ -250,7 +250,7 @@ class Evidence:
         def penalty(estimate: Slowdown) -> float:
             """Work that needs a core is usually all CPU time, and small machines are more common than large ones."""
             distance = (estimate.squared - 1.0) / estimate.error
-            unusual = min(distance**2, 4.0) if distance < 0.0 or estimate.cores > 1 else 0.0
+            unusual = min(distance**2, 8.0) if distance < 0.0 or estimate.cores > 1 else 0.0
             return estimate.misfit / dispersion + unusual + math.log2(estimate.cores)
 
         found = sorted(possible, key=penalty)

@@ -11,7 +11,7 @@ from typing import Any
 
 from sim.analysis.explain import loads_of
 from sim.analysis.explanation import StationLoad
-from sim.analysis.outlook import outlook
+from sim.analysis.outlook import Outlook, outlook
 from sim.model import CallPolicy, Service
 from sim.names import Endpoint
 from sim.scenario import Scenario
@@ -53,7 +53,6 @@ class System:
         self.model = scenario.resolve(variant)
         self.form = scenario.forms[variant]
         self.loads = loads_of(self.model)
-        self.outlook = outlook(scenario, variant) if scenario.unknowns_in(variant) or scenario.recorded else None
         self.services = {service.name: service for service in self.model.services}
         self.endpoints = {endpoint.name: endpoint for endpoint in self.loads.endpoints}
         self.edges = [
@@ -66,6 +65,12 @@ class System:
             self.calls_to[edge.callee].append(edge)
             if not edge.is_source:
                 self.calls_from[edge.caller].append(edge)
+
+    @cached_property
+    def outlook(self) -> Outlook | None:
+        """The saturation range, if the scenario has unknowns or a recorded load."""
+        is_fitted = self.scenario.unknowns_in(self.variant) or self.scenario.recorded
+        return outlook(self.scenario, self.variant) if is_fitted else None
 
     @cached_property
     def rate_per_s(self) -> float:

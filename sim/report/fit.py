@@ -49,6 +49,8 @@ def verdict(found: Fit) -> list[str]:
     if differing:
         more = [f"{len(differing) - MOST_TOLD} more classes of traffic differ: --full"] * (len(differing) > MOST_TOLD)
         return [f"Simulated {of.source} differs: {of.difference}" for of in differing[:MOST_TOLD]] + more
+    if not found.agreements and found.calibration:
+        return []
     if not found.agreements:
         return ["It runs, but no request of yours was recorded: its figures rest on the assumptions below."]
     if not (known := [of for of in found.agreements if of.recorded.count >= 200]):

@@ -6,7 +6,11 @@ Only what is declared here is decoded, which is five times as fast as making obj
 from __future__ import annotations
 
 import re
+import sys
+from array import array
 from base64 import b64decode
+from itertools import compress
+from operator import not_
 from typing import Any
 
 import msgspec
@@ -16,6 +20,7 @@ from sim.telemetry.processes import ASYNC_SCOPES, process_of
 from sim.telemetry.spans import Collector
 
 KEYS = ("resourceSpans", "batches", "resource_spans")
+NO_ID = "0" * 16
 ERROR = (2, "2", "STATUS_CODE_ERROR")
 
 
@@ -164,23 +169,44 @@ def _arrays(resource: Resource | None) -> dict[str, list[str]]:
     }
 
 
+def _ids(spans: list[Span]) -> array[int]:
+    """Return the trace id, span id and parent id of each span. Ids in plain hex are converted all at once."""
+    texts = [span.trace_id[-16:] + span.span_id + (span.parent_span_id or NO_ID) for span in spans]
+    if set(map(len, texts)) == {48} and (text := "".join(texts)).isalnum():
+        ids = array("Q", bytes.fromhex(text))
+        if sys.byteorder == "little":
+            ids.byteswap()
+        return ids
+    return array(
+        "Q", [number_of(text) for span in spans for text in (span.trace_id, span.span_id, span.parent_span_id)]
+    )
+
+
 def _read_spans(spans: list[Span], where: tuple[str, str], to: Collector) -> None:
-    trace_text, trace_id = "", 0
+    ids, numbers, known, (service, instance) = _ids(spans), list[int](), to.known, where
     for span in spans:
-        if span.trace_id != trace_text:
-            trace_id = number_of(trace_text := span.trace_id)
         kind = KINDS.get(span.kind, INTERNAL)
-        about: list[Any] = [*where, span.name or "", kind, span.status is not None and span.status.code in ERROR]
+        about: tuple[Any, ...] = (
+            service,
+            instance,
+            span.name or "",
+            kind,
+            span.status is not None and span.status.code in ERROR,
+        )
         wanted = WANTED if kind in SENDERS else OF_SERVERS
         for item in span.attributes or ():
-            if item.key in wanted and (of := item.value) is not None:
-                about.append((item.key, of.string_value or of.int_value or of.double_value or of.bool_value))
+            if item.key in wanted and (value := item.value) is not None:
+                about += ((item.key, value.string_value or value.int_value or value.double_value or value.bool_value),)
         if span.trace_state:
-            about.append(("w3c.tracestate", span.trace_state))
-        start_ns, end_ns = int(span.start_time_unix_nano or 0), int(span.end_time_unix_nano or 0)
-        ids = trace_id, number_of(span.span_id), number_of(span.parent_span_id)
-        to.add(ids, start_ns // 1000, (end_ns - start_ns) // 1000, tuple(about))
-        if not ids[2]:
-            to.root_ids.extend((ids[0], upper_bits(span.trace_id)))
+            about += (("w3c.tracestate", span.trace_state),)
+        if (label := known.get(about)) is None:
+            label = to.label_number(about)
         if kind == CONSUMER and span.links:
-            to.link(number_of(span.links[0].trace_id), number_of(span.links[0].span_id))
+            sender = number_of(span.links[0].trace_id), number_of(span.links[0].span_id)
+            to.links.extend((len(to) + len(numbers) // 3, *sender))
+        start_ns = int(span.start_time_unix_nano or 0)
+        numbers += start_ns // 1000, (int(span.end_time_unix_nano or 0) - start_ns) // 1000, label
+    for span, trace_id in compress(zip(spans, ids[::3], strict=True), map(not_, ids[2::3])):
+        to.root_ids.extend((trace_id, upper_bits(span.trace_id)))
+    to.numbers.fromlist(numbers)
+    to.ids.extend(ids)

@@ -77,14 +77,19 @@ class Collector:
         """`ids`: of its trace, itself and its parent. `about`: service, instance, name, kind, whether it failed,
         and then its attributes as pairs."""
         if (label := self.known.get(about)) is None:
-            about = *about[:5], *without_values(about[5:])
-            if (label := self.known.get(about)) is None:
-                if len(self.known) >= REMEMBERED:
-                    self.known.clear()
-                found = label_of(str(about[0]), str(about[1]), str(about[2]), about[3], about[4], dict(about[5:]))
-                label = self.known[about] = self.labels.setdefault(found, len(self.labels))
+            label = self.label_number(about)
         self.numbers.extend((start_us, length_us, label))
         self.ids.extend(ids)
+
+    def label_number(self, about: tuple[Any, ...]) -> int:
+        """Return the number of the label for a description that is not in `known` as it stands."""
+        about = *about[:5], *without_values(about[5:])
+        if (label := self.known.get(about)) is None:
+            if len(self.known) >= REMEMBERED:
+                self.known.clear()
+            found = label_of(str(about[0]), str(about[1]), str(about[2]), about[3], about[4], dict(about[5:]))
+            label = self.known[about] = self.labels.setdefault(found, len(self.labels))
+        return label
 
     def link(self, trace: int, span: int) -> None:
         """The last span handles a message that this one sent."""
@@ -102,9 +107,11 @@ class Collector:
         linked = np.zeros_like(own)
         linked[links[:, 0].astype(np.int64)] = _key(links[:, 1], links[:, 2])
         timed = np.flatnonzero((start_us > 0) & (length_us >= 0))
-        rows = timed[np.lexsort((-length_us[timed], kind[timed], own[timed]))]
+        rows = timed[np.argsort(own[timed])]
+        if (own[rows][1:] == own[rows][:-1]).any():  # Sorting by one key is several times as fast.
+            rows = timed[np.lexsort((-length_us[timed], kind[timed], own[timed]))]
         rows = rows[np.append(True, (own[rows][1:] != own[rows][:-1]) | (np.diff(kind[rows]) != 0))[: len(rows)]]
-        rows = rows[np.lexsort((own[rows], -length_us[rows], start_us[rows]))]
+        rows = rows[np.lexsort((-length_us[rows], start_us[rows]))]  # Ties stay in the order of their ids.
         counts = {"have no start or no length": len(own) - len(timed), "came twice": len(timed) - len(rows)}
         notes = notes + [f"{count:,} spans {what}, and were left out." for what, count in counts.items() if count]
         start_s = (start_us[rows] - (start_us[rows[0]] if len(rows) else 0)) / 1e6

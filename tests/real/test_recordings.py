@@ -139,3 +139,8 @@ def test_the_range_contains_the_capacity_whatever_the_input(name: str) -> None:
         if (name, inputs) != ("shared-host", "metrics")
     }
     assert not [inputs for inputs, found in ranges.items() if not found.low < system.capacity_per_s < found.high]
+
+
+def test_a_load_test_alone_gives_a_scenario_in_python_too() -> None:
+    found = sim.fit(DATA.parents[1] / "loadtests" / "data" / "django-wrk.txt")
+    assert found.saturation.low < 40 and found.calibration.stages and "measured → simulated" in found._repr_html_()
