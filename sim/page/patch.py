@@ -19,7 +19,7 @@ from sim.scenario import Scenario, kinds, load_text
 from sim.scenario.document import FILE_ONLY
 from sim.scenario.files import decode
 from sim.scenario.layout import STEP, indent_step, lines_of, top, with_entries
-from sim.scenario.patch import read_variants
+from sim.scenario.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants, usual_keys
 from sim.scenario.resolved import plain
 from sim.scenario.tree import Map, copy_tree, without
 
@@ -122,12 +122,19 @@ def _useful(scenario: Scenario, state: State) -> dict[str, str]:
 
 
 def _patch(scenario: Scenario, variant: str, changes: Mapping[str, str]) -> dict[str, Any]:
-    """What a variant with these changes has that the rest of the file has not."""
+    """Return the merge patch that turns the rest of the file into the variant with these changes.
+
+    Both sides are taken as written. Validating a scenario renames aliases such as `max.poll.records`, and a comparison
+    with the validated keys would report each alias as a change.
+    """
     assert scenario.file is not None
     document = scenario.file.document.tree
-    target = scenario.changed(changes, [variant]).forms[variant].given
-    assert isinstance(target, Map)
-    replaced = read_variants(document)[0][variant].get("replace", [])
+    own = read_variants(document)[0][variant]
+    target, _ = apply_variant(without(document, *FILE_ONLY), own)
+    for key, value, mark in read_overrides([*scenario.overrides, *override_texts(changes)]):
+        if key.partition(".")[0] not in FILE_ONLY:
+            apply_override(target, key, value, mark)
+    replaced = own.get("replace", [])
     sections = [name for name in ([replaced] if isinstance(replaced, str) else replaced) if name in target]
     base = copy_tree(without(document, *FILE_ONLY, *sections))
     whole = {"replace": sections, **{name: target[name] for name in sections}} if sections else {}
@@ -136,6 +143,8 @@ def _patch(scenario: Scenario, variant: str, changes: Mapping[str, str]) -> dict
 
 def _difference(base: Map, target: Map, place: kinds.Place) -> dict[str, Any]:
     """The merge patch that turns one into the other. What its keys push out needs no null."""
+    usual_keys(base, place)
+    usual_keys(target, place)
     patch: dict[str, Any] = {}
     for key, value in target.items():
         if isinstance(value, Map) and isinstance(base.get(key), Map) and base[key] != value:

@@ -12,6 +12,7 @@ from sim.errors import DsimError
 from sim.page.acts import changed
 from sim.page.patch import patch_text, save
 from sim.scenario import Scenario, load, load_text
+from sim.scenario.reader import read_tree
 
 SYSTEM = """\
 # My shop.
@@ -122,3 +123,35 @@ def test_what_cannot_be_saved_is_a_sentence(name: str, text: str, sentence: str,
         save(scenario, state(scenario, **changes), name)
     assert path.read_text() == before
     assert [entry.name for entry in tmp_path.iterdir()] == ["s.yaml"]
+
+
+ALIASES = """\
+scenario: phantom
+run: {duration: 20s, replications: 2}
+stores: {log: {kafka@4.0: {topics: {orders: {}}}}}
+services:
+  mailer: {io: 5ms, consume: {log.orders: {max.poll.records: 100}}}
+traffic: {orders: {to: log.orders, arrivals: poisson(20/s)}}
+"""
+
+
+@pytest.mark.parametrize(
+    "key, value, patch",
+    [
+        ("run.load", "110%", {"run": {"load": "110%"}}),
+        ("services.mailer.io", "6ms", {"services": {"mailer": {"io": "6ms"}}}),
+        (
+            "services.mailer.consume.log.orders.max_poll_records",
+            "50",
+            {"services": {"mailer": {"consume": {"log.orders": {"max_poll_records": 50}}}}},
+        ),
+    ],
+)
+def test_another_spelling_of_a_key_is_no_change(key: str, value: str, patch: dict[str, Any], tmp_path: Path) -> None:
+    path = tmp_path / "s.yaml"
+    path.write_text(ALIASES)
+    scenario = load(path)
+    moved = state(scenario, **{key: value})
+    assert read_tree(patch_text(scenario, moved), "patch")[0]["variants"]["baseline_changed"] == patch
+    save(scenario, moved, "mine")
+    assert read_tree(path.read_text(), "saved")[0]["variants"]["mine"] == patch
