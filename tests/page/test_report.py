@@ -155,3 +155,16 @@ def test_a_range_that_makes_no_slider_is_refused(over: str, told: str) -> None:
     scenario = load_text(TEXT, "tiny.yaml")
     with pytest.raises(DsimError, match=re.escape(told)):
         Baked(scenario, scenario.variants, read_ranges([over]))
+
+
+def test_names_prose_and_keys_of_other_features_list_no_simplification() -> None:
+    document = {
+        "title": "crash test",
+        "registry": {"kubernetes": {"nodes": "etcd"}},
+        "stores": {"redis": {"postgres@17": {"replicas": 1}}},
+        "services": {"consul": {"calls": {"kafka": {"hedge": "none"}}, "steps": [{"call": "memcached"}]}},
+    }
+    features = " / ".join(entry.feature for entry in simplified([document]))
+    assert "Kubernetes 1.31" in features and "PostgreSQL" in features
+    for unused in ("Crash", "Redis", "Consul", "Kafka", "memcached", "Hedged", "Autoscaler", "Rolling", "Raft"):
+        assert unused not in features
