@@ -1,18 +1,20 @@
-"""Names, and the numbers of a scenario, as sentences give them. `sim.numbers` writes what was measured."""
+"""Names and schedules as sentences give them. Numbers are formatted by `sim.numbers`, and re-exported here."""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from itertools import groupby
 
 from sim.model import Renewal, When
 from sim.names import Backlog, Numbered
+from sim.numbers import factor as factor
+from sim.numbers import number as number
+from sim.numbers import percentage as percentage
+from sim.numbers import rate as rate
 from sim.units import format_duration
 from sim.words import listed
 
 MOST_NAMES, MOST_PARTS = 3, 4
-LEAST_SHARE = 1e-6
 CAPACITIES = {
     "node": "cores",
     "instance": "share of cores",
@@ -29,32 +31,6 @@ CAPACITIES = {
 def capacity(kind: str, name: str) -> str:
     """What a station has only so much of."""
     return "consumers" if kind == "queue" and Backlog.read(name).group else CAPACITIES[kind]
-
-
-def rate(per_second: float) -> str:
-    """`2,667/s`, `12.5/s`."""
-    return f"{number(per_second)}/s"
-
-
-def number(value: float, significant: int = 3) -> str:
-    """Thousands with commas, small ones with so many digits."""
-    if not math.isfinite(value):
-        return "∞" if value > 0.0 else "–"
-    if abs(value) >= 10 ** (significant - 1):
-        return f"{value:,.0f}"
-    return f"{float(f'{value:.{significant}g}'):.{significant}g}"
-
-
-def percentage(share: float) -> str:
-    """`15 %`, `0.42 %`."""
-    if 0.0 < share < LEAST_SHARE:
-        return f"< {100.0 * LEAST_SHARE:g} %"
-    return f"{number(100.0 * share, 2 if share < 0.0995 else 3)} %"
-
-
-def factor(value: float) -> str:
-    """`6.67 times`."""
-    return f"{number(value)} times"
 
 
 def first_few(parts: Sequence[str]) -> str:

@@ -183,7 +183,7 @@ def _account(
     over_s = burn_window_s(runs[0].measured_s)
     worst = withheld(NO_OBJECTIVE)
     if objective is not None:
-        worst = mean_estimate([_largest(burn_rates(of.windows, objective, over_s)[1]) for of in seen])
+        worst = mean_estimate([_largest(burn_rates(of.windows, objective, over_s)[1]) for of in seen]).clipped()
     episodes = [episode for of in seen for episode in of.episodes]
     up, all_ = [of.up for of in seen], [of.up + of.down for of in seen]
     causes = Counter(cause for episode in episodes for cause in episode.causes)

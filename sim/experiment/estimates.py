@@ -38,7 +38,7 @@ class Estimates(dict[str, Estimate]):
         found = self.samples(name).estimate(confidence)
         if MEASURES[name].is_rest:
             return Estimate(1.0 - found.value, 1.0 - found.high, 1.0 - found.low, found.reason)
-        return found
+        return found.clipped(-1.0, 1.0) if MEASURES[name].unit == "share" and found.value <= 1.0 else found
 
     def of(self, *tables: Table) -> dict[str, Estimate]:
         """Of all measures of these tables."""
@@ -64,12 +64,14 @@ def gauge_estimates(runs: Sequence[Run], kind: str, *, caveat: str = "") -> dict
         gauges.setdefault(gauge.name, []).append(gauge)
     stopped = stop_caveat(runs)
     return {
-        name: {
-            metric: with_caveats(mean_estimate([float(getattr(gauge, metric)) for gauge in of]), caveat, stopped)
-            for metric in GAUGES
-        }
-        for name, of in gauges.items()
+        name: {metric: with_caveats(_gauge_mean(samples, metric), caveat, stopped) for metric in GAUGES}
+        for name, samples in gauges.items()
     }
+
+
+def _gauge_mean(gauges: Sequence[Gauge], metric: str) -> Estimate:
+    mean = mean_estimate([float(getattr(gauge, metric)) for gauge in gauges])
+    return mean.clipped(0.0, 1.0 if metric == "utilization" else math.inf)
 
 
 def with_caveats(estimate: Estimate, caveat: str, stopped: str) -> Estimate:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 NAN = float("nan")
 
@@ -26,6 +26,13 @@ class Estimate:
     def half_width(self) -> float:
         """Distance from the value to the farther end; nan without an interval."""
         return max(self.high - self.value, self.value - self.low) if self.has_interval else NAN
+
+    def clipped(self, lowest: float = 0.0, highest: float = math.inf) -> Estimate:
+        """Return the estimate with its interval cut to the possible range. The value always stays inside it."""
+        if not self.has_interval:
+            return self
+        low, high = max(self.low, min(lowest, self.value)), min(self.high, max(highest, self.value))
+        return replace(self, low=low, high=high)
 
 
 def withheld(reason: str) -> Estimate:

@@ -35,7 +35,8 @@ class Averages:
     values: Sequence[float]
 
     def estimate(self, confidence: float = CONFIDENCE) -> Estimate:
-        return mean_estimate(self.values, confidence)
+        mean = mean_estimate(self.values, confidence)
+        return mean if any(value < 0.0 for value in self.values) else mean.clipped()
 
     def minus(self, base: Averages, factor: float = 1.0) -> Contrast:
         return mean_contrast([factor * value for value in base.values], self.values)
