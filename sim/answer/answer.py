@@ -16,19 +16,21 @@ from sim.answer.effects import Effect, effects
 from sim.answer.failures import Failures, failures_of
 from sim.answer.fates import fates_sentence
 from sim.answer.idle_faults import idle_faults
+from sim.answer.minorities import WORST_HIT, minorities_sentence
 from sim.answer.queues import Queue, queues
 from sim.answer.releases import Release, releases
 from sim.answer.saturation import bottleneck_sentence
+from sim.answer.simplifications import simplifications
 from sim.answer.stations import Station, cores_busy, mean_use, stations, workers_busy
-from sim.answer.traffic import Traffic, classes, complete, in_order, total
+from sim.answer.traffic import PERCENTILES, Traffic, all_work_sentence, classes, complete, in_order, total
 from sim.experiment import Results
-from sim.experiment.estimates import scope_estimates
+from sim.experiment.estimates import Estimates, scope_estimates
 from sim.experiment.fates import Fates
+from sim.experiment.groups import Minority, minorities
 from sim.measures import MEASURES
 from sim.measures.instance_hours import mean_instances, running_instances
 from sim.measures.nodes import blocked_drain
 from sim.names import Stop
-from sim.numbers import measured
 from sim.observed.outline import ServiceOutline
 from sim.observed.run import Run
 from sim.statistics import Estimate
@@ -112,6 +114,10 @@ class Answer:
     """The value of what the scenario's question is about, if it says so: `time of a job 7.3 s`."""
     outlook: Outlook | None = None
     """None where it changes no line, and for results from a folder of an older version."""
+    minorities: tuple[Minority, ...] = ()
+    """Traffic classes and endpoints that fare much worse than the total, the worst first."""
+    simplifications: tuple[str, ...] = ()
+    """At most two sentences about simplifications of the model that matter in these runs."""
 
     @property
     def first_lines(self) -> dict[str, str]:
@@ -141,6 +147,7 @@ class Answer:
         found = {
             **self.first_lines,
             "Answer": self.judged,
+            WORST_HIT: minorities_sentence(self.minorities),
             "Why": self.why,
             "Effects": ". ".join(effect.sentence for effect in self.effects),
             "Released": ". ".join(release.sentence for release in self.releases),
@@ -150,9 +157,7 @@ class Answer:
             "Availability": of.availability,
         }
         if self.done:
-            share, p50, p99 = (self.done[metric] for metric in ("done_share", "done_p50_s", "done_p99_s"))
-            times = f"p50 {measured(p50, 'time')}, p99 {measured(p99, 'time')} after their arrival"
-            found["All work done"] = f"{measured(share, 'share')} of the requests, {times}"
+            found["All work done"] = all_work_sentence(self.done)
         found["Queues"] = "; ".join(queue.sentence for queue in self.queues)
         for name, extra in self.extras.items():
             found[MEASURES[name].heading or MEASURES[name].label.capitalize()] = extra.sentence
@@ -200,7 +205,7 @@ def in_short(results: Results, variant: str) -> Answer:
         None if never else growing,
         (*_alerts(results, variant, never, growing, fates), *(of.sentence for of in seen if of.has_struck)),
         (),
-        results.measured(variant).of("done") if results.has_queues else {},
+        _done(results, variant),
         waiting,
         dict(_extras(results, variant)),
         math.nan,
@@ -212,7 +217,18 @@ def in_short(results: Results, variant: str) -> Answer:
         cause=None if is_deadlocked else cause_of(results.models[variant], results.of(variant), waiting),
         judged=judged_text(results, variant),
         outlook=results.outlook(variant, only_if_shown=True),
+        minorities=minorities(results, variant),
+        simplifications=simplifications(results.models[variant], results.of(variant)),
     )
+
+
+def _done(results: Results, variant: str) -> dict[str, Estimate]:
+    """Return the measures of requests with all their work; `done_p99_ok_s` leaves out work that was never done."""
+    if not results.has_queues:
+        return {}
+    found = results.measured(variant)
+    finished = Estimates(found.seen.all_work, results.caveat)
+    return found.of("done") | {f"done_{p}_ok_s": finished[f"latency_{p}_ok_s"] for p in PERCENTILES}
 
 
 def judged_text(results: Results, variant: str, *, spread: bool = True) -> str:

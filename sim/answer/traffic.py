@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from sim.experiment import Results
@@ -13,6 +13,7 @@ from sim.statistics import Estimate
 from sim.words import listed
 
 ALL = "all traffic"
+PERCENTILES = ("p50", "p99")
 MOST_IN_ORDER = 10
 """With more variants than these, the first lines of a table are its answer. Fewer keep the order of the scenario."""
 
@@ -43,11 +44,13 @@ class Traffic:
     def latency(self) -> str:
         """`p50 22.3 ms, p99 313 ±9 ms`. Where so many requests fail that a quantile is among them, both are of the
         answered ones, and it says so."""
-        if self._is_infinite:
-            if math.isnan(self.estimates["latency_p50_ok_s"].value):
-                return "no request was answered"
-            return f"{self._quantiles('ok_s')} of what was answered"
-        return self._quantiles("s")
+        if not self._is_infinite:
+            return _percentiles(self.estimates, "latency_{}_s")
+        if not math.isnan(self.estimates["latency_p50_ok_s"].value):
+            return f"{_percentiles(self.estimates, 'latency_{}_ok_s')} of what was answered"
+        if self.estimates["answered_share"].value == 0.0:
+            return "no request was answered"
+        return "too few requests succeeded in some runs to estimate a percentile"
 
     @property
     def availability(self) -> str:
@@ -68,11 +71,38 @@ class Traffic:
 
     @property
     def _is_infinite(self) -> bool:
-        return any(math.isinf(self.estimates[f"latency_{q}_s"].value) for q in ("p50", "p99"))
+        return ranks_failures([self.estimates])
 
-    def _quantiles(self, of: str) -> str:
-        found = {q: self.estimates[f"latency_{q}_{of}"] for q in ("p50", "p99")}
-        return ", ".join(f"{q} {measured(estimate, 'time')}" for q, estimate in found.items())
+
+def ranks_failures(
+    rows: Iterable[Mapping[str, Estimate]], key: str = "latency_{}_s", percentiles: Sequence[str] = PERCENTILES
+) -> bool:
+    """Return whether so many requests failed in any row that one of these percentiles is infinite."""
+    return any(math.isinf(row[key.format(p)].value) for row in rows for p in percentiles)
+
+
+def failed_share(estimates: Mapping[str, Estimate]) -> float:
+    """Return the share of requests that failed or were never answered."""
+    return 1.0 - estimates["answered_share"].value
+
+
+def late_share(estimates: Mapping[str, Estimate]) -> float:
+    """Return the share of requests that succeeded after their latency objective."""
+    return max(estimates["answered_share"].value - estimates["availability"].value, 0.0)
+
+
+def all_work_sentence(done: Mapping[str, Estimate]) -> str:
+    """Return which share of the requests had all their work done, and how long that took."""
+    share = f"{measured(done['done_share'], 'share')} of the requests"
+    if not ranks_failures([done], "done_{}_s"):
+        return f"{share}, {_percentiles(done, 'done_{}_s')} after their arrival"
+    if math.isnan(done["done_p50_ok_s"].value):
+        return share
+    return f"{share}; of those, {_percentiles(done, 'done_{}_ok_s')} after their arrival"
+
+
+def _percentiles(estimates: Mapping[str, Estimate], key: str) -> str:
+    return ", ".join(f"{p} {measured(estimates[key.format(p)], 'time')}" for p in PERCENTILES)
 
 
 def classes(results: Results, variant: str) -> tuple[Traffic, ...]:

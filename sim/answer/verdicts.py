@@ -1,123 +1,195 @@
-"""What a comparison says: a verdict a line, the worst first."""
+"""The wording of verdicts, which the terminal, the page, notebooks and JSON share: one line each, the worst first."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from sim.experiment.comparison import Comparison, Difference, Meaning
-from sim.numbers import LEAST_SHARE, MISSING, measured, span
+from sim.experiment.comparison import Comparison
+from sim.experiment.differences import Difference, Outcome, trade_off
+from sim.forms.base import first_few
+from sim.numbers import LEAST_SHARE, MISSING, in_percent, measured, span, write
 from sim.words import listed
 
-ORDER: tuple[Meaning, ...] = ("worse", "better", "differs", "undecided", "equal")
+ORDER: tuple[Outcome, ...] = ("trade-off", "worse", "better", "differs", "undecided", "equal")
+MOST_NAMED = 3
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """Of one variant against the baseline."""
+    """One finding about a variant, against the baseline."""
 
-    meaning: Meaning
+    meaning: Outcome
     variant: str
     text: str
     """`p99 743 ms instead of 220 ms (by 511–532 ms)`"""
 
 
 def verdicts(comparison: Comparison) -> tuple[Verdict, ...]:
-    """On the primary metrics. What is equal is one line a variant; what follows from availability has none."""
+    """Return the verdicts on the primary metrics.
+
+    All equal metrics of a variant share a line. A difference that only follows from availability has none.
+    """
     if comparison.replications == 1:
         return ()
-    primary = [difference for difference in comparison.differences if difference.primary]
-    several = len({difference.source for difference in primary}) > 1
-    differing = sorted((of for of in primary if of.verdict == "differs"), key=_factor, reverse=True)
-    follows = {(of.variant, of.source, of.meaning) for of in differing if of.metric == "availability"}
-    found = [
-        Verdict(of.meaning, of.variant, _text(of, several))
-        for of in differing
-        if not _follows(of) or (of.variant, of.source, of.meaning) not in follows
-    ]
+    primary = [entry for entry in comparison.differences if entry.primary]
+    several = len({entry.source for entry in primary}) > 1 or bool(comparison.endpoints)
+    decided = [*(entry for entry in primary if entry.verdict == "differs"), *comparison.endpoints]
+    found = [Verdict(entry.meaning, entry.variant, _text(entry, several)) for entry in _largest_first(decided)]
     found += [Verdict(*change) for change in comparison.changes]
-    for variant in dict.fromkeys(of.variant for of in primary):
-        own = [of for of in primary if of.variant == variant]
-        open_ = [of for of in own if of.verdict == "undecided" and of.difference.has_interval]
-        found += [Verdict("undecided", variant, f"{_open(of, several)}{_more(of)}") for of in open_]
-        if same := [of for of in own if of.verdict == "equal"]:
-            found.append(Verdict("equal", variant, _metrics(same, several)))
+    for variant in dict.fromkeys(entry.variant for entry in primary):
+        if sides := trade_off(entry for entry in decided if entry.variant == variant):
+            found.append(Verdict("trade-off", variant, winners_and_losers(*sides)))
+        found += _not_different([entry for entry in primary if entry.variant == variant], several)
     return tuple(sorted(found, key=lambda verdict: ORDER.index(verdict.meaning)))
 
 
 def in_a_word(comparison: Comparison) -> dict[str, str]:
-    """Of each variant, all its verdicts together: `better`, or `better and worse` where they disagree."""
-    found: dict[str, list[str]] = {comparison.baseline: [MISSING]}
-    for verdict in verdicts(comparison):  # "undecided" and "equal" come last
-        words = found.setdefault(verdict.variant, [])
-        if verdict.meaning not in words and (not words or verdict.meaning not in ("undecided", "equal")):
-            words.append(verdict.meaning)
-    return {variant: " and ".join(words) for variant, words in found.items()}
+    """Return all verdicts of each variant in one phrase: `better`, `trade-off`, `worse and better`."""
+    words = {comparison.baseline: MISSING}
+    for verdict in verdicts(comparison):  # "undecided" comes before "equal"
+        if verdict.variant not in words:
+            words[verdict.variant] = comparison.decided(verdict.variant) or verdict.meaning
+    return words
 
 
 def not_compared(comparison: Comparison) -> tuple[str, ...]:
-    """Of which metrics there is no verdict, and why: a sentence a reason."""
+    """Return which metrics have no verdict, with one sentence for each reason."""
     if comparison.replications == 1:
         return ()
-    several = len({difference.source for difference in comparison.differences}) > 1
+    several = len({entry.source for entry in comparison.differences}) > 1
     reasons: dict[str, list[Difference]] = {}
-    for of in comparison.differences:
-        if of.primary and of.verdict == "undecided" and not of.difference.has_interval:
-            reasons.setdefault(of.other.reason or of.base.reason or of.difference.reason, []).append(of)
+    for entry in comparison.differences:
+        if entry.primary and entry.verdict == "undecided" and not entry.difference.has_interval:
+            reasons.setdefault(entry.other.reason or entry.base.reason or entry.difference.reason, []).append(entry)
     return tuple(
-        f"Not compared: {_metrics(of, several)} in {listed(dict.fromkeys(d.variant for d in of))}, since {reason}"
-        for reason, of in reasons.items()
+        f"Not compared: {_metrics(entries, several)} in {listed(dict.fromkeys(entry.variant for entry in entries))}, "
+        f"since {reason}"
+        for reason, entries in reasons.items()
     )
 
 
-def _follows(of: Difference) -> bool:
-    """From availability, if that differs too: fewer answers, and a quantile among the requests that failed."""
-    return of.metric == "throughput_per_s" or math.isinf(of.difference.value)
+def largest_difference(entries: Sequence[Difference]) -> str:
+    """Return the largest of some decided differences, with the class or endpoint that it is about."""
+    return _values_text(_largest_first(entries)[0], several=True)
 
 
-def _factor(of: Difference) -> float:
-    """How many times as bad, or as good: of shares, by how much is missing."""
-    ends = [of.base.value, of.other.value]
-    if of.measure.unit == "share":
+def short_text(entry: Difference, answered: str, then: str) -> str:
+    """Return a difference of all traffic as a headline: `99.3 % answered in time instead of 95.8 %`.
+
+    Args:
+        answered: what availability means here, such as `answered in time`.
+        then: names the baseline, such as `before`.
+    """
+    old, new = _short_values(entry)
+    text = f"{entry.called} {new}" if entry.called else entry.measure.phrase.format(new, answered=answered)
+    return text + (f", as {then}" if reads_alike(entry) else f" instead of {old}")
+
+
+def reads_alike(entry: Difference) -> bool:
+    """Return whether a headline would show no difference."""
+    return entry.verdict == "equal" or len(set(_short_values(entry))) == 1
+
+
+def interval_text(entry: Difference) -> str:
+    """Return `difference 3.43 to 3.56 points`; empty if there is no interval."""
+    if not entry.difference.has_interval or entry.difference.low == entry.difference.high:
+        return ""
+    text = f"difference {_span(entry).replace('–', ' to ')}"
+    return f"{text} points" if entry.measure.unit == "share" else text
+
+
+def _short_values(entry: Difference) -> list[str]:
+    unit = entry.measure.unit
+    return [in_percent(end) if unit == "share" else write(end.value, unit) for end in (entry.base, entry.other)]
+
+
+def _span(entry: Difference) -> str:
+    """Return the interval of a difference, cut so that the baseline's value plus either end is a possible value."""
+    base, unit = entry.base.value, entry.measure.unit
+    lowest = -base if min(base, entry.other.value) >= 0.0 else -math.inf
+    interval = entry.difference.clipped(lowest, 1.0 - base if unit == "share" else math.inf)
+    return span(interval.low + 0.0, interval.high, unit, signed=entry.difference.low < 0.0 < entry.difference.high)
+
+
+def _largest_first(decided: Sequence[Difference]) -> list[Difference]:
+    """Sort by size, and leave out lower throughput and infinite percentiles where availability explains them."""
+    explained = {(entry.variant, entry.source, entry.meaning) for entry in decided if entry.metric == "availability"}
+    return [
+        entry
+        for entry in sorted(decided, key=_factor, reverse=True)
+        if (entry.variant, entry.source, entry.meaning) not in explained
+        or not (entry.metric == "throughput_per_s" or math.isinf(entry.difference.value))
+    ]
+
+
+def _factor(entry: Difference) -> float:
+    """Return how many times better or worse the variant is; shares are judged by their distance from 100 %."""
+    ends = [entry.base.value, entry.other.value]
+    if entry.measure.unit == "share":
         ends = [1.0 - end for end in ends]
     low, high = sorted(max(end, LEAST_SHARE) for end in ends)
     return high / low
 
 
-def _text(of: Difference, several: bool) -> str:
-    """`p99 743 ms instead of 220 ms (by 511–532 ms)`"""
-    kind, difference = of.measure.unit, of.difference
-    name = f"{of.label}{f' of {of.source}' if several else ''}"
-    text = f"{name} {measured(of.other, kind, spread=False)} instead of {measured(of.base, kind, spread=False)}"
-    if math.isinf(difference.value):
-        return f"{text}: {difference.reason}"
-    return f"{text} ({'by ' if of.verdict == 'differs' else ''}{span(difference.low, difference.high, kind)})"
+def winners_and_losers(gains: Sequence[Difference], losses: Sequence[Difference]) -> str:
+    """Return `better for small, worse for big`. A group that both gains and loses is named as mixed."""
+    winners, losers = (dict.fromkeys(entry.source for entry in entries) for entries in (gains, losses))
+    groups = {
+        "better": [name for name in winners if name not in losers],
+        "worse": [name for name in losers if name not in winners],
+        "mixed": [name for name in winners if name in losers],
+    }
+    return ", ".join(f"{word} for {listed(first_few(names, MOST_NAMED))}" for word, names in groups.items() if names)
 
 
-def _open(of: Difference, several: bool) -> str:
-    """What a verdict is missing for; two systems without a failure still differ in rare ones."""
-    if of.base.value == of.other.value:
-        return f"{_metrics([of], several)}: the same so far"
-    return f"{_text(of, several)}: may be chance"
+def _not_different(entries: Sequence[Difference], several: bool) -> Iterator[Verdict]:
+    """Yield the undecided and equal verdicts of one variant."""
+    for entry in entries:
+        if entry.verdict == "undecided" and entry.difference.has_interval:
+            yield Verdict("undecided", entry.variant, f"{_undecided_text(entry, several)}{_more_runs(entry)}")
+    if equal := [entry for entry in entries if entry.verdict == "equal"]:
+        yield Verdict("equal", equal[0].variant, _metrics(equal, several))
 
 
-def _metrics(of: Sequence[Difference], several: bool) -> str:
-    """`p99 and availability`, `p99 of users and robots`"""
+def _values_text(entry: Difference, several: bool) -> str:
+    new, old = (measured(end, entry.measure.unit, spread=False, least_digits=2) for end in (entry.other, entry.base))
+    label = "success rate" if entry.metric == "answered_share" and not entry.called else entry.label
+    return f"{label}{f' of {entry.source}' if several else ''} {new} instead of {old}"
+
+
+def _text(entry: Difference, several: bool) -> str:
+    """Return `p99 743 ms instead of 220 ms (by 511–532 ms)`."""
+    text = _values_text(entry, several)
+    if math.isinf(entry.difference.value):
+        return f"{text}: {entry.difference.reason}"
+    return f"{text} ({'by ' if entry.verdict == 'differs' else ''}{_span(entry)})"
+
+
+def _undecided_text(entry: Difference, several: bool) -> str:
+    """Equal values stay undecided, because two systems without a failure may still differ in rare ones."""
+    if entry.base.value == entry.other.value:
+        return f"{_metrics([entry], several)}: the same so far"
+    return f"{_text(entry, several)}: may be chance"
+
+
+def _metrics(entries: Sequence[Difference], several: bool) -> str:
+    """Return `p99 and availability`, or `p99 of users and robots`."""
     sources: dict[str, dict[str, None]] = {}
-    for difference in of:
-        sources.setdefault(difference.label, {})[difference.source] = None
+    for entry in entries:
+        sources.setdefault(entry.label, {})[entry.source] = None
     together: dict[tuple[str, ...], list[str]] = {}
-    for metric, those in sources.items():
-        together.setdefault(tuple(those), []).append(metric)
+    for metric, names in sources.items():
+        together.setdefault(tuple(names), []).append(metric)
     return "; ".join(
-        f"{listed(metrics)}{f' of {listed(those)}' if several else ''}" for those, metrics in together.items()
+        f"{listed(metrics)}{f' of {listed(names)}' if several else ''}" for names, metrics in together.items()
     )
 
 
-def _more(of: Difference) -> str:
-    """The number has two digits: it is no more exact than that."""
-    more = of.more_replications
+def _more_runs(entry: Difference) -> str:
+    """Return how many more runs would decide, rounded to the two digits that are known."""
+    more = entry.more_replications
     if more is None:
         return ""
     return f"; about {int(float(f'{more:.2g}')):,} more runs would tell" if more > 1 else "; one more run may tell"

@@ -5,29 +5,31 @@ How each number is made, and why so, is told in docs/statistics.md.
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING
 
 from sim.errors import DsimError
-from sim.experiment.estimates import Estimates, stop_caveat
+from sim.experiment.differences import (
+    Difference,
+    Meaning,
+    Pair,
+    class_pair,
+    differences,
+    endpoint_differences,
+    trade_off,
+)
+from sim.experiment.estimates import Estimates
 from sim.experiment.fates import Fates
-from sim.experiment.replications import Judged, Replications
+from sim.experiment.replications import Replications
 from sim.experiment.tables import frame, row_of
-from sim.measures import MEASURES, Measure, measures_of
+from sim.measures import Measure
 from sim.measures.measure import MARGIN
 from sim.statistics import (
-    Contrast,
     Estimate,
-    Verdict,
-    consistent,
-    decide,
-    holm,
-    more_replications,
-    simultaneous_confidence,
 )
 from sim.statistics.means import CONFIDENCE
+from sim.statistics.paired import sign_test
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -36,51 +38,9 @@ if TYPE_CHECKING:
     from sim.experiment.robustness import Robustness
 
 
+__all__ = ["Comparison", "Difference", "Meaning", "Pair", "compare", "differences"]
+
 KEYS = ("variant", "source", "metric")
-Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
-
-
-@dataclass(frozen=True, slots=True)
-class Difference:
-    """What one variant changes in one metric of one source. All sizes are in the metric's own unit."""
-
-    variant: str
-    source: str
-    metric: str
-    primary: bool
-    """Primary metrics hold their 95 % all together (Holm); the others are exploratory, each 95 % by itself."""
-    base: Estimate
-    other: Estimate
-    difference: Estimate
-    """other − base, from pairs of replications."""
-    unpaired: Estimate
-    """The interval that as many independent runs would have given, at the same confidence."""
-    correlation: float
-    """Of the two variants over replications; nan where one does not vary."""
-    p_value: float
-    """Of no difference; nan where there is no interval."""
-    adjusted_p: float
-    """Holm's, over all primary tests of the comparison; nan for the exploratory."""
-    verdict: Verdict
-    margin: float
-    """Differences up to this size count as equal."""
-    more_replications: int | None
-    """About how many more would bring a verdict, where there is none yet and it can be said."""
-    called: str = ""
-    """The scenario's own words for the metric, if it has any."""
-
-    @property
-    def label(self) -> str:
-        return self.called or self.measure.label
-
-    @property
-    def measure(self) -> Measure:
-        return MEASURES[self.metric]
-
-    @property
-    def meaning(self) -> Meaning:
-        """The verdict, with its direction."""
-        return self.measure.meaning(self.difference.value) if self.verdict == "differs" else self.verdict
 
 
 @dataclass(frozen=True)
@@ -99,13 +59,23 @@ class Comparison:
     extras: Mapping[str, Mapping[str, Estimate]] = field(default_factory=dict)
     """By name and variant, the measures that are told only where they matter."""
     changes: tuple[tuple[Meaning, str, str], ...] = ()
-    """Where one of those differs from the baseline: what that means, the variant, and a sentence."""
+    """Differences in those measures or in the number of bad runs: the meaning, the variant, and a sentence."""
     outlooks: Mapping[str, Outlook] = field(default_factory=dict)
     """By variant; empty if the scenario has neither unknowns nor a recorded load."""
     offered_per_s: Mapping[str, float] = field(default_factory=dict)
     """The measured load of each variant in `outlooks`."""
     robustness: tuple[Robustness, ...] = ()
     """Whether the verdicts hold across the unknowns; empty if there are none, or the corners were not simulated."""
+    endpoints: tuple[Difference, ...] = ()
+    """Differences of single endpoints that the verdicts on their class do not show; `source` is `fans → web.buy`."""
+
+    def decided(self, variant: str) -> str:
+        """Return the decided verdicts on a variant in one phrase, such as `worse and better`; empty without any."""
+        own = [entry for entry in (*self.differences, *self.endpoints) if entry.primary and entry.variant == variant]
+        if trade_off(own):
+            return "trade-off"
+        meanings = {entry.meaning for entry in own} | {word for word, name, _ in self.changes if name == variant}
+        return " and ".join(word for word in ("worse", "better", "differs") if word in meanings)
 
     @property
     def instance_hours(self) -> Mapping[str, Estimate]:
@@ -133,25 +103,6 @@ class Comparison:
         return frame(rows).drop(columns=["unpaired", "called"], errors="ignore")  # `unpaired` has the same value
 
 
-@dataclass(frozen=True, slots=True)
-class Pair:
-    """One variant and the baseline, of one source or of several together."""
-
-    variant: str
-    source: str
-    base: Mapping[str, Estimate]
-    other: Mapping[str, Estimate]
-    contrasts: Mapping[str, Contrast]
-    """Of the measures that are compared."""
-    judged: Judged | None = None
-
-    def is_primary(self, metric: str) -> bool:
-        """What the scenario is judged by, if that is compared here; else the usual ones."""
-        if self.judged and self.judged.measure.name in self.contrasts:
-            return metric == self.judged.measure.name
-        return MEASURES[metric].primary
-
-
 def compare(
     results: Replications, baseline: str | None = None, *, margin: float = MARGIN, confidence: float = CONFIDENCE
 ) -> Comparison:
@@ -176,7 +127,13 @@ def compare(
     outlooks = _outlooks(results)
     offered = {variant: measured[variant]["offered_per_s"].value for variant in outlooks}
     fates = results.fates()
-    return Comparison(baseline, replications, found, fates, notes, results.caveat, extras, changes, outlooks, offered)
+    changes += tuple(_bimodal_changes(fates, found, baseline, replications, confidence))
+    others = [variant for variant in results.variants if variant != baseline]
+    sides = [((results, baseline), (results, variant)) for variant in others]
+    endpoints = endpoint_differences(sides, found, margin, confidence)
+    return Comparison(
+        baseline, replications, found, fates, notes, results.caveat, extras, changes, outlooks, offered, (), endpoints
+    )
 
 
 def _outlooks(results: Replications) -> dict[str, Outlook]:
@@ -186,24 +143,34 @@ def _outlooks(results: Replications) -> dict[str, Outlook]:
     return outlooks if any(found.unknowns or found.recorded_per_s for found in outlooks.values()) else {}
 
 
-def differences(
-    pairs: Sequence[Pair], replications: int, margin: float = MARGIN, confidence: float = CONFIDENCE
-) -> tuple[Difference, ...]:
-    """A verdict on each contrast. Those on primary measures hold with this confidence all at once."""
-    tests = [(pair, metric) for pair in pairs for metric in pair.contrasts]
-    p_values = [pair.contrasts[metric].p_value() if pair.is_primary(metric) else math.nan for pair, metric in tests]
-    of_each = simultaneous_confidence(sum(not math.isnan(p) for p in p_values), confidence)
-    return tuple(
-        _difference(pair, metric, adjusted_p, (confidence, of_each), margin, replications)
-        for (pair, metric), adjusted_p in zip(tests, holm(p_values), strict=True)
-    )
-
-
 def _changes(measure: Measure, measured: Mapping[str, Estimates], baseline: str) -> Iterator[tuple[Meaning, str, str]]:
     name, base = measure.name, measured[baseline]
     for variant, own in measured.items():
         if variant != baseline and (text := measure.verdict(base.samples(name), own.samples(name))):
             yield measure.meaning(own[name].value - base[name].value), variant, text
+
+
+def _bimodal_changes(
+    fates: Sequence[Fates], found: Sequence[Difference], baseline: str, replications: int, confidence: float
+) -> Iterator[tuple[Meaning, str, str]]:
+    """Yield a verdict from the number of runs that went badly, where a bimodal outcome leaves the means undecided."""
+    decided = {(entry.variant, entry.source) for entry in found if entry.primary and entry.verdict == "differs"}
+    groups = {(fate.variant, fate.source): fate for fate in fates}
+    several = len({entry.source for entry in found}) > 1
+    for entry in found:
+        own, base = (groups.get((variant, entry.source)) for variant in (entry.variant, baseline))
+        fate = own or base
+        if fate is None or fate.metric != entry.metric or (entry.variant, entry.source) in decided:
+            continue
+        if own and base and own.happened != base.happened:
+            continue
+        bad, bad_before = (set(side.groups[0].replications if side else ()) for side in (own, base))
+        meaning: Meaning = "worse" if len(bad) > len(bad_before) else "better"
+        agrees = entry.measure.meaning(entry.difference.value) == meaning  # without two groups, all runs may be bad
+        if agrees and sign_test(len(bad - bad_before), len(bad_before - bad)) <= 1.0 - confidence:
+            whose = f" for {entry.source}" if several else ""
+            text = f"{len(bad)} of {replications} runs {fate.happened}{whose}, instead of {len(bad_before)}"
+            yield meaning, entry.variant, text
 
 
 def _baseline(results: Replications, baseline: str | None) -> str:
@@ -233,29 +200,7 @@ def _pair(results: Replications, variant: str, baseline: str, source: str) -> Pa
             f"comparison: got {len(numbers[1])} replications of {variant} and {len(numbers[0])} of {baseline}; must be "
             "the same ones, since they are compared in pairs; run both again"
         )
-    base, other = (results.measured(name, source) for name in (baseline, variant))
-    done = [of for of in measures_of("done") if of.primary and results.has_queues]
-    contrasts, judged = {}, results.judged
-    asked = [judged.measure] if judged and judged.measure.table == "done" else []
-    for metric in dict.fromkeys(of.name for of in (*measures_of("traffic", "windows"), *done, *asked)):
-        reason = _stopped(results, baseline, variant) or _missing({baseline: base[metric], variant: other[metric]})
-        contrasts[metric] = (
-            Contrast(math.nan, reason=reason) if reason else other.samples(metric).minus(base.samples(metric))
-        )
-    return Pair(variant, source, base, other, contrasts, judged)
-
-
-def _stopped(results: Replications, *variants: str) -> str:
-    """Why variants cannot be compared, if one of them stopped at a limit."""
-    caveats = [(variant, stop_caveat(results.of(variant))) for variant in variants]
-    return "; ".join(f"{variant} is unstable, {caveat}" for variant, caveat in caveats if caveat)
-
-
-def _missing(estimates: Mapping[str, Estimate]) -> str:
-    """Why a metric cannot be compared, if one variant has no value, or both have infinite ones."""
-    if all(math.isinf(e.value) for e in estimates.values()):
-        return f"in both, {next(iter(estimates.values())).reason}"
-    return "; ".join(f"in {v}, {e.reason}" for v, e in estimates.items() if math.isnan(e.value))
+    return class_pair((results, baseline), (results, variant), source)
 
 
 def _notes(results: Replications, baseline: str) -> Iterator[str]:
@@ -267,35 +212,3 @@ def _notes(results: Replications, baseline: str) -> Iterator[str]:
             yield f"source {source} is compared only where both variants have it: {place}"
     if results.warmup is not None and not results.warmup.found:
         yield results.warmup.sentence
-
-
-def _difference(
-    pair: Pair, metric: str, adjusted_p: float, sure: tuple[float, float], margin: float, replications: int
-) -> Difference:
-    """The verdict on one metric. `sure` is the confidence of all tests, and that of each primary interval."""
-    contrast, base, measure = pair.contrasts[metric], pair.base[metric], MEASURES[metric]
-    p_value, is_primary = contrast.p_value(), pair.is_primary(metric)
-    confidence = sure[is_primary]
-    rejected = (adjusted_p if is_primary else p_value) <= 1.0 - sure[0]
-    interval = consistent(contrast.interval(confidence), rejected)
-    margin = measure.margin(base.value, margin)
-    verdict = decide(interval, margin, rejected)
-    return Difference(
-        variant=pair.variant,
-        source=pair.source,
-        metric=metric,
-        primary=is_primary,
-        base=base,
-        other=pair.other[metric],
-        difference=interval,
-        unpaired=contrast.unpaired(confidence),
-        correlation=contrast.correlation,
-        p_value=p_value,
-        adjusted_p=adjusted_p,
-        verdict=verdict,
-        margin=margin,
-        more_replications=more_replications(contrast, replications, margin, confidence)
-        if verdict == "undecided"
-        else None,
-        called=pair.judged.label if pair.judged and pair.judged.measure is measure else "",
-    )

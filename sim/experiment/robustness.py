@@ -17,7 +17,6 @@ if TYPE_CHECKING:
 MOST_REPLICATIONS = 5
 MOST_SUSPECTS = 3
 """If a verdict changes, so many unknowns are simulated one by one to find the cause."""
-DECIDED = ("worse", "better", "differs")
 CompareAgain = Callable[["Scenario", int], "Comparison"]
 """Runs so many replications of a scenario's variants, and compares them as the original runs were."""
 
@@ -28,7 +27,7 @@ class Robustness:
 
     variant: str
     verdict: str
-    """One of `worse`, `better`, `differs` (or several joined by `and`), `equal` and `undecided`."""
+    """One of `worse`, `better`, `differs` (or several joined by `and`), `trade-off`, `equal` and `undecided`."""
     corners: Mapping[Corner, str]
     depends_on: tuple[Unknown, ...] = ()
 
@@ -85,9 +84,8 @@ def robustness(results: Replications, comparison: Comparison, again: CompareAgai
 def verdict_on(comparison: Comparison, variant: str) -> str:
     """Return all verdicts on a variant's primary metrics in one phrase. Identical values count as equal."""
     primary = [entry for entry in comparison.differences if entry.primary and entry.variant == variant]
-    meanings = {entry.meaning for entry in primary} | {word for word, name, _ in comparison.changes if name == variant}
-    if decided := [word for word in DECIDED if word in meanings]:
-        return " and ".join(decided)
+    if decided := comparison.decided(variant):
+        return decided
     is_equal = all(
         entry.verdict == "equal" or (entry.difference.has_interval and entry.base.value == entry.other.value)
         for entry in primary

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sim.errors import ScenarioErrors
+from sim.experiment.groups import Minority, endpoint_groups, minorities
 from sim.experiment.runner import (
     Experiment,
     Progress,
@@ -56,6 +57,10 @@ class Point:
     """Why this point cannot be run."""
     stopped: str = ""
     """The limit at which a run of it stopped."""
+    endpoints: Mapping[str, Mapping[str, Estimate]] = field(default_factory=dict)
+    """By name (`fans → web.buy`) and metric, for the classes that have several endpoints."""
+    minorities: tuple[Minority, ...] = ()
+    """Traffic classes and endpoints that fare much worse than the total at this point."""
 
 
 @dataclass(frozen=True)
@@ -79,6 +84,15 @@ class Sweep:
     @property
     def sources(self) -> list[str]:
         return list(dict.fromkeys(source for point in self.points for source in point.estimates))
+
+    @property
+    def worst_hit(self) -> list[Minority]:
+        """Return each class or endpoint that suffers at any point, as it fares at its worst; the worst first."""
+        found = (minority for point in self.points for minority in point.minorities)
+        worst: dict[str, Minority] = {}
+        for minority in sorted(found, key=lambda minority: (-minority.failed_share, -minority.late_share)):
+            worst.setdefault(minority.name, minority)
+        return list(worst.values())
 
     def to_frame(self) -> pd.DataFrame:
         """A row a variant, point and source: each metric with the ends of its 95 % interval, `_low` and `_high`. A
@@ -136,7 +150,12 @@ def run_sweep(
         estimates = {source.name: results.with_extras(point.variant, source.name, extras) for source in sources}
         matter.update(of.name for of in results.extra_measures())
         stopped = results.unstable().get(point.variant, "")
-        points[places[number]] = replace(point, estimates=estimates, stopped=stopped)
+        mixes = [group for source in sources for group in endpoint_groups(results, point.variant, source.name)]
+        endpoints = {group.name: group.estimates(results, point.variant).of("traffic") for group in mixes}
+        suffering = minorities(results, point.variant)
+        points[places[number]] = replace(
+            point, estimates=estimates, stopped=stopped, endpoints=endpoints, minorities=suffering
+        )
 
     stored = run_experiments(list(groups.values()), finish, crew, progress)
     runs = sum(model.run.replications for models in groups.values() for model in models)

@@ -7,21 +7,33 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Literal
 
-from sim.experiment.comparison import Difference, Meaning, Pair, differences
+from sim.answer.verdicts import interval_text, largest_difference, reads_alike, short_text, winners_and_losers
+from sim.experiment.differences import (
+    Difference,
+    Meaning,
+    Pair,
+    class_pair,
+    differences,
+    endpoint_differences,
+    trade_off,
+)
 from sim.experiment.estimates import Estimates
+from sim.experiment.groups import endpoint_groups
 from sim.experiment.replications import Judged
 from sim.forms.base import first_few
 from sim.measures import measures_of
 from sim.measures.availability import good_share
-from sim.numbers import in_percent, span, write
+from sim.measures.measure import MARGIN
+from sim.numbers import in_percent
 from sim.page.headline import Look
 from sim.page.labels import AS_IT_IS, label_of, value_label
 from sim.statistics import Estimate, decide
 from sim.statistics import Verdict as Judgement
 from sim.statistics.means import CONFIDENCE
+from sim.statistics.paired import sign_test
 from sim.words import listed
 
-Verdict = Literal["better", "worse", "no difference", "not sure yet", "first look"]
+Verdict = Literal["better", "worse", "trade-off", "no difference", "not sure yet", "first look"]
 WORDS: dict[Meaning, Verdict] = {"better": "better", "worse": "worse", "equal": "no difference"}
 TELLING = ("share", "time", "rate", "count")
 """Measures are looked at in the order of their units."""
@@ -98,16 +110,6 @@ def _in_time(look: Look) -> str:
     return " in time" if look.answer.all_traffic.has_slo else ""
 
 
-def sign_test(one: int, other: int) -> float:
-    """The p of no difference, where so many pairs differ in one way and so many in the other: McNemar's mid-p
-    (Fagerland, Lydersen & Laake, BMC Medical Research Methodology 13:91, 2013)."""
-    pairs, fewer = one + other, min(one, other)
-    if one == other:
-        return 1.0
-    tail = sum(math.comb(pairs, count) for count in range(fewer)) + 0.5 * math.comb(pairs, fewer)
-    return 2.0 * tail / 2.0**pairs
-
-
 def _numbers(before: Look, now: Look, then: str, confidence: float) -> tuple[Verdict, str, str]:
     """All traffic together, of the classes that both have."""
     names = [{source.name: None for source in of.sources} for of in (before, now)]
@@ -119,6 +121,9 @@ def _numbers(before: Look, now: Look, then: str, confidence: float) -> tuple[Ver
     answered = f"answered{_in_time(now)}"
     if _runs_are_the_same(before, now):
         return "no difference", f"{in_percent(ends[1]['availability'])} {answered}, as {then}{whose}", ""
+    groups = _group_differences(before, now, common, confidence)
+    if sides := trade_off(groups):
+        return "trade-off", winners_and_losers(*sides), "; ".join(map(largest_difference, sides))
     done = any(look.results.has_queues for look in (before, now))
     asked = now.results.judged
     judged = [
@@ -126,39 +131,28 @@ def _numbers(before: Look, now: Look, then: str, confidence: float) -> tuple[Ver
         for of in _judged(*ends, done, asked, confidence)
         if of.metric != "throughput_per_s" or of.verdict == "differs"
     ]
+    if groups and all(entry.verdict != "differs" for entry in judged):  # the total hides it
+        worst = [entry for entry in groups if entry.meaning == "worse"] or groups
+        return WORDS.get(worst[0].meaning, "not sure yet"), largest_difference(worst), ""
     if not judged:
         return "not sure yet", "There are too few requests to compare", ""
-    telling = min(judged, key=lambda of: (ORDER.index(of.verdict), _reads_alike(of)))
+    telling = min(judged, key=lambda of: (ORDER.index(of.verdict), reads_alike(of)))
     opposite = [of for of in judged if {of.meaning, telling.meaning} == {"better", "worse"}]
-    text = ", but ".join(_in_words(of, answered, then) for of in (telling, *opposite[:1]))
-    return WORDS.get(telling.meaning, "not sure yet"), text + whose, _interval(telling)
+    text = ", but ".join(short_text(of, answered, then) for of in (telling, *opposite[:1]))
+    return WORDS.get(telling.meaning, "not sure yet"), text + whose, interval_text(telling)
 
 
-def _values(of: Difference) -> list[str]:
-    """Before, and now."""
-    unit = of.measure.unit
-    return [in_percent(end) if unit == "share" else write(end.value, unit) for end in (of.base, of.other)]
-
-
-def _reads_alike(of: Difference) -> bool:
-    return of.verdict == "equal" or len(set(_values(of))) == 1
-
-
-def _in_words(of: Difference, answered: str, then: str) -> str:
-    """`99.3 % answered in time instead of 95.8 %`"""
-    old, new = _values(of)
-    told = f"{of.called} {new}" if of.called else of.measure.phrase.format(new, answered=answered)
-    return told + (f", as {then}" if _reads_alike(of) else f" instead of {old}")
-
-
-def _interval(of: Difference) -> str:
-    """`difference 3.43 to 3.56 points`; nothing where one run gave it."""
-    low, high, unit = of.difference.low, of.difference.high, of.measure.unit
-    if unit == "share":  # the other end is a share too
-        low, high = max(low, -of.base.value), min(high, 1.0 - of.base.value)
-    if not of.difference.has_interval or low == high:
-        return ""
-    return f"difference {span(low, high, unit).replace('–', ' to ')}{' points' if unit == 'share' else ''}"
+def _group_differences(before: Look, now: Look, common: Sequence[str], confidence: float) -> list[Difference]:
+    """Return the decided differences of single traffic classes and endpoints, as `dsim compare` finds them."""
+    sides = (before.results, before.variant), (now.results, now.variant)
+    runs = len(now.results.runs)
+    if runs == 1 or not (len(common) > 1 or endpoint_groups(*sides[1], common[0])):
+        return []
+    classes = differences([class_pair(*sides, source) for source in common], runs, confidence=confidence)
+    found = (*classes, *endpoint_differences([sides], classes, MARGIN, confidence))
+    return [
+        entry for entry in found if entry.primary and entry.verdict == "differs" and entry.metric != "throughput_per_s"
+    ]
 
 
 def _runs_are_the_same(before: Look, now: Look) -> bool:

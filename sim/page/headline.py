@@ -9,13 +9,14 @@ from functools import cached_property
 from typing import Any, Literal
 
 from sim.answer.answer import STUCK, Answer, in_short, judged_text
+from sim.answer.minorities import outcome
 from sim.answer.traffic import total
 from sim.experiment import Results
 from sim.experiment.estimates import Estimates
 from sim.measures import MEASURES
 from sim.measures.availability import good_share
 from sim.names import Stop
-from sim.numbers import in_percent, measured, spread_of, write
+from sim.numbers import fits_plus_minus, in_percent, interval_ends, measured, spread_of, write
 from sim.observed.outline import SourceOutline
 from sim.statistics import Estimate
 
@@ -24,8 +25,6 @@ GOOD, LATE = 0.99, 0.9
 """Shares of requests answered in time from which on a run is good, or at least not bad, where no other is declared."""
 WIDE = 0.1
 """Half an interval that is wider says only that there are too few runs."""
-APART = 0.05
-"""A class of traffic is named where its share is lower than that of all traffic by more than this."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,10 +98,10 @@ def headline(look: Look) -> dict[str, Any]:
         return _line(judged[0].upper() + judged[1:] if judged[1].isalpha() else judged, aside=in_time)
     if answer.growth is not None and share.value < GOOD:
         return _line(f"{answer.growth.service} cannot keep up", aside=in_time, tone="bad")
-    shares = {source.name: good_share(look.results.runs, source.name) for source in look.sources}
-    worst = min(shares, key=shares.__getitem__)
-    if shares[worst] < share.value - APART:
-        return _line(in_time, spread, f"{worst}: {write(shares[worst], 'share')}", tone_of(share.value, look))
+    if answer.minorities:
+        worst = answer.minorities[0]
+        figure = outcome(worst) if worst.slow_p50_s else write(1.0 - worst.bad_share, "share")
+        return _line(in_time, spread, f"{worst.name}: {figure}", tone_of(share.value, look))
     return _line(in_time, spread, _slowest(answer), tone_of(share.value, look))
 
 
@@ -117,6 +116,8 @@ def _slowest(answer: Answer) -> str:
     )
     if answer.done:
         told["all work done: p99 {}"] = answer.done["done_p99_s"]
+        if math.isinf(answer.done["done_p99_s"].value):
+            told["p99 {} of the work that was done"] = answer.done["done_p99_ok_s"]
     return "; ".join(words.format(write(of.value, "time")) for words, of in told.items() if math.isfinite(of.value))
 
 
@@ -153,7 +154,9 @@ def share_and_spread(share: Estimate, requests: int) -> tuple[str, str]:
     if share.value in (0.0, 1.0):
         return in_percent(share), f"{'none' if share.value == 0.0 else 'all'} of {requests:,} requests"
     number, width = measured(share, "share", spread=False), spread_of(share, "share")
-    return number, width and (f"± {width}" if share.half_width <= WIDE else "not exact yet")
+    if width and share.half_width > WIDE:
+        return number, "not exact yet"
+    return number, width and (f"± {width}" if fits_plus_minus(share, "share") else interval_ends(share, "share"))
 
 
 def tone_of(share: float, look: Look) -> Tone:

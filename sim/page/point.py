@@ -7,7 +7,9 @@ from functools import cached_property
 from typing import Any
 
 from sim.analysis.outlook import Outlook
+from sim.answer.answer import Answer
 from sim.answer.cause import Cause
+from sim.answer.simplifications import SIMPLIFIED
 from sim.experiment import Results
 from sim.experiment.warmup import Warmup
 from sim.forms.base import first_few
@@ -104,7 +106,7 @@ def point(
         "against_file": against_file,
         "unsure": any(is_open(told) for told in (change, against_file) if told),
         "squares": squares(found),
-        "lines": _lines(found, runs[view]) if fates_differ else list(found.answer.lines.items()),
+        "lines": _lines(found, runs[view]) if fates_differ else _labelled(found.answer),
         "alerts": list(alerts(found, answer)),
         "others": [good(other) for other in runs if other is not runs[view]] if fates_differ else [],
         **through_time(now, now.runs[view]),
@@ -125,7 +127,13 @@ def _unfolded(system: Structure, cause: Cause | None) -> list[int]:
 def _lines(found: Look, run: Run) -> list[tuple[str, str]]:
     """Of one run alone, where a mean would describe none."""
     alone = Look(replace(found.results, runs=[run]))
-    return [("Shown", f"run {run.replication + 1} alone"), *alone.answer.lines.items()]
+    return [("Shown", f"run {run.replication + 1} alone"), *_labelled(alone.answer)]
+
+
+def _labelled(answer: Answer) -> list[tuple[str, str]]:
+    """Return the lines of the answer, followed by the simplifications that matter."""
+    simplified = [(SIMPLIFIED, " ".join(answer.simplifications))] if answer.simplifications else []
+    return [*answer.lines.items(), *simplified]
 
 
 def through_time(seen: Seen, run: Run) -> Figures:

@@ -12,6 +12,7 @@ from matplotlib.axes import Axes
 from sim.answer.traffic import MOST_IN_ORDER, in_order
 from sim.compiled.histogram import quantile
 from sim.experiment import Results
+from sim.experiment.estimates import scope_estimates
 from sim.experiment.fates import Fates
 from sim.measures.latency import QUANTILES
 from sim.numbers import in_percent, measured
@@ -45,6 +46,8 @@ class Row:
     shares: np.ndarray
     """Shape (bars, 3): of the offered requests, which were answered in time, late, and not at all."""
     in_time: str
+    successful: dict[str, Estimate]
+    """By percentile, the latency of successful requests; it is told where failures make the percentile infinite."""
 
 
 @style.styled
@@ -92,13 +95,18 @@ def _estimates(results: Results, variant: str, source: str) -> Estimates:
         return found
     done = results.measured(variant, source)
     latency = {f"latency_{p}_s": done[f"done_{p}_s"] for p in LATENCIES}
+    finished = scope_estimates(results.of(variant), results.of(variant)[0].all_work, source)
+    latency |= {f"latency_{p}_ok_s": finished[f"latency_{p}_ok_s"] for p in LATENCIES}
     return {**found, **latency, "availability": done["done_share"]}
 
 
 def _row(results: Results, variant: str, source: str, estimates: Estimates, fates: Fates | None) -> Row:
     latency = {p: [estimates[f"latency_{p}_s"]] for p in LATENCIES}
+    successful = {p: estimates[f"latency_{p}_ok_s"] for p in LATENCIES}
     if fates is None:
-        return Row(variant, latency, _shares([results.of(variant)], source), in_percent(estimates["availability"]))
+        return Row(
+            variant, latency, _shares([results.of(variant)], source), in_percent(estimates["availability"]), successful
+        )
     runs = [results.run_of(variant, replication) for of in fates.groups for replication in of.replications]
     scopes = [run.scope(run.all_work, source) for run in runs]
     for p, (together,) in latency.items():
@@ -106,7 +114,7 @@ def _row(results: Results, variant: str, source: str, estimates: Estimates, fate
             latency[p] = [Estimate(quantile(of.latency.histogram, QUANTILES[p], of.not_ok)) for of in scopes]
     shares = _shares([[run] for run in runs], source)
     low, high = (in_percent(Estimate(end)) for end in (shares[:, 0].min(), shares[:, 0].max()))
-    return Row(variant, latency, shares, high if low == high else f"{low.removesuffix(' %')} to\n{high}")
+    return Row(variant, latency, shares, high if low == high else f"{low.removesuffix(' %')} to\n{high}", successful)
 
 
 def _shares(groups: Sequence[Sequence[Run]], source: str) -> np.ndarray:
@@ -123,7 +131,9 @@ def _draw_block(panels: Sequence[Axes], rows: Sequence[Row], known: Sequence[str
     for panel, p in zip(panels, known, strict=False):
         title, colour = LATENCIES[p]
         panel.set_title(title)
-        _draw_latencies(panel, [row.latency[p] for row in rows], colour, f"{100 - 100 * QUANTILES[p]:g} % failed")
+        failing = f"{100 - 100 * QUANTILES[p]:g} % failed"
+        labels = [_time_of(row.latency[p], failing, row.successful[p]) for row in rows]
+        _draw_latencies(panel, [row.latency[p] for row in rows], colour, labels)
     panels[-1].set_title("answered in time")
     for number, row in enumerate(rows):
         _draw_shares(panels[-1], number, row)
@@ -140,7 +150,7 @@ def _draw_block(panels: Sequence[Axes], rows: Sequence[Row], known: Sequence[str
         panels[0].set_ylabel(source, weight="bold", color=style.BLACK)
 
 
-def _draw_latencies(axes: Axes, rows: Sequence[Sequence[Estimate]], colour: str, failing: str) -> None:
+def _draw_latencies(axes: Axes, rows: Sequence[Sequence[Estimate]], colour: str, labels: Sequence[str]) -> None:
     """Bars on one scale, which begins at 0. An infinite one fills the panel; one that is far too long is broken."""
     longest = style.longest_shown(
         [max(known) for row in rows if (known := [of.value for of in row if math.isfinite(of.value)])]
@@ -166,16 +176,19 @@ def _draw_latencies(axes: Axes, rows: Sequence[Sequence[Estimate]], colour: str,
                     axes.plot([of.low, of.high], [at, at], color=style.BLACK, linewidth=1.6, solid_capstyle="butt")
                 end = max(end, *(bound for bound in (of.value, of.high) if math.isfinite(bound)))
         beside = (0.0, float(np.mean(infinite))) if infinite else (end, number)
-        style.note(axes, _time_of(row, failing), beside, (5, 0), va="center")
+        style.note(axes, labels[number], beside, (5, 0), va="center")
 
 
-def _time_of(row: Sequence[Estimate], failing: str) -> str:
+def _time_of(row: Sequence[Estimate], failing: str, successful: Estimate) -> str:
     """`546 ms`; from the least to the greatest of several."""
     if any(math.isnan(of.value) for of in row):
         return "too few requests"
     infinite = sum(math.isinf(of.value) for of in row)
     if infinite:
-        return f"∞: over {failing}" if infinite == len(row) else f"∞ in {infinite} of {len(row)} runs"
+        why = f"∞: over {failing}" if infinite == len(row) else f"∞ in {infinite} of {len(row)} runs"
+        if infinite < len(row) or math.isnan(successful.value):  # the bars of the other runs show their latency
+            return why
+        return f"{why}\n{measured(successful, 'time', spread=False)} if successful"
     low, high = (measured(end(row, key=lambda of: of.value), "time", spread=False) for end in (min, max))
     return low if low == high else f"{low} to {high}"
 

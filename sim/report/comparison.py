@@ -9,26 +9,32 @@ from rich.console import Console
 from rich.text import Text
 
 from sim.answer import Answer, answers, not_compared, runs_sentence, verdicts
-from sim.answer.traffic import MOST_IN_ORDER
+from sim.answer.traffic import MOST_IN_ORDER, PERCENTILES
 from sim.answer.unknowns import comparison_lines
 from sim.experiment import Results
-from sim.experiment.comparison import Comparison, Difference, Meaning
+from sim.experiment.comparison import Comparison
+from sim.experiment.differences import Difference, Outcome
 from sim.grid import Grid, paragraph, to_html
 from sim.numbers import MISSING, measured
 from sim.report.evidence import evidence
 from sim.report.screen import heading, say, show, show_fitting
 from sim.report.summary import (
     cell,
+    done_cells,
     explained,
     first_lines_html,
     last_cells,
+    minority_lines,
     print_claims,
     print_first_lines,
     print_notes,
+    request_cells,
+    simplified_lines,
     variants_grid,
 )
 
-STYLES: dict[Meaning, str] = {
+STYLES: dict[Outcome, str] = {
+    "trade-off": "bold magenta",
     "better": "bold blue", "worse": "bold red", "differs": "bold", "equal": "dim", "undecided": "bold yellow",
 }  # fmt: skip
 MOST_COLUMNS = 3
@@ -43,7 +49,7 @@ def print_comparison(results: Results, comparison: Comparison, console: Console,
     found = answers(results, most_services=0)
     many = len(found) > MOST_IN_ORDER
     heading(console, results.title, runs_sentence(results))
-    print_first_lines(comparison_lines(comparison), console)
+    print_first_lines([*comparison_lines(comparison), *minority_lines(found)], console)
     console.print()
     if many:
         show_fitting(console, variants_grid(found, comparison))
@@ -65,6 +71,7 @@ def print_comparison(results: Results, comparison: Comparison, console: Console,
     if not many:
         console.print()
         show_fitting(console, values_grid(found))
+    print_first_lines(simplified_lines(found), console)
     print_notes(results, console)
     print_claims(results, console)
     if full:
@@ -98,10 +105,11 @@ def values_grid(found: Sequence[Answer]) -> Grid:
     """The variants side by side, or a row each where there are many."""
     if len(found) > MOST_COLUMNS:
         return variants_grid(found)
-    done = {"all work done": "done_share", "until then, p50": "done_p50_s", "until then, p99": "done_p99_s"}
-    metrics = {"availability": "availability", "p50": "latency_p50_s", "p99": "latency_p99_s"}
-    metrics |= {**(done if found[0].done else {}), "throughput": "throughput_per_s"}
-    cells = {label: cell(metric, spread=True) for label, metric in metrics.items()} | last_cells(found[0], "how busy")
+    cells = {"availability": cell("availability", spread=True), **request_cells(found, spread=True)}
+    if found[0].done:
+        cells["all work done"] = cell("done_share", spread=True)
+        cells |= done_cells(found, "until then, ", PERCENTILES, spread=True)
+    cells |= {"throughput": cell("throughput_per_s", spread=True), **last_cells(found[0], "how busy")}
     rows = [[label, *map(of, found)] for label, of in cells.items()]
     return explained(Grid("", ["", *(of.variant for of in found)], rows), found)
 

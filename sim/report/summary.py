@@ -6,22 +6,28 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from html import escape
+from typing import Any
 
 from rich.console import Console
 from rich.text import Text
 
 from sim.answer import Answer, answers, runs_sentence
 from sim.answer.claims import claim_lines
+from sim.answer.minorities import WORST_HIT, minorities_sentence
+from sim.answer.simplifications import SIMPLIFIED, most_important
 from sim.answer.unknowns import Line, variant_lines
 from sim.answer.verdicts import in_a_word
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
+from sim.forms.base import first_few
 from sim.grid import Grid, paragraph, to_html
 from sim.measures import MEASURES, Measure
-from sim.numbers import INFINITE, MISSING, measured, write
+from sim.numbers import MISSING, measured, write
+from sim.report.columns import Columns, Row, latency_caption, latency_columns, outcome_columns
 from sim.report.evidence import evidence
 from sim.report.screen import heading, say, show, show_fitting
 from sim.scenario.notes import told
+from sim.words import listed
 
 LABELS = 16
 """Columns of the labels, with what stands before them."""
@@ -39,6 +45,7 @@ def print_summary(results: Results, console: Console, *, full: bool = False) -> 
     else:
         for answer in found:
             _print_block(answer, console, named=len(found) > 1)
+    print_first_lines(simplified_lines(found), console)
     print_notes(results, console)
     if len(found) == 1:
         show(console, _details(found[0]))
@@ -79,7 +86,7 @@ def _print_block(answer: Answer, console: Console, named: bool) -> None:
 
 
 def print_first_lines(lines: Sequence[Line], console: Console) -> None:
-    """Print the labelled lines about unknowns and extrapolation, if there are any."""
+    """Print labelled lines as a paragraph, if there are any."""
     if lines:
         console.print()
     for label, text in lines:
@@ -94,7 +101,27 @@ def first_lines_html(lines: Sequence[Line]) -> str:
 def _first_lines(found: Sequence[Answer]) -> list[Line]:
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     offered = {answer.variant: answer.all_traffic.estimates["offered_per_s"].value for answer in found}
-    return variant_lines(outlooks, offered)
+    return [*variant_lines(outlooks, offered), *minority_lines(found)]
+
+
+def minority_lines(found: Sequence[Answer]) -> list[Line]:
+    """Return a line for each variant in which a class or endpoint suffers; of many variants, for the worst."""
+    affected = sorted(
+        (answer for answer in found if answer.minorities), key=lambda answer: -answer.minorities[0].bad_share
+    )
+    texts = [f"In {answer.variant}, {minorities_sentence(answer.minorities)}" for answer in affected[:MOST_BLOCKS]]
+    if rest := [answer.variant for answer in affected[MOST_BLOCKS:]]:
+        texts.append(f"Also in {listed(first_few(rest, MOST_BLOCKS))}")
+    return _labelled(WORST_HIT, texts)
+
+
+def simplified_lines(found: Sequence[Answer]) -> list[Line]:
+    """Return at most two lines about the simplifications that matter in any of these variants."""
+    return _labelled(SIMPLIFIED, most_important(text for answer in found for text in answer.simplifications))
+
+
+def _labelled(label: str, texts: Sequence[str]) -> list[Line]:
+    return [("" if number else label, text) for number, text in enumerate(texts)]
 
 
 def _print_rows(found: Sequence[Answer], console: Console) -> None:
@@ -122,6 +149,30 @@ Cell = Callable[[Answer], str]
 def cell(metric: str, *, spread: bool = False) -> Cell:
     """Of a measure of all traffic, or of all its work."""
     return lambda of: MEASURES[metric].text(of.done.get(metric) or of.all_traffic.estimates[metric], spread=spread)
+
+
+def request_cells(found: Sequence[Answer], *, spread: bool = False) -> dict[str, Cell]:
+    """Return the cells of failed and late requests, and of latency, for all traffic."""
+    rows = [answer.all_traffic.estimates for answer in found]
+    columns = outcome_columns(rows) | latency_columns(rows, spread=spread)
+    return _reading(columns, lambda answer: answer.all_traffic.estimates)
+
+
+def done_cells(
+    found: Sequence[Answer], prefix: str, percentiles: Sequence[str], *, spread: bool = False
+) -> dict[str, Cell]:
+    """Return the cells of the time until all work is done, with `prefix` before each header."""
+    columns = latency_columns([answer.done for answer in found], percentiles, family="done", spread=spread)
+    return _reading({prefix + header: column for header, column in columns.items()}, lambda answer: answer.done)
+
+
+def _reading(columns: Columns, row: Callable[[Any], Row]) -> dict[str, Callable[[Any], str]]:
+    """Return the columns for items from which `row` takes the estimates."""
+
+    def text(header: str, item: Any) -> str:
+        return columns[header](row(item))
+
+    return {header: partial(text, header) for header in columns}
 
 
 def last_cells(first: Answer, busy: str) -> dict[str, Cell]:
@@ -154,20 +205,18 @@ def variants_grid(found: Sequence[Answer], comparison: Comparison | None = None)
         **verdict,
         "load": cell("offered_per_s"),
         "availability": cell("availability"),
-        "p50": cell("latency_p50_s"),
-        "p99": cell("latency_p99_s"),
-        **({"all done": cell("done_share"), "done, p99": cell("done_p99_s")} if found[0].done else {}),
+        **request_cells(found),
+        **({"all done": cell("done_share"), **done_cells(found, "done, ", ["p99"])} if found[0].done else {}),
         **last_cells(found[0], "busy"),
     }
     return explained(Grid.of("", found, columns), found)
 
 
 def explained(grid: Grid, found: Sequence[Answer]) -> Grid:
-    """With what availability means here, and infinite latencies."""
+    """With what availability means here, and which latencies leave out failed requests."""
     texts = [f"available: {found[0].all_traffic.well}"] if found[0].all_traffic.has_slo else []
-    if any(cell.startswith(INFINITE) for row in grid.rows for cell in row):
-        texts.append(f"{INFINITE}: failed requests count as endless")
-    return replace(grid, caption="; ".join(texts))
+    texts.append(latency_caption([*grid.headers, *(row[0] for row in grid.rows)]))
+    return replace(grid, caption="; ".join(filter(None, texts)))
 
 
 def _details(answer: Answer) -> list[Grid]:
@@ -178,14 +227,15 @@ def _details(answer: Answer) -> list[Grid]:
 
 
 def classes_grid(answer: Answer) -> Grid:
+    rows = [traffic.estimates for traffic in answer.classes]
     columns = {
-        "traffic": lambda of: of.name,
-        "load": lambda of: measured(of.estimates["offered_per_s"], "rate", spread=False),
-        "p50": lambda of: measured(of.estimates["latency_p50_s"], "time"),
-        "p99": lambda of: measured(of.estimates["latency_p99_s"], "time"),
-        "availability": lambda of: measured(of.estimates["availability"], "share"),
+        "traffic": lambda traffic: traffic.name,
+        "load": lambda traffic: measured(traffic.estimates["offered_per_s"], "rate", spread=False),
+        **_reading(latency_columns(rows, spread=True), lambda traffic: traffic.estimates),
+        "availability": lambda traffic: measured(traffic.estimates["availability"], "share"),
+        **_reading(outcome_columns(rows), lambda traffic: traffic.estimates),
     }
-    return Grid.of("", answer.classes, columns)
+    return replace(Grid.of("", answer.classes, columns), caption=latency_caption(columns))
 
 
 def _mean_count(count: float) -> str:
@@ -232,6 +282,7 @@ def results_html(results: Results) -> str:
         if len(found) <= MOST_BLOCKS:
             rows = [[label, text] for label, text in answer.lines.items()]
             parts.append(to_html(Grid(answer.variant if len(found) > 1 else "", ["", ""], rows, names=2)))
+    parts.append(first_lines_html(simplified_lines(found)))
     parts += [paragraph([str(note)]) for note in results.notes]
     if len(found) == 1:
         parts += map(to_html, _details(found[0]))

@@ -4,21 +4,29 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import partial
 from html import escape
 from itertools import groupby
 from typing import Any
 
 from sim.analysis import words
+from sim.answer.minorities import MOST_NAMED, WORST_HIT, outcome, subject
+from sim.answer.traffic import failed_share, late_share
+from sim.experiment.groups import Minority
 from sim.experiment.sweep import Objective, Point, Sweep
 from sim.grid import Grid, paragraph, to_html
 from sim.measures import MEASURES
-from sim.numbers import write
+from sim.numbers import Kind, write
+from sim.report.columns import latency_caption, latency_columns, outcome_columns
 from sim.scenario.ranges import Range
 from sim.statistics import Estimate
 from sim.words import listed
 
 PRIMARY = ("latency_p99_s", "availability", "throughput_per_s")
+RANKING = {"availability": -1.0, "answered_share": -1.0, "throughput_per_s": -1.0, "latency_p99_s": 1.0}
+"""The metrics that rank the points of a grid, in order; each with the sign that sorts the best first."""
+UNKNOWN = Estimate(math.nan)
 ROWS_SHOWN = 60
 ALIKE = 0.01
 """Relative difference up to which values without intervals are the same."""
@@ -79,18 +87,63 @@ def heading(sweep: Sweep) -> str:
 
 def sweep_sentences(sweep: Sweep) -> list[str]:
     """The answer, line by line; then why points are missing or incomplete."""
-    sentences = list(_best(sweep))
+    sentences = [*(_worst_hit(sweep, minority) for minority in sweep.worst_hit[:MOST_NAMED]), *_best(sweep)]
     for line in lines_of(sweep):
         changes = "; ".join(filter(None, (_change(line, metric) for metric in told(sweep))))
         sentences.append(f"{name_of_line(sweep, line)}: {changes}.")
         if line.source in sweep.objectives:
-            sentences.append(f"  {_objective(line, sweep.objectives[line.source])}")
+            sentences.append(f"  {_objective(line, sweep.objectives[line.source])}{_hidden(sweep, line)}")
     troubles = [(point.invalid, "Not run", point) for point in sweep.points if point.invalid]
     troubles += [(point.stopped, "Unstable", point) for point in sweep.points if point.stopped]
     for (reason, what), found in groupby(sorted(troubles, key=lambda of: of[:2]), key=lambda of: of[:2]):
-        places = [" with ".join([*p.values, *([p.variant] if len(sweep.variants) > 1 else [])]) for *_, p in found]
+        places = [_place(sweep, point) for *_, point in found]
         sentences.append(f"{what} at {words.first_few(places)}: {reason}")
     return sentences
+
+
+def _worst_hit(sweep: Sweep, minority: Minority) -> str:
+    """Return how a suffering class or endpoint fares at its worst point and at its best."""
+    rows = [(point, row) for point in sweep.points if (row := _rows_of(point).get(minority.name))]
+    figures: dict[str, Callable[[Mapping[str, Estimate]], float]] = {"failed": failed_share, "late": late_share}
+    if minority.slow_p50_s is not None:
+        figures = {"p50": lambda row: row["latency_p50_ok_s"].value}
+    parts = []
+    for label, figure in figures.items():
+        known = sorted((figure(row), _place(sweep, point)) for point, row in rows if not math.isnan(figure(row)))
+        if known and known[-1][0] > 0.0:
+            kind: Kind = "time" if label == "p50" else "share"
+            low, high = (write(value, kind, 2) for value, _ in (known[0], known[-1]))
+            extent = f"{high} at every point" if low == high else f"{high} at {known[-1][1]}, {low} at {known[0][1]}"
+            parts.append(f"{label} {extent}")
+    return f"{WORST_HIT}: {subject(minority)}: {'; '.join(parts) or outcome(minority)}."
+
+
+def _hidden(sweep: Sweep, line: Line) -> str:
+    """Return a sentence on the suffering endpoints that miss the objective where their class as a whole meets it."""
+    objective = sweep.objectives[line.source]
+    if objective.metric == "latency_p99_s":  # a rare endpoint has no p99, but its share within the limit says the same
+        objective = Objective("availability", 0.99, at_least=True)
+    points = [point for point in sweep.points if any(point.estimates.get(line.source) is row for row in line.estimates)]
+    missing = {
+        minority.name: None
+        for point in points
+        for minority in point.minorities
+        if minority.source == line.source
+        and minority.name in point.endpoints
+        and _is_met(point.estimates[line.source][objective.metric], objective) is not False
+        and _is_met(point.endpoints[minority.name][objective.metric], objective) is False
+    }
+    return (
+        f" That is for all of {line.source} together; by itself, {listed(missing, 'or')} misses it." if missing else ""
+    )
+
+
+def _rows_of(point: Point) -> dict[str, Mapping[str, Estimate]]:
+    return {**point.estimates, **point.endpoints}
+
+
+def _place(sweep: Sweep, point: Point) -> str:
+    return " with ".join([*point.values, *([point.variant] if len(sweep.variants) > 1 else [])])
 
 
 def _best(sweep: Sweep) -> Iterator[str]:
@@ -112,7 +165,12 @@ def _best(sweep: Sweep) -> Iterator[str]:
     best = ahead[0]
     values = [f"{key} {value}" for key, value in zip(_short_keys(sweep), best.values, strict=True)]
     which = listed(values) + (f" in {best.variant}" if len(sweep.variants) > 1 else "")
-    figures = [f"{MEASURES[of].label} {MEASURES[of].text(best.estimates[source][of], spread=False)}" for of in PRIMARY]
+    row = best.estimates[source]
+    metrics = [
+        "latency_p99_ok_s" if math.isinf(row[metric].value) and "latency_p99_ok_s" in row else metric
+        for metric in PRIMARY
+    ]
+    figures = [f"{MEASURES[metric].label} {MEASURES[metric].text(row[metric], spread=False)}" for metric in metrics]
     whose = f" for {source}" if len(sweep.sources) > 1 else ""
     ties = f" {len(ahead) - 1} more of the {len(points)} points may be as good." if len(ahead) > 1 else ""
     yield f"Best{whose}: {which}, with {listed(figures)}.{ties}"
@@ -120,8 +178,8 @@ def _best(sweep: Sweep) -> Iterator[str]:
 
 def _ahead(points: list[Point], source: str) -> list[Point]:
     """Those that no other is surely better than, the best first."""
-    for metric, sign in (("availability", -1.0), ("throughput_per_s", -1.0), ("latency_p99_s", 1.0)):
-        if not any(math.isnan(point.estimates[source][metric].value) for point in points):
+    for metric, sign in RANKING.items():
+        if not any(math.isnan(point.estimates[source].get(metric, UNKNOWN).value) for point in points):
             points = sorted(points, key=lambda point: sign * point.estimates[source][metric].value)
             best = points[0].estimates[source][metric]
             points = [p for p in points if (of := p.estimates[source][metric]).value == best.value or _alike(of, best)]
@@ -130,10 +188,12 @@ def _ahead(points: list[Point], source: str) -> list[Point]:
 
 def _change(line: Line, metric: str) -> str:
     """`p99 falls from 545 ms to 61 ms`; of values without an order, the lowest and the highest."""
-    found = line.of(metric)
+    found, name = line.of(metric), MEASURES[metric].label
+    is_infinite = metric == "latency_p99_s" and any(math.isinf(estimate.value) for estimate in found.values())
+    if is_infinite and "latency_p99_ok_s" in line.estimates[0] and (successful := line.of("latency_p99_ok_s")):
+        found, name = successful, "p99 of successful requests"
     if not found:
         return ""
-    name = MEASURES[metric].label
 
     def show(value: str) -> str:
         return MEASURES[metric].text(found[value], spread=False)
@@ -192,19 +252,29 @@ def _is_met(estimate: Estimate, objective: Objective) -> bool | None:
 
 
 def sweep_grid(sweep: Sweep) -> Grid:
-    """A row a point and class of traffic."""
-    rows = [(point, source) for point in sweep.points for source in point.estimates or [""]]
+    """Return a row for each point and traffic class, and for each endpoint that suffers at any point."""
+    suffering = [minority.name for minority in sweep.worst_hit]
+    rows = [
+        (point, name)
+        for point in sweep.points
+        for name in [*point.estimates, *(name for name in suffering if name in point.endpoints)] or [""]
+    ]
+    known = [_rows_of(point)[name] for point, name in rows if name]
+    figures = latency_columns(known, ["p99"], spread=True) | {"availability": partial(_figure, "availability")}
+    figures |= outcome_columns(known)
+    figures |= {MEASURES[metric].label: partial(_figure, metric) for metric in ("throughput_per_s", *sweep.extras)}
     columns: dict[str, Callable[[tuple[Point, str]], str] | None] = {
         "variant": (lambda row: row[0].variant) if len(sweep.variants) > 1 else None,
         **{key: lambda row, place=place: row[0].values[place] for place, key in enumerate(_short_keys(sweep))},
-        "source": (lambda row: row[1]) if len(sweep.sources) > 1 else None,
-        **{MEASURES[metric].label: _cell(metric) for metric in told(sweep)},
+        "source": (lambda row: row[1]) if len({name for _, name in rows if name}) > 1 else None,
+        **{header: partial(_cell, figure) for header, figure in figures.items()},
         "": (lambda row: "not run" if row[0].invalid else "stopped" if row[0].stopped else "")
         if any(point.invalid or point.stopped for point in sweep.points)
         else None,
     }
     names = sum(columns[name] is not None for name in ("variant", "source")) + len(sweep.ranges)
-    return Grid.of("Every point, with 95 % intervals", rows, columns, names=names, most=ROWS_SHOWN, more="rows")
+    grid = Grid.of("Every point, with 95 % intervals", rows, columns, names=names, most=ROWS_SHOWN, more="rows")
+    return replace(grid, caption="; ".join(filter(None, (grid.caption, latency_caption(figures)))))
 
 
 def _short_keys(sweep: Sweep) -> list[str]:
@@ -214,8 +284,13 @@ def _short_keys(sweep: Sweep) -> list[str]:
     return short if len({*short, "variant", "source"}) == len(short) + 2 else keys
 
 
-def _cell(metric: str) -> Callable[[tuple[Point, str]], str]:
-    return lambda row: MEASURES[metric].text(row[0].estimates[row[1]][metric]) if row[0].estimates else ""
+def _figure(metric: str, estimates: Mapping[str, Estimate]) -> str:
+    return MEASURES[metric].text(estimates[metric]) if metric in estimates else ""
+
+
+def _cell(figure: Callable[[Mapping[str, Estimate]], str], row: tuple[Point, str]) -> str:
+    point, name = row
+    return figure(_rows_of(point)[name]) if name else ""
 
 
 def sweep_html(sweep: Sweep) -> str:

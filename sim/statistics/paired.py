@@ -94,6 +94,18 @@ def quantile_contrast(
     return replace(contrast, resolution=RESOLUTION * (factor * pooled[0].value + pooled[1].value), reason="")
 
 
+def sign_test(one: int, other: int) -> float:
+    """Return the two-sided p-value of no difference, given how many pairs differ in each direction.
+
+    This is McNemar's mid-p test (Fagerland, Lydersen & Laake, BMC Medical Research Methodology 13:91, 2013).
+    """
+    pairs, fewer = one + other, min(one, other)
+    if one == other:
+        return 1.0
+    tail = sum(math.comb(pairs, count) for count in range(fewer)) + 0.5 * math.comb(pairs, fewer)
+    return 2.0 * tail / 2.0**pairs
+
+
 def _failed_shares(histograms: Sequence[np.ndarray], failures: Sequence[int]) -> np.ndarray:
     return np.array([f / (int(h.sum()) + f) for h, f in zip(histograms, failures, strict=True)])
 

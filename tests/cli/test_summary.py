@@ -46,7 +46,8 @@ def test_the_answer_comes_first() -> None:
 
 def test_classes_of_traffic_have_a_row_each() -> None:
     text = printed(results(failed=100))
-    assert row_of(text, "users", "210/s", "∞")
+    assert row_of(text, "traffic", "p99 ok", "failed") and "∞" not in text
+    assert row_of(text, "users", "210/s", " ms", "4.8 %")
     assert row_of(text, "robots", "100/s", "20.00", "> 99.9 %")
 
 

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 import sim
-from sim.page.difference import sign_test
 from sim.page.point import Seen, point
+from sim.statistics.paired import sign_test
 from tests.page.seen import seen
 
 API = """
@@ -35,7 +35,8 @@ def answered(changes: dict[str, str], text: str = API) -> dict[str, Any]:
 def test_the_share_that_was_answered_in_time() -> None:
     found = answered({})
     assert found["text"].endswith(" % answered within 100 ms")
-    assert found["spread"].startswith("± ")
+    assert re.fullmatch(r"99\.\d+ to 100 %", found["spread"])  # ± would reach above 100 %
+    assert answered({"traffic.users.slo.latency": "20ms"})["spread"].startswith("± ")
     assert found["aside"].startswith("p99 ")
     all_of_them = answered({"traffic.users.slo": "null"})
     assert all_of_them["text"] == "100 % answered"

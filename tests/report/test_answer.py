@@ -43,7 +43,7 @@ def test_what_was_late_and_what_failed_are_told_apart() -> None:
     _, p99, shares = answer(results(failed=500, late=250), "users").axes
     assert [bar.get_width() for bar in shares.patches[3:]] == pytest.approx([70.0, 10.0, 20.0])
     assert values(shares) == ["100 %", "70.0 %"]
-    assert values(p99)[1] == "∞: over 1 % failed"
+    assert values(p99)[1] == "∞: over 1 % failed\n46 ms if successful"
 
 
 def test_the_title_names_the_worst_and_the_best() -> None:

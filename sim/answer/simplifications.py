@@ -1,0 +1,80 @@
+"""Simplifications of the model that are likely to change this answer. docs/modelled.md lists all of them.
+
+Each rule looks at what happened in the runs, not at what the scenario mentions: a disk that is idle needs no caveat.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+
+from sim.observed.outline import FaultOutline, Outline
+from sim.observed.run import Run
+
+SIMPLIFIED = "Simplified"
+MOST_LINES = 2
+BUSY = 0.7
+"""From this utilization on, the model of a resource decides the answer."""
+LONG_OUTAGE_S = 300.0
+"""An orchestrator would have replaced the instances of a node that is down for this long."""
+
+
+def simplifications(outline: Outline, runs: Sequence[Run]) -> tuple[str, ...]:
+    """Return at most two sentences about one variant, the most consequential first."""
+    return most_important(sentence for sentence, applies in RULES.items() if applies(outline, runs))
+
+
+def most_important(sentences: Iterable[str]) -> tuple[str, ...]:
+    """Return at most two of the sentences of one or more variants, each once."""
+    given = set(sentences)
+    return tuple(sentence for sentence in RULES if sentence in given)[:MOST_LINES]
+
+
+def _episodes(outline: Outline, runs: Sequence[Run]) -> Iterator[tuple[FaultOutline, float]]:
+    """Yield each fault that struck, with its duration in seconds: infinite if it lasted to the end of the run."""
+    faults = {fault.name: fault for fault in outline.faults}
+    for run in runs:
+        for name, start_s, end_s in run.faults:
+            if name in faults and start_s < run.end_s:
+                yield faults[name], end_s - start_s if end_s < run.end_s or faults[name].at_random else math.inf
+
+
+def _loses_instances(outline: Outline, runs: Sequence[Run]) -> bool:
+    lost = {
+        name
+        for fault, duration_s in _episodes(outline, runs)
+        if fault.kind == "outage" or (fault.kind == "crash" and duration_s >= LONG_OUTAGE_S)
+        for kind, name in fault.takes_down
+        if kind == "node"
+    }
+    has_other_nodes = any(node.name not in lost for node in outline.nodes)
+    return has_other_nodes and any(place.node in lost for service in outline.services for place in service.instances)
+
+
+def _is_busy(runs: Sequence[Run], kind: str, names: Collection[str] | None = None) -> bool:
+    gauges = (gauge for run in runs for gauge in run.gauges if gauge.kind == kind and gauge.utilization >= BUSY)
+    return any(names is None or gauge.name in names for gauge in gauges)
+
+
+def _log_broker_is_busy(outline: Outline, runs: Sequence[Run]) -> bool:
+    """Return whether a broker that replicates each message over links and disks is close to its CPU or disk limit."""
+    brokers = [place for service in outline.services if service.carries for place in service.instances]
+    names, nodes = {place.name for place in brokers}, {place.node for place in brokers}
+    return bool(brokers) and (_is_busy(runs, "instance", names) or _is_busy(runs, "disk", nodes))
+
+
+def _slows_node_with_disk(outline: Outline, runs: Sequence[Run]) -> bool:
+    slowed = {fault.target for fault, _ in _episodes(outline, runs) if fault.kind == "slow"}
+    return any(
+        gauge.kind == "disk" and gauge.utilization > 0.0 and ("node", gauge.name) in slowed for gauge in runs[0].gauges
+    )
+
+
+RULES: dict[str, Callable[[Outline, Sequence[Run]], bool]] = {
+    "Instances on lost nodes are not rescheduled: they stay down until their node returns.": _loses_instances,
+    "The brokers' throughput is an upper bound: CPU times are assumed, and disks are ideal.": _log_broker_is_busy,
+    "A busy link has an unlimited buffer here; a real one would drop packets.": lambda _, runs: _is_busy(runs, "link"),
+    "A busy disk has no page cache here, and a read costs as much as a write.": lambda _, runs: _is_busy(runs, "disk"),
+    "A slow node has slower cores only; its disk and links keep their speed.": _slows_node_with_disk,
+}
+"""Each sentence with the condition under which it matters, in order of consequence. A sentence fits on one line."""

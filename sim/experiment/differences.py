@@ -1,0 +1,241 @@
+"""Paired differences between two variants, with a verdict for each traffic class, endpoint and metric."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import islice
+from typing import Literal
+
+from sim.experiment.estimates import Estimates, stop_caveat
+from sim.experiment.groups import Group, endpoint_groups
+from sim.experiment.replications import Judged, Replications
+from sim.measures import MEASURES, Measure, measures_of
+from sim.measures.measure import MARGIN
+from sim.statistics import (
+    Contrast,
+    Estimate,
+    Verdict,
+    consistent,
+    decide,
+    holm,
+    more_replications,
+    simultaneous_confidence,
+)
+from sim.statistics.means import CONFIDENCE
+
+Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
+Outcome = Meaning | Literal["trade-off"]
+"""A trade-off is better for one traffic class or endpoint, and worse for another."""
+LOWER_PERCENTILES = {"latency_p99_s": ("latency_p95_s", "latency_p50_s"), "done_p99_s": ("done_p95_s", "done_p50_s")}
+"""Where a p99 cannot be compared, the first of these that can gives the verdict instead."""
+Side = tuple[Replications, str]
+"""Results, and the name of one of their variants."""
+ENDPOINT_METRICS = ("availability", "answered_share", "latency_p99_s")
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    """What one variant changes in one metric of one source. All sizes are in the metric's own unit."""
+
+    variant: str
+    source: str
+    metric: str
+    primary: bool
+    """Primary metrics hold their 95 % all together (Holm); the others are exploratory, each 95 % by itself."""
+    base: Estimate
+    other: Estimate
+    difference: Estimate
+    """other − base, from pairs of replications."""
+    unpaired: Estimate
+    """The interval that as many independent runs would have given, at the same confidence."""
+    correlation: float
+    """Of the two variants over replications; nan where one does not vary."""
+    p_value: float
+    """Of no difference; nan where there is no interval."""
+    adjusted_p: float
+    """Holm's, over all primary tests of the comparison; nan for the exploratory."""
+    verdict: Verdict
+    margin: float
+    """Differences up to this size count as equal."""
+    more_replications: int | None
+    """About how many more would bring a verdict, where there is none yet and it can be said."""
+    called: str = ""
+    """The scenario's own words for the metric, if it has any."""
+
+    @property
+    def label(self) -> str:
+        return self.called or self.measure.label
+
+    @property
+    def measure(self) -> Measure:
+        return MEASURES[self.metric]
+
+    @property
+    def meaning(self) -> Meaning:
+        """The verdict, with its direction."""
+        return self.measure.meaning(self.difference.value) if self.verdict == "differs" else self.verdict
+
+
+@dataclass(frozen=True, slots=True)
+class Pair:
+    """One variant and the baseline, of one source or of several together."""
+
+    variant: str
+    source: str
+    base: Mapping[str, Estimate]
+    other: Mapping[str, Estimate]
+    contrasts: Mapping[str, Contrast]
+    """Of the measures that are compared."""
+    judged: Judged | None = None
+    stand_ins: Mapping[str, str] = field(default_factory=dict)
+    """Metrics that are primary whenever the metric that they map to is, such as a p95 in place of a withheld p99."""
+
+    def is_primary(self, metric: str) -> bool:
+        """What the scenario is judged by, if that is compared here; else the usual ones."""
+        metric = self.stand_ins.get(metric, metric)
+        if self.judged and self.judged.measure.name in self.contrasts:
+            return metric == self.judged.measure.name
+        return MEASURES[metric].primary
+
+
+def differences(
+    pairs: Sequence[Pair], replications: int, margin: float = MARGIN, confidence: float = CONFIDENCE
+) -> tuple[Difference, ...]:
+    """A verdict on each contrast. Those on primary measures hold with this confidence all at once."""
+    tests = [(pair, metric) for pair in pairs for metric in pair.contrasts]
+    p_values = [pair.contrasts[metric].p_value() if pair.is_primary(metric) else math.nan for pair, metric in tests]
+    of_each = simultaneous_confidence(sum(not math.isnan(p) for p in p_values), confidence)
+    return tuple(
+        _difference(pair, metric, adjusted_p, (confidence, of_each), margin, replications)
+        for (pair, metric), adjusted_p in zip(tests, holm(p_values), strict=True)
+    )
+
+
+def trade_off(found: Iterable[Difference]) -> tuple[list[Difference], list[Difference]] | None:
+    """Return the gains and the losses of one variant, if one class or endpoint gains while another one loses."""
+    decided = [entry for entry in found if entry.primary and entry.verdict == "differs"]
+    gains, losses = ([entry for entry in decided if entry.meaning == word] for word in ("better", "worse"))
+    winners, losers = ({entry.source for entry in entries} for entries in (gains, losses))
+    return (gains, losses) if winners and losers and winners != losers else None
+
+
+def endpoint_differences(
+    sides: Sequence[tuple[Side, Side]], class_differences: Sequence[Difference], margin: float, confidence: float
+) -> tuple[Difference, ...]:
+    """Return the decided differences of endpoints that `class_differences` does not already show for their whole class.
+
+    Args:
+        sides: the baseline and the other variant of each comparison. All their endpoints are one family for Holm.
+    """
+    pairs, classes = [], {}
+    for base, other in sides:
+        for source in other[0].models[other[1]].sources:
+            before = {group.name: group for group in endpoint_groups(*base, source.name)}
+            for group in endpoint_groups(*other, source.name):
+                if group.name in before and other[0].judged is None:
+                    pairs.append(_endpoint_pair(base, other, before[group.name], group))
+                    classes[group.name] = source.name
+    if not pairs:
+        return ()
+    results, baseline = sides[0][0]
+    found = differences(pairs, len(results.of(baseline)), margin, confidence)
+    shown = {
+        (entry.variant, entry.source, entry.measure.unit, entry.meaning) for entry in class_differences if entry.primary
+    }
+    hidden: dict[tuple[str, str, str, Meaning], Difference] = {}
+    for entry in found:
+        kind = entry.measure.unit, entry.meaning
+        if entry.primary and entry.verdict == "differs" and (entry.variant, classes[entry.source], *kind) not in shown:
+            hidden.setdefault((entry.variant, entry.source, *kind), entry)
+    return tuple(entry for entry in hidden.values() if math.isfinite(entry.difference.value))
+
+
+def _endpoint_pair(base: Side, other: Side, before: Group, after: Group) -> Pair:
+    """Failures are compared apart from availability, which cannot see late requests turn into failed ones."""
+    ends = before.estimates(*base), after.estimates(*other)
+    metrics = () if ends[0].stopped or ends[1].stopped else ENDPOINT_METRICS
+    stand_ins = _stand_ins(*ends, metrics)
+    contrasts = {metric: ends[1].samples(metric).minus(ends[0].samples(metric)) for metric in (*metrics, *stand_ins)}
+    return Pair(other[1], after.name, *ends, contrasts, None, {**stand_ins, "answered_share": "availability"})
+
+
+def _stand_ins(base: Estimates, other: Estimates, metrics: Iterable[str]) -> dict[str, str]:
+    """Return the highest percentile with intervals in place of each p99 that is withheld, or infinite in both."""
+
+    def has_intervals(metric: str) -> bool:
+        return base[metric].has_interval and other[metric].has_interval
+
+    found: dict[str, str] = {}
+    for metric in metrics:
+        if metric in LOWER_PERCENTILES and _missing({"base": base[metric], "other": other[metric]}):
+            found |= dict.fromkeys(islice(filter(has_intervals, LOWER_PERCENTILES[metric]), 1), metric)
+    return found
+
+
+def class_pair(base_side: Side, other_side: Side, source: str) -> Pair:
+    """Return the contrasts of one traffic class between two variants that have the same replications."""
+    (before, baseline), (after, variant) = base_side, other_side
+    base, other = before.measured(baseline, source), after.measured(variant, source)
+    has_queues, judged = before.has_queues or after.has_queues, after.judged
+    done = [measure for measure in measures_of("done") if measure.primary and has_queues]
+    asked = [judged.measure] if judged and judged.measure.table == "done" else []
+    metrics = [measure.name for measure in (*measures_of("traffic", "windows"), *done, *asked)]
+    stopped = _stopped(base_side, other_side)
+    stand_ins = {} if stopped else _stand_ins(base, other, metrics)
+    if judged:
+        stand_ins.pop(judged.measure.name, None)
+    contrasts = {}
+    for metric in dict.fromkeys([*metrics, *stand_ins]):
+        reason = stopped or _missing({baseline: base[metric], variant: other[metric]})
+        contrasts[metric] = (
+            Contrast(math.nan, reason=reason) if reason else other.samples(metric).minus(base.samples(metric))
+        )
+    return Pair(variant, source, base, other, contrasts, judged, stand_ins)
+
+
+def _stopped(*sides: Side) -> str:
+    """Why variants cannot be compared, if one of them stopped at a limit."""
+    caveats = [(variant, stop_caveat(results.of(variant))) for results, variant in sides]
+    return "; ".join(f"{variant} is unstable, {caveat}" for variant, caveat in caveats if caveat)
+
+
+def _missing(estimates: Mapping[str, Estimate]) -> str:
+    """Why a metric cannot be compared, if one variant has no value, or both have infinite ones."""
+    if all(math.isinf(e.value) for e in estimates.values()):
+        return f"in both, {next(iter(estimates.values())).reason}"
+    return "; ".join(f"in {v}, {e.reason}" for v, e in estimates.items() if math.isnan(e.value))
+
+
+def _difference(
+    pair: Pair, metric: str, adjusted_p: float, sure: tuple[float, float], margin: float, replications: int
+) -> Difference:
+    """The verdict on one metric. `sure` is the confidence of all tests, and that of each primary interval."""
+    contrast, base, measure = pair.contrasts[metric], pair.base[metric], MEASURES[metric]
+    p_value, is_primary = contrast.p_value(), pair.is_primary(metric)
+    confidence = sure[is_primary]
+    rejected = (adjusted_p if is_primary else p_value) <= 1.0 - sure[0]
+    interval = consistent(contrast.interval(confidence), rejected)
+    margin = measure.margin(base.value, margin)
+    verdict = decide(interval, margin, rejected)
+    limit = 1.0 if measure.unit == "share" else math.inf
+    return Difference(
+        variant=pair.variant,
+        source=pair.source,
+        metric=metric,
+        primary=is_primary,
+        base=base,
+        other=pair.other[metric],
+        difference=interval.clipped(-limit, limit),
+        unpaired=contrast.unpaired(confidence).clipped(-limit, limit),
+        correlation=contrast.correlation,
+        p_value=p_value,
+        adjusted_p=adjusted_p,
+        verdict=verdict,
+        margin=margin,
+        more_replications=more_replications(contrast, replications, margin, confidence)
+        if verdict == "undecided"
+        else None,
+        called=pair.judged.label if pair.judged and pair.judged.measure is measure else "",
+    )

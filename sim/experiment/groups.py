@@ -1,0 +1,141 @@
+"""Groups of requests that a total can hide: traffic classes, and the endpoints of a class that has several."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from sim.experiment.estimates import Estimates
+from sim.experiment.replications import Replications
+from sim.measures import Seen
+from sim.observed.outline import SourceOutline
+from sim.observed.run import Scope, taken_together
+from sim.statistics.availability import exact_share
+
+LEAST_BAD_SHARE = 0.01
+"""A group is reported from this share of failed or late requests on, or from its error budget if that is smaller."""
+LEAST_REQUESTS = 5
+TIMES_THE_REST = 4.0
+POINTS_ABOVE_THE_REST = 0.2
+TIMES_THE_TOTAL = 1.5
+"""Below this ratio, the total already shows how the group fares."""
+TIMES_SLOWER = 10.0
+"""A group without a latency objective is slow if its median is this many times the p99 of all other requests."""
+LEAST_SLOW_S = 1.0
+"""Shorter medians are ordinary differences between endpoints."""
+
+
+@dataclass(frozen=True, slots=True)
+class Group:
+    """A traffic class, or its requests to one endpoint. `scopes` are the names under which runs record it."""
+
+    source: str
+    endpoint: str
+    scopes: tuple[str, ...]
+
+    @property
+    def name(self) -> str:
+        """Return `fans`, or `fans → web.buy`."""
+        return f"{self.source} → {self.endpoint}" if self.endpoint else self.source
+
+    def estimates(self, results: Replications, variant: str) -> Estimates:
+        """Return the estimates of this group's requests in one variant."""
+        if not self.endpoint:
+            return results.measured(variant, self.source)
+        return Estimates(Seen(results.of(variant), self.scopes, "request"), results.caveat)
+
+
+@dataclass(frozen=True, slots=True)
+class Minority:
+    """A group that fares much worse than the other requests. Shares are pooled over all runs."""
+
+    name: str
+    source: str
+    traffic_share: float
+    """The group's share of all requests."""
+    failed_share: float
+    late_share: float
+    other_bad_share: float
+    """The share of all other requests that failed or were late."""
+    slow_p50_s: float | None = None
+    """The median latency of its successful requests, if the group is reported for being slow."""
+    other_p99_s: float | None = None
+
+    @property
+    def bad_share(self) -> float:
+        """Return the share of the group's requests that failed or were late."""
+        return self.failed_share + self.late_share
+
+
+def endpoint_groups(results: Replications, variant: str, source: str) -> list[Group]:
+    """Return a group for each endpoint of a traffic class; none if the class has only one."""
+    scopes: dict[str, list[str]] = {}
+    for scope in results.of(variant)[0].scopes:
+        if scope.kind == "request" and scope.call.caller.client == source and scope.call.about is None:
+            scopes.setdefault(str(scope.call.to), []).append(scope.name)
+    return [Group(source, endpoint, tuple(names)) for endpoint, names in scopes.items()] if len(scopes) > 1 else []
+
+
+def minorities(results: Replications, variant: str) -> tuple[Minority, ...]:
+    """Return the groups that fare much worse than the other requests, the worst first.
+
+    A class is left out if one of its endpoints accounts for its trouble, and endpoints are left out if the whole class
+    suffers alike.
+    """
+    sources = results.models[variant].sources
+    endpoints = {source.name: endpoint_groups(results, variant, source.name) for source in sources}
+    if len(sources) == 1 and not endpoints[sources[0].name]:
+        return ()
+
+    def pool(group: Group) -> Scope:
+        return taken_together(group.estimates(results, variant).seen.scopes)
+
+    classes = {source.name: pool(Group(source.name, "", (source.name,))) for source in sources}
+    found: list[Minority] = []
+    for source in sources:
+        others = [scope for name, scope in classes.items() if name != source.name]
+        parts = {group.name: pool(group) for group in endpoints[source.name]}
+        suffering = []
+        for name, part in parts.items():
+            siblings = [scope for scope in parts.values() if scope is not part]
+            if _minority(name, source, part, siblings):
+                suffering.append(_minority(name, source, part, [*siblings, *others]))
+        found += filter(
+            None, suffering if any(suffering) else [_minority(source.name, source, classes[source.name], others)]
+        )
+    return tuple(sorted(found, key=lambda minority: -minority.bad_share))
+
+
+def _minority(name: str, source: SourceOutline, own: Scope, others: Sequence[Scope]) -> Minority | None:
+    """Return the figures of a group if it fares much worse than the others."""
+    other_count = sum(scope.wanted for scope in others)
+    if own.wanted < LEAST_REQUESTS or not other_count:
+        return None
+    bad, other_bad = own.wanted - own.cohort.good, sum(scope.wanted - scope.cohort.good for scope in others)
+    least = min(LEAST_BAD_SHARE, 1.0 - (source.slo_availability or 0.0))
+    counts = ((bad, other_bad), (own.not_ok, sum(scope.not_ok for scope in others)))
+    shares = own.not_ok / own.wanted, (bad - own.not_ok) / own.wanted, other_bad / other_count
+    traffic_share = own.wanted / (own.wanted + other_count)
+    if any(_stands_out(hit, own.wanted, other_hit, other_count, least) for hit, other_hit in counts):
+        return Minority(name, source.name, traffic_share, *shares)
+    if (
+        source.slo_latency_s is None
+        and traffic_share < 0.5
+        and own.latency.count >= LEAST_REQUESTS
+        and own.latency.max_s >= LEAST_SLOW_S
+    ):
+        rest = taken_together(others).latency
+        p50_s, other_p99_s = own.latency.quantile_s(0.5), rest.quantile_s(0.99) if rest.count else math.inf
+        if p50_s >= max(LEAST_SLOW_S, TIMES_SLOWER * other_p99_s):
+            return Minority(name, source.name, traffic_share, *shares, p50_s, other_p99_s)
+    return None
+
+
+def _stands_out(hit: int, count: int, other_hit: int, other_count: int, least_share: float) -> bool:
+    """Return whether a share is far above that of the other requests, even at the low end of its binomial interval."""
+    share, other_share = hit / count, other_hit / other_count
+    total_share = (hit + other_hit) / (count + other_count)
+    if hit < LEAST_REQUESTS or share < max(least_share, TIMES_THE_TOTAL * total_share):
+        return False
+    return exact_share(hit, count)[0] >= min(TIMES_THE_REST * other_share, other_share + POINTS_ABOVE_THE_REST)

@@ -1,0 +1,104 @@
+"""Intervals stay inside the possible range, lines agree, and simplifications are mentioned if they matter."""
+
+from __future__ import annotations
+
+import pytest
+
+import sim
+from sim.answer import Answer, answer, verdicts
+from sim.experiment import Results
+from sim.numbers import Kind, measured
+from sim.report import results_html
+from sim.statistics import Averages, Estimate
+from tests.experiment import fakes
+from tests.report.made import comparison, difference
+
+SYSTEM = """
+scenario: s
+run: {duration: 10s, warmup: 0s, replications: 2}
+nodes: {app: {count: 2, zones: [a, b]}}
+services: {api: {nodes: app, instances: 2, io: 1ms}}
+traffic: {users: {to: api, arrivals: poisson(40/s), timeout: 1s}}
+"""
+
+
+def run(*changes: str) -> Results:
+    return sim.run(sim.load_text(SYSTEM, "s.yaml", changes), workers=1)
+
+
+def answered(*changes: str) -> Answer:
+    return answer(run(*changes), "baseline")
+
+
+@pytest.mark.parametrize(
+    "estimate, kind, text",
+    [
+        (Estimate(0.354, 0.12, 1.474), "time", "354 ms (120 ms to 1.5 s)"),
+        (Estimate(0.8, 0.16, 1.0), "share", "80 % (16 to 100 %)"),
+        (Estimate(0.003, 0.0, 0.02), "share", "0.3 % (0 to 2.0 %)"),
+        (Estimate(2.0, 0.0, 9.0), "count", "2 (0 to 9.0)"),
+        (Estimate(2.0, -5.0, 9.0), "count", "2 ±7"),
+    ],
+)
+def test_an_interval_is_written_by_its_ends_if_plus_minus_is_impossible(
+    estimate: Estimate, kind: Kind, text: str
+) -> None:
+    assert measured(estimate, kind) == text
+
+
+def test_the_mean_of_values_that_are_never_negative_has_no_negative_end() -> None:
+    assert Averages([0.0, 0.0, 90.0]).estimate().low == 0.0
+    assert Averages([-1.0, 0.0, 90.0]).estimate().low < 0.0
+
+
+def test_a_difference_of_availability_leads_to_a_possible_availability() -> None:
+    (verdict,) = verdicts(comparison(difference("availability", -1.35, 0.96, "undecided")))
+    assert "instead of 98.0 % (−98 to 2): may be chance" in verdict.text
+
+
+def bimodal(bad_runs: int, replications: int) -> Results:
+    runs = [fakes.run("base", number) for number in range(replications)]
+    runs += [fakes.run("other", number, failed=1900 if number < bad_runs else 0) for number in range(replications)]
+    return Results({variant: fakes.outlined(variant) for variant in ("base", "other")}, runs, wall_s=0.1)
+
+
+def test_the_data_of_a_difference_of_shares_stays_within_100_points() -> None:
+    interval = bimodal(1, 2).compare().of("other", "users", "availability").difference
+    assert (interval.low, interval.high) == (-1.0, 1.0)
+
+
+def test_the_number_of_bad_runs_decides_where_the_means_cannot() -> None:
+    """McNemar's mid-p is 1/32 for five pairs that differ in one direction, and 1/16 for four."""
+    (worse,) = (verdict.text for verdict in verdicts(bimodal(5, 20).compare()) if verdict.meaning == "worse")
+    assert worse.startswith("5 of 20 runs ") and worse.endswith("for users, instead of 0")
+    assert not any(verdict.meaning == "worse" for verdict in verdicts(bimodal(4, 20).compare()))
+
+
+def test_few_answers_are_not_called_none() -> None:
+    lines = answered("services.api.fail=98%").lines
+    assert not lines["Availability"].startswith(("0 %", "<"))
+    assert lines["Latency"].startswith("too few requests succeeded")
+
+
+def test_a_lost_zone_mentions_that_nothing_is_rescheduled() -> None:
+    results = run("failures.zone={at: 2s, outage: {zone: a}, for: 4s}")
+    (sentence,) = answer(results, "baseline").simplifications
+    assert "not rescheduled" in sentence and sentence in results_html(results)
+
+
+def test_a_busy_broker_mentions_that_its_throughput_is_an_upper_bound() -> None:
+    results = run(
+        "stores.log={kafka@4.0: {topics: {orders: {}}}}",
+        "traffic.users.to=log.orders",
+        "services.api.consume={log.orders: {}}",
+    )
+    assert answer(results, "baseline").simplifications == ()
+    for gauge in results.runs[0].gauges:
+        if (gauge.kind, gauge.name) == ("instance", "log-1"):
+            gauge.utilization = 0.9
+    assert "upper bound" in answer(results, "baseline").simplifications[0]
+
+
+def test_a_simplification_that_does_not_matter_is_not_mentioned() -> None:
+    assert answered("failures.reboot={at: 2s, crash: app-1, for: 1s}").simplifications == ()
+    assert answered("failures.gone={at: 2s, crash: app-1}").simplifications

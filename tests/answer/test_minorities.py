@@ -1,0 +1,135 @@
+"""A traffic class or endpoint that suffers is named by run, compare, sweep and the page, whatever the total says."""
+
+from __future__ import annotations
+
+import io
+import re
+from collections.abc import Callable
+from functools import cache
+
+import pytest
+from rich.console import Console
+
+import sim
+from sim.answer import answer, verdicts
+from sim.answer.verdicts import in_a_word
+from sim.experiment import Results
+from sim.experiment.robustness import verdict_on
+from sim.page.difference import changed
+from sim.page.headline import Look, headline
+from sim.report import comparison_document, print_comparison, print_summary, results_html
+from sim.report.sweep import sweep_grid, sweep_sentences
+
+PROVIDER = """
+scenario: provider
+run: {duration: 1min, replications: 3}
+services:
+  web: {endpoints: {browse: [{cpu: 1ms}], buy: [{call: psp}]}, calls: {psp: {timeout: 2s}}}
+  psp: {io: {p50: 600ms, p99: 3s}}
+traffic:
+  fans: {to: {web.browse: 99.5%, web.buy: 0.5%}, arrivals: poisson(400/s), slo: {latency: 400ms}}
+"""
+NOISY_TENANT = """
+scenario: noisy-tenant
+run: {duration: 10min, warmup: 10s, replications: 3}
+stores: {jobs: {rabbitmq: {queues: {builds: {}}}}}
+services:
+  api: {steps: [{publish: jobs.builds}]}
+  worker: {concurrency: {threads: {workers: 4}}, io: exponential(1s), consume: {jobs.builds: {prefetch: 4}}}
+traffic:
+  big: {to: api, arrivals: {every: {period: 1h, at: 1min, requests: 1000, within: 1s}}, key: uniform(1)}
+  small: {to: api, arrivals: poisson(0.5/s), key: uniform(1000)}
+variants:
+  fifo: {}
+  fair:
+    services:
+      worker: {consume: {jobs.builds: {prefetch: 2000}}, limit: {fair_queues: {by_key: true, hand: 1, length: 2000}}}
+"""
+MIX = """
+scenario: mix
+run: {duration: 20s, warmup: 0s, replications: 4}
+services:
+  web: {endpoints: {read: [{io: 5ms}, {fail: 0%}], write: [{io: 5ms}, {fail: 20%}]}}
+traffic: {users: {to: {web.read: 90%, web.write: 10%}, arrivals: poisson(100/s)}}
+variants:
+  before: {}
+  after: {services: {web: {endpoints: {read: [{io: 5ms}, {fail: 2.2%}], write: [{io: 5ms}, {fail: 0%}]}}}}
+"""
+
+
+@cache
+def run(text: str, *changes: str) -> Results:
+    return sim.run(sim.load_text(text, "s.yaml", changes), workers=1)
+
+
+def printed(write: Callable[[Console], None]) -> list[str]:
+    buffer = io.StringIO()
+    write(Console(file=buffer, width=110))
+    return [line for line in buffer.getvalue().splitlines() if line.strip()]
+
+
+def test_a_sweep_shows_the_purchases_that_fail() -> None:
+    """The provider's latency is lognormal: 72 % of it is above 400 ms, and 0.3 % above 4 s."""
+    over = {"services.web.calls.psp.timeout": "[400ms, 4s]"}
+    sweep = sim.sweep(sim.load_text(PROVIDER, "s.yaml"), over=over, workers=1)
+    first, _, objective = sweep_sentences(sweep)
+    shares = re.match(r"Worst hit: fans → web.buy \(.*\): failed (\S+) % at 400ms, (\S+) % at 4s; late", first)
+    assert shares and float(shares[1]) == pytest.approx(72, abs=8) and float(shares[2]) < 1.5  # of 330 purchases
+    assert objective.endswith("by itself, fans → web.buy misses it.")
+    grid = sweep_grid(sweep)
+    short, long = (dict(zip(grid.headers, row, strict=True)) for row in grid.rows if row[1] == "fans → web.buy")
+    assert (short["failed"], short["late"]) == (f"{shares[1]} %", "0 %")
+    assert float(long["late"].removesuffix(" %")) == pytest.approx(72, abs=8)
+
+
+def test_a_run_names_the_endpoint_first_wherever_it_is_shown() -> None:
+    results = run(PROVIDER)
+    label, text = next(iter(answer(results, "baseline").lines.items()))
+    assert label == "Worst hit"
+    assert re.fullmatch(r"fans → web.buy \(0\.\d+ % of requests\): \S+ % failed and \S+ % were late, against .*", text)
+    assert "web.buy" in printed(lambda console: print_summary(results, console))[1]
+    assert text in results_html(results)
+    assert headline(Look(results))["aside"].startswith("fans → web.buy: ")
+
+
+def test_an_endpoint_without_an_objective_is_named_if_the_percentiles_hide_it() -> None:
+    results = run(PROVIDER, "traffic.fans.slo=null", "services.psp.io=1.5s", "run.duration=10s")
+    assert ": p50 1.50 s, against a p99 of " in answer(results, "baseline").lines["Worst hit"]
+
+
+def test_nobody_is_named_if_all_fare_alike() -> None:
+    alike = MIX.replace("fail: 0%", "fail: 20%").partition("variants:")[0]
+    assert answer(run(alike), "baseline").minorities == ()
+
+
+def test_a_fair_queue_is_a_trade_off_and_a_lower_percentile_shows_its_gain() -> None:
+    """An independent SimPy model gives a p95 of 221 s without fair queueing, and of 3.3 s with it."""
+    results = run(NOISY_TENANT)
+    comparison = results.compare()
+    first, *others = verdicts(comparison)
+    assert (first.meaning, first.text) == ("trade-off", "better for small, worse for big")
+    (gain,) = (verdict.text for verdict in others if verdict.meaning == "better")
+    times = re.match(r"time until all work is done, p95 of small (\d\.\d) s instead of (\d+) s", gain)
+    assert times and float(times[1]) == pytest.approx(3.3, rel=0.3) and float(times[2]) == pytest.approx(221, rel=0.15)
+    assert in_a_word(comparison)["fair"] == verdict_on(comparison, "fair") == "trade-off"
+    assert comparison_document(results, comparison)["comparison"]["verdicts"][0]["meaning"] == "trade-off"
+    on_page = changed(Look(results.only(["fifo"])), Look(results.only(["fair"])), "fair queueing")
+    assert (on_page["verdict"], on_page["text"]) == (first.meaning, first.text)
+    assert on_page["interval"].startswith(times[0])
+
+
+def test_a_trade_off_between_endpoints_is_found_though_the_total_stays() -> None:
+    results = run(MIX)
+    lines = printed(lambda console: print_comparison(results, results.compare(), console))
+    assert lines[1].startswith("Worst hit     In before, users → web.write")
+    assert "trade-off after   better for users → web.write, worse for users → web.read" in lines
+    assert changed(Look(results.only(["before"])), Look(results.only(["after"])), "")["verdict"] == "trade-off"
+
+
+def test_tables_show_the_latency_of_successful_requests_beside_the_failures() -> None:
+    results = run(MIX)
+    lines = printed(lambda console: print_comparison(results, results.compare(), console))
+    rows = {line[:14].strip(): line[14:] for line in lines}
+    assert re.fullmatch(r"(\s+5\.0\d* ±\S+ ms){2}\s*", rows["p99 ok"]) and rows["failed"].count("%") == 2
+    assert "∞" not in "".join(lines) and any("ok: of successful requests only" in line for line in lines)
+    assert results.measured("before")["latency_p99_s"].value == float("inf")
