@@ -109,7 +109,8 @@ class BrokerRules(ABC):
         return None
 
     def counts(self, own: Any, row: int) -> dict[str, int]:
-        """What it has counted there beside deliveries: `out_of_order`, `late`, `rebalances`."""
+        """What it has counted there beside deliveries: `out_of_order`, `late`, `rebalances`; and, if the queue has
+        partitions, how its messages are spread over them and over their consumers at the end of the run."""
         return {}
 
     def news(self, own: Any, what: int, subject: int, detail: int, instances: Sequence[str]) -> tuple[str, str, str]:

@@ -10,6 +10,7 @@ from types import ModuleType
 MOVED = {
     "sim.answer.junit": "sim.answer.claims",
     "sim.answer.ranking": "sim.answer.traffic",
+    "sim.answer.stations": "sim.experiment.bottleneck",
     "sim.distributions.codes": "sim.distributions.base",
     "sim.distributions.parameters": "sim.parameters",
     "sim.engine.run": "sim.observed.run",

@@ -16,7 +16,11 @@ from sim.numbers import declared_time
 from sim.scaling import Autoscaling
 from sim.steps.step import EndpointName, calls_in
 from sim.traffic import Renewal
+from sim.traffic.keys import Keys
 from sim.words import listed
+
+HOT_KEY = 0.05
+"""A key with this share of the requests makes its partition noticeably busier than the others."""
 
 MOST_OF_A_KIND = 4
 """Sentences of one kind; more of them help nobody."""
@@ -166,6 +170,7 @@ def limits(
         *_probes(model),
         *_buckets(model),
         *_slowdowns(model),
+        *_hot_partitions(model),
         *_quotas(model),
         *_failing(handlers),
         *_endless(model, endless),
@@ -225,6 +230,20 @@ def _buckets(model: Model) -> Iterator[str]:
 def _slowdowns(model: Model) -> Iterator[str]:
     if names := [service.name for service in model.services if service.slowdown]:
         yield f"Slowdowns are not counted: {words.several(names)} may be full much earlier."
+
+
+def _hot_partitions(model: Model) -> Iterator[str]:
+    groups = [
+        service.name
+        for service in model.services
+        if any(entry.how.group_of(service.name) for entry in service.consumes)
+    ]
+    ranges = (source.keys.ranges() for source in model.sources if groups and isinstance(source.keys, Keys))
+    if (hottest := max((float((rows[:, 0] / rows[:, 2]).max()) for rows in ranges), default=0.0)) > HOT_KEY:
+        yield (
+            f"Partitions are taken as equally loaded, but one key has {words.percentage(hottest)} of a source's "
+            f"requests: a consumer of {words.several(groups)} may saturate much earlier. `dsim run` measures that."
+        )
 
 
 def _failing(handlers: Mapping[EndpointName, Handler]) -> Iterator[str]:

@@ -21,9 +21,9 @@ from sim.answer.queues import Queue, queues
 from sim.answer.releases import Release, releases
 from sim.answer.saturation import bottleneck_sentence
 from sim.answer.simplifications import simplifications
-from sim.answer.stations import Station, cores_busy, mean_use, stations, workers_busy
 from sim.answer.traffic import PERCENTILES, Traffic, all_work_sentence, classes, complete, in_order, total
 from sim.experiment import Results
+from sim.experiment.bottleneck import Station, cores_busy, mean_use, stations, workers_busy
 from sim.experiment.estimates import Estimates, scope_estimates
 from sim.experiment.fates import Fates
 from sim.experiment.groups import Minority, minorities
@@ -191,7 +191,7 @@ def answer(results: Results, variant: str, most_services: int | None = None) -> 
 
 def in_short(results: Results, variant: str) -> Answer:
     """What `lines` and `alerts` need: without classes, services and workers. It takes a third of the time."""
-    bottleneck = next(iter(stations(results, variant)), None)
+    ranked = stations(results, variant)
     never, growing, fates = stuck(results, variant), growth(results, variant), results.only([variant]).fates()
     seen = list(connections(results.models[variant], results.of(variant)))
     waiting, is_deadlocked = queues(results, variant), any(map(deadlock_of, results.of(variant)))
@@ -199,7 +199,7 @@ def in_short(results: Results, variant: str) -> Answer:
         variant,
         total(results, variant),
         (),
-        bottleneck,
+        next(iter(ranked), None),
         failures_of(results, variant),
         never,
         None if never else growing,
@@ -214,7 +214,7 @@ def in_short(results: Results, variant: str) -> Answer:
         fates,
         effects(results.models[variant], results.of(variant)),
         hazards=tuple(of.sentence for of in seen if not of.has_struck),
-        cause=None if is_deadlocked else cause_of(results.models[variant], results.of(variant), waiting),
+        cause=None if is_deadlocked else cause_of(results.models[variant], results.of(variant), waiting, ranked),
         judged=judged_text(results, variant),
         outlook=results.outlook(variant, only_if_shown=True),
         minorities=minorities(results, variant),

@@ -5,16 +5,20 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import pairwise
 
 import numpy as np
 
 from sim.answer.cause_words import matter, whole
 from sim.answer.counted import Followed
 from sim.answer.culprits import FULL, Culprit
-from sim.answer.queues import BACKLOG, Queue
+from sim.answer.overload_words import SHORT_S
+from sim.answer.queues import BACKLOG, Queue, waiting
+from sim.experiment.bottleneck import Station
 from sim.names import Backlog, Endpoint
-from sim.numbers import write
+from sim.numbers import declared_time, write
 from sim.observed.outline import Outline
+from sim.observed.peaks import arrivals, as_declared, find_peak
 from sim.observed.run import CALLS, Run
 from sim.words import listed
 
@@ -42,26 +46,30 @@ class Cause:
     """False where none failed or was late, and it only tells where the slowest requests spend their time."""
 
 
-def cause_of(outline: Outline, runs: Sequence[Run], queues: Sequence[Queue] = ()) -> Cause | None:
+def cause_of(
+    outline: Outline, runs: Sequence[Run], queues: Sequence[Queue] = (), stations: Sequence[Station] = ()
+) -> Cause | None:
     """None where nothing stands out, and of results of older versions."""
     bad = [Followed(run, of) for run in runs for of in run.blame if of.is_bad]
     followed = sum(of.blame.followed for of in bad)
     if followed >= ENOUGH:
-        return _of_trouble(_culprits(outline, bad))
+        return _of_trouble(_culprits(outline, bad, stations))
     if backlog := max((of for of in queues if of.has_backlog), key=lambda of: of.oldest_s, default=None):
-        return _of_backlog(outline, runs, backlog)
-    if followed >= AGREEING and len(culprits := _culprits(outline, bad)) == 1:
+        return _of_backlog(outline, runs, backlog, stations)
+    if followed >= AGREEING and len(culprits := _culprits(outline, bad, stations)) == 1:
         return _of_trouble(culprits)
     slow = [Followed(run, of) for run in runs for of in run.blame if not of.is_bad]
     if sum(of.blame.followed for of in slow) < ENOUGH or all(of.slo_latency_s for of in outline.sources):
         return None
-    share, first = _culprits(outline, slow)[0]
+    share, first = _culprits(outline, slow, stations)[0]
     if share < ALONE or first.first.spent_s < FELT_S:
         return None
     return Cause(matter(first), first.services, first.chain, share, False)
 
 
-def _culprits(outline: Outline, followed: Sequence[Followed]) -> list[tuple[float, Culprit]]:
+def _culprits(
+    outline: Outline, followed: Sequence[Followed], stations: Sequence[Station]
+) -> list[tuple[float, Culprit]]:
     """Each with its share, the largest first. Services that a fault takes down together are one culprit."""
     by_service: dict[str, list[Followed]] = defaultdict(list)
     for of in followed:
@@ -70,7 +78,9 @@ def _culprits(outline: Outline, followed: Sequence[Followed]) -> list[tuple[floa
     for parts in by_service.values():
         alike[Culprit(outline, parts).key] += parts
     total = sum(of.blame.requests for of in followed)
-    found = [(sum(of.blame.requests for of in parts) / total, Culprit(outline, parts)) for parts in alike.values()]
+    found = [
+        (sum(of.blame.requests for of in parts) / total, Culprit(outline, parts, stations)) for parts in alike.values()
+    ]
     return sorted(found, key=lambda item: -item[0])
 
 
@@ -85,7 +95,7 @@ def _of_trouble(culprits: list[tuple[float, Culprit]]) -> Cause:
     return Cause(f"There is no single cause: {told}", services, (), share, True)
 
 
-def _of_backlog(outline: Outline, runs: Sequence[Run], queue: Queue) -> Cause | None:
+def _of_backlog(outline: Outline, runs: Sequence[Run], queue: Queue, stations: Sequence[Station]) -> Cause | None:
     source, group = Backlog.read(queue.name)
     calls = [scope for scope in runs[0].scopes if scope.kind == "call" and str(scope.call.caller) == str(source)]
     taken = Counter({scope.call.to.service: scope.total.offered for scope in calls})
@@ -93,23 +103,47 @@ def _of_backlog(outline: Outline, runs: Sequence[Run], queue: Queue) -> Cause | 
         return None
     others = {Backlog.read(scope.name).group for scope in runs[0].scopes if scope.kind == "queue"} - {group}
     consumer = max(taken, key=lambda name: (name == group, name not in others, taken[name]))
-    columns = dict(runs[0].windows.of("queue"))[queue.name]
+    backlog = waiting(runs[0], outline, queue.name)
     least = BACKLOG if group else 0.0  # a poll's worth comes and goes all the time
-    grows = [later > max(now, least) for now, later in zip(columns["queue"], columns["queue"][1:], strict=False)]
+    grows = [later > max(now, least) for now, later in pairwise(backlog)]
     handled = dict(runs[0].windows.some("service", [consumer]))[consumer]["ok"][1:][grows].sum()
     if not (length_s := sum(grows) * outline.run.window_s):
         return None
-    more = (columns["queue"][1:] - columns["queue"][:-1])[grows].sum()
+    more = (backlog[1:] - backlog[:-1])[grows].sum()
     # a group may do the same messages again and again
     done = max(_published(runs[0], source, grows) - more, 0.0) if group else handled
     rates = (write(count / length_s, digits=2) for count in (done, done + more))
     text = "While {} grows, {} finishes {} messages a second; {} arrive".format(queue.name, consumer, *rates)
-    if handled > AHEAD * done:
+    text = _burst(outline, runs, queue.name, consumer) or text
+    hot = next((station for station in stations if station.members == (queue.name,) and station.skew), None)
+    if hot and hot.busy >= FULL:
+        text += f". Its busiest consumer is saturated: {hot.skew}"
+    elif handled > AHEAD * done:
         text += ". Most of its work is on messages that it has done before"
     elif link := _full_link(runs[0], grows) if group else "":
         text += f". The link {link} is always busy"
     text += _during(outline, runs[0], consumer, runs[0].windows.start_s[1:][grows])
     return Cause(text, (consumer,), (source.service, consumer), 1.0, True)
+
+
+def _burst(outline: Outline, runs: Sequence[Run], queue: str, consumer: str) -> str:
+    """Return the sentence for a backlog that one short burst of messages made, or "" for any other backlog."""
+    if not any(source.varies for source in outline.sources):
+        return ""
+    topic = Backlog.read(queue).queue
+    into = [scope for scope in runs[0].scopes if scope.kind in CALLS and scope.call.to == topic]
+    counts = [np.sum([arrivals(run, scope.kind, [scope.name]) for scope in into], axis=0) for run in runs]
+    if not into or (peak := find_peak(runs, counts)) is None or peak.length_s > SHORT_S:
+        return ""
+    peak, backlogs = as_declared(outline, peak), [waiting(run, outline, queue) for run in runs]
+    messages, finished = peak.rate_per_s * peak.length_s, list[float]()
+    for run, backlog in zip(runs, backlogs, strict=True):
+        finished += list(dict(run.windows.some("service", [consumer]))[consumer]["ok"][backlog >= BACKLOG])
+    if not finished or messages < ALONE * max(backlog.max() for backlog in backlogs):
+        return ""
+    rate = write(float(np.mean(finished)) / outline.run.window_s, digits=2)
+    burst = f"{messages:,.0f} messages arrive at {queue} within {declared_time(peak.length_s)}"
+    return f"{burst}, and {consumer} finishes {rate} a second"
 
 
 def _published(run: Run, queue: Endpoint, grows: Sequence[bool]) -> float:

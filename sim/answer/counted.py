@@ -11,7 +11,11 @@ import numpy as np
 
 from sim.kernel.codes import CAUSES
 from sim.observed.outline import FaultOutline, Outline, ServiceOutline
+from sim.observed.peaks import Peak, arrivals, as_declared, find_peak
 from sim.observed.run import CALLS, Blame, Run
+
+BURST = 1.5
+"""Arrivals are a burst if their peak is this many times their mean during the trouble."""
 
 
 class Followed(NamedTuple):
@@ -108,6 +112,23 @@ class Counted:
                 rising = columns["offered"][first : first + max(int(np.argmax(present >= 0.9 * np.max(present))), 1)]
                 offered, windows = offered + float(rising.sum()), windows + len(rising)
         return offered / max(windows, 1) / self.outline.run.window_s
+
+    def burst(self, service: str) -> Peak | None:
+        """Return the peak of the first attempts to a service, if it fell into the trouble and stands out there."""
+        if not any(source.varies for source in self.outline.sources):
+            return None
+        calls = [scope for scope in self.run.scopes if scope.kind in CALLS and scope.call.to.service == service]
+        names = {kind: [scope.name for scope in calls if scope.kind == kind] for kind in CALLS}
+        runs = [run for run, _, _ in self.spans]
+        peak = find_peak(runs, [np.sum([arrivals(run, kind, names[kind]) for kind in CALLS], axis=0) for run in runs])
+        if peak is None:
+            return None
+        slack_s = self.outline.patience_s + self.outline.run.window_s
+        is_then = any(first_s - slack_s < peak.to_s and peak.from_s <= last_s for _, first_s, last_s in self.spans)
+        is_periodic = any(source.burst_s is not None for source in self.outline.sources)
+        mean_per_s = sum(self.per_s(kind, names[kind], "offered") for kind in CALLS)
+        declared = as_declared(self.outline, peak)
+        return declared if (is_then or is_periodic) and declared.rate_per_s > BURST * mean_per_s else None
 
     def tries(self, services: Sequence[str]) -> float:
         """Attempts that reach the last of some services on a way, for each one that would without retries."""

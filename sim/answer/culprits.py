@@ -7,11 +7,15 @@ from collections.abc import Collection, Sequence
 from functools import cached_property
 
 from sim.answer.counted import Counted, Followed
+from sim.experiment.bottleneck import Station
+from sim.observed.amplifiers import Cache
 from sim.observed.outline import FaultOutline, Outline
 
 FULL = 0.95
 FEW = 0.1
 """Runs with less than this share of the worst one's trouble do not count for the numbers."""
+DUPLICATES = 5.0
+"""So many misses of one key during its refill are a stampede."""
 OF_NETWORK = ("link", "traffic")
 CUT_OFF = ("dead", "silent", "way")
 
@@ -22,8 +26,8 @@ class Culprit:
     `blamed` is the service that most of them were followed to, and `how` and `first` say what was the matter with most.
     """
 
-    def __init__(self, outline: Outline, followed: Sequence[Followed]) -> None:
-        self.all = followed
+    def __init__(self, outline: Outline, followed: Sequence[Followed], stations: Sequence[Station] = ()) -> None:
+        self.all, self.stations = followed, stations
         weights: dict[tuple[str, str], float] = defaultdict(float)
         last_s = max((of.blame.last_s for of in followed if of.blame.how != "barred"), default=0.0)
         for _, blame in followed:  # a breaker opens because of something else, unless it outlasts that by far
@@ -77,6 +81,27 @@ class Culprit:
                 used[of.name] += gauges["instance", place.name].busy_cores_mean
         is_shared = used[self.blamed] < (1.0 - FEW) * sum(used.values())
         return (node, max(used, key=used.__getitem__)) if node and is_shared else None
+
+    @cached_property
+    def hot_spot(self) -> Station | None:
+        """Return the station of an instance that skewed load saturated while its peers had room, if there is one."""
+        if self.fault or self.how not in ("work", "queue"):
+            return None
+        own = (station for station in self.stations if station.skew and station.services == (self.blamed,))
+        return next((station for station in own if station.busy >= FULL or station.full_s > 0.0), None)
+
+    @cached_property
+    def stampede(self) -> Cache | None:
+        """Return the cache whose expiring entries sent many misses of one key at once, if that was the trouble."""
+        run, outline = self.counted.run, self.counted.outline
+        hottest = max(source.hottest_key_share for source in outline.sources)
+        for cache in outline.caches if self.how in ("work", "queue") and not self.fault else ():
+            if cache.service in self.chain and cache.can_stampede(run):
+                lookups, misses = cache.lookups(run)
+                duplicates = lookups * hottest / cache.copies * self.first.spent_s
+                if misses < lookups / 2.0 and duplicates >= DUPLICATES and cache.ttl_s < run.end_s:
+                    return cache
+        return None
 
     @property
     def is_fault(self) -> bool:

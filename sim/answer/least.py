@@ -17,9 +17,9 @@ from sim.analysis.outlook import outlook
 from sim.analysis.ranges import dependence
 from sim.answer.claims import claim_sentence
 from sim.answer.failures import failures_of
-from sim.answer.stations import FULL, Station, stations
 from sim.claims import Claim
 from sim.errors import DsimError
+from sim.experiment.bottleneck import FULL, Station, stations
 from sim.experiment.judging import Judgement, judge
 from sim.experiment.load_search import SCOUTS
 from sim.experiment.results import Results

@@ -11,6 +11,7 @@ import numpy as np
 from sim.experiment import Results
 from sim.names import Backlog
 from sim.numbers import write
+from sim.observed.outline import Outline
 from sim.observed.run import Run
 
 BACKLOG = 20.0
@@ -39,6 +40,8 @@ class Queue:
     late: float = 0.0
     """Those of the messages given up that came when their window was closed."""
     rebalances: float = 0.0
+    prefetched: float = 0.0
+    """Those of the `longest` backlog that waited inside consumers. `oldest_s` does not include their age."""
 
     @property
     def has_backlog(self) -> bool:
@@ -59,7 +62,9 @@ class Queue:
         }
         told = [f"{_whole(count)} {what}" for what, count in counts.items() if count]
         waited = f"{self.name}: never more than one message waited"
-        if self.longest > 1.0:
+        if self.longest > 1.0 and self.prefetched > self.longest / 2.0:
+            waited = f"{self.name}: up to {_whole(self.longest)} messages waited, mostly prefetched inside consumers"
+        elif self.longest > 1.0:
             waited = (
                 f"{self.name}: up to {_whole(self.longest)} messages waited, the oldest {write(self.oldest_s, 'time')}"
             )
@@ -76,32 +81,54 @@ def _whole(count: float) -> str:
 def queues(results: Results, variant: str) -> tuple[Queue, ...]:
     runs = results.of(variant)
     names = [scope.name for scope in runs[0].scopes if scope.kind == "queue"]
-    return tuple(_queue(runs, name) for name in names)
+    return tuple(_queue(runs, results.models[variant], name) for name in names)
 
 
-def _queue(runs: Sequence[Run], name: str) -> Queue:
+def waiting(run: Run, outline: Outline, name: str) -> np.ndarray:
+    """Return the messages that waited in each window, at the broker or inside a consumer; shape (windows,)."""
+    return np.asarray(dict(run.windows.some("queue", [name]))[name]["queue"] + _prefetched(run, outline, name))
+
+
+def _prefetched(run: Run, outline: Outline, name: str) -> np.ndarray:
+    """Return the delivered messages that waited for a worker. Other requests may wait there too, so the number of
+    unacknowledged messages is an upper bound."""
+    columns = dict(run.windows.some("queue", [name]))[name]
+    instances = [instance for service in outline.consumers_of(name) for instance in service.all_instances]
+    for_workers = sum(instance["queue"] for _, instance in run.windows.some("instance", instances))
+    return np.asarray(np.clip(for_workers, 0.0, np.maximum(columns["in_system"] - columns["queue"], 0.0)))
+
+
+def _queue(runs: Sequence[Run], outline: Outline, name: str) -> Queue:
     scopes = [run.scope("queue", name) for run in runs]
-    columns = [dict(run.windows.of("queue"))[name] for run in runs]
-    counts = {key: float(np.mean([scope.attempts[key] for scope in scopes])) for key in ("redeliveries", "doubled")}
+    backlogs = [waiting(run, outline, name) for run in runs]
+    worst = max(range(len(runs)), key=lambda number: backlogs[number].max(initial=0.0))
+    longest = float(backlogs[worst].max(initial=0.0))
+
+    def mean(counter: str) -> float:
+        return float(np.mean([scope.attempts.get(counter, 0) for scope in scopes]))
+
     return Queue(
         name,
-        max(float(column["queue"].max(initial=0.0)) for column in columns),
-        max(float(column["oldest_s"].max(initial=0.0)) for column in columns),
-        float(np.mean([_empty_after_s(run, column["queue"]) for run, column in zip(runs, columns, strict=True)])),
+        longest,
+        max(float(dict(run.windows.of("queue"))[name]["oldest_s"].max(initial=0.0)) for run in runs),
+        float(np.mean([_empty_after_s(run, backlog) for run, backlog in zip(runs, backlogs, strict=True)])),
         float(np.mean([scope.total.outcomes["error"] for scope in scopes])),
-        counts["redeliveries"],
-        counts["doubled"],
+        mean("redeliveries"),
+        mean("doubled"),
         str(Backlog.read(name).queue) in read_queues(runs[0]),
-        *(float(np.mean([of.attempts.get(key, 0) for of in scopes])) for key in ("out_of_order", "late", "rebalances")),
+        mean("out_of_order"),
+        mean("late"),
+        mean("rebalances"),
+        float(_prefetched(runs[worst], outline, name)[np.argmax(backlogs[worst])]) if longest else 0.0,
     )
 
 
-def _empty_after_s(run: Run, waiting: np.ndarray) -> float:
+def _empty_after_s(run: Run, backlog: np.ndarray) -> float:
     """From the window with most messages to the next one without a message, on average."""
-    if not len(waiting):
+    if not len(backlog):
         return math.nan
-    most = int(np.argmax(waiting))
-    empty = np.flatnonzero(waiting[most:] < 1.0)
+    most = int(np.argmax(backlog))
+    empty = np.flatnonzero(backlog[most:] < 1.0)
     return float(run.windows.start_s[most + int(empty[0])] - run.windows.start_s[most]) if len(empty) else math.inf
 
 

@@ -6,7 +6,7 @@ import math
 from dataclasses import dataclass
 
 from sim.analysis.outlook import Outlook
-from sim.answer.stations import FULL, Station
+from sim.experiment.bottleneck import FULL, Station
 from sim.numbers import write
 
 AGREEMENT = 0.05
@@ -26,12 +26,17 @@ def saturation_load(outlook: Outlook | None, bottleneck: Station | None) -> Satu
     """Return the range across the unknowns or, without unknowns, the one figure that the Bottleneck line supports.
 
     A run also sees retries, faults, locks and plugins, which the analysis does not. So the measured figure wins where
-    the two disagree, unless the reason is contention that only begins at a higher load.
+    the two disagree, unless the reason is contention that only begins at a higher load. Where the work per request
+    changes with the load, neither figure holds and there is none.
     """
     if outlook is not None and outlook.unknowns:
         return SaturationLoad(outlook.saturation.value, outlook.saturation.low, outlook.saturation.high)
+    if bottleneck is not None and bottleneck.nonlinear:
+        return SaturationLoad()
     analytic = math.nan if outlook is None else outlook.saturation.value
     measured = _measured(bottleneck)
+    if math.isnan(measured) and bottleneck is not None and bottleneck.skew:
+        return SaturationLoad()  # the analysis spreads keys and connections evenly
     agrees = math.isnan(measured) or abs(analytic - measured) <= AGREEMENT * measured
     rate = analytic if agrees or _workers_run_out_first(outlook, bottleneck) else measured
     return SaturationLoad(rate, rate, rate)
@@ -44,10 +49,11 @@ def bottleneck_sentence(outlook: Outlook | None, bottleneck: Station | None) -> 
     if outlook is None:
         return bottleneck.sentence
     if outlook.unknowns:
-        return f"{bottleneck.what}: {bottleneck.utilization_text}"
+        return "; ".join([f"{bottleneck.what}: {bottleneck.utilization_text}", *bottleneck.remarks()])
     if _workers_run_out_first(outlook, bottleneck):
         rate = write(outlook.saturation.value, digits=2)
-        return f"{bottleneck.what}: {bottleneck.utilization_text}; under contention, workers run out at {rate}/s"
+        text = f"{bottleneck.what}: {bottleneck.utilization_text}; under contention, workers run out at {rate}/s"
+        return "; ".join([text, *bottleneck.remarks(outlook.saturation.value)])
     return bottleneck.sentence
 
 

@@ -1,54 +1,59 @@
-"""What is closest to full, as it was measured: cores, workers, event loops, disks, links and limits."""
+"""The measured bottleneck in terms of the stations of the analysis, as capacity searches report it."""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
 from sim.analysis.explanation import StationLoad
-from sim.observed.pools import Pool
-from sim.observed.run import Run
+from sim.experiment.bottleneck import Station, stations
+from sim.experiment.results import Results
+from sim.observed.outline import Outline
 
+DISAGREEMENT = 0.15
 ALIKE = 0.95
-"""Stations that are at least this share as busy as the busiest are full together with it."""
+"""Stations with at least this share of the bottleneck's pressure saturate together with it."""
 
 
 @dataclass(frozen=True, slots=True)
 class Busiest:
-    """Stations that are full first, and the share of them that was busy on average."""
+    """The stations that saturate first, and their mean utilization."""
 
     stations: tuple[StationLoad, ...]
     share: float
+    measured: Station | None = None
+    """The bottleneck as `dsim run` reports it."""
+
+    def contradicts(self, predicted_per_s: float) -> bool:
+        """Return whether the runs speak against a saturation load from the analysis, which sees no skew or stampede."""
+        if self.measured is None or self.measured.in_calls:
+            return False
+        ratio = self.measured.full_at_per_s / predicted_per_s
+        return bool(self.measured.nonlinear) or abs(ratio - 1.0) > DISAGREEMENT
 
 
-def busiest(runs: Sequence[Run], stations: Sequence[StationLoad], pools: Sequence[Pool] = ()) -> Busiest | None:
-    """None where nothing has a capacity, or all runs stopped at a limit before the end of their warm-up. `stations` are
-    those of the model's explanation, `pools` those of its outline."""
-    found: list[tuple[float, StationLoad]] = []
-    for station in stations:
-        seen = [busy for run in runs if not math.isnan(busy := _busy(run, station, pools))]
-        if seen:
-            found.append((sum(seen) / len(seen), station))
-    if not found:
+def busiest(results: Results, variant: str, loads: Sequence[StationLoad]) -> Busiest | None:
+    """Return those of the `loads` that are the bottleneck; None if none was used, as in runs that stop in warm-up."""
+    by_place: dict[tuple[str, str], StationLoad] = {(load.kind, load.name): load for load in loads}
+    matches = [(station, _loads(station, results.models[variant], by_place)) for station in stations(results, variant)]
+    known = [(station, found) for station, found in matches if found]
+    if not known:
         return None
-    most = max(share for share, _ in found)
-    return Busiest(tuple(station for share, station in found if share >= ALIKE * most), most)
+    first = known[0][0]
+    least = min(first.pressure, ALIKE * first.pressure)
+    places = {(load.kind, load.name) for station, found in known if station.pressure >= least for load in found}
+    return Busiest(tuple(load for load in loads if (load.kind, load.name) in places), first.busy, first)
 
 
-def _busy(run: Run, station: StationLoad, pools: Sequence[Pool]) -> float:
-    """nan: not measured. Workers are busy while they hold a request, whether it computes or waits."""
-    if used := [pool for pool in pools if (pool.kind, pool.name) == _place(station)]:
-        return max(pool.used(run, station.capacity / pool.bound.most) for pool in used)
-    gauge = run.gauge_of.get(_place(station)) or run.gauge_of.get(("instance", station.name))
-    if gauge is None or math.isnan(gauge.utilization):
-        return math.nan
-    if station.kind == "rate limit":
-        return run.scope("instance", station.name).throughput_per_s / station.capacity
-    if station.kind == "workers" and gauge.kind == "instance":
-        return (gauge.in_system_mean - gauge.queue_mean) / station.capacity
-    return gauge.utilization
-
-
-def _place(station: StationLoad) -> tuple[str, str]:
-    return station.kind, station.name
+def _loads(station: Station, outline: Outline, by_place: dict[tuple[str, str], StationLoad]) -> list[StationLoad]:
+    if station.kind != "cpu":
+        return [by_place[station.kind, name] for name in station.members if (station.kind, name) in by_place]
+    places = (place for name in station.services for place in outline.service(name).places)
+    found = (
+        by_place.get(("instance", place.name))
+        or by_place.get(("event loop", place.name))
+        or by_place.get(("node", place.node))
+        for place in places
+        if place.name in station.members
+    )
+    return [load for load in found if load]

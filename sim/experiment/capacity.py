@@ -345,7 +345,7 @@ class _Search:
             tuple(judge(results, goal.claim, self.model.variant).value for goal in self.goals),
             trial.height < 0.0,
             replications,
-            busiest(runs, self.explained.stations, results.models[self.model.variant].pools),
+            busiest(results, self.model.variant, self.explained.stations),
             results.fates(),
         )
         return trial

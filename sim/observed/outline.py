@@ -3,15 +3,24 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+import sys
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Any
 
+import numpy as np
+
+from sim.balancing import POLICIES
 from sim.limits import LIMITS
 from sim.model import RunPlan
+from sim.names import Backlog, Endpoint
+from sim.observed.amplifiers import Cache, ClientCalls, Retry, caches_of, hottest_key_share, retries_of
+from sim.observed.demands import cpu_demands
 from sim.observed.hazards import Hazard, hazards_of
-from sim.observed.pools import Pool, pools_of, reached_of
+from sim.observed.pools import Pool, clients_calls, pools_of, reached_of
 
+STATIONARY = frozenset({"poisson", "constant", "renewal", "mmpp", "closed"})
+"""The arrival processes whose expected rate does not follow the clock."""
 DISK_STEP = "disk_operation"
 TOLD = ("registered", "services", "watches")
 """What a component of the model has that tells clients of services: which services, or who probes whom."""
@@ -49,6 +58,21 @@ class ServiceOutline:
     """Where its nodes are drained or added: so many of `spare` are only further places to start in."""
     carries: bool = False
     """Is it a broker whose requests include the waits of their messages at links and disks (`Enqueue.copies`)?"""
+    consumes: Mapping[str, int] = field(default_factory=dict, hash=False)
+    """The messages that each instance may have at once, by the name of the backlog."""
+    slowdown_ratio: float = 1.0
+    """How many times as long work takes with many requests present as with one."""
+    is_steered: bool = False
+    """Whether all its callers choose an instance for each request by its load."""
+    rate_limit_burst: float | None = None
+    """The size of the token bucket of each instance, if it has one."""
+    cpu_s: Mapping[str, float] = field(default_factory=dict, compare=False)
+    """The declared mean core seconds of a request, by endpoint (`api.main`); nan or missing where not known."""
+
+    @property
+    def places(self) -> tuple[Place, ...]:
+        """Return all instances that may ever run."""
+        return self.instances + self.spare
 
     @property
     def most(self) -> int:
@@ -76,6 +100,19 @@ class SourceOutline:
     slo_availability: float | None = None
     is_closed: bool = False
     """Do its users wait for an answer before they ask again?"""
+    varies: bool = False
+    """Whether its rate follows the clock, as that of a ramp, a spike or a trace does."""
+    burst_s: float | None = None
+    """The time within which each round of `every` or `cron` is sent; None for other arrivals."""
+    rounds: tuple[float, float] | None = None
+    """The time of the first round of `every`, and its period."""
+    hottest_key_share: float = 0.0
+
+    def bursts_from(self, time_s: float) -> Iterator[float]:
+        """Yield the start of the first round of `every` at or after a time; nothing for other arrivals."""
+        if self.rounds:
+            first_s, period_s = self.rounds
+            yield first_s + max(math.ceil((time_s - first_s) / period_s), 0) * period_s
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,6 +150,15 @@ class Outline:
     dispensable: frozenset[tuple[str, str]] = frozenset()
     """Callers and services whose calls may all fail without failing a request, as those to a cache do."""
     hazards: tuple[Hazard, ...] = ()
+    caches: tuple[Cache, ...] = ()
+    retries: tuple[Retry, ...] = ()
+
+    def service(self, name: str) -> ServiceOutline:
+        return next(service for service in self.services if service.name == name)
+
+    def consumers_of(self, backlog: str) -> list[ServiceOutline]:
+        """Return the services that consume a backlog such as `jobs.mail` or `log.orders/billing`."""
+        return [service for service in self.services if backlog in service.consumes]
 
     @property
     def instances(self) -> dict[str, tuple[str, ...]]:
@@ -123,12 +169,15 @@ class Outline:
 def outline(model: Mapping[str, Any]) -> Outline:
     """Of a model as plain data (`sim.scenario.resolved.plain`). Raises: KeyError, TypeError for anything else."""
     calls = list(calls_of(model))  # looking for them takes longer than all the rest
-    reached = reached_of(model, calls)
+    reached, client_calls = reached_of(model, calls), clients_calls(model, calls)
+    steered = _steered(client_calls)
+    speeds = {node["name"]: node.get("speed", 1.0) for node in model["nodes"]}
+    services = (_service(service, reached.get(service["name"], math.inf), speeds) for service in model["services"])
     return Outline(
         model["scenario"],
         RunPlan(**model["run"] | {"spans": tuple(map(tuple, model["run"]["spans"]))}),
         tuple(map(_source, model["sources"])),
-        tuple(_service(service, reached.get(service["name"], math.inf)) for service in model["services"]),
+        tuple(replace(service, is_steered=True) if service.name in steered else service for service in services),
         _places(model["nodes"]),
         tuple(_fault(kind, fields) for fault in model["faults"] for kind, fields in fault.items()),
         patience_s(model),
@@ -136,6 +185,8 @@ def outline(model: Mapping[str, Any]) -> Outline:
         pools_of(model, calls),
         _dispensable(calls),
         hazards_of(model, calls),
+        caches_of(model, client_calls),
+        retries_of(client_calls),
     )
 
 
@@ -144,12 +195,53 @@ def _dispensable(steps: Iterable[tuple[str, Mapping[str, Any]]]) -> frozenset[tu
     return frozenset({pair for pair, _ in calls} - {pair for pair, is_optional in calls if not is_optional})
 
 
+def _steered(calls: ClientCalls) -> set[str]:
+    """Return the services for which every caller compares the load of several instances at each request."""
+    steers: dict[str, bool] = {}
+    for _, _, _, call in calls:
+        balance = call["policy"]["balance"]
+        compares = POLICIES[balance["policy"]].compares if balance["policy"] in POLICIES else None
+        choices = balance["params"].get(compares) if isinstance(compares, str) else compares
+        is_steered = choices not in (None, 1) and not call["policy"]["by_connection"]
+        steers[call["service"]] = steers.get(call["service"], True) and is_steered
+    return {service for service, is_steered in steers.items() if is_steered}
+
+
 def _source(fields: Mapping[str, Any]) -> SourceOutline:
-    is_closed = "closed" in fields["arrivals"]
-    return SourceOutline(fields["name"], fields["slo_latency_s"], fields["slo_availability"], is_closed)
+    ((kind, arrivals),) = fields["arrivals"].items()
+    rounds = None
+    if kind == "every":
+        rounds = (arrivals["period_s"] if arrivals.get("at_s") is None else arrivals["at_s"], arrivals["period_s"])
+    return SourceOutline(
+        fields["name"],
+        fields["slo_latency_s"],
+        fields["slo_availability"],
+        kind == "closed",
+        kind not in STATIONARY,
+        arrivals.get("within_s") if kind in ("every", "cron") else None,
+        rounds,
+        hottest_key_share(fields.get("keys")),
+    )
 
 
-def _service(fields: Mapping[str, Any], reached: float) -> ServiceOutline:
+def _consumes(fields: Mapping[str, Any]) -> dict[str, int]:
+    found = {}
+    for entry in fields.get("consumes", ()):
+        how, queue = entry.get("how", entry), Endpoint(entry["broker"], entry["queue"])
+        group = (how["group"] or fields["name"]) if "group" in how else ""
+        found[str(Backlog(queue, group))] = how.get("consumers") or how.get("prefetch") or sys.maxsize
+    return found
+
+
+def _slowdown_ratio(points: Sequence[Sequence[float]]) -> float:
+    """Return the largest factor over that for one request. Factors are interpolated from 1 at no requests."""
+    if not points:
+        return 1.0
+    requests, times = zip((0, 1.0), *points, strict=True)
+    return float(max(times[1:]) / np.interp(1.0, requests, times))
+
+
+def _service(fields: Mapping[str, Any], reached: float, speeds: Mapping[str, float]) -> ServiceOutline:
     workers = next(iter(fields["concurrency"].values())).get("workers")
     new = _places(fields["version"]["spare"]) if fields["version"] else ()
     standby = fields.get("standby")
@@ -157,6 +249,7 @@ def _service(fields: Mapping[str, Any], reached: float) -> ServiceOutline:
     places = _places(fields["instances"]), _places(fields["spare"])
     of_channels = tuple((kind["name"], kind["count"]) for kind in fields["workers"])
     rates = [LIMITS[of["name"]].rate_per_s(of["params"]) for of in fields.get("limits", ()) if of["name"] in LIMITS]
+    buckets = [limit for limit in fields.get("limits", ()) if limit["name"] == "token_bucket"]
     carries = any(step.get("enqueue", {}).get("copies") for of in fields["endpoints"] for step in of["steps"])
     return ServiceOutline(
         fields["name"],
@@ -170,6 +263,10 @@ def _service(fields: Mapping[str, Any], reached: float) -> ServiceOutline:
         reached,
         standby,
         carries,
+        _consumes(fields),
+        _slowdown_ratio(fields.get("slowdown", ())),
+        rate_limit_burst=min((limit["params"]["burst"] for limit in buckets), default=None),
+        cpu_s=cpu_demands(fields, speeds),
     )
 
 

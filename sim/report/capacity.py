@@ -132,11 +132,14 @@ def _first_full(of: Capacity) -> str:
 
 
 def _full_at(of: Capacity) -> str:
-    """As `dsim explain` and `dsim run` say it; empty where that is not known."""
+    """As `dsim explain` and `dsim run` say it; empty where that is not known, or the runs contradict it."""
     if of.across:
         return ""  # one figure would contradict the range
     is_known = of.explained is not None and 0.0 < of.explained.factor < math.inf and not of.declared_users
-    return words.rate(of.declared_per_s * of.explained.factor) if of.explained and is_known else ""
+    if not (of.explained and is_known):
+        return ""
+    predicted_per_s = of.declared_per_s * of.explained.factor
+    return "" if of.at.busiest and of.at.busiest.contradicts(predicted_per_s) else words.rate(predicted_per_s)
 
 
 def _rate(of: Capacity, load: float) -> str:

@@ -44,8 +44,9 @@ def test_a_storm_of_retries_is_told_with_its_numbers_and_what_set_it_off(tmp_pat
     results = shop(threads, "timeout: 250ms, retry: {attempts: 2}", more=hiccup)
     found = answer(results, "baseline")
     numbers = re.fullmatch(
-        r"recommend has 2 threads of 20 ms and can do (\d+) a second; (\d+) arrive, "
-        r"because each of them is tried twice\. It began with “hiccup”\. Users feel it through web and gateway",
+        r"recommend has 2 threads, needs a thread for 20 ms per request and can serve (\d+) requests a second; "
+        r"(\d+) arrive, because each request is tried twice\. It began with “hiccup”\. "
+        r"Users feel it through web and gateway",
         found.lines["Why"],
     )
     assert numbers and int(numbers[1]) == 100
@@ -57,14 +58,16 @@ def test_a_storm_of_retries_is_told_with_its_numbers_and_what_set_it_off(tmp_pat
 
 def test_threads_that_only_wait_for_a_full_service_are_not_blamed(monkeypatch) -> None:
     settings = {"recommend": "cpu: 15ms", "web": "concurrency: {threads: {workers: 20}}"}
-    assert why(**settings).startswith("recommend has 1 core, needs 15 ms for each request and can do 67 a second")
+    assert why(**settings).startswith("recommend has 1 core, needs 15 ms of CPU per request and can serve 67 requests")
     monkeypatch.setattr(blame._Follower, "_queued", lambda self, row, found: found)
     assert why(**settings).startswith("web has")
 
 
 def test_too_few_threads_in_front_of_a_healthy_service_are() -> None:
     told = why("io: 5ms", web="concurrency: {threads: {workers: 2}}")
-    assert told.startswith("web has 2 threads of 30 ms, which mostly wait for catalog, and can do 67 a second")
+    assert told.startswith(
+        "web has 2 threads, needs a thread for 30 ms per request (mostly waiting for catalog) and can serve 67 requests"
+    )
 
 
 def test_the_busiest_service_is_not_blamed_for_that() -> None:
@@ -72,14 +75,14 @@ def test_the_busiest_service_is_not_blamed_for_that() -> None:
     told = why(
         "cpu: 10ms", "timeout: 20ms, optional: true", more="failures: {x: {at: 9s, slow: catalog, factor: 0.08}}"
     )
-    assert told.startswith("Such a request spends 375 ms in catalog, not counting its calls, during “x”")
+    assert told.startswith("Slow requests spend 375 ms in catalog itself, during “x”")
 
 
 def test_a_backlog_is_told_by_the_rush_that_made_it() -> None:
     spike = "{spike: {base: 80/s, peak: 150/s, at: 10s, for: 20s}}"
     text = f"services: {{a: {{cpu: 10ms}}}}\ntraffic: {{u: {{to: a, arrivals: {spike}, slo: {{latency: 1s}}}}}}"
     told = answer(sim.run(sim.load_text(text, "a.yaml", {"run.duration": "90s"}), workers=1), "baseline").why
-    assert re.search(r"can do 100 a second; for a while 1(4[5-9]|5[0-5]) arrive", told)
+    assert re.search(r"can serve 100 requests a second; for a while 1(4[5-9]|5[0-5]) arrive", told)
 
 
 def test_a_queue_that_grows_is_laid_to_its_consumer() -> None:

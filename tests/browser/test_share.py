@@ -22,7 +22,7 @@ from tests.browser.tab import check_access, chromium, opened, played, wait_for_r
 
 pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
 STOREFRONT = Path(__file__).with_name("storefront.yaml")
-CAUSE = "recommend has 2 threads of 20 ms and can do 100 a second"
+CAUSE = "recommend has 2 threads, needs a thread for 20 ms per request and can serve 100 requests a second"
 THREADS = "services.recommend.concurrency.threads.workers"
 PHONE = {"width": 390, "height": 844}
 IS_WHOLE = """(part) => {

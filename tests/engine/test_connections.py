@@ -14,8 +14,8 @@ import pytest
 import sim
 from sim.analysis import explain
 from sim.answer.failures import failures_of
-from sim.answer.stations import stations
 from sim.engine import Simulation, simulate
+from sim.experiment.bottleneck import stations
 from sim.kernel.codes import OPEN
 from sim.kernel.tables import annex
 from sim.observed.run import Run

@@ -16,5 +16,4 @@ traffic: {users: {to: api, arrivals: poisson(500/s)}}
 
 def test_a_run_that_stops_in_its_warm_up_measures_nothing() -> None:
     scenario = load_text(OVERLOADED, "flood.yaml")
-    runs = sim.run(scenario).of("baseline")
-    assert busiest(runs, sim.explain(scenario).stations) is None
+    assert busiest(sim.run(scenario), "baseline", sim.explain(scenario).stations) is None

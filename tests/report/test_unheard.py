@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from sim.answer.stations import stations
 from sim.experiment import Results, run_scenario
+from sim.experiment.bottleneck import stations
 from sim.report.unheard import unheard_sentences
 from sim.scenario import load_text
 

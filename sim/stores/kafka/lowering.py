@@ -6,6 +6,7 @@ At time 0 all replicas are in sync, the preferred ones lead, and each group has 
 from __future__ import annotations
 
 import mmap
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from math import ceil, inf
@@ -105,7 +106,23 @@ class Logs(BrokerRules):
         return int(own.group[row - own.first_queue].lag)
 
     def counts(self, own: Any, row: int) -> dict[str, int]:
-        return {name: int(own.group[row - own.first_queue][name]) for name in ("out_of_order", "late", "rebalances")}
+        group = own.group[row - own.first_queue]
+        counted = {name: int(group[name]) for name in ("out_of_order", "late", "rebalances")}
+        first = int(group["first_cursor"])
+        cursors = [own.cursor[first + number] for number in range(own.topic[group["topic"]]["partitions"])]
+        messages = [int(own.partition[cursor["partition"]]["end"]) for cursor in cursors]
+        by_consumer = Counter[int]()
+        for cursor, count in zip(cursors, messages, strict=True):
+            if cursor["owner"] != NONE:
+                by_consumer[int(cursor["owner"])] += count
+        return counted | {
+            "partitions": len(messages),
+            "partition_messages": sum(messages),
+            "hottest_partition": messages.index(max(messages)),
+            "hottest_partition_messages": max(messages),
+            "active_consumers": len(by_consumer),
+            "busiest_consumer_messages": max(by_consumer.values(), default=0),
+        }
 
     def news(self, own: Any, what: int, subject: int, detail: int, instances: Sequence[str]) -> tuple[str, str, str]:
         if what < tables.REBALANCING:

@@ -1,0 +1,24 @@
+"""The measured bottleneck of a variant and its saturation load. Answers, causes and searches all take it from here.
+
+`measure` lists the resources with their utilization, `imbalance` and `consumers` find the busiest member of a group,
+`ranking` orders them at the peak of the load, and `extrapolation` withholds saturation loads that would be wrong.
+"""
+
+from sim.experiment.bottleneck.imbalance import together
+from sim.experiment.bottleneck.measure import finished_per_s
+from sim.experiment.bottleneck.ranking import stations
+from sim.experiment.bottleneck.station import FULL, Station, is_cpu_bound
+from sim.observed.utilization import cores_busy, mean_use, uses_of, workers_busy
+
+__all__ = [
+    "FULL",
+    "Station",
+    "cores_busy",
+    "finished_per_s",
+    "is_cpu_bound",
+    "mean_use",
+    "stations",
+    "together",
+    "uses_of",
+    "workers_busy",
+]

@@ -1,0 +1,85 @@
+"""When a saturation load cannot be extrapolated, because the work per request changes with the load.
+
+The rules are held against simulated limits in `tests/answer/test_saturation_property.py`.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from statistics import fmean
+
+from sim.experiment.bottleneck.measure import finished_per_s
+from sim.experiment.bottleneck.station import FULL, Station
+from sim.observed.amplifiers import Cache, Retry, downstream
+from sim.observed.outline import Outline
+from sim.observed.run import CALLS, Run
+
+TOLERANCE = 0.1
+"""A saturation load is withheld if it may be wrong by more than this share."""
+STAMPEDE = 1.5
+"""Misses of one key may arrive at this multiple of the backend's capacity. Beyond it they slow the refill down faster
+than it proceeds: under processor sharing its length grows exponentially with this ratio."""
+SAFE_QUEUE = 40.0
+"""Requests that a server completes within a timeout. An M/M/1 queue at 85 % utilization exceeds this length about once
+in 30,000 requests; with a shorter timeout, chance starts a retry storm well below saturation."""
+
+
+def nonlinearity(runs: Sequence[Run], outline: Outline, ranked: Sequence[Station]) -> str:
+    """Return why the saturation load of the first station would be wrong, or "" if nothing speaks against it."""
+    if not ranked[0].full_at_per_s > 0.0 or not all(run.measured_s > 0.0 for run in runs):
+        return ""
+    reasons = (
+        *_slowdowns(outline, ranked),
+        *(reason for cache in outline.caches for reason in _cache(runs, outline, cache, ranked)),
+        *_retries(runs, outline.retries, ranked[0]),
+    )
+    return next(iter(reasons), "")
+
+
+def _slowdowns(outline: Outline, ranked: Sequence[Station]) -> Iterator[str]:
+    for service in outline.services:
+        if service.slowdown_ratio > 1.0 + TOLERANCE:
+            for station in (station for station in ranked if service.name in station.services):
+                if station.pressure * service.slowdown_ratio > (1.0 + TOLERANCE) * ranked[0].pressure:
+                    yield f"{service.name} slows down as its load grows"
+
+
+def _cache(runs: Sequence[Run], outline: Outline, cache: Cache, ranked: Sequence[Station]) -> Iterator[str]:
+    lookups, misses = (fmean(rates) for rates in zip(*map(cache.lookups, runs), strict=True))
+    behind = downstream(runs[0], cache.service)
+    backend = next((station for station in ranked if not behind.isdisjoint(station.services)), None)
+    if backend is None or not 0.0 < misses < lookups or not backend.pressure > 0.0:
+        return
+    growth = 1.0 / ranked[0].pressure
+    hottest = max(source.hottest_key_share for source in outline.sources)
+    during_refill = growth * lookups * hottest / cache.copies / misses * backend.pressure
+    if during_refill > STAMPEDE and cache.can_stampede(runs[0]):
+        yield f"misses pile up at {cache.service} when a popular entry of the cache expires (a stampede)"
+    eviction_age_s = cache.entries * cache.copies / misses
+    is_size_bound = eviction_age_s < min(cache.ttl_s, runs[0].warmup_s + TOLERANCE * runs[0].measured_s)
+    saved = (lookups - misses) / lookups * abs(growth - 1.0)
+    if backend is ranked[0] and not is_size_bound and saved > TOLERANCE:
+        yield f"the hit ratio of the cache in front of {cache.service} changes with the load"
+
+
+def _retries(runs: Sequence[Run], retries: Sequence[Retry], bottleneck: Station) -> Iterator[str]:
+    if bottleneck.in_calls or bottleneck.kind in ("queue", "rate limit"):
+        return  # a limit in attempts a second holds with retries too; a queue absorbs what a timeout would repeat
+    for retry in (retry for retry in retries if math.isfinite(retry.timeout_s)):
+        if not (struck := downstream(runs[0], retry.service).intersection(bottleneck.services)):
+            continue
+        served = sum(rate for name in struck if (rate := finished_per_s(runs, name)) > 0.0)
+        capacity = served / min(bottleneck.busy, FULL) / max(len(bottleneck.members), 1)
+        if capacity * retry.timeout_s < SAFE_QUEUE or _timed_out_share(runs, retry) > TOLERANCE:
+            yield f"timeouts and retries of {retry.client} add work as the load grows"
+
+
+def _timed_out_share(runs: Sequence[Run], retry: Retry) -> float:
+    attempts = [
+        scope.attempts
+        for run in runs
+        for scope in run.scopes
+        if scope.kind in CALLS and (scope.call.caller.client, scope.call.to.service) == (retry.client, retry.service)
+    ]
+    return sum(count["timeout"] for count in attempts) / max(sum(count["started"] for count in attempts), 1)

@@ -1,0 +1,182 @@
+"""The station of a group of instances, nodes or disks: the whole group, or its busiest member where load is skewed."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from statistics import fmean
+
+import numpy as np
+
+from sim.experiment.bottleneck.station import FULL, Station
+from sim.names import Numbered
+from sim.numbers import write
+from sim.observed.run import Run
+from sim.observed.utilization import Uses
+
+ALONE = 1.1
+"""A member that is so many times as busy as its group on average, in every run, is a bottleneck by itself."""
+UNEVEN = 1.25
+"""The same for a member that was full for some time while its group was not, and for one of few runs."""
+FEW_RUNS = 3
+SMALL_GROUP = 8
+"""In a larger group, one member may be well ahead in few runs by chance."""
+LEAST_SKEW = 1.07
+"""Below this ratio of the busiest member to the mean, the group is reported even if the skew is significant."""
+TOGETHER = ""
+"""Stands for all members of a group."""
+
+
+@dataclass(frozen=True, slots=True)
+class Group:
+    """Members that share some work. `template` holds what all its stations have in common, with the group's name."""
+
+    runs: Sequence[Run]
+    template: Station
+    prefix: Callable[[int], str]
+    """Returns the words before the name for so many members: `8 workers of `."""
+    scope_kind: str = ""
+    """The kind of the scopes that count the members' requests, if there are any."""
+    is_steered: bool = False
+    """Whether all callers avoid members that are busy."""
+    demand_s: float = math.nan
+    """The declared core seconds of a request, if the members are the cores of instances."""
+
+    def station(self, uses: Uses, full_s: Mapping[str, float]) -> Station:
+        """Return the station of the group, or of the members that saturate before the others."""
+        means = {name: fmean(each) for name, each in uses.items()}
+        mean = fmean(means.values()) if means else 0.0
+        name, most = max(means.items(), key=lambda item: item[1], default=("", 0.0))
+        together_s, alone_s = full_s.get(TOGETHER, 0.0), full_s.get(name, 0.0)
+        if len(uses) > 1 and mean > 0.0:
+            leaders = [max(uses, key=lambda member: uses[member][run]) for run in range(len(self.runs))]
+            top = typical_or_worst([uses[leader][run] for run, leader in enumerate(leaders)], self.noise(list(uses)))
+            is_skewed = not self.is_steered and top > mean * max(LEAST_SKEW, 1.0 + self.noise(list(uses)))
+            if is_skewed and top > LEAST_SKEW * most:
+                what = f"{self.prefix(1)}the busiest instance of {self.template.what}"
+                return self.hot(what, leaders, top, list(uses), 0.0)
+            was_full = alone_s > 0.0 and together_s == 0.0 and most > UNEVEN * mean
+            if is_skewed or was_full or _is_ahead(uses, name, mean):
+                first = [other for other, use in means.items() if use * ALONE > most]
+                if len(first) < len(uses):
+                    who = f"{name} alone" if len(first) == 1 else together(first)
+                    found = self.hot(self.prefix(len(first)) + who, [name] * len(self.runs), most, list(uses), alone_s)
+                    return self._steered(replace(found, members=tuple(first)), means)
+        what = self.prefix(len(uses)) + self.template.what
+        found = replace(self.template, what=what, busy=mean, full_s=together_s, members=tuple(uses))
+        return self._throttled(found, [list(uses)] * len(self.runs))
+
+    def hot(self, what: str, leaders: Sequence[str], busy: float, names: Sequence[str], full_s: float) -> Station:
+        """Return the station of the busiest member; `leaders` names it in each run."""
+        hot = [[leader] for leader in leaders]
+        shares = [self._share(run, leader, names) for run, leader in zip(self.runs, leaders, strict=True)]
+        share, skew = typical_or_worst(shares, self.noise(names)), ""
+        if share > LEAST_SKEW / len(names):
+            who = leaders[shares.index(max(shares))]
+            when = " in the worst run" if share > fmean(shares) else ""
+            even = write(1.0 / len(names), "share", 2)
+            skew = f"{who} gets {write(share, 'share', 2)} of the requests{when}, where {even} would be even"
+        members = tuple(dict.fromkeys(leaders))
+        found = replace(self.template, what=what, busy=busy, full_s=full_s, members=members, skew=skew)
+        return self._throttled(found, hot)
+
+    def _share(self, run: Run, member: str, names: Sequence[str]) -> float:
+        scopes = {name: run.scope_of.get((self.scope_kind, name)) for name in names}
+        offered = {name: scope.cohort.offered for name, scope in scopes.items() if scope}
+        return offered.get(member, 0) / max(sum(offered.values()), 1)
+
+    def _count(self, members: Sequence[Sequence[str]]) -> tuple[float, float]:
+        """Return the requests a second that arrived at some members (a list a run), and those that they completed."""
+        offered = finished = 0.0
+        for run, names in zip(self.runs, members, strict=True):
+            for scope in filter(None, (run.scope_of.get((self.scope_kind, name)) for name in names)):
+                if run.measured_s > 0.0:
+                    offered += scope.cohort.offered / run.measured_s
+                    finished += scope.throughput_per_s + scope.cohort.outcomes.get("error", 0) / run.measured_s
+        return offered / len(self.runs), finished / len(self.runs)
+
+    def noise(self, names: Sequence[str]) -> float:
+        """Return how far chance puts the busiest of equal members above their mean, as a share of the mean.
+
+        The work of n Poisson arrivals with exponential service times has a relative variance of 2 / n, and the largest
+        of m normal values lies near sqrt(2 ln m) standard deviations. One more is added as a margin.
+        """
+        each = self._count([names] * len(self.runs))[1] * self.runs[0].measured_s / len(names)
+        return (math.sqrt(2.0 * math.log(len(names))) + 1.0) * math.sqrt(2.0 / each) if each > 0.0 else math.inf
+
+    def _throttled(self, station: Station, members: Sequence[Sequence[str]]) -> Station:
+        """Correct the rate of a saturated station. Requests that pass it by add to throughput but not to its load,
+        and work on requests that are still unfinished adds to its load but not to throughput."""
+        offered, finished = self._count(members)
+        if station.busy < FULL or not 0.0 < finished < offered:
+            return station
+        gauges = (
+            run.gauge_of.get(("instance", name))
+            for run, names in zip(self.runs, members, strict=True)
+            for name in names
+        )
+        cores = sum(gauge.busy_cores_mean for gauge in gauges if gauge) / len(self.runs)
+        if self.demand_s > 0.0 and (capacity := min(cores / self.demand_s, offered)) > finished:
+            station = replace(station, finished_per_s=station.finished_per_s * capacity / finished)
+            finished = capacity
+        if station.in_calls:
+            scopes = (run.scope_of.get(("service", name)) for run in self.runs for name in station.services)
+        else:
+            scopes = (scope for run in self.runs for scope in run.scopes if scope.kind == "source")
+        wanted = sum(scope.cohort.offered for scope in scopes if scope) / sum(run.measured_s for run in self.runs)
+        return replace(station, finished_per_s=min(station.finished_per_s, wanted * finished / offered))
+
+    def _steered(self, station: Station, means: Mapping[str, float]) -> Station:
+        """Give the busiest member the capacity of its peers too, if callers move on to those as it saturates."""
+        if not self.is_steered or station.busy >= FULL or min(means.values()) <= 0.0:
+            return station
+        finished = {name: self._count([[name]] * len(self.runs))[1] for name in means}
+        capacity = sum(finished[name] / means[name] for name in means)
+        return replace(station, reserve=capacity * station.busy / sum(finished.values())) if capacity else station
+
+
+def typical_or_worst(busiest: Sequence[float], noise: float) -> float:
+    """Return the mean utilization of the busiest member of each run, or the highest if runs differ beyond the noise.
+
+    They do where connections are pinned at random. A load is only safe if the worst assignment carries it too.
+    """
+    mean = fmean(busiest)
+    return max(busiest) if max(busiest) > mean * (1.0 + noise / 2.0) else mean
+
+
+def _is_ahead(uses: Uses, name: str, mean: float) -> bool:
+    """Return whether a member is busier than most others in every run, and by enough that this is no chance."""
+    runs = len(uses[name])
+    leads = all(max(uses, key=lambda other: uses[other][run]) == name for run in range(runs))
+    is_among_first = (runs >= FEW_RUNS or len(uses) <= SMALL_GROUP) and min(uses[name]) > UNEVEN * mean
+    return (leads or is_among_first) and fmean(uses[name]) > (ALONE if runs >= FEW_RUNS else UNEVEN) * mean
+
+
+def saturated_s(
+    runs: Sequence[Run], names: Sequence[str], workers: int | None = None, kind: str = "instance"
+) -> dict[str, float]:
+    """Return how long each member, and all `TOGETHER`, were saturated in a run on average."""
+    total_s = dict.fromkeys([*names, TOGETHER], 0.0)
+    for run in runs:
+        uses = {
+            name: columns["utilization"] if workers is None else (columns["in_system"] - columns["queue"]) / workers
+            for name, columns in run.windows.some(kind, names)
+        }
+        if any((use >= FULL).any() for use in uses.values()):
+            uses[TOGETHER] = np.mean(list(uses.values()), axis=0)
+            ends_s = np.append(run.windows.start_s[1:], run.end_s)
+            counted_s = np.where(run.windows.start_s >= run.warmup_s - 1e-9, ends_s - run.windows.start_s, 0.0)
+            for name, use in uses.items():
+                total_s[name] += float(counted_s[use >= FULL].sum()) / len(runs)
+    return total_s
+
+
+def together(names: Sequence[str]) -> str:
+    """Return `app-1…4`, or each name, or the first and how many more."""
+    read = [Numbered.read(name) for name in names]
+    numbers = sorted(name.number for name in read if name.number is not None)
+    is_one_group = len({name.group for name in read}) == 1 and len(numbers) == len(names)
+    if len(names) > 2 and is_one_group and numbers[-1] - numbers[0] == len(numbers) - 1:
+        return f"{read[0].group}-{numbers[0]}…{numbers[-1]}"
+    return ", ".join(names) if len(names) < 4 else f"{names[0]} and {len(names) - 1} more"

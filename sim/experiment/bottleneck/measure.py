@@ -1,0 +1,248 @@
+"""The resources of a variant with their measured utilization: cores, workers, disks, links, pools and locks."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from statistics import fmean
+
+import numpy as np
+
+from sim.experiment.bottleneck.consumers import consumer_station
+from sim.experiment.bottleneck.imbalance import Group, saturated_s, together, typical_or_worst
+from sim.experiment.bottleneck.station import Station
+from sim.experiment.coordination import handoffs
+from sim.experiment.registry import journals_of
+from sim.experiment.results import Results
+from sim.measures.instance_hours import running_instances
+from sim.names import Endpoint
+from sim.observed.demands import cpu_per_request_s
+from sim.observed.journal import TRUTH
+from sim.observed.outline import Outline, ServiceOutline
+from sim.observed.run import Gauge, Run, ScopeKind
+from sim.observed.utilization import Uses, mean_use, uses_of, workers_busy
+
+MOSTLY = 0.95
+"""The share of successful requests from which the work of a machine is taken to be theirs."""
+LONG_LIVED = 0.25
+"""An instance that ran for this share of the measured time can be the bottleneck by itself."""
+HOT = 1.15
+"""It is, if its utilization while it ran was this many times that of an even share."""
+
+
+def measured(runs: Sequence[Run], outline: Outline) -> list[Station]:
+    """Return all stations except locks, in no particular order."""
+    queues = [gauge.name for gauge in runs[0].gauges if gauge.kind == "queue"]
+    consumers = [consumer_station(runs, outline, queue, _answered_per_s(runs, "done")) for queue in queues]
+    return [*_services(runs, outline), *_machines(runs, outline), *consumers, *_pools(runs, outline)]
+
+
+def finished_per_s(runs: Sequence[Run], service: str) -> float:
+    """Return the requests a second that a service completed, awaited or not; nan if it serves no requests."""
+    scopes = [run.scope_of["service", service] for run in runs if ("service", service) in run.scope_of]
+    return fmean(scope.throughput_per_s for scope in scopes) if scopes else math.nan
+
+
+def _answered_per_s(runs: Sequence[Run], kind: ScopeKind = "source") -> float:
+    """Return the user requests a second that succeeded, or whose work was all `done`; nan if many failed."""
+    sources = [scope for run in runs for scope in run.scopes if scope.kind == kind]
+    offered = sum(scope.cohort.offered for scope in sources)
+    answered = sum(scope.cohort.outcomes.get("ok", 0) for scope in sources)
+    rate = sum(scope.throughput_per_s for scope in sources) / len(runs)
+    return rate if answered >= MOSTLY * offered else math.nan
+
+
+def behind_queues(run: Run) -> set[str]:
+    """Return the consumers of queues and the services that they call. While a queue grows, requests are answered
+    faster than these work."""
+    calls = [
+        (s.call.caller.client, s.call.to.service) for s in run.scopes if s.kind == "call" and s.call.caller.handler
+    ]
+    brokers = {Endpoint.read(scope.name).service for scope in run.scopes if scope.kind == "queue"}
+    found, before = {called for caller, called in calls if caller in brokers}, set[str]()
+    while found != before:
+        before = found
+        found = found | {called for caller, called in calls if caller in found} - brokers
+    return found
+
+
+def _services(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
+    """Yield pools of workers, workers of channels, the cores that instances may use, and rate limits."""
+    behind = behind_queues(runs[0])
+    rates = {kind: _answered_per_s(runs, kind) for kind in (("done", "source") if behind else ("source",))}
+    for service in outline.services:
+        answered = rates["done" if service.name in behind else "source"]
+        in_calls = math.isnan(answered)
+        rate = finished_per_s(runs, service.name) if in_calls else answered
+        template = Station(service.name, 0.0, rate, in_calls=in_calls, kind="workers", services=(service.name,))
+        yield from (_changing if service.changes else _fixed)(runs, service, template)
+        if service.rate_limit_per_s is not None and (running := running_instances(runs, service)):
+            taken = finished_per_s(runs, service.name) / (service.rate_limit_per_s * running)
+            limit = replace(template, what=f"rate limit of {service.name}", busy=taken, kind="rate limit")
+            yield replace(limit, members=service.all_instances, reserve=service.most / running)
+
+
+def _fixed(runs: Sequence[Run], service: ServiceOutline, template: Station) -> Iterator[Station]:
+    names = [instance.name for instance in service.instances]
+    if service.workers is not None:
+        group = Group(runs, template, _so_many(service.workers, "workers"), "instance", service.is_steered)
+        uses = uses_of(runs, "instance", names, workers_busy(service.workers))
+        yield group.station(uses, saturated_s(runs, names, service.workers))
+    for kind, count in service.channel_workers:
+        uses = uses_of(runs, "workers", [f"{name} {kind}" for name in names])
+        yield Group(runs, template, _so_many(count, kind)).station(uses, {})
+    demand_s = cpu_per_request_s(runs[0], service.cpu_s)
+    group = Group(runs, replace(template, kind="cpu"), lambda _: "CPU of ", "instance", service.is_steered, demand_s)
+    yield group.station(uses_of(runs, "instance", names), saturated_s(runs, names))
+
+
+def _changing(runs: Sequence[Run], service: ServiceOutline, template: Station) -> Iterator[Station]:
+    """Yield the stations of a service whose instances start and stop. Only instances that run together add up."""
+    names, running = service.all_instances, min(running_instances(runs, service), service.reached)
+    if not running:
+        return
+    uses = {"CPU": uses_of(runs, "instance", names)}
+    if service.workers is not None:
+        uses["workers"] = uses_of(runs, "instance", names, workers_busy(service.workers))
+    for kind, _ in service.channel_workers:
+        uses[kind] = uses_of(runs, "workers", [f"{name} {kind}" for name in names])
+    most = min(service.most, service.reached)
+    who = service.name if most == service.most else f"{service.name} ({most:.0f} in use)"
+    for label, use in uses.items():
+        total, kind = sum(map(fmean, use.values())), "cpu" if label == "CPU" else "workers"
+        even = replace(template, what=f"{label} of {who}", busy=total / running, kind=kind, members=tuple(use))
+        hot = None if service.is_elastic or service.is_steered else _hottest(runs, service, use)
+        if hot and hot[1] > HOT * total / min(most, running):
+            group = Group(runs, even, lambda _: "", "instance")
+            found = group.hot(f"{label} of the busiest instance of {who}", *hot, names, 0.0)
+            yield replace(found, skew=f"it has {hot[1] * most / total:.1f} times an even share of the work")
+        else:
+            yield replace(even, reserve=most / running)
+
+
+def _hottest(runs: Sequence[Run], service: ServiceOutline, uses: Uses) -> tuple[list[str], float] | None:
+    """Return the busiest long-lived instance of each run, and their mean utilization while they ran."""
+    leaders = []
+    for number, run in enumerate(runs):
+        alive = {name: share for name, share in _time_alive(run, service).items() if share >= LONG_LIVED}
+        candidates = [(uses[name][number] / share, name) for name, share in alive.items() if name in uses]
+        if not candidates:
+            return None
+        leaders.append(max(candidates))
+    return [name for _, name in leaders], min(typical_or_worst([busy for busy, _ in leaders], HOT - 1.0), 1.0)
+
+
+def _time_alive(run: Run, service: ServiceOutline) -> dict[str, float]:
+    """Return the share of the measured time between the start and the stop of each instance."""
+    since_s = {place.name: 0.0 for place in service.instances}
+    alive_s = dict.fromkeys(service.all_instances, 0.0)
+    lines = (line for line in run.journal if line.component == TRUTH and line.subject in alive_s)
+    changes = [(line.time_s, line.event, line.subject) for line in lines]
+    for time_s, event, name in (*changes, *((run.end_s, "off", name) for name in alive_s)):
+        if event == "starting":
+            since_s.setdefault(name, time_s)
+        elif event == "off" and name in since_s:
+            alive_s[name] += max(min(time_s, run.end_s) - max(since_s.pop(name), run.warmup_s), 0.0)
+    return {name: time_s / run.measured_s for name, time_s in alive_s.items() if time_s > 0.0}
+
+
+def _machines(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
+    """Nodes that several instances share, disks and links. Nodes with the same instances are taken together."""
+    on: dict[str, list[str]] = {node.name: [] for node in outline.nodes}
+    for service in outline.services:
+        for instance in (service.instances + service.spare)[: service.most]:
+            on[instance.node].append(service.name)
+    alike: dict[tuple[str, ...], list[str]] = {}
+    for node, services in on.items():
+        alike.setdefault(tuple(services), []).append(node)
+    changing = {service.name for service in outline.services if service.changes}
+    serving = {scope.name for scope in runs[0].scopes if scope.kind == "service"}
+    worked = {service.name for service in outline.services if service.uses_disk}
+    answered, waited_for = _answered_per_s(runs), _is_mostly_closed(runs, outline)
+    cores, moved = mean_use(runs, "node", list(on), _busy_cores), _moved(runs, outline.services)
+    for sharing, nodes in alike.items():
+        served = [name for name in sharing if name in serving]
+        is_told = len(served) == 1 and served[0] in changing  # as the cores of this service
+        if len(sharing) > 1 and not is_told:
+            full_s = saturated_s(runs, nodes, kind="node")
+            is_odd = len(nodes) == 1 and any(other != sharing and set(other) == set(sharing) for other in alike)
+            who = f"{together(nodes)} alone" if is_odd else together(nodes)
+            template = Station(who, 0.0, answered, kind="node", services=tuple(dict.fromkeys(served)))
+            found = Group(runs, template, lambda _: "CPU of ", "node").station(uses_of(runs, "node", nodes), full_s)
+            now = sum(cores.get(node, 0.0) for node in nodes)
+            later = now + sum(moved.get(node, 0.0) for node in nodes)
+            yield replace(found, reserve=now / later) if now > 0.0 and later > 0.0 else found
+        if disks := uses_of(runs, "disk", nodes):
+            only_flushes = worked.isdisjoint(sharing)
+            rate = math.nan if only_flushes else answered
+            template = Station(together(nodes), 0.0, rate, kind="disk", services=tuple(dict.fromkeys(served)))
+            found = Group(runs, template, lambda _: "disk of ").station(disks, {})
+            yield replace(found, only_flushes=only_flushes and not waited_for)
+    for link, busy in mean_use(runs, "link", [gauge.name for gauge in runs[0].gauges if gauge.kind == "link"]).items():
+        yield Station(f"link {link}", busy, math.nan, kind="link", members=(link,))
+
+
+def _is_mostly_closed(runs: Sequence[Run], outline: Outline) -> bool:
+    """Do most requests come from users who wait for each answer? Then a wait for a flush limits their throughput."""
+    offered = [0, 0]
+    for source in outline.sources:
+        offered[source.is_closed] += runs[0].scope("source", source.name).cohort.offered
+    return offered[True] > offered[False]
+
+
+def _busy_cores(gauge: Gauge) -> float:
+    return gauge.busy_cores_mean
+
+
+def _moved(runs: Sequence[Run], services: Sequence[ServiceOutline]) -> dict[str, float]:
+    """By node, how many more cores are busy once autoscalers have spread the same work over all their instances."""
+    found: dict[str, float] = {}
+    for service in (service for service in services if service.is_elastic and not service.new):
+        busy = mean_use(runs, "instance", service.all_instances, _busy_cores)
+        each = sum(busy.values()) / service.most
+        for number, place in enumerate(service.instances + service.spare):
+            found[place.node] = found.get(place.node, 0.0) + each * (number < service.most) - busy.get(place.name, 0.0)
+    return found
+
+
+def _pools(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
+    """What callers may ask for: bulkheads, pools of connections and rate limiters."""
+    changing = {service.name: service for service in outline.services if service.changes}
+    for pool in outline.pools:
+        running = most = float(pool.clients)
+        if pool.scopes == "call" and (client := changing.get(pool.client)):
+            running, most = running_instances(runs, client), most - len(client.new)
+        if not running:
+            continue
+        busy = float(np.mean([pool.used(run, running) for run in runs]))
+        in_calls = math.isnan(rate := _answered_per_s(runs))
+        rate = sum(per_s for run in runs for _, per_s in pool.calls(run)) / len(runs) if in_calls else rate
+        found = Station(f"{pool.kind} of {pool.name}", busy, rate, 0.0, in_calls, reserve=most / running)
+        yield replace(found, kind=pool.kind, members=(pool.name,), services=(pool.service,))
+
+
+def locks(results: Results, variant: str) -> Iterator[Station]:
+    """Yield each lock with the share of the time in which somebody held it."""
+    held: dict[str, list[tuple[float, float]]] = {}
+    has_locks = any(run.logged("acquired") for run in results.of(variant))
+    journals = journals_of(results, variant) if has_locks else []
+    for journal in journals:
+        by_key: dict[str, list[tuple[float, float]]] = {}
+        for handoff in handoffs(journal):
+            by_key.setdefault(handoff.key, []).append((handoff.free_s, min(handoff.taken_s, journal.end_s)))
+        for key, free in by_key.items():
+            begin_s, end_s = free[0][1], free[-1][0]
+            idle_s = sum(taken_s - free_s for free_s, taken_s in free[1:-1])
+            if end_s > begin_s:
+                held.setdefault(key, []).append((1.0 - idle_s / (end_s - begin_s), (len(free) - 1) / (end_s - begin_s)))
+    for key, samples in held.items():
+        busy, rate = np.mean(samples, axis=0)
+        answered = _answered_per_s(results.of(variant))
+        rate = float(rate) if math.isnan(answered) else answered
+        yield Station(f"lock {key}", float(busy), rate, kind="lock", members=(key,))
+
+
+def _so_many(each: int, kind: str) -> Callable[[int], str]:
+    """The words for the workers of so many instances."""
+    return lambda members: "the only worker of " if each * members == 1 else f"{each * members:,} {kind} of "

@@ -1,0 +1,106 @@
+"""A resource that can saturate, with its measured utilization and the sentence about it."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+from sim.numbers import write
+from sim.observed.peaks import Peak
+
+FULL = 0.98
+"""The utilization from which a station counts as saturated."""
+
+CPU_BOUND = 0.9
+"""From this utilization of its cores on, a service is limited by them, even if its workers are busier."""
+
+
+def is_cpu_bound(cpu: float, workers: float) -> bool:
+    """Return whether the cores of a service limit it rather than its workers, which also wait for those cores."""
+    return cpu >= min(0.99 * workers, CPU_BOUND)
+
+
+@dataclass(frozen=True, slots=True)
+class Station:
+    """A resource that can saturate. `busy` is its mean utilization in the measured time, all runs together.
+
+    The saturation load follows from the utilization law: throughput divided by utilization (Denning & Buzen, ACM
+    Computing Surveys 10(3), 1978). Both are measured, with retries and wasted work.
+    """
+
+    what: str
+    """`CPU of db`, `4 workers of db`, `disk of node-1`, `2 resizers of image` (workers of a channel)."""
+    busy: float
+    finished_per_s: float
+    """The user requests a second, all traffic together, that cause this utilization; nan where that is not known."""
+    full_s: float = 0.0
+    """How long it was saturated in a run."""
+    in_calls: bool = False
+    """`finished_per_s` are calls to the service: many requests failed, so a request has no typical number of calls."""
+    only_flushes: bool = False
+    """Whether it is a disk that only logs use. One flush commits all that wait for it."""
+    reserve: float = 1.0
+    """The factor by which autoscalers, load-aware balancers or another traffic mix at the peak change its capacity."""
+    kind: str = ""
+    """`cpu`, `workers`, `node`, `disk`, `link`, `queue`, `rate limit`, `pool` or `lock`."""
+    members: tuple[str, ...] = ()
+    """The instances, nodes, queue, pool or lock that it stands for."""
+    services: tuple[str, ...] = ()
+    """The services whose requests use it."""
+    skew: str = ""
+    """Why one member saturates before its peers: `partition 3 gets 77 % of the messages`."""
+    overload: float = 1.0
+    """The work that arrives at an overloaded hot consumer, divided by the work that it can do."""
+    peak: Peak | None = None
+    """The peak of the user load, if the load varies."""
+    nonlinear: str = ""
+    """Why no saturation load can be extrapolated from this run; empty if it can."""
+
+    @property
+    def full_at_per_s(self) -> float:
+        """Return the saturation load; nan where it is not known or cannot be extrapolated."""
+        if self.nonlinear:
+            return math.nan
+        return self.finished_per_s / self.busy * self.reserve if self.busy > 0.0 else math.inf
+
+    @property
+    def pressure(self) -> float:
+        """Return the rank: the first station to saturate has the most. One that is saturated now has reached its
+        limit, whatever may still be started."""
+        if self.only_flushes:
+            return self.busy - 1.0  # after all others: it is busy long before it limits anything
+        return self.busy * self.overload if self.busy >= FULL else self.busy / self.reserve
+
+    @property
+    def sentence(self) -> str:
+        """Return `CPU of db: 41 % busy, full at 400/s`."""
+        return f"{self.what}: {self.state}"
+
+    @property
+    def utilization_text(self) -> str:
+        """Return the utilization in words: `41 % busy`."""
+        if self.busy >= FULL:
+            return "always busy"
+        busy = f"{write(self.busy, 'share', 2)} busy{' on average' if self.peak else ''}"
+        return f"{busy} (full for {write(self.full_s, 'time', 2)})" if self.full_s > 0.0 else busy
+
+    @property
+    def state(self) -> str:
+        """Return `41 % busy, full at 400/s`, with the remarks."""
+        text = self.utilization_text
+        if self.full_at_per_s > 0.0:  # else not known, or nothing was finished
+            text += f", full at {write(self.full_at_per_s, digits=2)}{' calls' if self.in_calls else ''}/s"
+        return "; ".join([text, *self.remarks(self.full_at_per_s)])
+
+    def remarks(self, saturation_per_s: float = math.nan) -> list[str]:
+        """Return the skew, the peak (as a share of this saturation load), and why a saturation load is left out."""
+        found = [self.skew] if self.skew else []
+        if self.peak and saturation_per_s > 0.0 and not self.in_calls:
+            ratio = self.peak.rate_per_s / saturation_per_s
+            size = f"{write(ratio, digits=2)} times" if ratio >= 2.0 else f"{write(ratio, 'share', 2)} of"
+            found.append(f"the peak ({self.peak.text}) is {size} that load")
+        elif self.peak:
+            found.append(f"the load peaks at {self.peak.text}")
+        if self.nonlinear:
+            found.append(f"{self.nonlinear}, so use `dsim capacity` to find the saturation load")
+        return found
