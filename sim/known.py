@@ -90,6 +90,11 @@ class Server:
     is_event_loop: bool = False
     """Each process runs an event loop, as Node.js, uvicorn and gevent do."""
 
+    @property
+    def is_interpreted(self) -> bool:
+        """Whether a process computes on one core, so that the runtime needs several processes to use more."""
+        return self.language in ("python", "ruby", "nodejs", "php")
+
 
 @dataclass(frozen=True)
 class Host:
@@ -196,6 +201,15 @@ class Part:
     observed: Observed | None = None
     per_s: float = math.nan
     """Requests a second in the scenario; nan if no rate is known."""
+
+    @property
+    def cpu_limit(self) -> Fact | None:
+        """The CPU limit of one replica in cores, if a manifest sets one."""
+        fact = self.keys.get("cores")
+        limit = fact.value.get("limit") if fact and isinstance(fact.value, dict) else None
+        if fact is None or limit is None:
+            return None
+        return Fact(int(limit[:-1]) / 1000 if isinstance(limit, str) else float(limit), fact.why)
 
 
 @dataclass

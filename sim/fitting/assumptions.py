@@ -8,7 +8,8 @@ from dataclasses import dataclass, replace
 from difflib import SequenceMatcher
 
 from sim.fitting.capacities import Capacity, Waiting
-from sim.fitting.cpu_model import Plan, percentage
+from sim.fitting.cpu_plan import Plan
+from sim.fitting.cpu_range import percentage
 from sim.fitting.policies import Policy
 from sim.fitting.traffic import Traffic
 from sim.fitting.writing import Path

@@ -9,7 +9,7 @@ from dataclasses import replace
 import numpy as np
 
 from sim.fitting.assumptions import Assumption
-from sim.fitting.cpu_model import percentage
+from sim.fitting.cpu_range import percentage
 from sim.fitting.recording import Recording
 from sim.known import Known, Part
 from sim.stores.store import is_cache

@@ -31,7 +31,7 @@ from sim.fitting.slowdown import (
     rivals_at_start,
     speeds,
 )
-from sim.known import Part
+from sim.known import Part, Server
 
 MIN_INTERVALS, MAX_INTERVALS, MAX_PAIRED_INTERVALS = 50, 30_000, 8000
 SHARED_BY_PROCESSES, SHARED_BY_SERVICES, SHARED_WITH_STORE = 0.08, 0.4, 0.6
@@ -46,7 +46,8 @@ BRIEF_S = 0.003
 MAX_PAIRED = 6
 """Only the services with the most self time are tested for sharing a machine."""
 OUTSIDE_SHARE, CPU_PER_CALL_S, PRIOR_ERROR = 0.08, 3e-4, 0.25
-"""Prior for the CPU time outside of self time, and its relative error. docs/accuracy.md has the measurements."""
+"""Prior for the CPU time outside of self time: in an interpreted server's own code, in a database client for each
+call, and the relative error of their sum."""
 
 
 @dataclass(frozen=True)
@@ -115,7 +116,7 @@ class Analysis:
     Args:
         process: the process of each visit that a service traced itself.
         hosts: the machine of each service, where the traces name one.
-        event_loops: services whose requests queue before their spans start.
+        servers: the runtime of each traced service.
         skipped: services whose spans do not show which of them ran together.
         parts: what manifests say of the services' cores.
     """
@@ -127,12 +128,15 @@ class Analysis:
         process: np.ndarray,
         slacks_s: Mapping[str, float],
         hosts: Mapping[str, str],
-        event_loops: Container[str],
+        servers: Mapping[str, Server],
         skipped: Container[str],
         parts: Mapping[str, Part],
     ) -> None:
         self.recording, self.segments, self.process = recording, segments, process
-        self.slacks_s, self.hosts, self.event_loops = slacks_s, hosts, event_loops
+        self.slacks_s, self.hosts, self.servers = slacks_s, hosts, servers
+        self.limits = {name: limit.value for name, part in parts.items() if (limit := part.cpu_limit)}
+        self.event_loops = {name for name, server in servers.items() if server.is_event_loop}
+        self.interpreted = {name for name, server in servers.items() if server.is_interpreted}
         self.pinned = {name: part.host for name, part in parts.items() if part.host and part.host.cores}
         self.limited = {name for name, part in parts.items() if "cores" in part.keys or name in self.pinned}
         self.found: dict[str, Contention] = {}
@@ -217,7 +221,9 @@ class Analysis:
             self.found[machine[0]] = Contention(0.0, 0.0, False, (), None)
             return
         evidence = Evidence(_early(intervals))
-        candidates = evidence.candidates(CORES[-1])
+        configured, most = self._cores(machine, is_per_process, is_shared)
+        candidates = evidence.candidates(most)
+        candidates = [estimate for estimate in candidates if estimate.cores == configured] or candidates
         best, work_s = candidates[0], intervals.length_s
         if best.is_observed:
             work_s = Timeline(intervals).integrate(intervals, speeds(best.share, best.cores))
@@ -240,6 +246,17 @@ class Analysis:
                 is_per_process,
                 machine if is_shared else (),
             )
+
+    def _cores(self, machine: tuple[str, ...], is_per_process: bool, is_shared: bool) -> tuple[int | None, int]:
+        """Return the cores that a manifest gives the machine, and the most that it can have."""
+        name = machine[0]
+        server, limit = self.servers.get(name, Server()), None if is_shared else self.limits.get(name)
+        counts = [math.ceil(limit)] if limit else []
+        counts += [self.pinned[name].cores or 1] if name in self.pinned else []
+        configured = min(counts, default=None)
+        if server.is_interpreted and server.processes and not is_shared:
+            counts.append(1 if is_per_process else server.processes.value)
+        return configured, min(counts, default=CORES[-1])
 
     def _exclusive(self, name: str, intervals: Intervals, best: Slowdown) -> tuple[float, float] | None:
         """Return the share of self time that runs alone, unless a limit on concurrent requests may be the reason."""
@@ -296,7 +313,9 @@ class Analysis:
             min(0.3 * float(self.intervals[name].length_s[rows].sum()), CPU_PER_CALL_S * len(rows))
             for name, rows in stores.items()
         )
-        total_s = (1.0 + OUTSIDE_SHARE) * inside_s + min(calls_s, 0.5 * inside_s)
+        total_s = (1.0 + (OUTSIDE_SHARE if self.interpreted.intersection(members) else 0.0)) * inside_s + min(
+            calls_s, 0.5 * inside_s
+        )
         is_exclusive = len(machine) == 1 and machine[0] in self.event_loops
         error_s = math.hypot(error_s, (0.05 if is_exclusive or not stores else PRIOR_ERROR) * total_s)
         if stores and not is_exclusive and (whole := self._whole(machine, stores, recorded)):

@@ -9,92 +9,19 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass, field
 
 from sim.fitting.contention import Contention
-from sim.fitting.cpu_metrics import MeasuredCpu
+from sim.fitting.cpu_plan import Cores, Plan, Workload
+from sim.fitting.cpu_range import add_range
 from sim.fitting.names import identifier, unique
 from sim.fitting.slowdown import Evidence
-from sim.known import Basis, Fact, Host, Keys, Known, Part, Server, Uncertain
+from sim.known import Basis, Fact, Host, Known, Uncertain
 
-ONE_CORE_A_PROCESS = ("python", "ruby", "nodejs", "php")
-DRIFT = 1.10, 0.82
-"""How much more, and less, CPU a request may need at saturation than it was measured to need at a low load."""
-LOADED_EVENT_LOOP = 0.9
-"""An event loop needs less CPU for a request when it is busy than at a low load (docs/accuracy.md)."""
-EVENT_LOOP_DRIFT = 1.05, 0.74
-SYSTEMATIC = 0.07
-"""Relative error of a demand that is estimated from traces, beyond its statistical error."""
-OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
-"""The most CPU time that is assumed of a request, as a factor on self time, and on a database's call time."""
-LEAST_SHARE = 0.05
-"""The optimistic CPU share of self time about which nothing is known."""
 UNDECIDED = 0.92
 """Complete traces that allow this CPU share, or more, have not refuted that self time is all CPU time."""
 ROUND_TRIP_S = 5e-4
 """Assumed of each call to a database for the network and the client library."""
 MANY_CORES = 8
-
-
-@dataclass
-class Workload:
-    """A service's requests, as they were recorded. Times are means for one request, with their queueing."""
-
-    part: Part
-    server: Server
-    per_s: float
-    replicas: int
-    self_s: float
-    store_calls_s: float = 0.0
-    """Time in calls to databases that write no spans. Part of the wait for the service's own CPU is in it."""
-    is_store: bool = False
-    is_external: bool = False
-    """It belongs to someone else, so no CPU is assumed of it."""
-    host: str = ""
-    """The machine that its spans name."""
-    peak: float = 1.0
-    """The highest recorded rate, as a factor on `per_s`."""
-    measured: MeasuredCpu | None = None
-    contention: Contention | None = None
-
-
-@dataclass(frozen=True)
-class Cores:
-    """The cores of one replica or of a shared machine."""
-
-    count: float
-    basis: Basis
-    why: str
-    low: float = 0.0
-    high: float = 0.0
-    """`low` and `high` are 0 where the count is certain."""
-
-
-@dataclass
-class Plan:
-    """The CPU model of one service."""
-
-    cpu_s: float = 0.0
-    """Core-seconds for each request; 0 if it only waits."""
-    basis: Basis = Basis.ASSUMED
-    why: str = ""
-    share: float = 0.0
-    """The assumed CPU share of self time; 0 if `cpu_s` was measured or estimated."""
-    self_scale: float = 1.0
-    """The share of self time that is not queueing, unless complete traces showed that request by request."""
-    calls_scale: float = 1.0
-    """The same for the time in calls to databases."""
-    cores: Cores = Cores(1.0, Basis.ASSUMED, "")
-    utilization: float = 0.0
-    worst_utilization: float = 0.0
-    """The highest utilization that is plausible at the recorded load."""
-    keys: Keys = field(default_factory=dict)
-    unknowns: dict[str, Uncertain] = field(default_factory=dict)
-
-    @property
-    def is_known(self) -> bool:
-        """Whether the demand was measured or estimated, so that steps can be written as `cpu`."""
-        return self.basis > Basis.ASSUMED and self.cpu_s > 0.0
 
 
 def plan_cpu(known: Known, workloads: Sequence[Workload], result: Known) -> dict[str, Plan]:
@@ -112,31 +39,8 @@ def plan_cpu(known: Known, workloads: Sequence[Workload], result: Known) -> dict
     highest = max((plan.utilization for plan in plans.values()), default=0.0)
     for workload in workloads:
         plan = plans[workload.part.name]
-        _add_range(workload, plan, is_bottleneck=plan.utilization > 0.7 * highest)
+        add_range(workload, plan, is_bottleneck=plan.utilization > 0.7 * highest)
     return plans
-
-
-def percentage(share: float) -> str:
-    return f"{float(f'{100.0 * share:.3g}' if share >= 1.0 else f'{100.0 * share:.2g}'):g}%"
-
-
-def configured_cores(part: Part) -> Fact | None:
-    """Return the CPU limit of one replica in cores, if a manifest sets one."""
-    fact = part.keys.get("cores")
-    limit = fact.value.get("limit") if fact and isinstance(fact.value, dict) else None
-    if fact is None or limit is None:
-        return None
-    return Fact(int(limit[:-1]) / 1000 if isinstance(limit, str) else float(limit), fact.why)
-
-
-def _process_bound(workload: Workload) -> int | None:
-    """Return the most cores that the runtime of one replica can use, if that is known and the usage agrees."""
-    server = workload.server
-    if server.language not in ONE_CORE_A_PROCESS and not server.is_event_loop:
-        return None
-    bound = server.processes.value if server.processes else 1 if server.is_event_loop else None
-    busy = workload.measured.cpu_s * workload.per_s * workload.peak / workload.replicas if workload.measured else 0.0
-    return bound if bound and busy < bound else None
 
 
 def _demand(workload: Workload) -> Plan:
@@ -159,8 +63,8 @@ def _unproven_share(workload: Workload, evidence: Evidence) -> float:
     It is 1 unless requests overlapped often enough to refute that. A CPU limit does not slow a container on a large
     machine until the limit is nearly used up.
     """
-    limit, estimate = configured_cores(workload.part), evidence.fit(1)
-    if limit and _process_bound(workload) != 1:
+    limit, estimate = workload.part.cpu_limit, evidence.fit(1)
+    if limit and workload.process_bound != 1:
         return float(workload.self_s * workload.per_s / workload.replicas <= 0.6 * limit.value)
     if estimate.bound(2.5) >= UNDECIDED:
         return 1.0
@@ -193,12 +97,12 @@ def _host(known: Known, workload: Workload) -> Host | None:
     host = part.host or (Host("host", f"the spans name {workload.host}") if workload.host else None)
     if host and known.machine_cores:
         return Host("host", known.machine_cores.why, known.machine_cores.value)
-    return None if configured_cores(part) or contention else host
+    return None if part.cpu_limit or contention else host
 
 
 def _cores(known: Known, host: Host | None, group: list[tuple[Workload, Plan]]) -> Cores:
     workload = group[0][0]
-    limit, bound = (None, None) if host else (configured_cores(workload.part), _process_bound(workload))
+    limit, bound = (None, None) if host else (workload.part.cpu_limit, workload.process_bound)
     pinned = host or workload.part.host
     if pinned and pinned.cores and (limit is None or pinned.cores < limit.value):
         limit = Fact(pinned.cores, pinned.why)
@@ -295,7 +199,7 @@ def _uncertain_cores(cores: Cores, owner: str) -> Uncertain | None:
 
 def _add_machine(result: Known, host: Host, cores: Cores, group: list[tuple[Workload, Plan]]) -> None:
     name = unique(identifier(host.name), [path[1] for path in result.sections if path[0] == "nodes"])
-    largest = max((limit.value for load, _ in group if (limit := configured_cores(load.part))), default=0.0)
+    largest = max((limit.value for load, _ in group if (limit := load.part.cpu_limit)), default=0.0)
     result.sections["nodes", name] = Fact({"cores": _whole(max(cores.count, largest))}, cores.why, cores.basis)
     if uncertain := _uncertain_cores(cores, f"the machine of {group[0][0].part.name}"):
         result.unknowns["nodes", name, "cores"] = uncertain
@@ -306,7 +210,7 @@ def _add_machine(result: Known, host: Host, cores: Cores, group: list[tuple[Work
 
 def _add_scheduler(workload: Workload, plan: Plan, available: float) -> None:
     """Keep a runtime that computes on one core in each process from using more."""
-    bound, server = _process_bound(workload), workload.server
+    bound, server = workload.process_bound, workload.server
     has_one_lock = bound == 1 and server.language == "python"
     if bound and (bound < available or has_one_lock) and not (server.is_event_loop and bound == 1):
         value = {"cpython": {"at_once": bound}} if server.language == "python" else {"at_once": bound}
@@ -314,11 +218,11 @@ def _add_scheduler(workload: Workload, plan: Plan, available: float) -> None:
 
 
 def _add_cores(known: Known, workload: Workload, plan: Plan) -> None:
-    cores, limit = plan.cores, configured_cores(workload.part)
+    cores, limit = plan.cores, workload.part.cpu_limit
     if not plan.cpu_s:
         return
     has_nodes = any(path[0] == "nodes" for path in known.sections)
-    is_by_runtime = cores.count == _process_bound(workload)
+    is_by_runtime = cores.count == workload.process_bound
     if has_nodes or (limit and (limit.value == cores.count or is_by_runtime)):
         _add_scheduler(workload, plan, limit.value if limit else math.inf)
     elif "cores" in workload.part.keys and not limit:  # a request without a limit: the node decides
@@ -327,66 +231,3 @@ def _add_cores(known: Known, workload: Workload, plan: Plan) -> None:
         plan.keys["cores"] = Fact(_whole(cores.count), cores.why, cores.basis)
         if uncertain := _uncertain_cores(cores, workload.part.name):
             plan.unknowns["cores"] = uncertain
-
-
-def _add_range(workload: Workload, plan: Plan, *, is_bottleneck: bool) -> None:
-    """Add what stays unknown about the demand."""
-    name, contention = workload.part.name, workload.contention
-    is_bound, metric = f"whether {name} is CPU-bound", "its CPU metric or one load test"
-    high, scale = 1.0, 1.0
-    if plan.is_known and workload.server.is_event_loop and not workload.is_store and plan.utilization < 0.6:
-        scale, why = LOADED_EVENT_LOOP, "assumed: a busy event loop needs less CPU for a request than the recorded one"
-        plan.keys["cpu_scale"] = Fact(percentage(scale), why, Basis.ASSUMED)
-    if workload.measured:
-        high, low = DRIFT if scale == 1.0 else EVENT_LOOP_DRIFT
-        about = f"how the CPU time of a request in {name} changes with the load"
-        plan.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(low), about, "one load test")
-    elif contention and contention.is_observed:
-        error = 2.0 * math.hypot(contention.error_s / plan.cpu_s, SYSTEMATIC)
-        reach = [estimate.cores / max(estimate.share, 0.05) for estimate in contention.candidates]
-        high, low = (1.0 + error) * reach[0] / min(reach), scale * reach[0] / max(reach) / (1.0 + 1.3 * error)
-        about = f"the CPU time of a request in {name}"
-        plan.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(low), about, metric)
-    elif plan.share:
-        plan.keys["cpu_share"] = Fact(
-            percentage(plan.share), "assumed: nothing shows how much of it is CPU", Basis.ASSUMED
-        )
-        worst_share = 1.0
-        if contention and contention.evidence and not workload.is_store and plan.share < 1.0:
-            worst_share = contention.evidence.fit(1).bound(2.5)
-        worst = percentage(worst_share) if plan.share < worst_share else None
-        plan.unknowns["cpu_share"] = Uncertain(worst, percentage(LEAST_SHARE), is_bound, metric)
-        if plan.self_scale < 0.97:
-            why = "assumed: the rest of the recorded time was waiting for the CPU"
-            plan.keys["io_scale"] = Fact(percentage(plan.self_scale), why, Basis.ASSUMED)
-        headroom = max(
-            0.95 * plan.share / worst_share * _least(plan.cores) / max(plan.utilization * plan.cores.count, 1e-9), 1.0
-        )
-        high = min(OUTSIDE_CALLS if workload.is_store else OUTSIDE_SPANS, headroom)
-        about = f"how much CPU {name} uses outside of its recorded time"
-        if is_bottleneck or not workload.is_store:
-            plan.unknowns["io_scale"] = Uncertain(percentage(high * plan.self_scale), None, about, metric)
-        high *= worst_share / plan.share
-    elif contention and contention.evidence and not workload.is_external:
-        _add_waiting_range(workload, plan, contention.evidence)
-    plan.worst_utilization = max(
-        plan.worst_utilization, high * plan.utilization * plan.cores.count / _least(plan.cores)
-    )
-
-
-def _least(cores: Cores) -> float:
-    return cores.low or cores.count
-
-
-def _add_waiting_range(workload: Workload, plan: Plan, evidence: Evidence) -> None:
-    """Bound the CPU share of a service whose requests did not slow each other."""
-    name, limit = workload.part.name, configured_cores(workload.part)
-    cores, busy = limit.value if limit else 1.0, workload.self_s * workload.per_s / workload.replicas
-    is_known = limit or _process_bound(workload) == 1
-    share = evidence.fit(math.ceil(cores)).bound(2.5) if is_known else 1.0 / evidence.least_parallelism()
-    share = max(min(share, 0.8 * cores / busy), 0.001)
-    metric = "its CPU metric or one load test"
-    plan.unknowns["cpu_share"] = Uncertain(percentage(share), None, f"how much CPU {name} uses", metric)
-    if "cores" not in workload.part.keys:
-        plan.unknowns["cores"] = Uncertain(1, None, f"how many cores {name} has", "its manifest or one load test")
-    plan.worst_utilization = share * busy / cores

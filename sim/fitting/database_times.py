@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from sim.fitting.cpu_metrics import for_part, measured_cpu
-from sim.fitting.cpu_model import configured_cores, queueing_factor
+from sim.fitting.cpu_model import queueing_factor
 from sim.fitting.graph import Graph
 from sim.fitting.names import identifier
 from sim.known import Known, Latency, Link, Load, Part
@@ -70,7 +70,7 @@ def infer_database_times(graph: Graph) -> set[str]:
 
 def _with_queueing(part: Part, cpu_s: float, per_s: float) -> float:
     replicas = part.keys["instances"].value if "instances" in part.keys else 1
-    limit, busy = configured_cores(part), cpu_s * per_s / replicas
+    limit, busy = part.cpu_limit, cpu_s * per_s / replicas
     cores = limit.value if limit else max(1.0, 2.0 * busy)
     return cpu_s * (1.0 + queueing_factor(min(busy / cores, 0.95), cores))
 

@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 
 from sim.fitting.counts import percentages
-from sim.fitting.cpu_model import Plan
+from sim.fitting.cpu_plan import Plan
 from sim.fitting.flows import Flows
 from sim.fitting.laws import time_text
 from sim.fitting.names import endpoint_name, unique

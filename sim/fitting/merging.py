@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 import shlex
-from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -71,7 +70,7 @@ class Merge:
             elif service.observed and key == "concurrency":
                 is_open = self._threads(service, seen, fact)
             else:
-                is_open = seen is None or _agree(seen.value, _limit(fact.value) if key == "cores" else fact.value)
+                is_open = seen is None or _agree(seen.value, _value(configured, key))
                 if seen and not is_open:
                     self._disagree(service.name, f"{key}: {written(seen.value)}", written(fact.value), fact)
             if is_open and (key, fact.value) != ("instances", 1):
@@ -222,10 +221,9 @@ def _attempts(retry: Any) -> int:
     return int(retry["attempts"]) if "attempts" in retry else _attempts(next(iter(retry.values())))
 
 
-def _limit(cores: Mapping[str, Any]) -> Any:
-    """Return the CPU limit as a number of cores."""
-    limit = cores.get("limit")
-    return int(limit[:-1]) / 1000 if isinstance(limit, str) else limit
+def _value(part: Part, key: str) -> Any:
+    """Return a configured value in the form in which traces show it."""
+    return part.cpu_limit.value if key == "cores" and part.cpu_limit else part.keys[key].value
 
 
 def _agree(seen: Any, configured: Any) -> bool:

@@ -19,9 +19,6 @@ from sim.fitting.recording import Recording, groups, parts_of
 from sim.fitting.segments import Segments
 from sim.known import Basis, Fact, Known, Part, Server
 
-FORKING = ("python", "ruby", "php", "nodejs")
-"""Runtimes that use several cores by running several processes."""
-
 
 @dataclass(frozen=True)
 class Replicas:
@@ -52,7 +49,7 @@ def group_processes(recording: Recording, known: Known, is_sampled: bool) -> tup
         is_synchronous = not server.is_event_loop and bool(np.mean(levels > 1) < 0.002)
         hosts = {member.host for member in members}
         replica = _replica_numbers([member.container for member in members], [m.host for m in members], part, server)
-        if replica is None and count > 1 and server.language in FORKING:
+        if replica is None and count > 1 and server.is_interpreted:
             is_one_server = is_synchronous or (not is_sampled and _slow_each_other(segments(), name))
             replica = np.unique([member.host for member in members], return_inverse=True)[1] if is_one_server else None
         if replica is not None:

@@ -12,7 +12,7 @@ import numpy as np
 from sim.fitting.assumptions import ASKED, assumptions, cpu_question, full_at, most_at_once, unseen_pool
 from sim.fitting.caches import warm_caches
 from sim.fitting.capacities import Capacity, Pool, Waiting
-from sim.fitting.cpu_model import Plan
+from sim.fitting.cpu_plan import Plan
 from sim.fitting.handlers import Handlers
 from sim.fitting.instances import balances_of
 from sim.fitting.laws import time_text

@@ -11,7 +11,9 @@ from sim.errors import DsimError
 from sim.fitting.arrivals import Arrivals
 from sim.fitting.assumptions import Assumption, cpu_question, likely_most, unseen_pool
 from sim.fitting.cpu_metrics import measured_cpu
-from sim.fitting.cpu_model import Plan, Workload, configured_cores, percentage, plan_cpu
+from sim.fitting.cpu_model import plan_cpu
+from sim.fitting.cpu_plan import Plan, Workload
+from sim.fitting.cpu_range import percentage
 from sim.fitting.database_times import infer_database_times
 from sim.fitting.flows import USUAL_PER_S, Flows
 from sim.fitting.graph import Graph
@@ -106,7 +108,7 @@ class Sketch:
         elif _count(part) > 1 and "replicas" not in keys:
             text = f"{part.name} has {_count(part)} servers ({part.keys['instances'].why}), and the scenario has one."
             self.known.warnings.append(f"{text} Write under stores how they work together.")
-        if (cores := configured_cores(part)) and any(field.name == "nodes" for field in fields(STORES[kind])):
+        if (cores := part.cpu_limit) and any(field.name == "nodes" for field in fields(STORES[kind])):
             self.described.sections["nodes", part.name] = replace(
                 cores, value={"count": _count(part), "cores": cores.value}
             )
@@ -181,9 +183,7 @@ class Sketch:
         if busy > 0.3:
             service.keys |= cores_for(self.known, part, busy)
         if part.role == "service":
-            cores = (
-                limit.value if (limit := configured_cores(part)) else service.keys["cores"].value if service.keys else 1
-            )
+            cores = limit.value if (limit := part.cpu_limit) else service.keys["cores"].value if service.keys else 1
             high = max(min(WORK_RANGE[0], 0.9 * cores / busy if busy else math.inf), 1.0)
             about, narrow = f"how long a request takes in {part.name}", "its traces, metrics or one load test"
             service.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(WORK_RANGE[1]), about, narrow)

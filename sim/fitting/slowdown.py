@@ -28,6 +28,8 @@ BLOCKS = 30
 SIGNIFICANT = 4.0
 """Standard errors from which a slowdown counts as observed."""
 MIN_OVERLAPS = 10
+PARTIAL = 16.0
+"""The chi-square that the prior charges an estimate whose CPU share is near 0 instead of 1."""
 REJECTED = 9.0
 """A number of cores is rejected if its chi-square exceeds the best one's by this much."""
 
@@ -250,7 +252,8 @@ class Evidence:
         def penalty(estimate: Slowdown) -> float:
             """Work that needs a core is usually all CPU time, and small machines are more common than large ones."""
             distance = (estimate.squared - 1.0) / estimate.error
-            unusual = min(distance**2, 8.0) if distance < 0.0 or estimate.cores > 1 else 0.0
+            is_unusual = distance < 0.0 or estimate.cores > 1
+            unusual = min(distance**2, PARTIAL * abs(estimate.squared - 1.0)) if is_unusual else 0.0
             return estimate.misfit / dispersion + unusual + math.log2(estimate.cores)
 
         found = sorted(possible, key=penalty)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.fitting.cpu_model import Plan
+from sim.fitting.cpu_plan import Plan
 from sim.fitting.handlers import Handlers
 from sim.fitting.traffic import Traffic
 

@@ -10,7 +10,8 @@ import numpy as np
 from sim.fitting.beside_traces import counted_requests, matching_route
 from sim.fitting.contention import Analysis
 from sim.fitting.cpu_metrics import measured_cpu
-from sim.fitting.cpu_model import Plan, Workload, plan_cpu, queueing_factor
+from sim.fitting.cpu_model import plan_cpu, queueing_factor
+from sim.fitting.cpu_plan import Plan, Workload
 from sim.fitting.handlers import Handlers
 from sim.fitting.own_time import Work, without_queueing
 from sim.fitting.recording import groups
@@ -68,9 +69,9 @@ class TraceCpu:
         blurred = {part.name for part in configured if part.keys["instances"].value > 1} & self.recording.nameless
         skipped = set(self.rows) if self.traffic.is_sampled or self.traffic.tail else blurred
         hosts = {name: replicas.host for name, replicas in self.replicas.items()}
-        loops = {name for name, replicas in self.replicas.items() if replicas.server.is_event_loop}
+        servers = {name: replicas.server for name, replicas in self.replicas.items()}
         slacks_s = self.handlers.waiting.slacks_s
-        return Analysis(self.recording, self.segments, process, slacks_s, hosts, loops, skipped, self.known.parts)
+        return Analysis(self.recording, self.segments, process, slacks_s, hosts, servers, skipped, self.known.parts)
 
     def _away_s(self, inner_s: np.ndarray) -> np.ndarray:
         """Return the time inside each visit's client spans that neither the network nor the callee accounts for."""

@@ -40,11 +40,13 @@ SYSTEMS = {
     "shared host": system(f"nodes: h, {around_query(5, 5)}", f"nodes: h, cpu: {time(10)}", 15, "nodes: {h: {}}"),
     "event loop": system(f"concurrency: event_loop, {around_query(5, 15)}", SLEEPS),
     "interpreter lock": system(f"cores: 4, scheduler: cpython, {around_query(10, 10)}", SLEEPS),
-    "two cores": system(f"cores: 2, {around_query(10, 10)}", SLEEPS, 40),
-    "four cores": system(f"cores: 4, {around_query(10, 10)}", SLEEPS, 100),
+    "two cores": system(f"cores: 2, scheduler: none, {around_query(10, 10)}", SLEEPS, 40),
+    "four cores": system(f"cores: 4, scheduler: none, {around_query(10, 10)}", SLEEPS, 100),
     "database on two cores": system(f"cores: 1, {around_query(1, 2)}", f"cores: 2, {COMPUTES}", 40),
     "both compute": system(f"cores: 1, {around_query(7, 7)}", f"cores: 1, {COMPUTES}"),
-    "half waits": system(f"cores: 1, steps: [{{cpu: {time(15)}}}, {{io: {time(15)}}}, {{call: db}}]", SLEEPS, 22),
+    "half waits": system(
+        f"cores: 1, scheduler: none, steps: [{{cpu: {time(15)}}}, {{io: {time(15)}}}, {{call: db}}]", SLEEPS, 22
+    ),
 }
 
 
@@ -73,6 +75,23 @@ def test_complete_traces_give_the_capacity(name: str) -> None:
 def test_a_callee_that_only_waits_does_not_share_its_caller_s_core() -> None:
     services = tree(fit(simulated(SYSTEMS["one core"], "100s")))["services"]
     assert services["web"]["cores"] == "1" and list(services["db"]) == ["steps"] and "io" in services["db"]["steps"][0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "name, scheduler", [("two cores", "go"), ("four cores", "linux"), ("four cores", "go"), ("half waits", "linux")]
+)
+def test_time_slices_hide_some_slowdown_but_the_range_holds(name: str, scheduler: str) -> None:
+    text = SYSTEMS[name].replace("scheduler: none", f"scheduler: {scheduler}")
+    saturation = fit(spans_of(text)).saturation
+    assert saturation.low <= capacity(text) <= saturation.high
+
+
+@pytest.mark.slow
+def test_the_demand_is_estimated_for_the_cores_that_a_manifest_gives(tmp_path) -> None:
+    spans = spans_of(SYSTEMS["four cores"].replace("scheduler: none", "scheduler: linux"))
+    found = fitted(tmp_path, json.dumps(otlp(spans)), "services: {web: {image: me/web, cpus: 4}}")
+    assert found.saturation.value == pytest.approx(200, rel=0.2) and not found.warnings
 
 
 @pytest.mark.slow
