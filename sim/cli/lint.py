@@ -21,7 +21,10 @@ def lint(
     rule: Annotated[
         list[str] | None, typer.Option(help="Only this rule, e.g. single_replica. May be repeated.", metavar="NAME")
     ] = None,
-    budget: Annotated[str, typer.Option(help="Simulate for so long at most.", metavar="TIME")] = "20s",
+    budget: Annotated[
+        str,
+        typer.Option(help="How much to simulate: a multiple of the default work (5x), or a time.", metavar="AMOUNT"),
+    ] = "1x",
     *,
     given: options.Running,
     full: Annotated[bool, typer.Option("--full", help="Print every finding, and all that was tried.")] = False,
@@ -34,10 +37,11 @@ def lint(
     """
     with exit_status() as stage:
         from sim.experiment.cluster import executor_of
+        from sim.linting.budget import read_budget
         from sim.linting.lint import lint_scenario
         from sim.report.lint import lint_document, print_lint
 
-        budget_s = options.read_budget(None, budget).seconds
+        budget_s, work = read_budget(budget)
         scenario = given.read(file)
         collect_garbage()
         with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
@@ -46,6 +50,7 @@ def lint(
                 variant=variant,
                 rules=rule,
                 budget_s=budget_s,
+                work=work,
                 seed=given.seed,
                 workers=given.workers,
                 executor=executor,

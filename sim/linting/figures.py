@@ -8,11 +8,13 @@ from dataclasses import dataclass
 
 from sim.measures.amplification import amplification
 from sim.measures.availability import good_share
-from sim.numbers import Kind, write
+from sim.numbers import Kind, declared_time, write
 from sim.observed.run import Run, taken_together
 
 CURED_PART = 1.0 / 3.0
 """A cure takes away at least so much of the harm. The rest may have other causes, such as the fault itself."""
+FAILING = ((1.0, "no"), (0.999, "very few"), (0.95, "some"), (0.5, "many"), (-math.inf, "most"))
+"""How many requests fail, by the lowest availability that gets each word."""
 
 
 @dataclass(frozen=True)
@@ -27,6 +29,15 @@ class Figure:
 
     def text(self, value: float) -> str:
         return write(value, self.kind)
+
+    def phrase(self, value: float, *, is_rough: bool = False) -> str:
+        """Return "availability 77.8 %"; if rough, only the order of magnitude, such as "many requests fail"."""
+        if not is_rough or not math.isfinite(value):
+            return f"{self.name} {self.text(value)}"
+        if self.kind == "share":
+            return f"{next(amount for lowest, amount in FAILING if value >= lowest)} requests fail"
+        rounded = float(f"{value:.1g}")
+        return f"{self.name} roughly {declared_time(rounded) if self.kind == 'time' else f'{rounded:g}'}"
 
     def harm(self, worse: float, better: float) -> float:
         """From 0 to 1; negative where `worse` is the better one, nan where one is unknown."""

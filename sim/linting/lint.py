@@ -12,6 +12,7 @@ from pathlib import Path
 from sim.errors import DsimError
 from sim.experiment.runner import check_plan, check_workers
 from sim.forms import unknown
+from sim.linting.budget import Budget
 from sim.linting.proof import Dropped, Finding, Prover
 from sim.linting.rule import RULES
 from sim.linting.suspects import command, suspicions
@@ -19,17 +20,18 @@ from sim.linting.system import System
 from sim.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.scenario import Scenario, scenario_of
 
-BUDGET_S = 20.0
+OBVIOUS_RULE = "single_replica"
+"""The file shows these findings at a glance, so they are tried last, ranked last and printed as one line."""
 
 
 @dataclass(frozen=True, repr=False)
 class Lint:
-    """`findings` has the worst first: what hurts soonest, and of those what hurts most."""
+    """`findings` has the worst first: what hurts soonest, and of those what hurts most. Single instances are last."""
 
     system: System
     findings: tuple[Finding, ...]
     dropped: tuple[Dropped, ...]
-    budget_s: float
+    budget: Budget
     availability: float
     """Of the file as it is; nan where there was no time to run it."""
     options: tuple[str, ...] = ()
@@ -37,6 +39,11 @@ class Lint:
 
     def __repr__(self) -> str:
         return f"<Lint of {self.system.scenario.name}: {[of.suspicion.title for of in self.findings]}>"
+
+    @property
+    def budget_s(self) -> float:
+        """Return the limit on wall time; it is infinite if the budget counts simulated work."""
+        return self.budget.seconds
 
     @property
     def not_tried(self) -> list[Dropped]:
@@ -52,7 +59,8 @@ def lint_scenario(
     *,
     variant: str | None = None,
     rules: Sequence[str] | None = None,
-    budget_s: float = BUDGET_S,
+    budget_s: float | None = None,
+    work: float = 1.0,
     seed: int | None = None,
     workers: int | None = None,
     executor: Executor | None = None,
@@ -65,14 +73,15 @@ def lint_scenario(
         scenario: or the path of its file, or a name of the gallery.
         variant: by default the baseline.
         rules: only these; by default all.
-        budget_s: seconds after which nothing more is simulated. What is left is in `not_tried`.
+        budget_s: a limit on wall time in seconds, instead of the limit on work.
+        work: how much may be simulated, as a multiple of 100 million events. What is left is in `not_tried`.
         progress: called again and again with the suspicion that is being tried.
         file: what commands and lines call the scenario.
     Raises: DsimError for what cannot be run.
     """
     from sim.engine import prepare
 
-    _check(rules or (), budget_s)
+    _check(rules or (), budget_s, work)
     check_plan(None, seed)
     check_workers(workers, executor)
     read = scenario_of(scenario)
@@ -80,19 +89,21 @@ def lint_scenario(
     name = file or (read.file.name if isinstance(scenario, Scenario) else str(scenario))
     system = System(read, variant or read.baseline, name)
     suspected = [of for of in suspicions(system) if not rules or of.rule in rules]
+    suspected.sort(key=lambda suspicion: suspicion.rule == OBVIOUS_RULE)
     prepare()  # compiling is not paid from the budget
-    prover = Prover(system, budget_s, {"seed": seed, "workers": workers, "executor": executor})
+    budget = Budget(work=work) if budget_s is None else Budget(budget_s, math.inf)
+    prover = Prover(system, budget, {"seed": seed, "workers": workers, "executor": executor})
     judged = [
         prover.judge(of, partial(progress, f"{number} of {len(suspected)}: {of.title}"))
         for number, of in enumerate(suspected, 1)
     ]
     findings = sorted((of for of in judged if isinstance(of, Finding)), key=_rank)
     dropped = tuple(of for of in judged if isinstance(of, Dropped))
-    return Lint(system, tuple(findings), dropped, budget_s, prover.availability(), _options(seed))
+    return Lint(system, tuple(findings), dropped, budget, prover.availability(), _options(seed))
 
 
-def _rank(of: Finding) -> tuple[int, bool, float]:
-    return of.trial.when, of.suspicion.is_symptom, -of.harm
+def _rank(finding: Finding) -> tuple[bool, int, bool, float]:
+    return finding.suspicion.rule == OBVIOUS_RULE, finding.trial.when, finding.suspicion.is_symptom, -finding.harm
 
 
 def _options(seed: int | None) -> tuple[str, ...]:
@@ -100,8 +111,10 @@ def _options(seed: int | None) -> tuple[str, ...]:
     return (*plugins, *(() if seed is None else ("--seed", str(seed))))
 
 
-def _check(rules: Sequence[str], budget_s: float) -> None:
+def _check(rules: Sequence[str], budget_s: float | None, work: float) -> None:
     if wrong := next((name for name in rules if name not in RULES), None):
         raise DsimError(f"--rule: {unknown('rule', wrong, RULES)}")
-    if math.isnan(budget_s) or budget_s <= 0.0:
+    if not work > 0.0:
+        raise DsimError(f"work: got {work:g}; must be above 0")
+    if budget_s is not None and not budget_s > 0.0:
         raise DsimError(f"budget: got {budget_s:g} s; must be above 0 s")

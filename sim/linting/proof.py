@@ -6,11 +6,15 @@ import math
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, Literal
 
 from sim.answer.course import stuck
 from sim.errors import DsimError, ScenarioErrors
 from sim.experiment import run_scenario
+from sim.experiment.runner import Progress
+from sim.linting.assumptions import Assumptions, assumptions_of
+from sim.linting.budget import SETUP_EVENTS, Budget
 from sim.linting.figures import CURED_PART
 from sim.linting.rule import Changes, Cure, Suspicion, Trial
 from sim.linting.system import System
@@ -20,9 +24,9 @@ from sim.observed.run import Run
 from sim.observed.windows import windows_of
 
 CALM_RUNS = 3
-OUT_OF_TIME = "out of time"
-ONE_PART = 0.5
-"""Of the budget, the most that the runs of one trial or cure may take."""
+OUT_OF_TIME, OUT_OF_WORK = "out of time", "over the budget"
+PILOT_FACTOR = 3.0
+"""With `warmup: auto`, progress also counts a first pass, which is not charged to the budget."""
 LAST_PART, LOST = 0.15, 0.5
 """A run is lost if less than this share of its requests is answered well in this last part of it."""
 
@@ -50,6 +54,7 @@ class Finding:
     cured: Seen | None
     harm: float
     """From 0 to 1."""
+    assumptions: Assumptions = field(default_factory=Assumptions)
 
 
 @dataclass(frozen=True)
@@ -62,7 +67,7 @@ class Dropped:
 
     @property
     def is_late(self) -> bool:
-        return self.why == OUT_OF_TIME
+        return self.why in (OUT_OF_TIME, OUT_OF_WORK)
 
 
 class _TooLongError(Exception):
@@ -81,13 +86,12 @@ class _Runs:
 
 @dataclass
 class Prover:
-    """The budget begins when it is made. `plan`: options of `run_scenario`."""
+    """Runs trials until the budget is spent. `plan` holds options of `run_scenario`."""
 
     system: System
-    budget_s: float
+    budget: Budget
     plan: dict[str, Any]
     _tick: Callable[[], None] = field(default=lambda: None)
-    _began_s: float = field(default_factory=time.perf_counter)
     _done: dict[object, _Runs | None] = field(default_factory=dict)
 
     def judge(self, suspicion: Suspicion, tick: Callable[[], None]) -> Finding | Dropped:
@@ -97,7 +101,7 @@ class Prover:
             try:
                 found = self._try(suspicion, trial)
             except _TooLongError:
-                found = Dropped(suspicion, "not_tried", OUT_OF_TIME)
+                found = Dropped(suspicion, "not_tried", OUT_OF_WORK if math.isinf(self.budget.seconds) else OUT_OF_TIME)
             except DsimError as error:
                 first = error.messages[0] if isinstance(error, ScenarioErrors) else str(error)
                 found = Dropped(suspicion, "not_tried", f"the trial does not fit this file ({first})")
@@ -117,21 +121,23 @@ class Prover:
     def _try(self, suspicion: Suspicion, trial: Trial) -> Finding | Dropped:
         figure, tried = trial.figure, self._run(trial.runs, trial.changes)
         before = self._run(CALM_RUNS, calm(self.system)) if trial.text else None
-        told = f"{figure.name} {figure.text(figure.of(tried.runs))} {f'when {trial.text}' if before else 'as it is'}"
+        assumed = assumptions_of(self.system, suspicion)
+        phrase = partial(figure.phrase, is_rough=assumed.is_guess)
+        told = f"{phrase(figure.of(tried.runs))} {f'when {trial.text}' if before else 'as it is'}"
         if not _hurts(trial, tried, before):
             if before and _is_lost(before):
                 return Dropped(suspicion, "not_tried", "the system fails also without the trial")
-            return Dropped(suspicion, "harmless", told + ", and it recovers" * trial.lasting)
+            return Dropped(suspicion, "harmless", f"{told}, and it recovers" if trial.lasting else told)
         seen, as_it_is = tried.seen(trial), before.seen(trial) if before else None
         harm = figure.harm(seen.value, as_it_is.value if as_it_is else float(figure.kind == "share"))
         if not suspicion.cures:
-            return Finding(suspicion, trial, None, as_it_is, seen, None, harm)
+            return Finding(suspicion, trial, None, as_it_is, seen, None, harm, assumed)
         for cure in suspicion.cures:
             cured = self._run(trial.runs, trial.changes, cure.changes)
             gain = figure.harm(seen.value, figure.of(cured.runs))
             if gain >= CURED_PART * harm and _helps(trial, tried, cured):
-                return Finding(suspicion, trial, cure, as_it_is, seen, cured.seen(trial), gain)
-        after = f"{told}, and {figure.text(figure.of(cured.runs))} with {cure.text}"
+                return Finding(suspicion, trial, cure, as_it_is, seen, cured.seen(trial), gain, assumed)
+        after = f"{told}, and {phrase(figure.of(cured.runs))} with {cure.text}"
         return Dropped(suspicion, "not_cured" if before else "harmless", after)
 
     def _run(self, count: int, *parts: Changes) -> _Runs:
@@ -144,20 +150,32 @@ class Prover:
         return found
 
     def _simulate(self, changes: Sequence[str], count: int) -> _Runs | None:
-        until_s = min(self._began_s + self.budget_s, time.perf_counter() + ONE_PART * self.budget_s)
+        """Return None if the runs exceed their part of the budget.
 
-        def watch(_: object = None) -> None:
+        The work of runs counts in full whether they are simulated, stored or cut short, so the outcome does not depend
+        on the machine, the number of workers or the store of runs.
+        """
+        deadline_s, allowed = self.budget.next_part()
+        variant, model = self.system.variant, self.system.model
+        setup = SETUP_EVENTS * count * sum(len(service.all_instances) for service in model.services)
+        give_up_at = (allowed - setup) * (PILOT_FACTOR if model.run.warmup_auto else 1.0)
+
+        def watch(progress: Progress | None = None) -> None:
             self._tick()
-            if time.perf_counter() > until_s:
+            if time.perf_counter() > deadline_s or (progress.events if progress else 0) > give_up_at:
                 raise _TooLongError
 
-        variant = self.system.variant
         try:
             watch()
             scenario = self.system.scenario.changed(changes, [variant])
             results = run_scenario(scenario, replications=count, progress=watch, **self.plan)
+            events = float(setup + sum(run.events for run in results.runs))
         except _TooLongError:
+            events = math.inf
+        if math.isinf(events) or events > allowed:
+            self.budget.spent_events += allowed if math.isfinite(allowed) else 0.0
             return None
+        self.budget.spent_events += events
         never = stuck(results, variant)
         return _Runs(results.of(variant), never.runs if never else 0)
 

@@ -12,12 +12,15 @@ from rich.console import Console
 
 from sim.forms.base import first_few
 from sim.grid import paragraph
-from sim.linting.lint import Lint
+from sim.linting.assumptions import assumptions_of
+from sim.linting.figures import AVAILABILITY
+from sim.linting.lint import OBVIOUS_RULE, Lint
 from sim.linting.proof import Dropped, Finding, Seen
 from sim.linting.rule import Suspicion, When
 from sim.linting.suspects import options
-from sim.numbers import declared_time, write
+from sim.numbers import write
 from sim.report.screen import heading, say
+from sim.words import listed
 
 UNEXPLAINED = 0.99
 RANGE_KEYS = ("value", "low", "high")
@@ -35,10 +38,16 @@ def _count(number: int, word: str) -> str:
 def verdict(found: Lint) -> str:
     tried = len(found.findings) + len(found.dropped) - len(found.not_tried)
     if found.findings:
-        return f"{_count(len(found.findings), 'finding')}, the worst first. Each was simulated."
+        first = f"{_count(len(found.findings), 'finding')}, the worst first. Each was simulated"
+        guessed = sum(finding.assumptions.is_guess for finding in found.findings)
+        if guessed == len(found.findings):
+            return f"{first}, but with guessed calls or assumed traffic, so none is proven."
+        return f"{first}, {guessed} of them with guessed calls or assumed traffic." if guessed else f"{first}."
     if not tried:
         return "No suspicion could be tried." if found.not_tried else "No findings: no rule suspects anything."
-    return f"No findings: {_count(tried, 'suspicion')} {'was' if tried == 1 else 'were'} tried, and none confirmed."
+    text = f"No findings: {_count(tried, 'suspicion')} {'was' if tried == 1 else 'were'} tried, and none confirmed."
+    guesses = assumptions_of(found.system).guesses
+    return f"{text} This rests on {guesses}." if guesses else text
 
 
 def first_sentences(found: Lint) -> list[str]:
@@ -51,6 +60,9 @@ def proof(of: Finding) -> list[tuple[str, str]]:
     """Under which conditions, and the figure then."""
 
     def told(seen: Seen) -> str:
+        if of.assumptions.is_guess:
+            rough = of.trial.figure.phrase(seen.value, is_rough=True)
+            return f"{rough}; it may never recover" if seen.stuck else rough
         never = f"; {seen.stuck} of {seen.runs} runs never recover" if seen.stuck else ""
         worst = min(seen.sources, key=seen.sources.__getitem__)
         is_apart = of.trial.figure.kind == "share" and 1.0 - seen.sources[worst] > max(2.0 * (1.0 - seen.value), 0.02)
@@ -62,21 +74,44 @@ def proof(of: Finding) -> list[tuple[str, str]]:
         rows = [("as it is, on a calm day", told(of.calm)), (f"when {of.trial.text}", told(of.tried))]
     if of.cure is None or of.cured is None:
         return [*rows, ("no cure was tried", "dsim cannot replicate this store")]
-    return [*rows, (f"{'the same ' * bool(of.calm)}with {of.cure.text}", told(of.cured))]
+    return [*rows, (f"{'the same with' if of.calm else 'with'} {of.cure.text}", told(of.cured))]
 
 
 def _groups(found: Lint, full: bool) -> Iterator[tuple[Finding, list[Finding]]]:
     """The worst finding of each kind, and the others of this kind."""
     kinds: dict[object, list[Finding]] = {}
     for number, of in enumerate(found.findings):
+        if of.suspicion.rule == OBVIOUS_RULE and not full:
+            continue
         alone = full or of.suspicion.rule == "connections"
-        kinds.setdefault(number if alone else (of.suspicion.rule, of.trial.when), []).append(of)
+        kinds.setdefault(number if alone else (of.suspicion.rule, of.trial.when, of.assumptions.is_guess), []).append(
+            of
+        )
     return ((first, others) for first, *others in kinds.values())
 
 
 def _likewise(others: Sequence[Finding]) -> str:
-    named = [f"{of.suspicion.subject} ({of.trial.figure.text(of.tried.value)})" for of in others]
+    named = [
+        other.suspicion.subject
+        if other.assumptions.is_guess
+        else f"{other.suspicion.subject} ({other.trial.figure.text(other.tried.value)})"
+        for other in others
+    ]
     return f"Likewise: {', '.join(first_few(named, 8))}." if others else ""
+
+
+def _single_instances(found: Lint) -> list[str]:
+    """Return one line for all services and stores that run only once, if there are any."""
+    findings = [finding for finding in found.findings if finding.suspicion.rule == OBVIOUS_RULE]
+    if not findings:
+        return []
+    names = listed(first_few([finding.suspicion.subject for finding in findings], 8))
+    guessed = ", if the guessed calls are right" if any(one.assumptions.handlers for one in findings) else ""
+    if len(findings) == 1:
+        return [
+            f"{findings[0].suspicion.title} ({findings[0].suspicion.place}): requests fail while it restarts{guessed}."
+        ]
+    return [f"{names} have only one instance each: requests fail while one restarts{guessed}."]
 
 
 def remarks(found: Lint) -> list[str]:
@@ -84,12 +119,13 @@ def remarks(found: Lint) -> list[str]:
     late = [of for of in found.not_tried if of.is_late]
     told = [f"Not tried: {of.suspicion.title}; {of.why}." for of in found.not_tried if not of.is_late][:3]
     if found.availability < UNEXPLAINED and not any(of.trial.when is When.NOW for of in found.findings):
-        share = write(found.availability, "share")
-        told.insert(0, f"As it is, its availability is {share}. No rule has a cure for that; dsim run says what fails.")
+        state = f"its availability is {write(found.availability, 'share')}"
+        if guesses := assumptions_of(found.system).guesses:
+            state = f"{AVAILABILITY.phrase(found.availability, is_rough=True)} with {guesses}"
+        told.insert(0, f"As it is, {state}. No rule has a cure for that; dsim run says what fails.")
     if late:
         names = "; ".join(first_few([of.suspicion.title for of in late], 3))
-        more = f"--budget {max(round(5.0 * found.budget_s), 20)}s gives more time"
-        told.append(f"Not tried within {declared_time(found.budget_s)}: {names}. {more}.")
+        told.append(f"Not tried within {found.budget.text}: {names}. {found.budget.advice}.")
     if others := [name for name in found.system.scenario.variants if name != found.system.variant]:
         told.append(f"This is the variant {found.system.variant}. For another: --variant {shlex.quote(others[0])}")
     return told
@@ -120,7 +156,12 @@ def print_lint(found: Lint, console: Console, full: bool) -> None:
             for one in dropped:
                 say(console, f"{one.suspicion.title} ({one.suspicion.place}): {one.why}", "  - ", indent=4)
     is_more = not full and (found.dropped or len(groups) < len(found.findings))
-    for text in [*remarks(found), *(["--full shows every finding, and all that was tried"] if is_more else [])]:
+    summary = [] if full else _single_instances(found)
+    for text in [
+        *summary,
+        *remarks(found),
+        *(["--full shows every finding, and all that was tried"] if is_more else []),
+    ]:
         console.print()
         say(console, text)
 
@@ -128,6 +169,8 @@ def print_lint(found: Lint, console: Console, full: bool) -> None:
 def _print_finding(found: Lint, of: Finding, number: int, console: Console) -> None:
     say(console, of.suspicion.title, f"{number}. ", indent=4, style="bold")
     say(console, f"{of.suspicion.place}: {of.suspicion.why}", indent=4)
+    if of.assumptions.sentence:
+        say(console, of.assumptions.sentence, indent=4)
     rows = proof(of)
     width = max(len(when) for when, _ in rows) + 9
     for when, figure in rows:
@@ -155,6 +198,8 @@ def _finding_document(found: Lint, of: Finding) -> dict[str, Any]:
     return suspicion_document(of.suspicion) | {
         "when": of.trial.when.name.lower(),
         "figure": of.trial.figure.name,
+        "is_guess": of.assumptions.is_guess,
+        "rests_on": of.assumptions.keys,
         **{key: value and asdict(value) for key, value in seen.items()},
         "trial": {"text": of.trial.text, "changes": dict(of.trial.changes), "command": command},
         "cure": cure,
@@ -187,13 +232,15 @@ def lint_html(found: Lint) -> str:
     for of, others in _groups(found, False):
         rows = "".join(f"<tr><td>{escape(when)}</td><td>{escape(figure)}</td></tr>" for when, figure in proof(of))
         cure = f"<br>Cure it: add <code>{escape(options(of.cure.changes))}</code>" if of.cure else ""
+        reasons = [f"{of.suspicion.place}: {of.suspicion.why}", *filter(None, [of.assumptions.sentence])]
         items.append(
-            f"<li><b>{escape(of.suspicion.title)}</b>{paragraph([f'{of.suspicion.place}: {of.suspicion.why}'])}"
+            f"<li><b>{escape(of.suspicion.title)}</b>{paragraph(reasons)}"
             f"<table>{rows}</table>See it: <code>{escape(found.command(of))}</code>{cure}"
             f"{paragraph([_likewise(others)]) if others else ''}</li>"
         )
     first = paragraph(sentences) if (sentences := first_sentences(found)) else ""
-    return f"{first}<h4>{escape(verdict(found))}</h4><ol>{''.join(items)}</ol>{paragraph(remarks(found))}"
+    last = paragraph([*_single_instances(found), *remarks(found)])
+    return f"{first}<h4>{escape(verdict(found))}</h4><ol>{''.join(items)}</ol>{last}"
 
 
 Lint._repr_html_ = lint_html  # type: ignore[attr-defined]

@@ -42,7 +42,7 @@ def shown(command: str, figure: str) -> float:
 
 @pytest.mark.slow
 def test_a_finding_has_its_line_its_proof_and_commands_that_show_it() -> None:
-    result = dsim("my shop.yaml", "--seed", "5", "--set", "services.web.cpu=6ms")
+    result = dsim("my shop.yaml", "--seed", "5", "--set", "services.web.cpu=6ms", "--full")
     assert result.exit_code == 1
     assert "1.  web has only one instance\n    my shop.yaml:1: " in result.stdout
     see, cure = (result.stdout.split(label)[1].splitlines()[0] for label in ("See it:", "Cure it: add"))
