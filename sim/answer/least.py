@@ -1,7 +1,7 @@
 """How much of something is enough: the first value of a range with which a claim holds.
 
 The claim is taken to hold from some value on. So the search halves the range again and again, with the same requests at
-each value.
+each value. The value that it finds is then confirmed on fresh runs; if that fails, the search goes on upwards.
 """
 
 from __future__ import annotations
@@ -10,8 +10,8 @@ import operator
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace
-from functools import partial
 from pathlib import Path
+from typing import Any
 
 from sim.analysis.outlook import outlook
 from sim.analysis.ranges import dependence
@@ -20,6 +20,7 @@ from sim.answer.failures import failures_of
 from sim.claims import Claim
 from sim.errors import DsimError
 from sim.experiment.bottleneck import FULL, Station, stations
+from sim.experiment.confirmation import Confirmation, confirmation_of, fresh_seed, runs_to_confirm
 from sim.experiment.judging import Judgement, judge
 from sim.experiment.load_search import SCOUTS
 from sim.experiment.results import Results
@@ -45,11 +46,13 @@ class Tried:
     judged: tuple[Judgement, ...]
     why: str
     """The bottleneck: `CPU of api: 45 % busy, full at 1,341/s`. Where many requests failed: what was full, and how."""
+    confirmation: Confirmation | None = None
+    """Set if the value passed the search, and `holds` and `judged` are those of the fresh runs."""
 
     @property
     def worst(self) -> Judgement:
-        """The claim that fails, or the first one."""
-        return next((one for one in self.judged if not _holds(one)), self.judged[0])
+        """Return the claim that fails, else one that is undecided, else the first."""
+        return min(self.judged, key=lambda one: (_holds(one), one.status == "holds"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +74,8 @@ class Least:
     @property
     def too_little(self) -> Tried | None:
         """The last value with which it fails."""
-        return next((one for one in reversed(self.tried) if not one.holds), None)
+        below = self.tried if self.enough is None else self.tried[: self.tried.index(self.enough)]
+        return next((one for one in reversed(below) if not one.holds), None)
 
     @property
     def sentences(self) -> list[str]:
@@ -98,12 +102,24 @@ class Least:
         """`services.api.instances: 14 is enough for p99 < 400ms. With 13: p99 512 ms, must be below 400 ms`"""
         little = self.too_little
         short = "" if little is None else f"With {little.value}: {claim_sentence(little.worst)}. {little.why}"
+        rejected = [] if little is None else _rejection(little)
         if self.enough is None:
             assert little is not None
-            return [f"{self.key}: even {little.value} is not enough for {self.claim}", short]
+            verdict = "is not shown to be enough" if _holds(little.worst) else "is not enough"
+            return [f"{self.key}: even {little.value} {verdict} for {self.claim}", short, *rejected]
+        confirmed = [self.enough.confirmation.sentence] if self.enough.confirmation else []
         if little is None:
-            return [f"{self.key}: {self.enough.value}, the first value of the range, is enough for {self.claim}"]
-        return [f"{self.key}: {self.enough.value} is enough for {self.claim}", short]
+            first = f"{self.key}: {self.enough.value}, the first value of the range, is enough for {self.claim}"
+            return [first, *confirmed]
+        return [f"{self.key}: {self.enough.value} is enough for {self.claim}", short, *rejected, *confirmed]
+
+
+def _rejection(tried: Tried) -> list[str]:
+    """Return a sentence if the value passed the search but not its confirmation."""
+    if (fresh := tried.confirmation) is None:
+        return []
+    collapsed = f", of which {fresh.collapsed} collapsed" if fresh.collapsed else ""
+    return [f"{tried.value} was not confirmed on {fresh.runs} fresh runs (--seed {fresh.seed}){collapsed}"]
 
 
 def find_least(
@@ -118,7 +134,9 @@ def find_least(
     executor: Executor | None = None,
     progress: Callable[[str], None] = lambda value: None,
 ) -> Least:
-    """The first value of a range with which a claim holds, if it then holds for all later ones.
+    """Return the first value of a range with which a claim holds, confirmed on 10 to 60 fresh runs.
+
+    The claim is assumed to hold for all later values too.
 
     Args:
         claim: `[source.]metric < quantity`, several joined by `and`.
@@ -129,45 +147,102 @@ def find_least(
     Raises: DsimError for a claim or a range that cannot be read.
     """
     scenario = scenario_of(scenario)
-    (of,) = read_ranges([over])
-    key, values = of.key, _every(of)
+    (span,) = read_ranges([over])
+    key, values = span.key, _every(span)
     claims = _claims(claim)
     name = variant or scenario.baseline
-    plan = {"replications": replications, "seed": seed, "workers": workers, "executor": executor}
-    tried: dict[int, Tried] = {}
     scenario.resolve(name)  # refuses a name that is no variant
-
-    def with_value(place: int) -> Scenario:
-        return scenario.changed({key: values[place]}, [name])
-
-    def holds(place: int, corner: Corner | None = None) -> bool:
-        progress(f"{key}: {values[place]}{f' ({corner})' if corner else ''}")
-        changed = with_value(place)
-        model = changed.at_corner(name, corner).model if corner else changed.resolve(name)
-        model = replace(model, run=replace(model.run, record="none"))
-        runs = {"replications": min(replications or model.run.replications, SCOUTS)} if corner else {}
-        results = run_scenario(replace(scenario, variants=(name,), models={name: model}), **plan | runs)  # type: ignore[arg-type]
-        judged = tuple(judge(results, one, name) for one in claims)
-        if corner is None:
-            why = _why(results, name, has_unknowns=bool(changed.unknowns_in(name)))
-            tried[place] = Tried(values[place], all(map(_holds, judged)), judged, why)
-        return all(map(_holds, judged))
-
-    enough = _first(holds, 0, len(values))
-    found = Least(scenario.name, key, claim, tried.get(enough), tuple(tried[place] for place in sorted(tried)))
+    plan = {"replications": replications, "seed": seed, "workers": workers, "executor": executor}
+    search = _Search(scenario, name, key, values, claims, plan, progress)
+    enough = search.confirmed(search.first(0, len(values)))
+    tried = {place: one for place, one in sorted(search.tried.items()) if not (one.holds and place < enough)}
+    found = Least(scenario.name, key, claim, tried.get(enough), tuple(tried.values()))
     if not scenario.unknowns_in(name) and scenario.recorded is None:
         return found
-    chosen = with_value(min(enough, len(values) - 1))
+    chosen = search.with_value(min(enough, len(values) - 1))
     limit = outlook(chosen, name)
     found = replace(found, extrapolation=limit.extrapolation(limit.planned_peak_per_s))
     if not limit.unknowns:
         return found
+    pessimistic = replace(search, corner="pessimistic", tried={})
+    optimistic = replace(search, corner="optimistic", tried={})
     places: dict[Corner, int] = {
-        "pessimistic": _first(partial(holds, corner="pessimistic"), enough, len(values)),
-        "optimistic": _first(partial(holds, corner="optimistic"), 0, enough),
+        "pessimistic": pessimistic.confirmed(pessimistic.first(enough, len(values))),
+        "optimistic": optimistic.first(0, enough),
     }
     corners = {corner: values[place] if place < len(values) else None for corner, place in places.items()}
     return replace(found, corners=corners, depends_on=limit.saturation.depends_on or chosen.unknowns_in(name))
+
+
+@dataclass
+class _Search:
+    """The search through the values of one key, at the file's own values or in one corner of the unknowns."""
+
+    scenario: Scenario
+    variant: str
+    key: str
+    values: Sequence[str]
+    claims: Sequence[Claim]
+    plan: Mapping[str, Any]
+    """Options of `run_scenario`."""
+    progress: Callable[[str], None]
+    corner: Corner | None = None
+    tried: dict[int, Tried] = field(default_factory=dict)
+    """The latest outcome, by position in `values`."""
+    fresh_runs: int = 0
+    """How many runs confirm a value; it follows from the work of the last runs in which the claim held."""
+
+    def with_value(self, place: int) -> Scenario:
+        return self.scenario.changed({self.key: self.values[place]}, [self.variant])
+
+    def first(self, start: int, stop: int) -> int:
+        """Return the first position in [start, stop) at which the claim holds in a few runs, or `stop`."""
+        return _first(self._passes, start, stop)
+
+    def confirmed(self, start: int) -> int:
+        """Return the first position from `start` on that fresh runs confirm, or the number of values."""
+        last, rejected, step = len(self.values) - 1, start - 1, 1
+        while rejected < last:
+            place = min(rejected + step, last)
+            if self._confirms(place):
+                return _first(self._confirms, rejected + 1, place + 1)
+            rejected, step = place, step if place == start else 2 * step
+        return last + 1
+
+    def _passes(self, place: int) -> bool:
+        results, tried = self._run(place, is_fresh=False)
+        if tried.holds:
+            self.fresh_runs = runs_to_confirm(results.runs, self.plan["replications"])
+        self.tried[place] = tried
+        return tried.holds
+
+    def _confirms(self, place: int) -> bool:
+        """An undecided claim is confirmed only if it holds in every single run, as when nothing ever fails."""
+        if place not in self.tried or self.tried[place].confirmation is None:
+            results, tried = self._run(place, is_fresh=True)
+            undecided = [one.claim for one in tried.judged if one.status == "undecided"]
+            singles = (replace(results, runs=[run]) for run in results.runs)
+            holds = tried.holds and all(
+                _holds(judge(one, claim, self.variant)) for one in singles for claim in undecided
+            )
+            self.tried[place] = replace(tried, holds=holds, confirmation=confirmation_of(results, self.variant))
+        return self.tried[place].holds
+
+    def _run(self, place: int, *, is_fresh: bool) -> tuple[Results, Tried]:
+        stage = ", ".join(filter(None, (self.corner, "confirming" if is_fresh else "")))
+        self.progress(f"{self.key}: {self.values[place]}{f' ({stage})' if stage else ''}")
+        changed, name, plan = self.with_value(place), self.variant, dict(self.plan)
+        model = changed.at_corner(name, self.corner).model if self.corner else changed.resolve(name)
+        model = replace(model, run=replace(model.run, record="none"))
+        if is_fresh:
+            seed = model.run.seed if plan["seed"] is None else plan["seed"]
+            plan |= {"replications": self.fresh_runs, "seed": fresh_seed(seed)}
+        elif self.corner:
+            plan["replications"] = min(plan["replications"] or model.run.replications, SCOUTS)
+        results = run_scenario(replace(self.scenario, variants=(name,), models={name: model}), **plan)
+        judged = tuple(judge(results, one, name) for one in self.claims)
+        why = "" if self.corner else _why(results, name, has_unknowns=bool(changed.unknowns_in(name)))
+        return results, Tried(self.values[place], all(map(_holds, judged)), judged, why)
 
 
 def _first(holds: Callable[[int], bool], start: int, stop: int) -> int:

@@ -14,6 +14,7 @@ from sim.cli.errors import Stage, exit_status
 from sim.cli.output import print_json, print_rich
 from sim.cli.simulate import collect_garbage
 from sim.errors import DsimError
+from sim.words import listed
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -32,7 +33,7 @@ def capacity(
         typer.Argument(help="What must hold, e.g. 'p99 < 300ms and availability >= 99.9%'.", show_default=False),
     ],
     over: Annotated[
-        str | None,
+        list[str] | None,
         typer.Option(
             help="Find how much is enough instead: the first value of a key's range with which the claim holds.",
             metavar="KEY=RANGE",
@@ -64,10 +65,16 @@ def capacity(
             check_free(out)
         scenario = given.read(file)
         collect_garbage()
-        if over is not None:
+        if over:
+            if len(over) > 1:
+                keys = listed([text.partition("=")[0] for text in over])
+                raise DsimError(
+                    f"--over: got {len(over)} keys ({keys}); capacity searches one; give the others a value with "
+                    "--set, or try all combinations with dsim sweep"
+                )
             if out is not None or (variant and len(variant) > 1):
                 raise DsimError("--over: goes with one --variant, and without --out; leave the other out")
-            _least(scenario, claim, over, variant[0] if variant else None, stage, given, as_json)
+            _least(scenario, claim, over[0], variant[0] if variant else None, stage, given, as_json)
             return
         with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
 
@@ -96,12 +103,15 @@ def _least(
     with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
         found = find_least(scenario, claim, over, variant=variant, executor=executor, progress=tell, **given.plan)
     if as_json:
-        tried = [{"value": one.value, "holds": one.holds, "why": one.why} for one in found.tried]
+        tried = [
+            {"value": one.value, "holds": one.holds, "why": one.why, "runs": one.worst.runs} for one in found.tried
+        ]
+        fresh = found.enough and found.enough.confirmation and found.enough.confirmation.document()
         enough = None if found.enough is None else found.enough.value
         ends = {"low": found.corners.get("optimistic", enough), "high": found.corners.get("pessimistic", enough)}
         across = {"value": enough, **ends, "depends_on": [unknown.key for unknown in found.depends_on]}
         document = {"key": found.key, "claim": claim, "enough": enough, "range": across, "tried": tried}
-        print_json({**document, "answer": found.sentences})
+        print_json({**document, "confirmation": fresh, "answer": found.sentences})
     elif not given.quiet:
         for sentence in found.sentences:
             print_rich(partial(say, text=sentence))

@@ -19,10 +19,12 @@ from sim.claims import Claim
 from sim.errors import DsimError, ScenarioErrors
 from sim.experiment.busiest import Busiest, busiest
 from sim.experiment.capacity_range import CORNER_EXECUTIONS, POINT_EXECUTIONS, CapacityRange, within_budget
+from sim.experiment.confirmation import Confirmation, confirmation_of, fresh_seed, runs_to_confirm
 from sim.experiment.fates import Fates
 from sim.experiment.goals import Goal, KeepsUp, read_goals
 from sim.experiment.judging import judge
-from sim.experiment.load_search import SCOUTS, EveryLoadError, LoadSearch, NoLoadError, Trial
+from sim.experiment.load_search import LEAST, SCOUTS, EveryLoadError, LoadSearch, NoLoadError, Trial
+from sim.experiment.results import Results
 from sim.experiment.runner import Progress, check_plan, check_workers, run_scenario
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model
@@ -37,6 +39,8 @@ if TYPE_CHECKING:
 
 REPLICATIONS = 5
 """At least so many at first, for an interval."""
+STEP_BACK = 0.02
+"""The first reduction of a load that fresh runs refute; each further one is twice as large, up to a half."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,6 +108,10 @@ class Capacity:
     """False if the claim held up to the highest load that was tried, which `load` then is."""
     outlook: Outlook | None = None
     """None if the scenario has neither unknowns nor a recorded load."""
+    confirmation: Confirmation | None = None
+    """The fresh runs at `load`; None where no limit was found, and in the corners of the unknowns."""
+    refuted_load: float | None = None
+    """The load that the search had found, if fresh runs refuted it and `load` is lower."""
 
     @property
     def amount(self) -> float:
@@ -188,7 +196,7 @@ def find_capacity(
         claim: `[source.]metric < quantity`, several joined by `and`.
         variants: names (None: all).
         replications: how many are run of each load at first, instead of the scenario's own number. More are added, up
-            to four times as many, until the answer is known to 2 %.
+            to four times as many, until the answer is known to 2 %. The answer is then confirmed on fresh seeds.
         seed, workers, executor: as `run_scenario` takes them.
         progress: called again and again.
     Raises: DsimError for a claim that cannot be searched for, and where no variant has an answer.
@@ -277,6 +285,8 @@ class _Search:
         self.declared_users = sum(source.users or 0 for source in self.explained.sources)
         self.conditions: tuple[Goal | KeepsUp, ...] = (*goals, *(KeepsUp(source.name) for source in opened))
         self.points: dict[float, Point] = {}
+        self.fresh_runs: dict[float, int] = {}
+        """By load, how many runs a confirmation can afford."""
         self.is_open = bool(opened)
         self.is_coarse, self.ceiling, self.most = is_coarse, math.inf, self.explained.factor
         if executions is not None:
@@ -300,7 +310,7 @@ class _Search:
             highest = max(self.points)
             load, is_limit = Estimate(highest, highest, highest), False
         curve = tuple(self.points[at] for at in sorted(self.points))
-        return Capacity(
+        found = Capacity(
             self.model.variant,
             load,
             self.declared_per_s,
@@ -313,20 +323,65 @@ class _Search:
             tuple(of.name for of in self.model.services if of.most > len(of.instances)),
             is_limit=is_limit,
         )
+        return self._confirmed(found, replications) if is_limit and not self.is_coarse else found
+
+    def _confirmed(self, found: Capacity, replications: int) -> Capacity:
+        """Rerun the load that was found on fresh seeds, and lower it until the claim is not refuted.
+
+        At the limit itself the claim is undecided, so only a clear failure or a collapse counts against a load.
+        """
+        seed = fresh_seed(self.model.run.seed if self.seed is None else self.seed)
+        runs = max(self.fresh_runs[found.at.load], replications)
+        load, step, refuted = self._whole_users(found.load.value), STEP_BACK, list[Point]()
+        while True:
+            results = self._run(load, runs, seed)
+            point, fresh = self._measure(load, results)[1], confirmation_of(results, self.model.variant)
+            fails = any(judge(results, goal.claim, self.model.variant).status == "fails" for goal in self.goals)
+            if point.holds or not (fails or fresh.collapsed):
+                break
+            refuted.append(point)
+            load, step = self._whole_users(load * (1.0 - step)), min(2.0 * step, 0.5)
+            if load < LEAST:
+                raise DsimError(
+                    f"{self.model.variant}: no load was confirmed: even at {words.percentage(point.load)} of the "
+                    f"file's load, the claim fails over {runs} fresh runs (--seed {seed})"
+                )
+        if not refuted:
+            return replace(found, confirmation=fresh)
+        kept = [old for old in found.curve if (old.load < load if old.holds else old.load > load)]
+        curve = {one.load: one for one in (*kept, *refuted, replace(point, holds=True))}
+        return replace(
+            found,
+            load=Estimate(load, min(load, found.load.low), refuted[-1].load),
+            curve=tuple(sorted(curve.values(), key=_load)),
+            confirmation=fresh,
+            refuted_load=found.load.value,
+        )
+
+    def _whole_users(self, load: float) -> float:
+        """Round a load down to a whole number of users if all traffic is closed."""
+        return load if self.is_open else math.floor(load * self.declared_users + 1e-9) / self.declared_users
 
     def _try(self, load: float, replications: int) -> Trial:
-        """Run it at this load, on the same draws as at every other."""
-        scenario = at_load(self.scenario, self.model, load)
+        """Run one load of the search, on the same draws as every other."""
+        results = self._run(load, replications, self.seed)
+        trial, self.points[load] = self._measure(load, results)
+        self.fresh_runs[load] = runs_to_confirm(results.runs, None)
+        return trial
+
+    def _run(self, load: float, replications: int, seed: int | None) -> Results:
         holds, fails = self.search.neighbours()
         near = None if holds is None else holds.load, None if fails is None else fails.load
-        results = run_scenario(
-            scenario,
+        return run_scenario(
+            at_load(self.scenario, self.model, load),
             replications=replications,
-            seed=self.seed,
+            seed=seed,
             workers=self.workers,
             executor=self.executor,
             progress=lambda reached: self.progress(Attempt(self.model.variant, load, *near, reached)),
         )
+
+    def _measure(self, load: float, results: Results) -> tuple[Trial, Point]:
         runs = results.runs
         offered_per_s, throughput_per_s = (
             judge(results, Claim("", rate, ">", 0.0), self.model.variant).value.value
@@ -338,17 +393,16 @@ class _Search:
             for of in self.conditions
         ]
         trial = Trial(load, np.array(measured).transpose(0, 2, 1), throughput_per_s)
-        self.points[load] = Point(
+        return trial, Point(
             load,
             offered_per_s,
             throughput_per_s,
             tuple(judge(results, goal.claim, self.model.variant).value for goal in self.goals),
             trial.height < 0.0,
-            replications,
+            len(runs),
             busiest(results, self.model.variant, self.explained.stations),
             results.fates(),
         )
-        return trial
 
     def _binding(self) -> Goal | KeepsUp:
         """The condition that fails at the lowest load."""

@@ -88,7 +88,11 @@ def _remarks(of: Capacity) -> Iterator[str]:
             f"Each load arrives at once, and the autoscaler of {listed(of.growing)} needs time to follow. With all "
             f"instances that it may start, the system is full at {_full_at(of)}."
         )
-    if of.values != "pessimistic" and of.load.half_width > PRECISION * of.load.value:
+    if of.confirmation and of.refuted_load is not None:
+        yield f"The search found {_rate(of, of.refuted_load)}, but fresh runs failed there, so the answer is lower."
+    if of.confirmation:
+        yield f"{of.confirmation.sentence}."
+    if of.refuted_load is None and of.values != "pessimistic" and of.load.half_width > PRECISION * of.load.value:
         yield (
             f"After {of.replications} runs of each load the answer is known to "
             f"±{100.0 * of.load.half_width / of.load.value:.0f} %; longer runs (run.duration) narrow it."
@@ -218,6 +222,7 @@ def capacity_document(found: Capacities) -> dict[str, Any]:
         "notes": remarks(found),
         "variants": found.summary().reset_index().to_dict("records"),
         "ranges": {one.variant: _range(one) for one in found},
+        "confirmations": {one.variant: one.confirmation and one.confirmation.document() for one in found},
         "first_full": {of.variant: _stations(of) for of in found},
         "curve": found.curve().to_dict("records"),
         "without": dict(found.without),

@@ -1,0 +1,88 @@
+"""The confirmation of a search's result on random numbers that the search has not seen.
+
+A search picks the value that only just passed, so its own runs flatter that value, and a few runs miss a rare collapse.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from sim.experiment.results import Results
+from sim.forms.fields import LARGEST_SEED
+from sim.measures.availability import good_share
+from sim.numbers import declared_time
+from sim.observed.run import Run
+
+FEWEST_RUNS, MOST_RUNS = 10, 60
+"""If none of 60 runs collapses, the probability of a collapse is below 5 % with 95 % confidence."""
+EVENTS = 50_000_000
+"""The simulated events that one confirmation may take, unless `FEWEST_RUNS` need more."""
+SEED_OFFSET = 1_000_003
+COLLAPSED_BELOW = 0.5
+"""A run in which a smaller share of the requests succeeds counts as collapsed."""
+RISK = 0.05
+
+
+@dataclass(frozen=True, slots=True)
+class Confirmation:
+    """The outcome of `runs` fresh runs of `duration_s` each; `dsim run --seed SEED` repeats them."""
+
+    runs: int
+    collapsed: int
+    seed: int
+    duration_s: float
+
+    @property
+    def collapse_probability_high(self) -> float:
+        """Return the one-sided 95 % Clopper-Pearson bound on the probability that a run collapses."""
+        low, high = self.collapsed / self.runs, 1.0
+        for _ in range(40):
+            middle = (low + high) / 2.0
+            low, high = (middle, high) if self._at_most_as_many(middle) > RISK else (low, middle)
+        return high
+
+    def _at_most_as_many(self, probability: float) -> float:
+        if probability >= 1.0:
+            return 0.0
+        runs, log_yes, log_no = self.runs, math.log(probability), math.log1p(-probability)
+        return sum(
+            math.exp(math.log(math.comb(runs, count)) + count * log_yes + (runs - count) * log_no)
+            for count in range(self.collapsed + 1)
+        )
+
+    @property
+    def sentence(self) -> str:
+        """Return on how many runs the result rests, and how likely a collapse can still be."""
+        runs = f"{self.runs} fresh runs of {declared_time(self.duration_s)}"
+        chance = f"{math.ceil(100.0 * self.collapse_probability_high - 1e-6)} % per run (95 % confidence)"
+        if self.collapsed:
+            return f"The claim held over {runs}, but {self.collapsed} collapsed; the risk may be up to {chance}"
+        return f"Confirmed on {runs}: none collapsed, so the risk of a collapse is below {chance}"
+
+    def document(self) -> dict[str, float]:
+        """Return the figures for JSON."""
+        counts = {"runs": self.runs, "collapsed": self.collapsed, "seed": self.seed}
+        return {**counts, "collapse_probability_high": self.collapse_probability_high}
+
+
+def fresh_seed(seed: int) -> int:
+    """Return the seed of the runs that confirm a search with this seed."""
+    return (seed + SEED_OFFSET) % (LARGEST_SEED + 1)
+
+
+def runs_to_confirm(searched: Sequence[Run], asked: int | None) -> int:
+    """Return how many runs like these fit into the budget, and at least as many as were asked for."""
+    affordable = EVENTS // max(1, *(run.events for run in searched))
+    return max(min(affordable, MOST_RUNS), FEWEST_RUNS, asked or 0)
+
+
+def confirmation_of(results: Results, variant: str) -> Confirmation:
+    """Count the runs that stopped at a limit, did not recover, or failed most of their requests."""
+    runs, plan = results.of(variant), results.models[variant].run
+    collapsed = {run.replication for run in runs if run.stopped is not None or good_share([run]) < COLLAPSED_BELOW}
+    for fates in results.fates():
+        if fates.happened == "did not recover":
+            collapsed.update(fates.groups[0].replications)
+    return Confirmation(len(runs), len(collapsed), plan.seed, plan.duration_s)
