@@ -57,6 +57,8 @@ class SaturationRange:
     high: float
     depends_on: tuple[Unknown, ...] = ()
     """The unknowns that the range depends on, the most influential first."""
+    ignores: str = ""
+    """An effect that a run showed and the analysis does not model, as a clause."""
 
     @property
     def is_wide(self) -> bool:
@@ -66,6 +68,10 @@ class SaturationRange:
     @property
     def extent(self) -> str:
         """Return the range in words: "saturates between 34 and 210 requests/s (most likely 36)"."""
+        return f"{self._bounds}, but this ignores that {self.ignores}" if self.ignores else self._bounds
+
+    @property
+    def _bounds(self) -> str:
         value, low, high = (words.number(rate) for rate in (self.value, self.low, self.high))
         if math.isnan(self.value):
             return "has no saturation load, because requests call each other without end"

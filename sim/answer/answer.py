@@ -19,7 +19,7 @@ from sim.answer.idle_faults import idle_faults
 from sim.answer.minorities import WORST_HIT, minorities_sentence
 from sim.answer.queues import Queue, queues
 from sim.answer.releases import Release, releases
-from sim.answer.saturation import bottleneck_sentence
+from sim.answer.saturation import bottleneck_sentence, corrected_outlook
 from sim.answer.simplifications import simplifications
 from sim.answer.traffic import PERCENTILES, Traffic, all_work_sentence, classes, complete, in_order, total
 from sim.experiment import Results
@@ -216,7 +216,7 @@ def in_short(results: Results, variant: str) -> Answer:
         hazards=tuple(of.sentence for of in seen if not of.has_struck),
         cause=None if is_deadlocked else cause_of(results.models[variant], results.of(variant), waiting, ranked),
         judged=judged_text(results, variant),
-        outlook=results.outlook(variant, only_if_shown=True),
+        outlook=corrected_outlook(results.outlook(variant, only_if_shown=True), next(iter(ranked), None)),
         minorities=minorities(results, variant),
         simplifications=simplifications(results.models[variant], results.of(variant)),
     )

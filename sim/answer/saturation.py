@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from sim.analysis.outlook import Outlook
 from sim.experiment.bottleneck import FULL, Station
@@ -20,6 +20,22 @@ class SaturationLoad:
     value: float = math.nan
     low: float = math.nan
     high: float = math.nan
+
+
+def corrected_outlook(outlook: Outlook | None, bottleneck: Station | None) -> Outlook | None:
+    """Return the outlook with what a run adds to its range: the analysis sees neither skew nor growing work.
+
+    Skew lowers the most likely load to the measured one, and the low end by the same factor. The high end stays,
+    because another station may set it.
+    """
+    if outlook is None or bottleneck is None or not outlook.unknowns:
+        return outlook
+    found, measured = outlook.saturation, _measured(bottleneck)
+    if not bottleneck.skew or math.isnan(measured) or math.isinf(found.value):
+        found = replace(found, ignores=" and that ".join(filter(None, (bottleneck.skew, bottleneck.nonlinear))))
+    elif measured < (1.0 - AGREEMENT) * found.value:
+        found = replace(found, value=measured, low=found.low * measured / found.value)
+    return replace(outlook, saturation=found)
 
 
 def saturation_load(outlook: Outlook | None, bottleneck: Station | None) -> SaturationLoad:

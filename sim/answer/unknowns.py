@@ -36,8 +36,11 @@ def variant_lines(outlooks: Mapping[str, Outlook], offered_per_s: Mapping[str, f
     ]
 
 
-def comparison_lines(comparison: Comparison) -> list[Line]:
-    """Return whether the verdicts hold across the unknowns, followed by the first lines of the variants."""
+def comparison_lines(comparison: Comparison, corrected: Mapping[str, Outlook] | None = None) -> list[Line]:
+    """Return whether the verdicts hold across the unknowns, followed by the first lines of the variants.
+
+    `corrected` are the outlooks of the variants' answers, which include what the runs showed.
+    """
     sharing: dict[str, list[str]] = {}
     for entry in comparison.robustness:
         sharing.setdefault(entry.sentence, []).append(entry.variant)
@@ -45,4 +48,5 @@ def comparison_lines(comparison: Comparison) -> list[Line]:
     lines = [("Verdict" if number == 0 else "", text) for number, text in enumerate(texts)]
     if not lines and comparison.replications > 1 and any(found.unknowns for found in comparison.outlooks.values()):
         lines = [("Verdict", "not checked across the unknowns; for that, compare the variants of the scenario file")]
-    return [*lines, *variant_lines(comparison.outlooks, comparison.offered_per_s)]
+    outlooks = {name: (corrected or {}).get(name, found) for name, found in comparison.outlooks.items()}
+    return [*lines, *variant_lines(outlooks, comparison.offered_per_s)]

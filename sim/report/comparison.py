@@ -49,7 +49,8 @@ def print_comparison(results: Results, comparison: Comparison, console: Console,
     found = answers(results, most_services=0)
     many = len(found) > MOST_IN_ORDER
     heading(console, results.title, runs_sentence(results))
-    print_first_lines([*comparison_lines(comparison), *minority_lines(found)], console)
+    outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
+    print_first_lines([*comparison_lines(comparison, outlooks), *minority_lines(found)], console)
     console.print()
     if many:
         show_fitting(console, variants_grid(found, comparison))

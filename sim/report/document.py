@@ -96,7 +96,7 @@ def _variant(results: Results, variant: str) -> dict[str, Any]:
         "replications": len(runs),
         "stopped": [run.stopped for run in runs],
         "answer": {
-            **_answer(found, results.outlook(variant)),
+            **_answer(found, found.outlook or results.outlook(variant)),
             **{name: of and asdict(of) for name, of in older.items()},
             "lines": found.lines,
         },

@@ -155,3 +155,22 @@ def test_messages_that_wait_inside_a_consumer_count_as_waiting() -> None:
     assert found.queues[0].longest == pytest.approx(1000, rel=0.02)
     assert "mostly prefetched inside consumers" in found.lines["Queues"]
     assert found.why.startswith("1,000 messages arrive at jobs.builds within 1 s")
+
+
+def test_the_range_across_unknowns_includes_the_measured_skew() -> None:
+    """The analysis alone gives 8 consumers of 50 a second; the hot partition's consumer is full at 65."""
+    results = case("bottleneck-hot-kafka-partition", "unknowns={services.worker.io_scale: {pessimistic: 200%}}")
+    found = document(results)["variants"]["baseline"]["answer"]["saturation_per_s"]
+    assert (found["value"], found["low"]) == pytest.approx((65, 32.5), rel=0.05)
+    assert re.search(r"most likely 6\d", answer(results, "baseline").lines["Saturation"])
+
+
+def test_the_range_across_unknowns_says_that_it_ignores_retries() -> None:
+    text = """\
+services: {web: {steps: [{call: db}], calls: {db: {timeout: 100ms, retry: {attempts: 3}}}}, db: {cores: 1, cpu: 10ms}}
+traffic: {users: {to: web, arrivals: poisson(20/s)}}
+unknowns: {services.db.cpu_scale: {pessimistic: 200%}}
+"""
+    caveat = "(most likely 100), but this ignores that timeouts and retries of web add work"
+    assert caveat in answered(text).lines["Saturation"]
+    assert "ignores" not in answered(text, "services.web.calls.db.retry=none").lines["Saturation"]

@@ -58,7 +58,7 @@ services:
         - disk: {bytes: 4kB, sync: true}
         - hiccup: {every: 5}
         - fail: 2%
-  mailer: {nodes: big, instances: 2, fail: 20%, io: exponential(2ms), consume: {jobs.mail: {prefetch: 2}}}
+  mailer: {nodes: big, instances: 2, fail: 20%, io: exponential(2ms), cpu_share: 10%, consume: {jobs.mail: {prefetch: 2}}}
   price:
     nodes: small
     instances: 3
