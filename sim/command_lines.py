@@ -4,7 +4,8 @@ Manifests and the resource attributes of traces share this parser. Commands and 
 numbers and the names of known options leave it.
 
 Sources: gunicorn 27 (`gunicorn/config.py`), uvicorn 0.58 (`uvicorn/config.py`), Puma 6 (`lib/puma/configuration.rb`),
-Node.js 20 (`node --help`), Spring Boot's configuration metadata (`server.tomcat.threads.max`).
+pm2 at commit 0a5522e8 (`lib/binaries/Runtime4Docker.js`), uWSGI's table of options, Spring Boot's configuration
+metadata (`server.tomcat.threads.max`). `PHP_FPM_MAX_CHILDREN` is a convention of container images, not of PHP.
 """
 
 from __future__ import annotations
