@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from sim.analysis import words
 from sim.analysis.ranges import SaturationRange, range_around, saturation_point
-from sim.model import Model, Threads
+from sim.model import Model
 from sim.scenario.unknowns import CORNERS, Unknown
 from sim.traffic import Trace
 from sim.units import format_duration
@@ -135,14 +135,6 @@ def outlook(scenario: Scenario, variant: str) -> Outlook:
         point.planned_peak_per_s,
         _replay(scenario.resolve(variant)),
     )
-
-
-def outlook_if_shown(scenario: Scenario, variant: str) -> Outlook | None:
-    """Return the outlook, or None where it cannot change any printed line: analysing a large system takes a while."""
-    model = scenario.resolve(variant)
-    has_pools = any(isinstance(service.concurrency, Threads) for service in model.services)
-    is_shown = scenario.unknowns_in(variant) or scenario.recorded or has_pools or _replay(model)
-    return outlook(scenario, variant) if is_shown else None
 
 
 def _replay(model: Model) -> str:

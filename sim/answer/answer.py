@@ -6,8 +6,8 @@ import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from heapq import nlargest
+from typing import TYPE_CHECKING
 
-from sim.analysis.outlook import Outlook
 from sim.answer.cause import Cause, cause_of
 from sim.answer.claims import spaced
 from sim.answer.connections import connections
@@ -35,6 +35,9 @@ from sim.observed.outline import ServiceOutline
 from sim.observed.run import Run
 from sim.statistics import Estimate
 from sim.units import format_duration
+
+if TYPE_CHECKING:
+    from sim.analysis.outlook import Outlook
 
 STUCK = "did not recover"
 

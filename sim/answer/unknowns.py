@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
-from sim.analysis.outlook import LABELS, POINT_VALUES, Outlook
-from sim.analysis.ranges import dependence
 from sim.experiment.comparison import Comparison
 from sim.words import listed
+
+if TYPE_CHECKING:
+    from sim.analysis.outlook import Outlook
 
 Line = tuple[str, str]
 """A label and a sentence. The label is empty if it would repeat the one above."""
@@ -15,6 +17,11 @@ Line = tuple[str, str]
 
 def variant_lines(outlooks: Mapping[str, Outlook], offered_per_s: Mapping[str, float]) -> list[Line]:
     """Return each variant's first lines. Variants that share a line are named together, or not at all if all do."""
+    if not outlooks:
+        return []
+    from sim.analysis.outlook import LABELS, POINT_VALUES  # a plain run does not load the analysis
+    from sim.analysis.ranges import dependence
+
     sharing: dict[str, dict[str, list[str]]] = {label: {} for label in LABELS}
     has_unknowns = any(outlook.unknowns for outlook in outlooks.values())
     for variant, outlook in outlooks.items():

@@ -12,6 +12,7 @@ from sim.errors import DsimError
 from sim.experiment.estimates import Estimates
 from sim.experiment.fates import Fates, fates_of
 from sim.experiment.origin import Origin
+from sim.experiment.outlooks import outlook_if_shown
 from sim.experiment.warmup import Warmup
 from sim.measures import MEASURES, Measure, Seen, measures_of
 from sim.measures.measure import WINDOW_TARGET
@@ -60,12 +61,11 @@ class Replications:
 
         With `only_if_shown`, it is not computed where it cannot change any printed line.
         """
-        if variant not in self.outlooks and self.scenario is not None:
-            from sim.analysis.outlook import outlook, outlook_if_shown  # workers need no analysis
-
-            if found := (outlook_if_shown if only_if_shown else outlook)(self.scenario, variant):
-                self.outlooks[variant] = found
-        return self.outlooks.get(variant)
+        if variant in self.outlooks or self.scenario is None:
+            return self.outlooks.get(variant)
+        if found := outlook_if_shown(self.scenario, variant, always=not only_if_shown):
+            self.outlooks[variant] = found
+        return found
 
     @property
     def variants(self) -> list[str]:

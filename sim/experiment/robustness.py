@@ -6,7 +6,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from sim.analysis.ranges import dependence
 from sim.scenario.unknowns import CORNERS, Corner, Unknown
 
 if TYPE_CHECKING:
@@ -47,6 +46,8 @@ class Robustness:
         start = "is not confirmed across" if is_open else "changes with"
         ends = ", ".join(f"{verdict} with {corner} ones" for corner, verdict in self.corners.items())
         text = f"the verdict {start} the unknowns: {self.verdict} with the most plausible values, {ends}"
+        from sim.analysis.ranges import dependence  # a plain run does not load the analysis
+
         return "; ".join(filter(None, (text, dependence(self.depends_on))))
 
 

@@ -13,10 +13,10 @@ from typing import Any
 
 import numpy as np
 
-from sim.analysis.outlook import outlook_if_shown
 from sim.engine import simulate
 from sim.errors import DsimError
 from sim.experiment import Results
+from sim.experiment.outlooks import outlook_if_shown
 from sim.experiment.runner import Experiment
 from sim.experiment.unfinished import Scratch
 from sim.model import Model

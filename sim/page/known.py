@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from sim.analysis.outlook import outlook_if_shown
+from sim.experiment.outlooks import outlook_if_shown
 from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
 from sim.observed.run import Run

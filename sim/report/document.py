@@ -6,7 +6,6 @@ import math
 from dataclasses import asdict, fields, replace
 from typing import TYPE_CHECKING, Any
 
-from sim.analysis.outlook import Outlook
 from sim.answer import Answer, answer, verdicts
 from sim.answer.claims import claim_sentence
 from sim.answer.fates import fates_sentences
@@ -24,6 +23,8 @@ from sim.statistics import Estimate
 
 if TYPE_CHECKING:
     import pandas as pd
+
+    from sim.analysis.outlook import Outlook
 
 
 def document(results: Results) -> dict[str, Any]:

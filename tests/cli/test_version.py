@@ -66,5 +66,7 @@ def test_the_check_sees_what_is_loaded() -> None:
 
 
 def test_a_wrong_name_says_what_there_is() -> None:
-    with pytest.raises(AttributeError, match=r"it offers Results, __version__, capacity, .*load, .*run, .*$"):
+    with pytest.raises(
+        AttributeError, match=r"it offers Results, __version__, calibrate, capacity, .*load, .*run, .*$"
+    ):
         _ = sim.lauch

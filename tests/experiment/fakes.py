@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
+from types import SimpleNamespace
 
 import numpy as np
 import pandas as pd
@@ -125,6 +126,13 @@ class FakeScenario:
     files: Mapping[str, str] = field(default_factory=lambda: {"fake.yaml": "scenario: fake\n"})
     overrides: tuple[str, ...] = ("run.seed=7",)
     expectations: tuple[Expectation, ...] = (Expectation((Claim("p99 < 1s", "p99", "<", 1.0),)),)
+    recorded: None = None
+
+    def unknowns_in(self, variant: str) -> tuple[()]:
+        return ()
+
+    def at_corner(self, variant: str, corner: str) -> SimpleNamespace:
+        return SimpleNamespace(skipped=())
 
     @property
     def records(self) -> bool:

@@ -49,7 +49,8 @@ def test_the_server_of_a_command(keys: str, expected: tuple[Any, ...], tmp_path:
 def test_services_with_the_same_cpuset_share_a_host(tmp_path: Path) -> None:
     sets = {"a": "0-1,3", "b": "3,0,1", "c": "2", "d": ""}
     found = parts(", ".join(f"{name}: {{image: x, cpuset: '{cpus}'}}" for name, cpus in sets.items()), tmp_path)
-    assert found["a"].host == found["b"].host != found["c"].host and found["d"].host is None
+    assert found["a"].host == found["b"].host != found["c"].host
+    assert (found["d"].host.name, found["d"].host.cores) == ("host", None)
     assert (found["a"].host.cores, found["c"].host.cores) == (3, 1)
     with pytest.raises(DsimError, match="cpuset must be CPU numbers"):
         parts("a: {image: x, cpuset: 3-1}", tmp_path)

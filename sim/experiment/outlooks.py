@@ -1,0 +1,24 @@
+"""Analyse a variant only where its answer can show the result: loading and running the analysis takes a while."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from sim.model import Threads
+from sim.traffic import Trace
+
+if TYPE_CHECKING:
+    from sim.analysis.outlook import Outlook
+    from sim.scenario import Scenario
+
+
+def outlook_if_shown(scenario: Scenario, variant: str, *, always: bool = False) -> Outlook | None:
+    """Return the outlook of a variant, or None where it cannot change any printed line."""
+    model = scenario.resolve(variant)
+    has_pools = any(isinstance(service.concurrency, Threads) for service in model.services)
+    has_replay = any(isinstance(source.arrivals, Trace) for source in model.sources)
+    if not (always or scenario.unknowns_in(variant) or scenario.recorded or has_pools or has_replay):
+        return None
+    from sim.analysis.outlook import outlook
+
+    return outlook(scenario, variant)
