@@ -25,7 +25,7 @@ def test_the_comparison_finds_a_planted_mistake() -> None:
         tree for tree in map(system, range(1, 99)) if "'workers': 1" in str(tree) and len(tree["services"]) == 3
     )
     found = fitted(load(tree))
-    text = found.text.replace("{workers: 1}", "{workers: 4}")
+    text = found.text.replace("{workers: 1}", "{workers: 4}").replace("cores: 1 ", "cores: 4 ")
     wrong = list(mistakes(tree, replace(found, text=text, scenario=sim.load_text(text, "wrong.yaml"))))
     assert any("Threads" in sentence for sentence in wrong) and any(
         "at a higher load" in sentence for sentence in wrong
