@@ -42,8 +42,13 @@ def show(console: Console, parts: Iterable[Grid | str]) -> None:
 
 
 def show_fitting(console: Console, grid: Grid) -> None:
-    """The leading columns, as many as fit; the others are less important."""
-    console.print(to_rich(replace(within(grid, console.width, repeated=1)[0], caption=grid.caption)))
+    """Print as many leading columns as fit. If only one of p50 and p99 fits, it is p99, which decides verdicts."""
+    shown = within(grid, console.width, repeated=1)[0]
+    last = len(shown.headers) - 1
+    if [header[:3] for header in grid.headers[last : last + 2]] == ["p50", "p99"]:
+        headers, *rows = ([*row[:last], *row[last + 1 :]] for row in (grid.headers, *grid.rows))
+        shown = within(replace(grid, headers=headers, rows=rows), console.width, repeated=1)[0]
+    console.print(to_rich(replace(shown, caption=grid.caption)))
 
 
 def heading(console: Console, title: str, beside: str) -> None:
