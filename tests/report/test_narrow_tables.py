@@ -9,7 +9,7 @@ from sim.grid import Grid
 from sim.report.screen import show_fitting
 
 
-@pytest.mark.parametrize(("width", "shown"), [(80, ["load", "p50", "p99", "busy"]), (32, ["load", "p99"])])
+@pytest.mark.parametrize("width, shown", [(80, ["load", "p50", "p99", "busy"]), (32, ["load", "p99"])])
 def test_p99_stays_if_only_one_latency_fits(width: int, shown: list[str]) -> None:
     grid = Grid("", ["", "load", "p50", "p99", "busy"], [["baseline", "1,399/s", "8.31 ms", "53.7 ms", "78 %"]])
     show_fitting(Console(file=(out := StringIO()), width=width), grid)
