@@ -51,9 +51,9 @@ class Difference:
     unpaired: Estimate
     """The interval that as many independent runs would have given, at the same confidence."""
     correlation: float
-    """Of the two variants over replications; nan where one does not vary."""
+    """The correlation of the two variants across replications; nan where one does not vary."""
     p_value: float
-    """Of no difference; nan where there is no interval."""
+    """The p-value for no difference; nan where there is no interval."""
     adjusted_p: float
     """Holm's, over all primary tests of the comparison; nan for the exploratory."""
     verdict: Verdict
@@ -87,7 +87,7 @@ class Pair:
     base: Mapping[str, Estimate]
     other: Mapping[str, Estimate]
     contrasts: Mapping[str, Contrast]
-    """Of the measures that are compared."""
+    """The contrast of each compared measure, by its name."""
     judged: Judged | None = None
     stand_ins: Mapping[str, str] = field(default_factory=dict)
     """Metrics that are primary whenever the metric that they map to is, such as a p95 in place of a withheld p99."""

@@ -20,7 +20,7 @@ class Capacity:
     mean: float
     workers: int | None = None
     utilization: float = 0.0
-    """Of its CPU under all requests, not only the sampled ones; 0 unless the demand was measured or estimated."""
+    """CPU utilization from all requests, sampled or not; 0 unless the demand was measured or estimated."""
     waits: int = 0
     lag_s: float = 0.0
     """A worker is taken for so much longer than its span. The callers' own time is shorter by as much."""

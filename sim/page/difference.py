@@ -138,7 +138,7 @@ def _numbers(before: Look, now: Look, then: str, confidence: float) -> tuple[Ver
         return "not sure yet", "There are too few requests to compare", ""
     telling = min(judged, key=lambda of: (ORDER.index(of.verdict), reads_alike(of)))
     opposite = [of for of in judged if {of.meaning, telling.meaning} == {"better", "worse"}]
-    text = ", but ".join(short_text(of, answered, then) for of in (telling, *opposite[:1]))
+    text = ", but ".join(short_text(change, answered, then) for change in (telling, *opposite[:1]))
     return WORDS.get(telling.meaning, "not sure yet"), text + whose, interval_text(telling)
 
 
