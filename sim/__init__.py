@@ -76,8 +76,6 @@ _HOMES = {
     "load": ("sim.scenario", "load"),
     "load_results": ("sim.experiment", "load_results"),
     "load_text": ("sim.scenario", "load_text"),
-    "network": ("sim", "network"),
-    "report": ("sim", "report"),
     "run": ("sim.experiment", "run_scenario"),
     "structure": ("sim.page.structure", "structure_of"),
     "sweep": ("sim.experiment.sweep", "run_sweep"),
@@ -87,13 +85,12 @@ _HOMES = {
 
 
 def __getattr__(name: str) -> Any:
-    if name not in _HOMES:
+    if name not in __all__:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}; it offers {', '.join(__all__)}")
+    if name not in _HOMES:
+        return import_module(f"sim.{name}")
     module, attribute = _HOMES[name]
-    if module.startswith(("sim.calibration", "sim.experiment", "sim.fitting", "sim.linting")):
-        shown_by = f"sim.report.{name}" if name in ("capacity", "fit", "lint", "sweep") else "sim.report"
-        import_module(shown_by)  # gives results their pictures, and their tables in notebooks
-    value = import_module(f"sim.{name}") if module == "sim" else getattr(import_module(module), attribute)
+    value = getattr(import_module(module), attribute)
     globals()[name] = value
     return value
 

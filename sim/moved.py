@@ -51,6 +51,7 @@ MOVED = {
     "sim.report.headline": "sim.report.answer",
     "sim.scenario.quick_yaml": "sim.scenario.syntax",
     "sim.scenario.schema_parts": "sim.forms.schemas",
+    "sim.special": "scipy",
     "sim.statistics.multiple": "sim.statistics.verdict",
     "sim.traffic.labels": "sim.traffic.keys",
 }

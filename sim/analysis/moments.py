@@ -85,7 +85,7 @@ def _kth_of(means: np.ndarray, variances: np.ndarray, need: int) -> tuple[float,
 
 def _grid(means: np.ndarray, variances: np.ndarray, flat: np.ndarray) -> np.ndarray:
     """Times from 0 to beyond all of the law, dense near 0, with both sides of every jump."""
-    from sim.special import special
+    from scipy import special
 
     shapes = means[~flat] ** 2 / variances[~flat]
     end = max([*means[flat], *(special.gammainccinv(shapes, TAIL) * variances[~flat] / means[~flat])])
@@ -94,7 +94,7 @@ def _grid(means: np.ndarray, variances: np.ndarray, flat: np.ndarray) -> np.ndar
 
 
 def _cdf(grid: np.ndarray, mean: float, variance: float, flat: bool) -> np.ndarray:
-    from sim.special import special
+    from scipy import special
 
     if flat:
         return (grid >= mean).astype(np.float64)

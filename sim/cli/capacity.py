@@ -12,8 +12,8 @@ import typer
 from sim.cli import options
 from sim.cli.errors import Stage, exit_status
 from sim.cli.output import print_json, print_rich
-from sim.cli.simulate import collect_garbage
 from sim.errors import DsimError
+from sim.startup import tune_collector
 from sim.words import listed
 
 if TYPE_CHECKING:
@@ -64,7 +64,7 @@ def capacity(
         if out is not None:
             check_free(out)
         scenario = given.read(file)
-        collect_garbage()
+        tune_collector()
         if over:
             if len(over) > 1:
                 keys = listed([text.partition("=")[0] for text in over])

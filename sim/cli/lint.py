@@ -11,7 +11,7 @@ import typer
 from sim.cli import options
 from sim.cli.errors import Stage, Status, exit_status
 from sim.cli.output import print_json, print_rich
-from sim.cli.simulate import collect_garbage
+from sim.startup import tune_collector
 
 
 @options.running(without="replications")
@@ -43,7 +43,7 @@ def lint(
 
         budget_s, work = read_budget(budget)
         scenario = given.read(file)
-        collect_garbage()
+        tune_collector()
         with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
             found = lint_scenario(
                 scenario,

@@ -15,8 +15,8 @@ from sim.cli import options
 from sim.cli.errors import exit_status
 from sim.cli.interrupt import end_quietly
 from sim.cli.output import printable
-from sim.cli.simulate import collect_garbage
 from sim.page.spawn import spawned_ahead
+from sim.startup import tune_collector
 
 if TYPE_CHECKING:
     from socket import socket
@@ -110,7 +110,7 @@ def _serve(opened: Opened | Linked, listener: socket, token: str, fragment: str,
     def left() -> None:
         print(f"The page was closed. To open it again: {address}", flush=True)
 
-    collect_garbage()
+    tune_collector()
     gc.set_threshold(50_000)  # a state of a large system is as many objects, and stays
     end_quietly()
     Server(Session(opened, Workers()), left).run(listener, token)

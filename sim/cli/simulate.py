@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
@@ -18,6 +17,7 @@ from sim.cli.errors import Stage, Status
 from sim.cli.interrupt import Interrupts
 from sim.cli.options import Running
 from sim.errors import DsimError
+from sim.startup import tune_collector
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -26,19 +26,13 @@ if TYPE_CHECKING:
     from sim.scenario import Scenario
 
 
-def collect_garbage() -> None:
-    """From here on; what is imported by now stays, and is never looked through. `main` begins without."""
-    gc.freeze()
-    gc.enable()
-
-
 @contextmanager
 def watched(stage: Stage, given: Running) -> Iterator[tuple[Callable[[Progress], None], Executor | None]]:
     """What a run reports its progress to, and the executor of a cluster, if one is named. Ctrl-C is heard meanwhile."""
     from sim.cli.progress import ProgressBar
     from sim.experiment.cluster import executor_of
 
-    collect_garbage()
+    tune_collector()
     signs = count()
 
     def progress(reached: Progress) -> None:

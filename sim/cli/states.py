@@ -9,7 +9,7 @@ import typer
 from sim.cli import options
 from sim.cli.errors import exit_status
 from sim.cli.output import print_json, print_rich
-from sim.cli.simulate import collect_garbage
+from sim.startup import tune_collector
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -42,7 +42,7 @@ def states(
         from sim.experiment.state_runs import weigh
         from sim.experiment.states import failure_states
 
-        collect_garbage()
+        tune_collector()
         scenario = options.read(file, changes, plugins, strict=strict)
         found = failure_states(scenario, variant, years=years, replications=replications, seed=seed)
         weighted = weigh(found) if requests else None

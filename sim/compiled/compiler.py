@@ -28,6 +28,7 @@ from sim.compiled.jit import Declared, declared, raised
 
 def compile_entries(entries: Entries) -> bytes | list[int]:
     """An object file with these functions; their addresses in this process where Numba gives no object files."""
+    was_enabled = gc.isenabled()
     gc.disable()  # the compiler allocates much and frees little: a seventh of its time
     try:
         return _compile(entries)
@@ -36,7 +37,8 @@ def compile_entries(entries: Entries) -> bytes | list[int]:
             raise
         return _compile_plainly(entries)
     finally:
-        gc.enable()
+        if was_enabled:
+            gc.enable()
 
 
 def _compile(entries: Entries) -> bytes | list[int]:

@@ -33,7 +33,7 @@ class Curve(Distribution):
 
     def points(self) -> np.ndarray:
         """Rows of (normal quantile, logarithm of the value)."""
-        from sim.special import special
+        from scipy import special
 
         return np.column_stack([special.ndtri(np.array(self.shares)), np.log(self.values)])
 
@@ -48,7 +48,7 @@ class Curve(Distribution):
 
     def _moment(self, power: int) -> float:
         """E[X^power]: of each piece, a lognormal's partial moment."""
-        from sim.special import special
+        from scipy import special
 
         total = 0.0
         for low, high, mu, sigma in self.pieces():

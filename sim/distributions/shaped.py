@@ -60,7 +60,7 @@ class Normal(WithMean):
         return -cut * sigma, sigma
 
     def lower(self) -> Law:
-        from sim.special import special
+        from scipy import special
 
         if self.sd == 0.0:
             return Law.constant(self.mean_value)
@@ -70,7 +70,7 @@ class Normal(WithMean):
 
 def _cut_moments(cut: float) -> tuple[float, float]:
     """Mean and cv of Z - cut given Z > cut, for a standard normal Z."""
-    from sim.special import special
+    from scipy import special
 
     hazard = math.sqrt(2.0 / math.pi) / float(special.erfcx(cut / math.sqrt(2.0)))
     mean = hazard - cut

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import gc
 import time
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
-from typing import Any, Self
 
 import numpy as np
 
@@ -36,9 +34,6 @@ from sim.observed.journal import MOST_OPEN
 from sim.observed.run import Run
 from sim.observed.traces import Tracing
 
-GARBAGE = 5_000, 5, 3
-"""When Python looks for garbage (`gc.set_threshold`). Its defaults, 700, 10 and 10, take a tenth of the time of a run
-with many messages between daemons. With these it looks through new objects less often, and through all as often."""
 Progress = Callable[[float, int], None]
 """Called now and then with the simulated time in seconds and the events handled so far."""
 
@@ -56,8 +51,6 @@ PLACES = {
 def prepare() -> None:
     """Load the kernel, and compile it first if that has not been done."""
     KERNEL.callable(loop.advance)
-    gc.freeze()  # once: the libraries stay, and a collection that walks them takes as long as 10,000 messages
-    gc.set_threshold(*GARBAGE)
 
 
 class Simulation:
@@ -67,10 +60,6 @@ class Simulation:
     before `run` act on the system as it runs. With `trace_messages`, `cluster.mail.trace` lists all messages between
     daemons, in the order in which they were sent. `tracing` says which requests are traced (`Run.traced`).
     """
-
-    def __new__(cls, *_: Any, **__: Any) -> Self:
-        prepare()  # while there is no object yet: it would be frozen with the libraries, and never be collected
-        return super().__new__(cls)
 
     def __init__(
         self,
@@ -83,6 +72,7 @@ class Simulation:
         trace_messages: bool = False,
         tracing: Tracing | None = None,
     ) -> None:
+        prepare()
         if model.run.record != "none" and requests_path is None:
             raise DsimError("run.record: requests are recorded to a file; give `requests_path` (or --out)")
         self.model, self.replication = model, replication

@@ -20,6 +20,7 @@ from sim.errors import DsimError, ScenarioErrors
 from sim.experiment.busiest import Busiest, busiest
 from sim.experiment.capacity_range import CORNER_EXECUTIONS, POINT_EXECUTIONS, CapacityRange, within_budget
 from sim.experiment.confirmation import Confirmation, confirmation_of, fresh_seed, runs_to_confirm
+from sim.experiment.display import NotebookDisplay
 from sim.experiment.fates import Fates
 from sim.experiment.goals import Goal, KeepsUp, read_goals
 from sim.experiment.judging import judge
@@ -135,7 +136,7 @@ class Capacity:
 
 
 @dataclass(frozen=True)
-class Capacities:
+class Capacities(NotebookDisplay):
     """The capacity of each variant, the highest first; `without` says why others have none."""
 
     scenario: str

@@ -19,6 +19,7 @@ from sim.experiment.differences import (
     endpoint_differences,
     trade_off,
 )
+from sim.experiment.display import NotebookDisplay
 from sim.experiment.estimates import Estimates
 from sim.experiment.fates import Fates
 from sim.experiment.replications import Replications
@@ -44,7 +45,7 @@ KEYS = ("variant", "source", "metric")
 
 
 @dataclass(frozen=True)
-class Comparison:
+class Comparison(NotebookDisplay):
     """All variants against `baseline`, source by source, metric by metric."""
 
     baseline: str

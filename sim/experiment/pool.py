@@ -23,6 +23,7 @@ import numpy as np
 from sim.errors import DsimError
 from sim.experiment.unfinished import Scratch
 from sim.plugins import Plugin, load_plugin, loaded_plugins
+from sim.startup import tune_collector
 
 Job = TypeVar("Job")
 Result = TypeVar("Result")
@@ -189,6 +190,7 @@ def _begin(plugins: tuple[Plugin, ...], parent: int) -> None:
         signal.signal(number, signal.SIG_IGN)
     for path, source in plugins:
         load_plugin(path, source)
+    tune_collector()
 
 
 def _end_with(parent: int) -> None:

@@ -12,23 +12,33 @@ from sim.experiment import registry, tables
 from sim.experiment.availability import accounts, accounts_table, burn_table, downtime_table
 from sim.experiment.blast import blast_table, blasts, impact_table, impacts
 from sim.experiment.comparison import Comparison, compare
+from sim.experiment.display import NotebookDisplay
 from sim.experiment.downtime import DOWN_BELOW
 from sim.experiment.replications import Replications
 from sim.statistics.means import CONFIDENCE
 
 if TYPE_CHECKING:
+    from types import SimpleNamespace
+
     import pandas as pd
 
     from sim.scenario import Scenario
     from sim.scenario.notes import Note
 
 
-class Results(Replications):
+class Results(Replications, NotebookDisplay):
     """The runs of an experiment, with all tables that are read from them."""
 
     def __repr__(self) -> str:
         name = next(iter(self.models.values())).scenario
         return f"<Results of {name}: {', '.join(self.variants)}; {len(self.runs)} runs>"
+
+    @property
+    def plot(self) -> SimpleNamespace:
+        """The plots of these results, such as `results.plot.latency_ccdf()`. Each returns a matplotlib Figure."""
+        from sim.report.plots import plots_of
+
+        return plots_of(self)
 
     def more(self, replications: int) -> Results:
         """These results with so many more replications of each variant, as if all had been run at once.

@@ -20,6 +20,7 @@ import numpy as np
 from sim.compiled.draws import stream_key
 from sim.engine.episodes import random_episodes
 from sim.errors import DsimError
+from sim.experiment.display import NotebookDisplay
 from sim.experiment.runner import check_plan
 from sim.experiment.tables import frame, row_of
 from sim.model import Fault, Model, Renewal
@@ -74,7 +75,7 @@ class _Seen:
 
 
 @dataclass(frozen=True)
-class States:
+class States(NotebookDisplay):
     """The states of one variant over `duration_s` simulated seconds in each replication."""
 
     model: Model

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sim.errors import ScenarioErrors
+from sim.experiment.display import NotebookDisplay
 from sim.experiment.groups import Minority, endpoint_groups, minorities
 from sim.experiment.runner import (
     Experiment,
@@ -34,6 +35,7 @@ from sim.statistics import Estimate
 
 if TYPE_CHECKING:
     import pandas as pd
+    from matplotlib.figure import Figure
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +66,7 @@ class Point:
 
 
 @dataclass(frozen=True)
-class Sweep:
+class Sweep(NotebookDisplay):
     title: str
     ranges: tuple[Range, ...]
     variants: tuple[str, ...]
@@ -93,6 +95,12 @@ class Sweep:
         for minority in sorted(found, key=lambda minority: (-minority.failed_share, -minority.late_share)):
             worst.setdefault(minority.name, minority)
         return list(worst.values())
+
+    def plot(self, metric: str = "latency_p99_s") -> Figure:
+        """Plot a metric of `Results.estimates` along the range, with its 95 % intervals."""
+        from sim.report.along import along
+
+        return along(self, metric)
 
     def to_frame(self) -> pd.DataFrame:
         """A row a variant, point and source: each metric with the ends of its 95 % interval, `_low` and `_high`. A

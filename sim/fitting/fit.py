@@ -21,6 +21,7 @@ from sim.calibration.calibrate import calibrate
 from sim.calibration.files import calibrate_alone
 from sim.calibration.result import Calibration
 from sim.errors import DsimError
+from sim.experiment.display import NotebookDisplay
 from sim.experiment.folder import write_whole
 from sim.fitting.agreement import Agreement, agreements
 from sim.fitting.assumptions import Assumption, after_changes, still_open
@@ -44,7 +45,7 @@ READING = 0.7
 
 
 @dataclass(frozen=True)
-class Fit:
+class Fit(NotebookDisplay):
     """`text` is the scenario as a file has it, `scenario` what `sim.run` and the others take."""
 
     text: str

@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 import numpy as np
+from scipy import special
 
 from sim.fitting.capacities import Waiting
 from sim.fitting.limits import LEAST_WAITS, SURE
 from sim.fitting.names import unique
 from sim.fitting.recording import Attempts, Recording, groups
-from sim.special import special
 
 SEEN = 20
 """Visits from which on the first and the last tell when an instance lived."""

@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import numpy as np
+from scipy import special
 
 from sim.distributions.percentiles import Percentiles
-from sim.special import special
 from sim.units import format_duration
 
 SHORTEST_S = 1e-6

@@ -12,9 +12,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 import numpy as np
+from scipy import special
 
 from sim.fitting.recording import parts_of
-from sim.special import special
 
 LAGS_S = (2e-5, 1e-4, 3e-4, 1e-3, 2e-3, 4e-3, 1e-2)
 """From an end to the start that it allowed."""

@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
+from scipy import special
 
 from sim.fitting.laws import law_of, time_text
 from sim.fitting.writing import Said
 from sim.forms.declared import DISTRIBUTION, read_declared
 from sim.known import Basis, Fact, Keys, Known, Part
 from sim.monitoring.latency import SHARES, SIZE, Draws
-from sim.special import special
 
 LEAST_OWN = 0.02
 """Of a latency, whatever its calls take."""

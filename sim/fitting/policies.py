@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import numpy as np
+from scipy import special
 
 from sim.fitting.laws import time_text
 from sim.fitting.limits import CHANCE
 from sim.fitting.recording import Recording, groups
 from sim.fitting.writing import so_many
-from sim.special import special
 
 TOGETHER = 0.08
 """Attempts that ran into one timeout differ in length by at most this share."""

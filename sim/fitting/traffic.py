@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
+from scipy import special
 
 from sim.errors import DsimError
 from sim.fitting.laws import time_text
@@ -14,7 +15,6 @@ from sim.fitting.recording import Recording, groups
 from sim.fitting.sampling import sampled_share
 from sim.fitting.writing import so_many
 from sim.numbers import declared_time, write
-from sim.special import special
 from sim.units import format_rate
 
 LEAST_REQUESTS = 20

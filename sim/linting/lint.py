@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from sim.errors import DsimError
+from sim.experiment.display import NotebookDisplay
 from sim.experiment.runner import check_plan, check_workers
 from sim.forms import unknown
 from sim.linting.budget import Budget
@@ -25,7 +26,7 @@ OBVIOUS_RULE = "single_replica"
 
 
 @dataclass(frozen=True, repr=False)
-class Lint:
+class Lint(NotebookDisplay):
     """`findings` has the worst first: what hurts soonest, and of those what hurts most. Single instances are last."""
 
     system: System

@@ -6,9 +6,9 @@ import math
 from collections.abc import Mapping, Sequence
 
 import numpy as np
+from scipy import special
 
 from sim.known import Latency
-from sim.special import special
 
 SIZE = 10_000
 SHARES = (np.arange(SIZE) + 0.5) / SIZE

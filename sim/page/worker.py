@@ -5,7 +5,6 @@ Jobs come through standard input, answers leave through standard output; what a 
 
 from __future__ import annotations
 
-import gc
 import os
 import pickle
 import signal
@@ -25,6 +24,7 @@ from sim.observed.run import Run
 from sim.observed.series import Series
 from sim.observed.traces import Tracing
 from sim.plugins import Plugin, load_plugin
+from sim.startup import tune_collector
 
 
 class Job(NamedTuple):
@@ -103,8 +103,7 @@ class Worker:
 
 
 def main() -> None:
-    gc.freeze()
-    gc.enable()
+    tune_collector()
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     answers = os.fdopen(os.dup(1), "wb")
     os.dup2(2, 1)

@@ -248,6 +248,3 @@ def _stations(of: Capacity) -> list[dict[str, Any]]:
     if busiest is None:
         return []
     return [{"kind": station.kind, "name": station.name, "busy": busiest.share} for station in busiest.stations]
-
-
-Capacities._repr_html_ = capacity_html  # type: ignore[attr-defined]

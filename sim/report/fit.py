@@ -218,6 +218,3 @@ def fit_html(found: Fit) -> str:
     )
     end = f"{paragraph([SUSPECTED])}<ul>{suspicions}</ul>{paragraph(['sim.lint(fit.scenario) proves them.'])}"
     return f"{head}{grids}<ol>{asked}</ol>{paragraph(found.notes)}{end if suspicions else ''}"
-
-
-Fit._repr_html_ = fit_html  # type: ignore[attr-defined]

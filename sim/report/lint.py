@@ -241,6 +241,3 @@ def lint_html(found: Lint) -> str:
     first = paragraph(sentences) if (sentences := first_sentences(found)) else ""
     last = paragraph([*_single_instances(found), *remarks(found)])
     return f"{first}<h4>{escape(verdict(found))}</h4><ol>{''.join(items)}</ol>{last}"
-
-
-Lint._repr_html_ = lint_html  # type: ignore[attr-defined]

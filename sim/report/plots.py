@@ -1,5 +1,8 @@
 """Pictures of results. Each function returns a matplotlib Figure, which a notebook shows and `savefig` writes."""
 
+from types import MethodType, SimpleNamespace
+
+from sim.experiment import Results
 from sim.report.answer import answer
 from sim.report.elections import elections
 from sim.report.forest import forest
@@ -29,3 +32,14 @@ __all__ = [
     "topology",
     "views",
 ]
+
+
+def plots_of(results: Results) -> SimpleNamespace:
+    """Return `Results.plot`: the functions of this module, bound to these results."""
+
+    def compared(baseline: str | None = None) -> Picture:
+        """The paired differences from the baseline with their intervals and verdicts, as `Results.compare` has them."""
+        return forest(results.compare(baseline, corners=False))
+
+    functions = answer, availability, elections, lag, latency_ccdf, system, time_series, views
+    return SimpleNamespace(forest=compared, **{draw.__name__: MethodType(draw, results) for draw in functions})

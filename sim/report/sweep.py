@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 from html import escape
 from itertools import groupby
-from typing import Any
 
 from sim.analysis import words
 from sim.answer.minorities import MOST_NAMED, WORST_HIT, outcome, subject
@@ -296,14 +295,3 @@ def _cell(figure: Callable[[Mapping[str, Estimate]], str], row: tuple[Point, str
 def sweep_html(sweep: Sweep) -> str:
     """For a notebook."""
     return f"<h4>{escape(heading(sweep))}</h4>{paragraph(sweep_sentences(sweep))}{to_html(sweep_grid(sweep))}"
-
-
-def _plot(sweep: Sweep, metric: str = "latency_p99_s") -> Any:
-    """A picture of a metric of `Results.estimates` along the range, with its 95 % intervals."""
-    from sim.report.along import along
-
-    return along(sweep, metric)
-
-
-Sweep._repr_html_ = sweep_html  # type: ignore[attr-defined]
-Sweep.plot = _plot  # type: ignore[attr-defined]

@@ -24,14 +24,14 @@ def upper_bound_without_failures(trials: int, confidence: float = CONFIDENCE) ->
     Clopper & Pearson 1934 with zero failures, (1 - p)^n = 1 - confidence; about 3/n, the rule of three. It takes
     requests as independent; failures that come in bursts make it optimistic.
     """
-    from sim.special import special
+    from scipy import special
 
     return float(special.betaincinv(1.0, trials, confidence))
 
 
 def exact_share(count: int, trials: int, confidence: float = CONFIDENCE) -> tuple[float, float]:
     """Clopper & Pearson's two-sided interval of a probability, from `count` hits in `trials` independent ones."""
-    from sim.special import special
+    from scipy import special
 
     tail = 0.5 * (1.0 - confidence)
     low = float(special.betaincinv(count, trials - count + 1, tail)) if count else 0.0

@@ -88,7 +88,7 @@ class Contrast:
             return 1.0
         if self.error == 0.0:
             return 0.0
-        from sim.special import special
+        from scipy import special
 
         return float(2.0 * special.stdtr(self.degrees, -beyond / self.error))
 

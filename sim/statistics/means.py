@@ -19,7 +19,7 @@ ONE_REPLICATION = "one run gives no interval; run at least two"
 
 def student_factor(degrees: float, confidence: float = CONFIDENCE) -> float:
     """How many standard errors the two-sided interval reaches, with so many degrees of freedom."""
-    from sim.special import special
+    from scipy import special
 
     return float(special.stdtrit(degrees, 0.5 + confidence / 2))
 

@@ -129,7 +129,7 @@ def _p_of_mean(values: np.ndarray) -> float:
     error = float(values.std(ddof=1)) / math.sqrt(len(values))
     if error == 0.0:
         return 0.0 if values.mean() else 1.0
-    from sim.special import special
+    from scipy import special
 
     return float(2.0 * special.stdtr(len(values) - 1, -abs(float(values.mean())) / error))
 

@@ -87,7 +87,7 @@ def slower_share(
 
 def share_interval(hits: np.ndarray, trials: np.ndarray, confidence: float) -> tuple[float, float]:
     """The interval of a share whose hits come in clusters; shapes (replications,)."""
-    from sim.special import special
+    from scipy import special
 
     share = float(hits.sum() / trials.sum())
     if np.count_nonzero(trials) < 2:  # no other replication to compare with

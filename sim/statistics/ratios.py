@@ -42,7 +42,7 @@ def ratio_estimate(
 def exact_rate(count: int, exposure: float, confidence: float = CONFIDENCE) -> tuple[float, float]:
     """Garwood's two-sided interval of the rate of a Poisson process (Biometrika 28, 1936), `count` in `exposure`; with
     a count of 0 the one-sided bound, about 3 / exposure."""
-    from sim.special import special
+    from scipy import special
 
     if count == 0:
         return 0.0, -math.log1p(-confidence) / exposure

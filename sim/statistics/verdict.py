@@ -53,7 +53,7 @@ def more_replications(contrast: Contrast, replications: int, margin: float, conf
 
 def _reach(error: float, replications: int, n: int, confidence: float) -> float:
     """Half of an interval from n replications, and what chance may move it by, from the error of `replications`."""
-    from sim.special import special
+    from scipy import special
 
     degrees = replications - 1
     spread_factor = math.sqrt(degrees / float(special.chdtri(degrees, SPREAD_CONFIDENCE)))

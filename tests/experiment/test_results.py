@@ -106,7 +106,6 @@ def test_an_unknown_variant_names_those_there_are() -> None:
 
 
 def test_html_is_a_table() -> None:
-    import sim.report  # noqa: F401 — gives results their tables
 
     assert "<table" in results()._repr_html_()
 

@@ -21,7 +21,7 @@ import warnings
 warnings.filterwarnings("ignore", message="Creating legend")  # which is only slow where others work too
 
 import sim
-import sim.report  # as `sim.run` does
+import sim
 from sim.experiment import run_scenario
 
 def run(scenario, *, replications=None, **options):
@@ -31,7 +31,7 @@ def run(scenario, *, replications=None, **options):
 sim.run = run
 """
 """Two replications of each experiment, where the notebook does not ask for more by itself."""
-ALL = "import sim, sim.report; from sim.experiment import run_scenario; sim.run = run_scenario"
+ALL = "import sim; from sim.experiment import run_scenario; sim.run = run_scenario"
 by_name = pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
 
 

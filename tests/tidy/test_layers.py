@@ -9,7 +9,6 @@ LAYERS = (
     ("sim.cache", "sim.startup"),
     ("sim.errors", "sim.known", "sim.moved", "sim.names", "sim.words"),
     ("sim.command_lines", "sim.parameters"),
-    ("sim.special",),
     ("sim.readings",),
     ("sim.units", "sim.numbers", "sim.grid", "sim.encodings"),
     ("sim.plugins",),
@@ -49,6 +48,13 @@ the longest name that it starts with."""
 LAZY = {"sim"}
 """Modules that name higher ones for their users, without importing them."""
 
+DISPLAY = {
+    ("sim.experiment.display", "sim.report.notebook"),
+    ("sim.experiment.results", "sim.report.plots"),
+    ("sim.experiment.sweep", "sim.report.along"),
+}
+"""The only upward imports: result objects display and plot themselves, and import the code for that when called."""
+
 
 def layer_of(module: str) -> int:
     best, found = "", -1
@@ -67,7 +73,7 @@ def test_imports_point_downwards() -> None:
         f"{module} may not import {name}, which stands above it in LAYERS"
         for module in sorted(layers.keys() - LAZY)
         for name in sorted(imports_of(modules()[module]) & layers.keys())
-        if layers[name] > layers[module]
+        if layers[name] > layers[module] and (module, name) not in DISPLAY
     ]
     assert not upward, "\n".join(upward)
 
