@@ -7,7 +7,8 @@
 #   make lowest   run the quickstart with the lowest version of each dependency that pyproject.toml allows
 #   make verify   the slow validation: closed forms, random systems, planted mistakes (about half an hour)
 #   make results  run the gallery, and write what it shows into results (some minutes)
-#   make pictures take the pictures of the page again, for README.md and docs/page.md; needs Chromium
+#   make pictures take the pictures of the page again, for README.md and docs/guide/page.md; needs Chromium
+#   make reference regenerate the parts of docs/ that come from the code
 #   make bench    requests per second, peak memory, kernel entry cost
 #   make lint     ruff and mypy only
 #   make clean    remove the environment and every cache
@@ -27,7 +28,7 @@ ifeq ($(words $(MAKECMDGOALS)),1)
 MAKEFLAGS += --jobs=3
 endif
 
-.PHONY: demo test notebooks browser lowest kernel verify results pictures bench lint clean
+.PHONY: demo test notebooks browser lowest kernel verify results pictures reference bench lint clean
 
 demo: $(VENV)/.installed-run
 	rm -rf runs/demo
@@ -64,6 +65,9 @@ results: $(VENV)/.installed-run
 
 pictures: kernel $(VENV)/.installed-dev
 	$(BIN)/python -m benchmarks.pictures
+
+reference: $(VENV)/.installed-run
+	$(BIN)/python -m tools.reference
 
 bench: $(VENV)/.installed-dev
 	$(BIN)/python -m benchmarks

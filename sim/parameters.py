@@ -1,7 +1,7 @@
 """Declared parameters: what a person may write about a thing, and what is allowed.
 
-The scenario language, its schema and the tables of `docs/language.md` read these declarations; nothing about a single
-distribution, policy or registry is written twice.
+The scenario language, its schema and the tables of `docs/reference/scenario/` read these declarations; nothing about a
+single distribution, policy or registry is written twice.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Simplifications of the model that are likely to change this answer. docs/modelled.md lists all of them.
+"""Simplifications of the model that are likely to change this answer. docs/reference/modelled.md lists all of them.
 
 Each rule looks at what happened in the runs, not at what the scenario mentions: a disk that is idle needs no caveat.
 """

@@ -255,8 +255,8 @@ def _show_kind(kind: str, entries: list[Entry], as_json: bool) -> None:
             for name, meaning in entry.parameters.items():
                 _print_below(console, f"{name}: {meaning}")
             _print_below(console, entry.example, style="green")
-        page = "policies" if kind in ("policies", "filters", "limits") else "language"
-        console.print(f"What each means in full: docs/{page}.md", highlight=False, style="dim")
+        page = "policies" if kind in ("policies", "filters", "limits") else "scenario/index"
+        console.print(f"What each means in full: docs/reference/{page}.md", highlight=False, style="dim")
 
     print_rich(render)
 

@@ -1,6 +1,6 @@
 """Availability accounts: of every class of traffic end to end, and of every service as its callers see it.
 
-docs/availability.md defines each number and names its source.
+docs/reference/availability.md defines each number and names its source.
 """
 
 from __future__ import annotations

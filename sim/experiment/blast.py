@@ -3,7 +3,7 @@
 The level before a fault is what the class lost in the windows before it. An episode's blast reaches from its start
 until the class is back at that level after its end, and stays there for as long as failures of the fault may still
 come. Where the same runs without the faults are at hand (`calm`), their windows are the level: the same requests bring
-the same work there, so that the difference is what the faults did. docs/availability.md has the details.
+the same work there, so that the difference is what the faults did. docs/reference/availability.md has the details.
 """
 
 from __future__ import annotations

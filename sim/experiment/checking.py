@@ -2,7 +2,7 @@
 
 Who looks at growing results again and again, and stops at the first look that decides, errs more often than one look
 does. So there are few looks, each after twice as many replications as the one before, and they share the 5 % of errors
-that one look may make, in proportion to their replications (docs/statistics.md).
+that one look may make, in proportion to their replications (docs/reference/statistics.md).
 """
 
 from __future__ import annotations

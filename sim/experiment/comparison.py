@@ -1,6 +1,6 @@
 """Variants against a baseline, on the same random numbers: differences with intervals, and verdicts.
 
-How each number is made, and why so, is told in docs/statistics.md.
+How each number is made, and why so, is told in docs/reference/statistics.md.
 """
 
 from __future__ import annotations

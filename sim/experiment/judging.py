@@ -2,7 +2,7 @@
 
 `holds` and `fails` need the whole interval on one side of the limit. A claim about a quantile is one about a share, and
 is judged as such: p99 is below 400 ms where surely fewer than 1 % of the requests take longer. How often that errs is
-told in docs/statistics.md.
+told in docs/reference/statistics.md.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
 """What clients knew of who was up: how long until a death was noticed, and what it meant meanwhile.
 
-Definitions, each over one replication from its start to the end of its duration (docs/registries.md explains them):
+Definitions, each over one replication from its start to the end of its duration (docs/reference/registries.md explains
+them):
 
 death
     An instance goes down. Where it had been asked to stop, the `end` is a stop and its clock starts with the request.

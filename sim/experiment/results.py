@@ -86,7 +86,7 @@ class Results(Replications, NotebookDisplay):
 
     def registry(self, each: Literal["death", "view", "return", "outage", "handoff"] | None = None) -> pd.DataFrame:
         """What clients knew: a row a variant and measure, with its 95 % interval; `seen` and `unseen` count the events
-        behind a time. Defined in docs/registries.md.
+        behind a time. Defined in docs/reference/registries.md.
 
         Args:
             each: a row each death of an instance, death and client's view, return, time in which a registry could not
@@ -119,7 +119,7 @@ class Results(Replications, NotebookDisplay):
         """A row a variant and class of traffic (kind source) or service (as its callers see it): share of good
         requests, nines, error budget and burn rate against `slo: {availability: …}`, downtimes, MTTR and MTBF, with
         95 % intervals. A window is down where less than `down_below` of its requests were good (or less than the
-        objective, where that is lower). Defined in docs/availability.md."""
+        objective, where that is lower). Defined in docs/reference/availability.md."""
         return accounts_table(accounts(self, down_below))
 
     def downtime(self, *, down_below: float = DOWN_BELOW) -> pd.DataFrame:

@@ -1,8 +1,8 @@
 """`memory_pressure`: another program on the node, or a leak in the process, takes memory.
 
 As `stress-ng --vm` beside a service, or a cache that nobody bounds. What is over a limit then is killed, as by the
-kernel's out-of-memory killer (Linux, Documentation/admin-guide/cgroup-v2, section Memory; docs/semantics.md, Memory).
-A process that dies takes its leak with it.
+kernel's out-of-memory killer (Linux, Documentation/admin-guide/cgroup-v2, section Memory; docs/reference/semantics.md,
+Memory). A process that dies takes its leak with it.
 """
 
 from __future__ import annotations

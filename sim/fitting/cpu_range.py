@@ -12,7 +12,7 @@ from sim.known import Basis, Fact, Uncertain
 DRIFT = 1.10, 0.82
 """How much more, and less, CPU a request may need at saturation than it was measured to need at a low load."""
 LOADED_EVENT_LOOP = 0.9
-"""An event loop needs less CPU for a request when it is busy than at a low load (docs/accuracy.md)."""
+"""An event loop needs less CPU for a request when it is busy than at a low load (docs/reference/accuracy.md)."""
 EVENT_LOOP_DRIFT = 1.05, 0.74
 SYSTEMATIC = 0.07
 """Relative error of a demand that is estimated from traces, beyond its statistical error."""

@@ -1,5 +1,5 @@
 """Keys of forms. One declaration gives a key its reader, its default, its schema, its sentences and its row in
-`docs/language.md`:
+`docs/reference/scenario/`:
 
     drain: DurationOrZero = declare("the longest wait at the end for requests that are still open", "30s", "30s")
 

@@ -2,7 +2,7 @@
 
 Each field is declared once, here, in `wire_tables.py`, `log_tables.py` or `queue_tables.py`, with unit and meaning. Row
 numbers refer to rows of the table named; -1 is none. Untouched pages cost nothing: the record takes much address
-space and little memory (docs/performance.md).
+space and little memory (docs/reference/performance.md).
 Tables that would overflow stop the kernel before the event that needs the room (status FULL), never in its middle.
 """
 

@@ -28,7 +28,7 @@ NODE_SCALER, NODE_ADDED = "cluster autoscaler", "node_added"
 
 
 class Line(NamedTuple):
-    """docs/registries.md says which components and events there are."""
+    """docs/reference/registries.md says which components and events there are."""
 
     time_s: float
     component: str

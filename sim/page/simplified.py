@@ -1,9 +1,10 @@
-"""What of a scenario is simplified: the rows of docs/modelled.md whose words stand in it."""
+"""Find the simplifications that apply to a scenario: the entries of `modelled.toml` whose keys it uses."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+import tomllib
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -11,15 +12,24 @@ from typing import Any
 
 from sim.forms.spellings import is_none
 
-NOTHING = "–"
 _WORD = re.compile("[a-z_]+")
-_PATTERN = re.compile("`([a-z_]+(?:: [a-z_]+)*)`")
 NAMED = {"nodes", "services", "stores", "traffic", "failures", "rollouts", "endpoints", "queues", "topics", "consume"}
 """Keys of mappings whose own keys are names that people chose."""
 REFERENCES = {"to", "call", "publish", "in", "nodes", "node", "instance", "service", "zone", "zones", "labels"}
 TEXTS = {"scenario", "title", "description", "question", "predict", "look_at"}
 """The values of `REFERENCES` and `TEXTS` are names and prose, which say nothing about the features in use."""
 Keys = tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Feature:
+    """An entry of `modelled.toml`, whose header describes the fields."""
+
+    name: str
+    keys: Sequence[str]
+    state: str
+    simplification: str = ""
+    evidence: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,17 +46,20 @@ class Simplification:
 
 
 @cache
+def features_by_subject() -> dict[str, tuple[Feature, ...]]:
+    """Return all entries of `modelled.toml`, in the order of the file."""
+    subjects = tomllib.loads(Path(__file__).with_name("modelled.toml").read_text("utf-8"))
+    return {subject: tuple(Feature(**entry) for entry in entries) for subject, entries in subjects.items()}
+
+
+@cache
 def all_simplifications() -> tuple[Simplification, ...]:
-    """An installed package has the document beside this file, a checkout in its folder of documents."""
-    shipped = Path(__file__).with_name("modelled.md")
-    text = (shipped if shipped.exists() else shipped.parents[2] / "docs" / shipped.name).read_text("utf-8")
-    rows = (line.strip("| ").split(" | ") for line in text.splitlines() if line.startswith("| "))
+    """Return the simplification of each feature that has one, as plain text."""
     return tuple(
-        Simplification(
-            feature, tuple(tuple(text.split(": ")) for text in _PATTERN.findall(words)), _plain(simplification)
-        )
-        for feature, words, _, simplification, *_ in (row for row in rows if len(row) == 5)
-        if simplification != NOTHING
+        Simplification(entry.name, tuple(tuple(key.split(": ")) for key in entry.keys), _plain(entry.simplification))
+        for entries in features_by_subject().values()
+        for entry in entries
+        if entry.simplification
     )
 
 
@@ -84,5 +97,5 @@ def _paths(value: Any, path: Keys, *, has_names: bool = False) -> Iterator[Keys]
 
 
 def _plain(text: str) -> str:
-    """Without the links of Markdown."""
+    """Remove Markdown links and code marks."""
     return re.sub(r"\[([^]]+)\]\([^)]+\)", r"\1", text).replace("`", "")

@@ -97,7 +97,7 @@ def test_a_notebook_shows_the_findings_and_names_stay_text() -> None:
 
 
 def test_the_manual_names_every_rule() -> None:
-    manual = (SHOP.parents[1] / "docs" / "lint.md").read_text()
+    manual = (SHOP.parents[1] / "docs/guide/lint.md").read_text()
     assert [name for name in RULES if f"| `{name}` |" not in manual] == []
 
 

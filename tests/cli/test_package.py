@@ -23,7 +23,7 @@ def test_an_installed_package_has_the_gallery(tmp_path: Path) -> None:
         names = {name for name in wheel.namelist() if ".dist-info/" not in name}
         wheel.extractall(installed)
     gallery = {f"sim/gallery/{name}" for name in files("scenarios")}
-    assert names == {f"sim/{name}" for name in files("sim")} | gallery | {"sim/page/modelled.md"}
+    assert names == {f"sim/{name}" for name in files("sim")} | gallery
 
     script = "import sim\nprint(sim.__file__, sim.load('quickstart').name)"
     ran = subprocess.run([sys.executable, "-c", script], cwd=installed, env={}, capture_output=True, text=True)

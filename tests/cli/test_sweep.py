@@ -1,4 +1,4 @@
-"""`dsim sweep`, and what docs/sweeps.md shows of it."""
+"""`dsim sweep`, and what docs/guide/sweeps.md shows of it."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ import pytest
 from tests.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[2]
-TEXT = (ROOT / "docs" / "sweeps.md").read_text()
+TEXT = (ROOT / "docs/guide/sweeps.md").read_text()
 
 
 def blocks(language: str) -> list[str]:

@@ -53,7 +53,7 @@ COMMANDS = (
 
 PLUGGED = ("balancing", "distributions", "filters", "limits", "registries", "scaling", "steps")
 BASES = ("Filter", "HookedStep", "Limit", "Policy", "Registry", "Scaler")
-"""What docs/extending.md tells plugins to import, and to inherit from."""
+"""What docs/guide/extending.md tells plugins to import, and to inherit from."""
 
 
 def surface() -> set[str]:

@@ -1,4 +1,4 @@
-"""Faults from Python: the example of docs/language.md does what it says."""
+"""Faults from Python: the example of docs/reference/scenario/failures.md does what it says."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 import sim
 from sim.scenario import load_text
 
-TEXT = (Path(__file__).parents[2] / "docs" / "language.md").read_text()
+TEXT = (Path(__file__).parents[2] / "docs/reference/scenario/failures.md").read_text()
 SHOP = """
 scenario: shop
 variants: {monolith: {}}

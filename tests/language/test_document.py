@@ -1,4 +1,4 @@
-"""`docs/language.md` names every key and every registered thing, and its examples load."""
+"""`docs/reference/scenario/` names every key and every registered thing, and its examples load."""
 
 from __future__ import annotations
 
@@ -13,9 +13,10 @@ from sim.forms import STEP_FORMS, Form
 from sim.scenario import load_text
 from sim.scenario.document import ScenarioForm
 from sim.traffic import ARRIVALS
-from tests.language import tables
+from tools.reference import keys as tables
 
-TEXT = (Path(__file__).parents[2] / "docs" / "language.md").read_text()
+FOLDER = Path(__file__).parents[2] / "docs/reference/scenario"
+TEXT = "\n".join(page.read_text() for page in sorted(FOLDER.glob("*.md")))
 REST = {
     "scenario": "scenario: s\n",
     "nodes": "nodes: {app: {count: 3, zones: [a, b, c]}}\n",
@@ -48,18 +49,18 @@ def test_every_name_is_told() -> None:
 def test_examples_load(example: str) -> None:
     section = example.partition(":")[0]
     missing = "".join(text for key, text in REST.items() if key != section and not example.startswith("scenario"))
-    load_text(missing + example, "language.md")
+    load_text(missing + example, "example")
 
 
 def test_keys_called_unsupported_are_refused_so() -> None:
-    told = TEXT.partition("## Not supported yet")[2]
+    told = (FOLDER / "index.md").read_text().partition("## Not supported yet")[2]
     for key in ("sweep",):
         assert f"`{key}`" in told
         assert key in ScenarioForm.later
 
 
 def test_the_tables_are_those_of_the_declarations() -> None:
-    assert tables.rewritten(TEXT) == TEXT, "write them anew: python -m tests.language.tables"
+    assert tables.rewritten(TEXT) == TEXT, "run `make reference`"
 
 
 def test_a_key_that_the_page_lacks_gets_its_row() -> None:

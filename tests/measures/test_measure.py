@@ -88,5 +88,5 @@ def test_a_name_is_taken_once() -> None:
 
 
 def test_the_documents_have_every_claim() -> None:
-    text = (Path(__file__).parents[2] / "docs/language.md").read_text("utf-8")
+    text = "".join(page.read_text("utf-8") for page in Path(__file__).parents[2].glob("docs/reference/scenario/*.md"))
     assert [name for name in CLAIMED if f"`{name}`" not in text] == ["mishaps"]

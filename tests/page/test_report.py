@@ -144,7 +144,7 @@ def test_what_is_simplified_belongs_to_the_scenario() -> None:
 
 def test_words_of_simplifications_are_those_of_the_language() -> None:
     schema = (Path(__file__).parents[2] / "scenarios" / "schema.json").read_text()
-    known = set(re.findall("[a-z_]+", schema))
+    known = set(re.findall("[a-z0-9_]+", schema))
     assert {word for of in all_simplifications() for word in of.words} <= known
 
 

@@ -1,4 +1,4 @@
-"""The files of docs/extending.md: short, and each does what it says, as a built-in would."""
+"""The files of docs/guide/extending.md: short, and each does what it says, as a built-in would."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def outcomes(run: Run, source: str) -> dict[str, int]:
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
 def test_a_feature_is_one_short_file(file: Path) -> None:
     assert len([line for line in file.read_text().splitlines() if line.strip()]) < 40
-    assert f"extending/{file.name}" in (FOLDER.parent / "extending.md").read_text()
+    assert f"extending/{file.name}" in (FOLDER.parent / "guide/extending.md").read_text()
 
 
 def test_all_of_them_together() -> None:

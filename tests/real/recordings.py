@@ -1,4 +1,7 @@
-"""Real systems that were recorded at a low load and then measured at higher ones. docs/accuracy.md describes them."""
+"""Real systems that were recorded at a low load and then measured at higher ones.
+
+docs/reference/accuracy.md describes them.
+"""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """The clock and the fibers.
 
-Time is SimPy's. Its order of events, (time, priority, creation), is the one of docs/semantics.md with three priorities.
-A fiber is what SimPy calls a process: a generator that goes on, in an event of its own, when its wait has ended. But it
-can be stopped at once and with a reason, where SimPy's processes are interrupted by one more event.
+Time is SimPy's. Its order of events, (time, priority, creation), is the one of docs/reference/semantics.md with three
+priorities. A fiber is what SimPy calls a process: a generator that goes on, in an event of its own, when its wait has
+ended. But it can be stopped at once and with a reason, where SimPy's processes are interrupted by one more event.
 """
 
 from __future__ import annotations

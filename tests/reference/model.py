@@ -1,4 +1,6 @@
-"""The reference: docs/semantics.md as plain objects on a SimPy clock. Slow and obvious; never used by the engine.
+"""The reference: docs/reference/semantics.md as plain objects on a SimPy clock.
+
+Slow and obvious; never used by the engine.
 
 It covers everything but `behaviour`. Sources are traces and closed users, distributions constant, exponential and
 uniform: what a draw's position means is checked here, what the samplers compute is checked elsewhere.

@@ -1,4 +1,4 @@
-"""Wrong versions of the reference: each breaks one sentence of docs/semantics.md.
+"""Wrong versions of the reference: each breaks one sentence of docs/reference/semantics.md.
 
 They measure how sharp the random models are: what no model can tell apart in the reference, no model can tell apart in
 the engine either. Each takes pytest's `monkeypatch` and leaves its mistake behind.

@@ -1,4 +1,4 @@
-"""At time 0 every periodic timer stands at a phase of its own, drawn from the seed (docs/registries.md)."""
+"""At time 0 every periodic timer stands at a phase of its own, drawn from the seed (docs/reference/registries.md)."""
 
 from __future__ import annotations
 

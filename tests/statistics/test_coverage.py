@@ -1,7 +1,7 @@
 """Do intervals hold the truth as often as they say, and verdicts err as seldom? By simulation of M/M/1 at 0.7.
 
-The slow versions are the claims of docs/statistics.md: 400 seeds, ten replications each. The fast ones see a method
-that is broken, not one that is a little off.
+The slow versions are the claims of docs/reference/statistics.md: 400 seeds, ten replications each. The fast ones see a
+method that is broken, not one that is a little off.
 """
 
 from __future__ import annotations

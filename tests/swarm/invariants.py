@@ -1,7 +1,7 @@
 """What must hold in the kernel's tables between any two events, whatever the scenario.
 
-Written against docs/semantics.md and the field comments of sim/kernel/tables.py, not against the functions that keep
-them so. `broken` reads the tables and changes nothing.
+Written against docs/reference/semantics.md and the field comments of sim/kernel/tables.py, not against the functions
+that keep them so. `broken` reads the tables and changes nothing.
 """
 
 from __future__ import annotations

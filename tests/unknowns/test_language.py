@@ -1,4 +1,4 @@
-"""Service time scales, `unknowns`, `origins` and `recorded` mean what docs/language.md says."""
+"""Service time scales, `unknowns`, `origins` and `recorded` mean what docs/reference/scenario/ says."""
 
 from __future__ import annotations
 

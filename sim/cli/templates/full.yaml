@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=schema.json
-# Most of what a scenario can say. Every quantity has its unit; unknown keys are mistakes. docs/language.md has the rest.
+# Most of what a scenario can say. Every quantity has its unit; unknown keys are mistakes. docs/reference/scenario/ has the rest.
 scenario: full
 title: A shop in two zones
 question: A node dies for ten seconds. What does a second try at the edge buy?

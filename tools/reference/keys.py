@@ -1,4 +1,4 @@
-"""Writes the tables of keys in `docs/language.md` from their declarations: `python -m tests.language.tables`.
+"""Update the tables of keys in `docs/reference/scenario/` from their declarations.
 
 A table says in its header whose keys it has: `<!-- keys: RunForm -->`. That is the name of a form or of a class of
 settings; `breaker/resilience4j` for what is chosen by name; `retry`; or `faults`. `hedge.=hedge/hedge` puts something
@@ -13,7 +13,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
 from typing import Any, NamedTuple
 
 import sim.scenario  # noqa: F401 — declares all forms
@@ -29,7 +28,6 @@ from sim.parameters import Parameter, Settings
 from sim.rollouts import STRATEGIES
 from sim.scaling import SCALERS
 
-PAGE = Path(__file__).parents[2] / "docs" / "language.md"
 TABLE = re.compile(r"^\|.*<!-- keys: (.*?) -->.*\n(?:\|.*\n)+", re.MULTILINE)
 NAME = re.compile(r"`([\w.]+)(?::[^`]*)?`")
 """A key in the first column, perhaps with a value."""
@@ -174,7 +172,3 @@ def _default(rule: Parameter, is_required: bool = False) -> str:
 def _code(text: str) -> str:
     text = text.strip('"')
     return text if text.isdecimal() or text == "none" else f"`{text}`"
-
-
-if __name__ == "__main__":
-    PAGE.write_text(rewritten(PAGE.read_text()))
