@@ -65,7 +65,8 @@ def test_a_load_at_which_fresh_runs_collapse_is_lowered() -> None:
     assert "but fresh runs failed there" in " ".join(remarks(found))
 
 
-def test_a_second_key_is_refused(tmp_path: Path) -> None:
+def test_a_second_key_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
     (file := tmp_path / "two.yaml").write_text(TWO_SERVICES)
     keys = ["--over", "services.b.instances=1..8", "--over", "services.a.instances=1..8"]
     assert "got 2 keys (services.b.instances and services.a.instances)" in dsim.refused(str(file), "p99 < 400ms", *keys)

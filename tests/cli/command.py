@@ -20,6 +20,7 @@ class Command:
 
     def refused(self, *arguments: str) -> str:
         """The sentences for bad input, after checking what all refusals have in common."""
+        assert not Path("pyproject.toml").exists(), "the test must change into a temporary folder first"
         before = sorted(Path().rglob("*"))
         result = self(*arguments)
         assert (result.exit_code, result.stdout) == (2, ""), result.output
