@@ -28,7 +28,7 @@ ifeq ($(words $(MAKECMDGOALS)),1)
 MAKEFLAGS += --jobs=3
 endif
 
-.PHONY: demo test notebooks browser lowest kernel verify results pictures reference bench lint clean
+.PHONY: demo digests test notebooks browser lowest kernel verify results pictures reference bench lint clean
 
 demo: $(VENV)/.installed-run
 	rm -rf runs/demo
@@ -59,6 +59,9 @@ $(KERNEL): kernel-%: $(VENV)/.installed-run
 
 verify: $(VENV)/.installed-dev
 	$(PYTEST) -m slow
+
+digests: $(VENV)/.installed-dev
+	$(BIN)/python -m tests.contracts.digests
 
 results: $(VENV)/.installed-run
 	$(BIN)/python -m benchmarks.gallery
