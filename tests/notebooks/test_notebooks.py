@@ -21,7 +21,6 @@ import warnings
 warnings.filterwarnings("ignore", message="Creating legend")  # which is only slow where others work too
 
 import sim
-import sim
 from sim.experiment import run_scenario
 
 def run(scenario, *, replications=None, **options):
