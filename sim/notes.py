@@ -21,7 +21,7 @@ def notes(scenario: Scenario, variants: Sequence[str] = ()) -> tuple[Note, ...]:
     having: dict[str, list[str]] = {}
     for variant in chosen:
         model = scenario.models[variant]
-        for sentence in _policies_that_never_act(model) if _is_guarded(model) else ():
+        for sentence in ineffective_policies(model):
             having.setdefault(sentence.rstrip("."), []).append(variant)
     everywhere = len(chosen)
     policies = [Note(text, "", variants=() if len(of) == everywhere else (*of,)) for text, of in having.items()]
@@ -57,7 +57,10 @@ def _idle_warm_ups(model: Model) -> Iterator[str]:
                 yield f"{service.name} warms up by the clock for {declared_time(idle_s)} before it gets any request"
 
 
-def _policies_that_never_act(model: Model) -> tuple[str, ...]:
+def ineffective_policies(model: Model) -> tuple[str, ...]:
+    """Return a sentence for each policy of the model that can never act."""
+    if not _is_guarded(model):
+        return ()
     from sim.analysis import explain
 
     return explain(model).idle

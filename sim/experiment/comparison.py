@@ -69,6 +69,18 @@ class Comparison(NotebookDisplay):
     """Whether the verdicts hold across the unknowns; empty if there are none, or the corners were not simulated."""
     endpoints: tuple[Difference, ...] = ()
     """Differences of single endpoints that the verdicts on their class do not show; `source` is `fans → web.buy`."""
+    instance_hours: Mapping[str, Estimate] = field(default_factory=dict, kw_only=True, repr=False)
+    """That entry of `extras`, by variant; empty where no variant starts or stops instances."""
+    lost_writes: Mapping[str, Estimate] = field(default_factory=dict, kw_only=True, repr=False)
+    """That entry of `extras`: acknowledged writes that a database lost, by variant; empty where no variant lost any."""
+
+    def __post_init__(self) -> None:
+        """Keep `extras` and its two named entries equal. A named entry that is given takes precedence."""
+        named = {"instance_hours": self.instance_hours, "lost_writes": self.lost_writes}
+        extras = {**self.extras, **{name: estimates for name, estimates in named.items() if estimates}}
+        object.__setattr__(self, "extras", extras)
+        for name in named:
+            object.__setattr__(self, name, extras.get(name, {}))
 
     def decided(self, variant: str) -> str:
         """Return the decided verdicts on a variant in one phrase, such as `worse and better`; empty without any."""
@@ -77,16 +89,6 @@ class Comparison(NotebookDisplay):
             return "trade-off"
         meanings = {entry.meaning for entry in own} | {word for word, name, _ in self.changes if name == variant}
         return " and ".join(word for word in ("worse", "better", "differs") if word in meanings)
-
-    @property
-    def instance_hours(self) -> Mapping[str, Estimate]:
-        """By variant; empty where no variant starts or stops instances."""
-        return self.extras.get("instance_hours", {})
-
-    @property
-    def lost_writes(self) -> Mapping[str, Estimate]:
-        """Acknowledged writes that a database lost, by variant; empty where no variant lost any."""
-        return self.extras.get("lost_writes", {})
 
     def of(self, variant: str, source: str, metric: str) -> Difference:
         """Raises: DsimError for what was not compared."""

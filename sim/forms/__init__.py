@@ -7,6 +7,7 @@ from sim.forms.names import Names
 from sim.forms.policy import CallPolicyForm, merge_policies
 from sim.forms.steps import STEP_FORMS, Branches, StepForm, Steps, StepScope
 from sim.forms.weights import WeightField, shares
+from sim.words import listed
 
 __all__ = [
     "STEP_FORMS",
@@ -25,6 +26,7 @@ __all__ = [
     "Steps",
     "WeightField",
     "inside",
+    "listed",
     "merge_policies",
     "mistakes_in",
     "shares",

@@ -1,4 +1,4 @@
-"""What was written for the released version (40521cba): scenario files, programs, scripts and plugins."""
+"""What was written for the releases (40521cba and 6d931c04): scenario files, programs, scripts and plugins."""
 
 from __future__ import annotations
 
@@ -51,9 +51,15 @@ def test_scenario_files(text: str) -> None:
     assert set(scenario.models) == set(scenario.variants)
 
 
-def test_every_public_name_is_still_there() -> None:
+@pytest.fixture(scope="module")
+def today() -> set[str]:
+    return surface()
+
+
+@pytest.mark.parametrize("file", ["surface.txt", "surface-6d931c04.txt"])
+def test_every_public_name_is_still_there(file: str, today: set[str]) -> None:
     """The list only grows. Who has to give something new breaks callers, too."""
-    released, today = set((HERE / "surface.txt").read_text().splitlines()), surface()
+    released = set((HERE / file).read_text().splitlines())
     assert sorted(line for line in released - today if NEEDS not in line) == []
     more = {line for line in today - released if NEEDS in line}
     assert sorted(line for line in more if line.partition(NEEDS)[0] in released) == []

@@ -1,6 +1,7 @@
 """Folders of results that older versions wrote open, and offer all that those of today do.
 
 `format4` and `format5` hold the same small system with the same random numbers: what is read of them is equal.
+`6d931c04` is that system again, as the release of that name wrote it.
 """
 
 from __future__ import annotations
@@ -23,7 +24,8 @@ from sim.experiment.store import FORMAT
 from sim.report import document
 
 FOLDER = Path(__file__).parent / "results"
-FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.iterdir())
+FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.glob("format*"))
+by_folder = pytest.mark.parametrize("folder", sorted(FOLDER.iterdir()), ids=lambda folder: folder.name)
 
 
 def of_format(number: int) -> Results:
@@ -50,11 +52,14 @@ def test_tables(table: Callable[[Results], pd.DataFrame]) -> None:
         assert list(one) == list(newest)
         if table in (Results.summary, Results.scopes, Results.gauges):
             assert_frame_equal(one, newest)
+    latest_release = table(load_results(FOLDER / "6d931c04"))
+    assert len(latest_release) > 0
+    assert set(newest) <= set(latest_release)
 
 
-@pytest.mark.parametrize("number", FORMATS)
-def test_answers_and_documents(number: int) -> None:
-    results = of_format(number)
+@by_folder
+def test_answers_and_documents(folder: Path) -> None:
+    results = load_results(folder)
     assert results.title == "A shop of last year"
     assert [answer.variant for answer in answers(results)] == ["retries", "none"]
     assert document(results)["scenario"] == "shop"
@@ -62,19 +67,19 @@ def test_answers_and_documents(number: int) -> None:
     assert {outline.tells_clients for outline in results.models.values()} == {True}
 
 
-@pytest.mark.parametrize("number", FORMATS)
+@by_folder
 @pytest.mark.parametrize("picture", ["latency_ccdf", "time_series", "forest"])
-def test_pictures(number: int, picture: str) -> None:
-    assert getattr(of_format(number).plot, picture)().axes
+def test_pictures(folder: Path, picture: str) -> None:
+    assert getattr(load_results(folder).plot, picture)().axes
 
 
-@pytest.mark.parametrize("number", FORMATS)
-def test_commands(number: int, tmp_path: Path) -> None:
-    folder, page = str(FOLDER / f"format{number}"), tmp_path / "page.html"
-    compared = CliRunner().invoke(app, ["compare", folder, "--json"])
+@by_folder
+def test_commands(folder: Path, tmp_path: Path) -> None:
+    page = tmp_path / "page.html"
+    compared = CliRunner().invoke(app, ["compare", str(folder), "--json"])
     assert compared.exit_code == 0, compared.output
     assert json.loads(compared.stdout)["scenario"] == "shop"
-    written = CliRunner().invoke(app, ["report", folder, "--out", str(page)])
+    written = CliRunner().invoke(app, ["report", str(folder), "--out", str(page)])
     assert written.exit_code == 0, written.output
     assert "A shop of last year" in page.read_text()
 

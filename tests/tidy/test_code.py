@@ -38,6 +38,8 @@ MACHINE_PATH = re.compile(r"(?<![\w.~$}])/(?:wo" r"rk|ro" r"ot|ho" r"me|op" r"t|
 
 ENTRIES = {"sim", "sim.__main__", "sim.cli", "sim.testing"}
 """Modules that nobody imports because they are where everything begins."""
+KEPT = {"sim.answer.metrics", "sim.answer.without_effect"}
+"""Modules that only programs written against an earlier release import."""
 
 
 def calls_in(path: Path) -> set[str]:
@@ -106,7 +108,7 @@ def test_no_module_is_dead() -> None:
     used |= {name.rpartition(".")[0] for name in used}
     whole = {name for name, path in modules().items() if "import_all(__name__)" in path.read_text()}
     used |= {name for name in modules() if name.rpartition(".")[0] in whole}
-    dead = sorted(set(modules()) - used - packages - ENTRIES)
+    dead = sorted(set(modules()) - used - packages - ENTRIES - KEPT)
     assert not dead, f"nothing imports {', '.join(dead)}"
 
 

@@ -1,0 +1,34 @@
+"""Kept for programs written against an earlier release. New code uses `sim.measures` and `Difference.meaning`."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+
+from sim.experiment.differences import Difference, Meaning
+from sim.measures import MEASURES
+from sim.numbers import Kind, Unit, unit_of
+
+NAMES = {name: measure.label for name, measure in MEASURES.items()}
+
+
+def kind_of(metric: str) -> Kind:
+    """Return whether a metric is a rate, a time or a share, from the suffix of its name."""
+    if metric.endswith("_per_s"):
+        return "rate"
+    return "time" if metric.endswith("_s") else "share"
+
+
+def unit_of_all(metric: str, values: Iterable[float]) -> Unit:
+    """Return the unit that suits the smallest finite, non-zero value."""
+    return unit_of(kind_of(metric), min((abs(size) for size in values if size and math.isfinite(size)), default=0.0))
+
+
+def name_of(metric: str) -> str:
+    """Return the label of a metric, or the name itself if it is unknown."""
+    return NAMES.get(metric, metric)
+
+
+def meaning_of(difference: Difference) -> Meaning:
+    """Return the verdict with its direction."""
+    return difference.meaning

@@ -1,0 +1,11 @@
+"""Kept for programs written against an earlier release. New code reads `Results.notes`."""
+
+from __future__ import annotations
+
+from sim.experiment import Results
+from sim.notes import ineffective_policies
+
+
+def without_effect(results: Results, variant: str) -> tuple[str, ...]:
+    """Return a sentence for each policy that can never act; none if the results were read from a folder."""
+    return () if results.scenario is None else ineffective_policies(results.scenario.resolve(variant))
