@@ -8,6 +8,7 @@
 #   make verify   the slow validation: closed forms, random systems, planted mistakes (about half an hour)
 #   make results  run the gallery, and write what it shows into results (some minutes)
 #   make pictures take the pictures of the page again, for README.md and docs/guide/page.md; needs Chromium
+#   make docs     build the manual as a searchable site in build/site; fails on broken links
 #   make reference regenerate the parts of docs/ that come from the code
 #   make bench    requests per second, peak memory, kernel entry cost
 #   make lint     ruff and mypy only
@@ -28,7 +29,7 @@ ifeq ($(words $(MAKECMDGOALS)),1)
 MAKEFLAGS += --jobs=3
 endif
 
-.PHONY: demo digests test notebooks browser lowest kernel verify results pictures reference bench lint clean
+.PHONY: demo digests test notebooks browser lowest kernel verify results pictures docs reference bench lint clean
 
 demo: $(VENV)/.installed-run
 	rm -rf runs/demo
@@ -69,6 +70,9 @@ results: $(VENV)/.installed-run
 pictures: kernel $(VENV)/.installed-dev
 	$(BIN)/python -m benchmarks.pictures
 
+docs: $(VENV)/.installed-dev
+	NO_MKDOCS_2_WARNING=1 $(BIN)/python -m mkdocs build --strict
+
 reference: $(VENV)/.installed-run
 	$(BIN)/python -m tools.reference
 
@@ -89,7 +93,7 @@ $(VENV)/.installed-run: pyproject.toml | $(BIN)/pip
 	touch $@
 
 $(VENV)/.installed-dev: $(VENV)/.installed-run
-	$(INSTALL) '.[dev]'
+	$(INSTALL) '.[dev,docs]'
 	touch $@
 
 $(BIN)/pip:

@@ -1,0 +1,83 @@
+site_name: dsim
+site_description: A simulator of distributed systems
+site_dir: build/site
+use_directory_urls: false
+
+theme:
+  name: material
+  font: false  # the site loads nothing from other hosts
+  features: [content.code.copy, navigation.footer, navigation.tabs, search.highlight, toc.follow]
+
+hooks: [tools/site_links.py]
+
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc: {permalink: true}
+
+# With --strict, each of these warnings fails the build.
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+nav:
+  - Home: index.md
+  - Guide:
+      - guide/tutorial.md
+      - guide/reading-results.md
+      - guide/recipes.md
+      - guide/page.md
+      - Model your system:
+          - guide/traces.md
+          - guide/manifests.md
+          - guide/metrics.md
+          - guide/load-tests.md
+          - guide/unknowns.md
+      - Analyse it:
+          - guide/why.md
+          - guide/lint.md
+          - guide/capacity.md
+          - guide/sweeps.md
+      - guide/extending.md
+  - Reference:
+      - reference/commands.md
+      - Scenario language:
+          - reference/scenario/index.md
+          - reference/scenario/values.md
+          - reference/scenario/network.md
+          - reference/scenario/services.md
+          - reference/scenario/steps.md
+          - reference/scenario/calls.md
+          - reference/scenario/lifecycle.md
+          - reference/scenario/autoscaling.md
+          - reference/scenario/traffic.md
+          - reference/scenario/registry.md
+          - reference/scenario/stores.md
+          - reference/scenario/queues.md
+          - reference/scenario/failures.md
+          - reference/scenario/rollouts.md
+          - reference/scenario/experiments.md
+      - Python API:
+          - Functions: reference/python/index.md
+          - Result classes: reference/python/results.md
+          - Plugins: reference/python/plugins.md
+      - Behaviour:
+          - What is modelled: reference/modelled.md
+          - reference/policies.md
+          - reference/registries.md
+          - reference/semantics.md
+      - Methods:
+          - reference/statistics.md
+          - reference/availability.md
+          - reference/bottleneck.md
+          - reference/explain.md
+      - Measurements:
+          - reference/accuracy.md
+          - reference/performance.md
+  - Internals:
+      - internals/design-decisions.md
+      - internals/life-of-a-request.md
+      - internals/life-of-a-lease.md
+      - internals/evidence.md

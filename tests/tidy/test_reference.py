@@ -1,0 +1,65 @@
+"""The generated references are current, and name every command, flag and public Python name."""
+
+from __future__ import annotations
+
+import ast
+import re
+
+import pytest
+from typer.main import get_group
+
+import sim
+from sim.cli import app
+from tools.reference import DOCS, api, generate
+from tools.reference.markdown import from_docstring, table
+
+
+def read(page: str) -> str:
+    return (DOCS / page).read_text("utf-8")
+
+
+def test_generated_pages_are_current() -> None:
+    stale = [str(path.relative_to(DOCS)) for path, text in generate().items() if path.read_text("utf-8") != text]
+    assert not stale, "run `make reference`"
+
+
+def test_every_command_has_a_section_with_all_its_flags() -> None:
+    sections = dict(re.findall(r"^## `dsim (\w+)`\n(.*?)(?=^## |\Z)", read("reference/commands.md"), re.M | re.S))
+    commands = {name: command for name, command in get_group(app).commands.items() if not command.hidden}
+    assert sections.keys() == commands.keys()
+    for name, command in commands.items():
+        visible = [parameter for parameter in command.params if not parameter.hidden]
+        flags = {flag for parameter in visible for flag in parameter.opts if flag.startswith("-")}
+        assert flags <= set(re.findall(r"`(-[\w-]+)", sections[name])), name
+
+
+def test_every_public_name_is_described() -> None:
+    page = read("reference/python/index.md")
+    assert [name for name in sim.__all__ if f"`sim.{name}`" not in page] == []
+
+
+@pytest.mark.parametrize("cls", api.result_classes(), ids=lambda cls: cls.__name__)
+def test_every_public_member_of_a_result_is_described(cls: type) -> None:
+    section = read("reference/python/results.md").partition(f"\n## `{cls.__name__}`\n")[2].partition("\n## ")[0]
+    ours = [base for base in cls.__mro__ if base.__module__.startswith("sim.")]
+    members = {name for base in ours for name in vars(base) if not name.startswith("_")}
+    assert section
+    assert members <= set(re.findall(r"^(?:\| `|### `\w+\.)(\w+)`", section, re.M))
+
+
+def test_every_name_that_the_example_plugins_import_is_described() -> None:
+    page = read("reference/python/plugins.md")
+    statements = [node for path in DOCS.glob("extending/*.py") for node in ast.parse(path.read_text("utf-8")).body]
+    imports = [node for node in statements if isinstance(node, ast.ImportFrom) and node.module.startswith("sim")]
+    names = {f"{node.module}.{alias.name}" for node in imports for alias in node.names}
+    assert names
+    assert [name for name in sorted(names) if f"### `{name}`" not in page] == []
+
+
+def test_docstring_sections_become_lists() -> None:
+    text = "Run it.\n\nArgs:\n    a, b: less than\n        <limit>.\nRaises: `A<B>`."
+    assert from_docstring(text) == "Run it.\n\n**Args:**\n\n- `a, b`: less than &lt;limit>.\n\n**Raises:** `A<B>`."
+
+
+def test_a_union_type_does_not_split_a_table_cell() -> None:
+    assert table(["type"], [["`int | None`"]]).endswith("| `int` \\| `None` |")

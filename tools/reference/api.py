@@ -1,0 +1,217 @@
+"""Generate the Python API reference.
+
+Objects are found by importing them. Their signatures and docstrings are read from the source, because the docstrings of
+attributes do not exist at run time and compiled hooks hide their signatures.
+"""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import re
+import textwrap
+from collections.abc import Iterator
+from functools import cache
+from importlib import import_module
+from pathlib import Path
+from typing import Any
+
+import sim
+from tools.reference.markdown import code, from_docstring, page, table
+
+PLUGIN_API = {
+    "sim.balancing": ("Policy", "register", "uniform", "NOBODY"),
+    "sim.filters": ("Filter", "register", "refuse", "SEND", "SHED", "CONNECT_TIMEOUT"),
+    "sim.limits": ("Limit", "register", "TAKE", "TAKE_NEWEST", "REFUSE", "DROP_OLDEST"),
+    "sim.steps": ("HookedStep", "register"),
+    "sim.steps.hooked": ("Hooked",),
+    "sim.scaling": ("Scaler", "register"),
+    "sim.failures": ("NodesForm", "fault"),
+    "sim.model": ("Fault", "all_of", "Endpoint"),
+    "sim.machines": ("Threads",),
+    "sim.registries": ("Registry", "setting"),
+    "sim.engine.daemons": ("Daemon",),
+    "sim.stores": ("Store",),
+    "sim.measures": ("Measure", "register"),
+    "sim.distributions": ("Parameter",),
+    "sim.parameters": ("needed",),
+}
+"""The names that plugins import, by module."""
+
+FUNCTIONS = """\
+# Python API: functions
+
+All names on this page are available after `import sim`. The functions return the [result classes](results.md).
+`sim.__version__` is the version of dsim, as a string.
+"""
+RESULTS = """\
+# Python API: result classes
+
+The [functions](index.md) return these objects. You do not construct them yourself.
+"""
+PLUGINS = """\
+# Python API: plugins
+
+Plugins import these names. [The guide to plugins](../../guide/extending.md) has a complete example of each kind.
+"""
+WIDTH = 88
+Definition = tuple[ast.stmt, str]
+"""A statement that defines a name, and its docstring."""
+
+
+def functions_page() -> str:
+    values = {f"sim.{name}": getattr(sim, name) for name in sim.__all__}
+    blocks = [FUNCTIONS]
+    for name, value in values.items():
+        if inspect.isfunction(value):
+            blocks += _function("##", name, _definition(value))
+            if returned := _returned_class(value):
+                blocks.append(f"Result class: [`{returned.__name__}`](results.md#{returned.__name__.lower()}).")
+        elif inspect.isclass(value):
+            blocks += [f"## `{name}`", f"See [`{value.__name__}`](results.md#{value.__name__.lower()})."]
+        elif inspect.ismodule(value):
+            blocks += [f"## `{name}`", from_docstring(value.__doc__)]
+            blocks += [block for member in value.__all__ for block in _member(name, value, member)]
+    return page(blocks)
+
+
+def results_page() -> str:
+    classes = (block for cls in result_classes() for block in _class("##", cls.__name__, cls))
+    return page([RESULTS, *classes, "## Plots of `Results`", *_plots()])
+
+
+def plugins_page() -> str:
+    blocks = [PLUGINS]
+    for module, names in PLUGIN_API.items():
+        blocks.append(f"## `{module}`")
+        blocks += [block for name in names for block in _member(module, import_module(module), name)]
+    return page(blocks)
+
+
+def result_classes() -> list[type]:
+    """Return the classes that the functions of `sim` return."""
+    functions = [value for name in sim.__all__ if inspect.isfunction(value := getattr(sim, name))]
+    classes = {cls for function in functions if (cls := _returned_class(function))}
+    return sorted(classes, key=lambda cls: cls.__name__)
+
+
+def _plots() -> Iterator[str]:
+    """Describe the members of `Results.plot`: functions that are bound to the results, and closures."""
+    for name, plot in sorted(vars(sim.Results.plot.fget(object())).items()):
+        node = ast.parse(textwrap.dedent(inspect.getsource(plot))).body[0]
+        if inspect.ismethod(plot):
+            del node.args.args[0]
+        yield from _function("###", f"Results.plot.{name}", (node, ast.get_docstring(node) or ""))
+
+
+def _returned_class(function: Any) -> type | None:
+    found = function.__globals__.get(function.__annotations__.get("return"))
+    return found if inspect.isclass(found) and found.__module__.startswith("sim.") else None
+
+
+def _member(module_name: str, module: Any, name: str) -> Iterator[str]:
+    value, title = getattr(module, name), f"{module_name}.{name}"
+    if inspect.isclass(value) and value in result_classes():
+        yield from (f"### `{title}`", f"See [`{value.__name__}`](results.md#{value.__name__.lower()}).")
+    elif inspect.isclass(value):
+        yield from _class("###", title, value)
+    else:
+        definition = _find(module.__name__, name)
+        if isinstance(definition[0], ast.FunctionDef):
+            yield from _function("###", title, definition)
+        else:
+            yield from (f"### `{title}`", from_docstring(definition[1]) or code(ast.unparse(definition[0]), "python"))
+
+
+def _class(level: str, title: str, cls: type) -> Iterator[str]:
+    yield f"{level} `{title}`"
+    yield from_docstring(_definition(cls)[1])
+    members: dict[str, Definition] = {}
+    for base in reversed(cls.__mro__):
+        if base.__module__.startswith("sim."):
+            for name, (node, text) in _definitions(_definition(base)[0].body).items():
+                members[name] = node, text or members.get(name, (node, ""))[1]
+    public = {name: member for name, member in members.items() if not name.startswith("_")}
+    methods = {name: member for name, member in public.items() if _is_method(member[0])}
+    attributes = [
+        (f"`{name}`", _type(node), from_docstring(text)) for name, (node, text) in public.items() if name not in methods
+    ]
+    yield table(("attribute", "type", "meaning"), attributes)
+    for name, method in methods.items():
+        yield from _function(level + "#", f"{title.rpartition('.')[2]}.{name}", method)
+
+
+def _function(level: str, title: str, definition: Definition) -> Iterator[str]:
+    node, text = definition
+    name = title.rpartition(".")[2]
+    parameters = _parameters(node.args)
+    returns = f" -> {ast.unparse(node.returns)}" if node.returns else ""
+    signature = f"{name}({', '.join(parameters)}){returns}"
+    if len(signature) > WIDTH:
+        signature = "".join([f"{name}(\n", *(f"    {parameter},\n" for parameter in parameters), f"){returns}"])
+    yield from (f"{level} `{title}`", code(signature, "python"), from_docstring(text))
+
+
+def _parameters(arguments: ast.arguments) -> list[str]:
+    def written(argument: ast.arg, default: ast.expr | None = None) -> str:
+        equals = " = " if argument.annotation else "="
+        return ast.unparse(argument) + (equals + ast.unparse(default) if default else "")
+
+    positional = [*arguments.posonlyargs, *arguments.args]
+    defaults = [None] * (len(positional) - len(arguments.defaults)) + arguments.defaults
+    parameters = list(map(written, positional, defaults))
+    if arguments.posonlyargs:
+        parameters.insert(len(arguments.posonlyargs), "/")
+    if arguments.vararg or arguments.kwonlyargs:
+        parameters.append("*" + (written(arguments.vararg) if arguments.vararg else ""))
+    parameters += map(written, arguments.kwonlyargs, arguments.kw_defaults)
+    if arguments.kwarg:
+        parameters.append("**" + written(arguments.kwarg))
+    return [parameter for parameter in parameters if parameter not in ("self", "cls")]
+
+
+def _is_method(node: ast.stmt) -> bool:
+    is_function = isinstance(node, ast.FunctionDef)
+    return is_function and not any(re.search("property|setter", ast.unparse(mark)) for mark in node.decorator_list)
+
+
+def _type(node: ast.stmt) -> str:
+    annotation = getattr(node, "annotation", None) or getattr(node, "returns", None)
+    return f"`{ast.unparse(annotation)}`" if annotation else ""
+
+
+def _definition(value: Any) -> Definition:
+    return _find(value.__module__, value.__name__)
+
+
+def _find(module: str, name: str) -> Definition:
+    """Return the definition of a top-level name, following imports."""
+    body = _source(module)
+    if found := _definitions(body).get(name):
+        return found
+    for node in body:
+        if isinstance(node, ast.ImportFrom):
+            for alias in node.names:
+                if (alias.asname or alias.name) == name:
+                    return _find(node.module, alias.name)
+    raise LookupError(f"{module} does not define {name}")
+
+
+@cache
+def _source(module: str) -> list[ast.stmt]:
+    return ast.parse(Path(import_module(module).__file__).read_text("utf-8")).body
+
+
+def _definitions(body: list[ast.stmt]) -> dict[str, Definition]:
+    found: dict[str, Definition] = {}
+    for node, following in zip(body, [*body[1:], None], strict=True):
+        if isinstance(node, ast.FunctionDef | ast.ClassDef):
+            found[node.name] = node, ast.get_docstring(node) or ""
+        elif isinstance(node, ast.Assign | ast.AnnAssign):
+            has_docstring = isinstance(following, ast.Expr) and isinstance(following.value, ast.Constant)
+            text = str(following.value.value) if has_docstring else ""
+            for target in node.targets if isinstance(node, ast.Assign) else [node.target]:
+                for leaf in getattr(target, "elts", [target]):
+                    if isinstance(leaf, ast.Name):
+                        found[leaf.id] = node, text
+    return found
