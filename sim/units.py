@@ -82,6 +82,16 @@ def format_duration(seconds: float, digits: int | None = None) -> str:
     return _plain(value / DURATIONS["ns"]) + "ns"
 
 
+def ascii_duration(seconds: float, digits: int = 3) -> str:
+    """Return a rounded duration for a generated file or command line: `250us`, `1.5s`."""
+    return format_duration(seconds, digits).replace("µ", "u")
+
+
+def plain_number(value: float, digits: int = 3, *, most_decimals: int = 12) -> str:
+    """Return a number for a generated file or command line: rounded to significant digits, without an exponent."""
+    return f"{float(f'{value:.{digits}g}'):.{most_decimals}f}".rstrip("0").rstrip(".")
+
+
 def format_rate(per_second: float, digits: int | None = None) -> str:
     """`400/s`, `10k/s`."""
     return _prefixed(_decimal_of(per_second, digits)) + "/s" if math.isfinite(per_second) else f"{per_second}/s"

@@ -74,7 +74,7 @@ def _flat(found: Explanation) -> Iterator[str]:
             f"the declared {words.rate(source.rate_per_s)}."
         )
     elif opened:
-        each = words.first_few([f"{source.name} at {words.rate(source.saturation_per_s)}" for source in opened])
+        each = words.short_list([f"{source.name} at {words.rate(source.saturation_per_s)}" for source in opened])
         total = words.rate(sum(source.saturation_per_s for source in opened))
         times = f"{words.factor(found.factor)} the load{or_more}"
         yield f"With all sources growing alike, throughput flattens at {total} in all, {times}: {each}."
@@ -107,7 +107,7 @@ def _peaks(found: Explanation) -> Iterator[str]:
     if not peaks or not found.stations:
         return
     busiest = max(found.stations, key=lambda station: station.peak_utilization)
-    when = words.first_few([f"{s.name} {s.what_peaks} ({words.rate(s.peak_per_s)})" for s in peaks])
+    when = words.short_list([f"{s.name} {s.what_peaks} ({words.rate(s.peak_per_s)})" for s in peaks])
     share = words.percentage(busiest.peak_utilization)
     after = ", so queues grow meanwhile" if busiest.peak_utilization >= 1.0 else ""
     yield f"With {when}, {_lower(name_stations([busiest]))} would be {share} busy{after}."
@@ -291,7 +291,7 @@ def _filters(found: Explanation) -> Iterator[str]:
     used = {name for call in found.calls for name in call.filters}
     hits = [f"{words.percentage(c.hits)} of the calls from {c.caller} to {c.callee}" for c in found.calls if c.hits]
     if hits:
-        yield f"Caches are taken as full: they answer {words.first_few(hits)}. Latencies are those of the other calls."
+        yield f"Caches are taken as full: they answer {words.short_list(hits)}. Latencies are those of the other calls."
     if any(not call.hits and name.startswith("cache: ") for call in found.calls for name in call.filters):
         others = "The other caches" if hits else "Caches"
         yield f"{others} are taken as empty: once they are full, the services behind them get fewer calls than this."

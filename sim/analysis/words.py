@@ -12,7 +12,7 @@ from sim.numbers import number as number
 from sim.numbers import percentage as percentage
 from sim.numbers import rate as rate
 from sim.units import format_duration
-from sim.words import listed
+from sim.words import first_few, listed
 
 MOST_NAMES, MOST_PARTS = 3, 4
 CAPACITIES = {
@@ -33,10 +33,9 @@ def capacity(kind: str, name: str) -> str:
     return "consumers" if kind == "queue" and Backlog.read(name).group else CAPACITIES[kind]
 
 
-def first_few(parts: Sequence[str]) -> str:
-    """`a, b, c and 5 more`."""
-    more = len(parts) - MOST_PARTS
-    return listed([*parts[:MOST_PARTS], f"{more} more"] if more > 1 else parts)
+def short_list(parts: Sequence[str]) -> str:
+    """Return `a, b, c, d and 5 more`."""
+    return listed(first_few(parts, MOST_PARTS, least_hidden=2))
 
 
 def several(names: Sequence[str]) -> str:

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from sim.answer.culprits import CUT_OFF, FULL, Culprit
 from sim.answer.overload_words import arrivals_text, capacity_sentence, rate_limit_sentence
-from sim.forms.base import first_few
 from sim.numbers import declared_time, write
 from sim.observed.journal import RESTARTED
-from sim.words import listed
+from sim.words import first_few, listed
 
 BUSY = 0.6
 MOSTLY = 0.8

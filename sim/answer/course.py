@@ -11,12 +11,11 @@ import numpy as np
 
 from sim.answer.queues import read_queues
 from sim.experiment import Results
-from sim.forms.base import first_few
 from sim.names import Call
 from sim.numbers import write
 from sim.observed.run import Run
 from sim.observed.windows import Windows, windows_of
-from sim.words import listed
+from sim.words import first_few, listed
 
 PARTS = 4
 """The measured time is looked at in so many parts."""

@@ -9,14 +9,13 @@ from dataclasses import dataclass
 from sim.experiment import Results
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck
-from sim.forms.base import first_few
 from sim.kernel.codes import CAUSES
 from sim.names import Caller
 from sim.numbers import write
 from sim.observed.outline import FaultOutline, Outline
 from sim.observed.run import CALLS, Run, Scope
 from sim.observed.windows import windows_of
-from sim.words import listed
+from sim.words import first_few, listed
 
 WORDS = {
     "timeout": "timed out waiting for {}",

@@ -8,9 +8,8 @@ from dataclasses import dataclass
 
 from sim.experiment.comparison import Comparison
 from sim.experiment.differences import Difference, Outcome, trade_off
-from sim.forms.base import first_few
 from sim.numbers import LEAST_SHARE, MISSING, in_percent, measured, span, write
-from sim.words import listed
+from sim.words import first_few, listed
 
 ORDER: tuple[Outcome, ...] = ("trade-off", "worse", "better", "differs", "undecided", "equal")
 MOST_NAMED = 3

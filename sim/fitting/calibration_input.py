@@ -9,7 +9,6 @@ from pathlib import Path
 
 from sim.errors import DsimError
 from sim.fitting.sources import HEAD, files_in, is_load_test, read_sources
-from sim.forms.base import first_few
 from sim.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.loadtests.reading import distinct, read_load_test
 from sim.loadtests.stage import Stage
@@ -17,6 +16,7 @@ from sim.manifests.documents import decoded
 from sim.monitoring.server import ADDRESS
 from sim.scenario import load
 from sim.telemetry.documents import STANDARD_INPUT, first_bytes
+from sim.words import first_few
 
 
 @dataclass

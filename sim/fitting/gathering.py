@@ -15,11 +15,10 @@ from sim.fitting.recording import Attempts, Endpoint, Recording, Role, Visits, g
 from sim.fitting.roles import roles_of
 from sim.fitting.splitting import split_by_shape
 from sim.fitting.writing import so_many
-from sim.forms.base import first_few
 from sim.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, Label
 from sim.telemetry.processes import Process
 from sim.telemetry.spans import NONE, Spans
-from sim.words import bare, listed
+from sim.words import bare, first_few, listed
 
 PROBE = re.compile(r"(^|/|\.)_?(health\w*|ready[z]?|readiness|live[z]?|liveness|ping|metrics|prometheus)(/|$)", re.I)
 FROM_OUTSIDE = 0.2

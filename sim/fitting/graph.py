@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections import defaultdict
 
-from sim.forms.base import first_few
 from sim.known import Basis, Known, Link
-from sim.words import listed
+from sim.words import first_few, listed
 
 MOST_VISITS = 100
 """Of one request, by calls that are only guessed. Beyond it, each service calls one of its callees, not all."""

@@ -9,7 +9,7 @@ import numpy as np
 from scipy import special
 
 from sim.distributions.percentiles import Percentiles
-from sim.units import format_duration
+from sim.units import ascii_duration
 
 SHORTEST_S = 1e-6
 STEADY = 0.04
@@ -26,7 +26,7 @@ Quantiles = Callable[[np.ndarray], np.ndarray]
 
 
 def time_text(seconds: float, digits: int = 3) -> str:
-    return format_duration(max(float(seconds), SHORTEST_S), digits).replace("µ", "u")
+    return ascii_duration(max(float(seconds), SHORTEST_S), digits)
 
 
 def law_of(sample: np.ndarray, scale_s: float = 0.0) -> Any:

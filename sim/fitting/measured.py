@@ -20,6 +20,7 @@ from sim.known import Link, Load, Part
 from sim.monitoring.latency import SIZE, Draws
 from sim.monitoring.loads import size_of
 from sim.steps.parallel import MOST_TIMES
+from sim.units import plain_number
 
 WHOLE = 0.02
 """A number of calls that is as near to a whole one, is that."""
@@ -168,7 +169,7 @@ class Measured:
                 kept = left
         steps = self._one_of(part, calls) if is_one else _all_of(calls, way)
         if load and errors and kept > 0.0 and (own := 1.0 - (1.0 - errors) / kept) > max(1e-5, 0.05 * errors):
-            steps.append(Said({"fail": f"{float(f'{100 * own:.3g}'):.6f}".rstrip("0").rstrip(".") + "%"}, load.why))
+            steps.append(Said({"fail": f"{plain_number(100 * own, most_decimals=6)}%"}, load.why))
         return steps, 1.0 - kept if errors is None else errors
 
     def _one_of(self, part: Part, calls: list[Call]) -> list[Any]:

@@ -10,14 +10,13 @@ from typing import Any
 from sim.fitting.database_times import BUSY_CORES
 from sim.fitting.joining import best
 from sim.fitting.writing import Path, Said, bare, so_many
-from sim.forms.base import first_few
 from sim.forms.scalar import written
 from sim.known import Basis, Fact, Handler, Keys, Known, Part
 from sim.manifests.calls import duration_of
 from sim.names import Endpoint
 from sim.numbers import declared_time
 from sim.words import bare as plain_name
-from sim.words import listed
+from sim.words import first_few, listed
 
 NEAR = 0.15
 """Share by which a time that was seen may differ from the one that is set."""

@@ -22,13 +22,12 @@ from sim.fitting.measured import Measured
 from sim.fitting.own_time import cores_for, sample_of
 from sim.fitting.suspicions import FEW
 from sim.fitting.writing import Said
-from sim.forms.base import first_few
 from sim.known import Basis, Fact, Handler, Known, Link, Load, Part, Uncertain
 from sim.monitoring.loads import size_of
 from sim.numbers import write
 from sim.stores import STORES, BrokerStore, Store, usual
 from sim.units import format_rate
-from sim.words import listed
+from sim.words import first_few, listed
 
 WORK = {
     "service": {"cpu": "exponential(1ms)"},

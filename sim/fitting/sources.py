@@ -9,7 +9,6 @@ from pathlib import Path
 
 from sim.errors import DsimError
 from sim.fitting.names import routes
-from sim.forms.base import first_few
 from sim.known import Known
 from sim.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.loadtests.reading import distinct, format_of, read_load_test
@@ -24,6 +23,7 @@ from sim.monitoring.reading import Monitoring
 from sim.monitoring.server import ADDRESS
 from sim.telemetry.documents import NAMED, STANDARD_INPUT, first_bytes, standard_input
 from sim.telemetry.protobuf import is_protobuf
+from sim.words import first_few
 
 NEEDED = "must be traces, Compose files, manifests of Kubernetes, metrics of Prometheus, access logs, or load tests"
 HEAD = 1 << 16

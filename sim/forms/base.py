@@ -30,13 +30,12 @@ from sim.errors import Mistake as Mistake
 from sim.forms.schemas import Rules, Schema, schema_of
 from sim.forms.spellings import note
 from sim.readings import meant
-from sim.words import listed
+from sim.words import MOST_LISTED, first_few, listed
 
 ADVICE = ("write ", "did you mean ", "remove ", "put ", "keep ", "give ", "lower ", "add ")
 """How the last part of a sentence begins when it says what to do."""
 MOST_COMPARED = 500
 """Among more names than this, a suggestion must begin alike and be about as long."""
-MOST_LISTED = 20
 """Of more names than these, a sentence lists those that are most like the given one."""
 _Item = TypeVar("_Item")
 _Form = TypeVar("_Form", bound="Form")
@@ -400,11 +399,6 @@ def _nested(key: str, known: Iterable[str]) -> str:
     if not others or first not in known:
         return ""
     return f"write {first}: {': '.join(f'{{{part}' for part in others)}: …{'}' * len(others)}"
-
-
-def first_few(names: Sequence[str], limit: int = MOST_LISTED) -> Sequence[str]:
-    """`a, b` and `5 more`."""
-    return names if len(names) <= limit else [*names[:limit], f"{len(names) - limit} more"]
 
 
 def _keys(value: Mapping[str, Any]) -> str:

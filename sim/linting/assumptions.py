@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from sim.forms.base import first_few
 from sim.linting.rule import Suspicion
 from sim.linting.system import System
 from sim.scenario.unknowns import Unknown
-from sim.words import listed
+from sim.words import first_few, listed
 
 HANDLER_KEYS = ("steps", "endpoints", "cpu", "io")
 INDEPENDENT_OF_SPEED = ("single_replica", "pre_stop", "no_timeout")

@@ -11,7 +11,7 @@ from sim.linting.rule import Changes, Trial, When
 from sim.linting.system import System
 from sim.traffic import Closed
 from sim.traffic.simple import Renewal, Steady
-from sim.units import format_duration
+from sim.units import ascii_duration, plain_number
 
 LENGTH_S, WARMUP_S, STRIKES_AT_S = 150.0, 15.0, 40.0
 NEAR = 5.0
@@ -22,16 +22,16 @@ STEADY = (Steady, Renewal, Closed)
 @lru_cache(maxsize=4)
 def calm(system: System, length_s: float = LENGTH_S) -> dict[str, str]:
     """A short run at the mean load, without the file's own faults and releases. Callers share the result."""
-    changes = {"run.duration": duration(length_s)}
+    changes = {"run.duration": ascii_duration(length_s)}
     if system.form.run.warmup is not None or length_s > LENGTH_S:
-        changes["run.warmup"] = duration(WARMUP_S)
+        changes["run.warmup"] = ascii_duration(WARMUP_S)
     if (system.form.run.window or 0.0) > WARMUP_S:
         changes["run.window"] = "null"
     changes |= {key: "null" for key in ("failures", "chaos", "rollouts") if getattr(system.form, key)}
     for source in system.model.sources:
         rate_per_s = system.loads.rates_per_s[source.name] / system.form.run.load
         if not isinstance(source.arrivals, STEADY) and rate_per_s > 0.0:
-            changes[f"traffic.{source.name}.arrivals"] = f"poisson({number(rate_per_s)}/s)"
+            changes[f"traffic.{source.name}.arrivals"] = f"poisson({plain_number(rate_per_s)}/s)"
     return changes | scaled_up(system, 1.0) | _unrecorded(system)
 
 
@@ -69,12 +69,12 @@ def its_story(system: System, *, lasting: bool = False) -> tuple[Trial, ...]:
 
 def at_load(system: System, factor: float) -> dict[str, str]:
     """So many times the file's load."""
-    return {"run.load": f"{number(100.0 * factor * system.form.run.load)}%"} | scaled_up(system, factor)
+    return {"run.load": f"{plain_number(100.0 * factor * system.form.run.load)}%"} | scaled_up(system, factor)
 
 
 def fault(system: System, what: str, for_s: float, length_s: float = LENGTH_S) -> Changes:
     """`what` is a fault without its time: `crash: api-1`."""
-    entry = f"{{trial: {{at: {duration(STRIKES_AT_S)}, {what}, for: {duration(for_s)}}}}}"
+    entry = f"{{trial: {{at: {ascii_duration(STRIKES_AT_S)}, {what}, for: {ascii_duration(for_s)}}}}}"
     return calm(system, length_s) | {"failures": entry}
 
 
@@ -89,13 +89,4 @@ def slowed(system: System, service: str, to: float) -> str:
     of = system.services[service]
     running = int(scaled_up(system, 1.0).get(f"services.{service}.instances", len(of.instances)))
     factor = min(system.utilization(service) * of.most / running / to, 0.95)
-    return f"slow: {service}, factor: {number(max(factor, 0.001), 2)}"
-
-
-def number(value: float, digits: int = 3) -> str:
-    """Rounded, and without an exponent."""
-    return f"{float(f'{value:.{digits}g}'):.12f}".rstrip("0").rstrip(".")
-
-
-def duration(seconds: float, digits: int = 3) -> str:
-    return format_duration(seconds, digits).replace("µ", "u")
+    return f"slow: {service}, factor: {plain_number(max(factor, 0.001), 2)}"

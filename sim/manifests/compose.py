@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from sim.errors import DsimError
-from sim.forms.base import first_few
 from sim.known import Fact, Host, Known, Link, Part
 from sim.manifests.calls import Hosts, duration_of, links_of, own_stores
 from sim.manifests.compose_files import Files, merged
@@ -18,7 +17,7 @@ from sim.manifests.mounts import mounted_files, unmounted_files
 from sim.manifests.nginx import nginx_links
 from sim.manifests.variables import interpolate, read_variables
 from sim.units import format_duration
-from sim.words import listed
+from sim.words import first_few, listed
 
 Value = TypeVar("Value")
 OF_SWARM = ("placement", "update_config", "endpoint_mode", "rollback_config", "mode")

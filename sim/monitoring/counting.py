@@ -11,12 +11,11 @@ from pathlib import PurePath
 import numpy as np
 
 from sim.errors import DsimError
-from sim.forms.base import first_few
 from sim.known import Known
 from sim.monitoring import families
 from sim.monitoring.families import CLOCKS, FILE, PROCESS, Metric, metric_of
 from sim.monitoring.series import Series
-from sim.words import listed
+from sim.words import first_few, listed
 
 APART_S = 2.0
 """Files that were written closer together are no two scrapes of one process."""

@@ -9,7 +9,6 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from sim.forms.base import first_few
 from sim.known import Basis, Fact, Known, Latency, Link, Load, Part
 from sim.monitoring import cpu, families
 from sim.monitoring.counting import Counted
@@ -17,7 +16,7 @@ from sim.monitoring.latency import of_buckets, of_quantiles
 from sim.monitoring.loads import PROBE, added, kept_routes, size_of, together
 from sim.monitoring.spelling import meant_label
 from sim.numbers import write
-from sim.words import listed
+from sim.words import first_few, listed
 
 _USERS = re.compile(r"load-?gen|locust|fortio|^k6\b|traffic-?gen", re.IGNORECASE)
 _OF_OTHERS = ("nginx_ingress", "traces_", "envoy_", "traefik_", "kong_", "calls", "duration_")

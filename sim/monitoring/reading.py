@@ -7,7 +7,6 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from sim.errors import DsimError
-from sim.forms.base import first_few
 from sim.known import Known, Part
 from sim.monitoring.counting import Counted, Scrape, counted
 from sim.monitoring.cpu import machine_cores, without_exporters
@@ -19,7 +18,7 @@ from sim.monitoring.series import SAMPLE, of_json, of_text
 from sim.monitoring.server import Server
 from sim.monitoring.spelling import as_one
 from sim.telemetry.documents import STANDARD_INPUT, whole_lines
-from sim.words import listed
+from sim.words import first_few, listed
 
 USUAL_SINCE_S = 3600.0
 _QUERY = re.compile(r'"resultType"\s*:|"metric"\s*:\s*\{[^{}]*\}\s*,\s*"(values?|histograms?)"|"errorType"\s*:')

@@ -20,7 +20,6 @@ from sim.experiment.differences import (
 from sim.experiment.estimates import Estimates
 from sim.experiment.groups import endpoint_groups
 from sim.experiment.replications import Judged
-from sim.forms.base import first_few
 from sim.measures import measures_of
 from sim.measures.availability import good_share
 from sim.measures.measure import MARGIN
@@ -31,7 +30,7 @@ from sim.statistics import Estimate, decide
 from sim.statistics import Verdict as Judgement
 from sim.statistics.means import CONFIDENCE
 from sim.statistics.paired import sign_test
-from sim.words import listed
+from sim.words import first_few, listed
 
 Verdict = Literal["better", "worse", "trade-off", "no difference", "not sure yet", "first look"]
 WORDS: dict[Meaning, Verdict] = {"better": "better", "worse": "worse", "equal": "no difference"}

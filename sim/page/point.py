@@ -12,7 +12,6 @@ from sim.answer.cause import Cause
 from sim.answer.simplifications import SIMPLIFIED
 from sim.experiment import Results
 from sim.experiment.warmup import Warmup
-from sim.forms.base import first_few
 from sim.model import Model
 from sim.observed.outline import Outline
 from sim.observed.outline import outline as outline_of
@@ -27,6 +26,7 @@ from sim.page.structure import Structure, system
 from sim.page.values import edits
 from sim.scenario.resolved import plain
 from sim.statistics.means import CONFIDENCE
+from sim.words import first_few
 
 Figures = dict[str, Any]
 

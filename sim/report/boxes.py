@@ -15,6 +15,7 @@ from sim.model import EventLoop, Fault, Model, Node, Renewal, Service, Threads
 from sim.names import Endpoint
 from sim.steps.behaviour import Behaviour
 from sim.units import format_duration
+from sim.words import first_few
 
 NAMES_SHOWN = 4
 """Instances in the box of a node."""
@@ -140,7 +141,7 @@ def _service_box(service: Service, model: Model, found: Explanation, own: dict[s
     struck = [(f, n) for f in model.faults for n in _struck(f, names, hosts)]
     several = f"{len(service.instances):,} × " if len(service.instances) > 1 else ""
     lines = (several + _concurrency(service), _where(service, hosts))
-    return Box(service.name, lines, bar, _first_few([_broken(*of) for of in struck], FAULTS_SHOWN))
+    return Box(service.name, lines, bar, _box_lines([_broken(*of) for of in struck], FAULTS_SHOWN))
 
 
 def _struck(fault: Fault, names: set[str], hosts: set[str]) -> Iterator[str]:
@@ -171,10 +172,10 @@ def _node_box(node: Node, model: Model, found: Explanation) -> Box:
     speed = "" if node.speed == 1.0 else f", speed {words.number(node.speed)}"
     cores = f"{words.number(node.cores)} core{'s' if node.cores != 1 else ''}{speed}"
     instances = [i.name for service in model.services for i in service.instances if i.node == node.name]
-    broken = _first_few([_broken(fault, "") for fault in model.faults if node.name in fault.nodes], FAULTS_SHOWN)
+    broken = _box_lines([_broken(fault, "") for fault in model.faults if node.name in fault.nodes], FAULTS_SHOWN)
     return Box(
         node.name,
-        (cores, *(_first_few(instances, NAMES_SHOWN) or ["idle"])),
+        (cores, *(_box_lines(instances, NAMES_SHOWN) or ["idle"])),
         found.station(node.name),
         broken,
         node.zone,
@@ -199,16 +200,16 @@ def _together(cells: Sequence[Box], model: Model) -> Iterator[Box]:
             yield same[0]
             continue
         held = services[same[0].name]
-        shown = _first_few(held, NAMES_SHOWN) or ("idle",)
+        shown = _box_lines(held, NAMES_SHOWN) or ("idle",)
         name = f"{same[0].name}, {len(same) - 1} more"
         yield replace(same[0], name=name, lines=(f"{len(same)} × {same[0].lines[0]}", *shown), count=len(same))
 
 
-def _first_few(texts: Iterable[str], most: int) -> tuple[str, ...]:
+def _box_lines(texts: Iterable[str], most: int) -> tuple[str, ...]:
     """As many as a box has room for, each once."""
-    texts = tuple(dict.fromkeys(texts))
-    more = len(texts) - most
-    return (*texts[: most - 1], f"and {more + 1} more") if more > 0 else texts
+    unique = tuple(dict.fromkeys(texts))
+    shown = first_few(unique, most - 1, least_hidden=2)
+    return (*shown[:-1], f"and {shown[-1]}") if len(unique) > most else unique
 
 
 def _broken(fault: Fault, name: str) -> str:

@@ -12,12 +12,11 @@ from rich.console import Console
 from sim.analysis.ranges import SaturationRange
 from sim.calibration.evidence import MEAN, Figures
 from sim.calibration.result import Calibration, StageResult
-from sim.forms.base import first_few
 from sim.grid import Grid
 from sim.numbers import MISSING, Kind, write
 from sim.report.lint import print_command
 from sim.report.screen import heading, say, show
-from sim.words import listed
+from sim.words import first_few, listed
 
 MOST_SHOWN = 8
 

@@ -16,7 +16,6 @@ from sim.fitting.assumptions import ASKED, Assumption
 from sim.fitting.fit import Fit
 from sim.fitting.laws import time_text
 from sim.fitting.writer import Service
-from sim.forms.base import first_few
 from sim.grid import Grid, paragraph, to_html
 from sim.linting.rule import RULES
 from sim.linting.suspects import command, likeliest
@@ -31,6 +30,7 @@ from sim.report.calibration import (
 )
 from sim.report.lint import print_command, suspicion_document
 from sim.report.screen import heading, say, show
+from sim.words import first_few
 
 ROWS_SHOWN = 20
 MOST_TOLD = 3

@@ -10,7 +10,6 @@ from typing import Any
 
 from rich.console import Console
 
-from sim.forms.base import first_few
 from sim.grid import paragraph
 from sim.linting.assumptions import assumptions_of
 from sim.linting.figures import AVAILABILITY
@@ -20,7 +19,7 @@ from sim.linting.rule import Suspicion, When
 from sim.linting.suspects import options
 from sim.numbers import write
 from sim.report.screen import heading, say
-from sim.words import listed
+from sim.words import first_few, listed
 
 UNEXPLAINED = 0.99
 RANGE_KEYS = ("value", "low", "high")

@@ -19,7 +19,6 @@ from sim.answer.unknowns import Line, variant_lines
 from sim.answer.verdicts import in_a_word
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
-from sim.forms.base import first_few
 from sim.grid import Grid, paragraph, to_html
 from sim.measures import MEASURES, Measure
 from sim.numbers import MISSING, measured, write
@@ -27,7 +26,7 @@ from sim.report.columns import Columns, Row, latency_caption, latency_columns, o
 from sim.report.evidence import evidence
 from sim.report.screen import heading, say, show, show_fitting
 from sim.scenario.notes import told
-from sim.words import listed
+from sim.words import first_few, listed
 
 LABELS = 16
 """Columns of the labels, with what stands before them."""

@@ -8,9 +8,10 @@ from sim.analysis.connections import hazards
 from sim.linting.figures import RARE_FAILURES
 from sim.linting.rule import Cure, Suspicion, Trial, When, rule
 from sim.linting.system import Edge, System
-from sim.linting.trials import LENGTH_S, as_written, calm, duration, fault, its_story
+from sim.linting.trials import LENGTH_S, as_written, calm, fault, its_story
 from sim.model import Tcp
 from sim.observed.hazards import Hazard
+from sim.units import ascii_duration
 
 Pools = list[tuple[Edge, Tcp]]
 Plan = tuple[str, tuple[Trial, ...], Cure]
@@ -51,7 +52,7 @@ def _too_many(system: System, hazard: Hazard, pools: Pools) -> Plan:
 
 
 def _closed_idle(system: System, hazard: Hazard, pools: Pools) -> Plan:
-    longer = duration(max(tcp.idle_timeout_s for _, tcp in pools) + 5.0)
+    longer = ascii_duration(max(tcp.idle_timeout_s for _, tcp in pools) + 5.0)
     cure = Cure(f"a keep_alive of {longer}", {f"services.{hazard.service}.keep_alive": longer})
     return "The client should be the one that closes.", (as_written(system, RARE_FAILURES),), cure
 

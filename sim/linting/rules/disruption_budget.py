@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from sim.failures.drain import Drain
 from sim.linting.rule import Cure, Suspicion, Trial, When, rule
 from sim.linting.system import System
-from sim.linting.trials import STRIKES_AT_S, as_written, calm, duration, number
+from sim.linting.trials import STRIKES_AT_S, as_written, calm
 from sim.model import Service
+from sim.units import ascii_duration, plain_number
 
 POOL = "upgraded"
 """The nodes of a service that has none in the file."""
@@ -50,9 +51,9 @@ def _upgrade(system: System, service: Service, at_once: int) -> Trial:
     pools = system.form.services[service.name].nodes
     if pools is None:
         changes |= _own_nodes(system, service)
-    drain = f"drain: [{', '.join(pools or [POOL])}], at_once: {at_once}, for: {duration(DOWN_S)}"
+    drain = f"drain: [{', '.join(pools or [POOL])}], at_once: {at_once}, for: {ascii_duration(DOWN_S)}"
     how = "one after the other" if at_once == 1 else f"{at_once} at a time"
-    changes["failures"] = f"{{trial: {{at: {duration(STRIKES_AT_S)}, {drain}}}}}"
+    changes["failures"] = f"{{trial: {{at: {ascii_duration(STRIKES_AT_S)}, {drain}}}}}"
     return Trial(f"the nodes of {service.name} are upgraded, {how}", changes, When.ROUTINE)
 
 
@@ -64,7 +65,7 @@ def _own_nodes(system: System, service: Service) -> dict[str, str]:
     )
     form = system.form.services[service.name]
     zones = f", zones: [{form.zone}]" if form.zone else ""
-    changes = {f"nodes.{POOL}": f"{{count: {service.most}, cores: {number(3.0 * host.cores)}{zones}}}"}
+    changes = {f"nodes.{POOL}": f"{{count: {service.most}, cores: {plain_number(3.0 * host.cores)}{zones}}}"}
     changes |= {f"{key}.zone": "null"} if form.zone else {}
-    changes |= {f"{key}.cores": number(service.instances[0].cores)} if form.cores is None else {}
+    changes |= {f"{key}.cores": plain_number(service.instances[0].cores)} if form.cores is None else {}
     return changes | {f"{key}.nodes": POOL}

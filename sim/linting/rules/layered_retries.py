@@ -11,7 +11,8 @@ from collections.abc import Iterator
 from sim.linting.figures import AMPLIFICATION
 from sim.linting.rule import Cure, Suspicion, Trial, When, rule
 from sim.linting.system import Edge, System
-from sim.linting.trials import WARMUP_S, at_load, calm, duration, fault, instances, slowed
+from sim.linting.trials import WARMUP_S, at_load, calm, fault, instances, slowed
+from sim.units import ascii_duration
 from sim.words import listed
 
 HARMLESS = 4
@@ -72,6 +73,6 @@ def _trials(system: System, service: str) -> Iterator[Trial]:
     few = at_load(system, FEW_PER_S / system.rate_per_s) if system.rate_per_s > 10.0 * FEW_PER_S else {}
     everyone = instances(of.name for of in system.services[service].instances)
     for kind, state in (("crash", "is down"), ("pause", "hangs")):
-        broken = {"failures": f"{{trial: {{at: {duration(1.0)}, {kind}: {everyone}}}}}"}
+        broken = {"failures": f"{{trial: {{at: {ascii_duration(1.0)}, {kind}: {everyone}}}}}"}
         changes = calm(system, WARMUP_S + DOWN_S) | few | broken
         yield Trial(f"{service} {state}", changes, When.TROUBLE, AMPLIFICATION)

@@ -8,10 +8,11 @@ from collections.abc import Iterator
 
 from sim.linting.rule import Cure, Suspicion, Trial, When, rule
 from sim.linting.system import Edge, System
-from sim.linting.trials import LENGTH_S, duration, fault, has_story, instances, its_story
+from sim.linting.trials import LENGTH_S, fault, has_story, instances, its_story
 from sim.model import Threads
 from sim.names import Endpoint
 from sim.numbers import declared_time
+from sim.units import ascii_duration
 
 TIMES_THE_MEAN, LEAST_S = 10.0, 0.5
 """The timeout of the cure."""
@@ -55,7 +56,10 @@ def _suspicion(system: System, edges: list[Edge], timeout_s: float, *, has_other
     who = f"{callers[0]} waits" if len(callers) == 1 else f"{callers[0]} and other callers wait"
     first = system.services[name].instances[0].name
     hangs = Trial(f"{first} hangs", fault(system, f"pause: {instances([first])}", 2.0 * LENGTH_S), When.TROUBLE)
-    timeout, text = system.setting(edges, "timeout", duration(timeout_s)), f"a timeout of {declared_time(timeout_s)}"
+    timeout, text = (
+        system.setting(edges, "timeout", ascii_duration(timeout_s)),
+        f"a timeout of {declared_time(timeout_s)}",
+    )
     again = system.setting([edge for edge in edges if not edge.policy.retry], "retry", "{attempts: 2, server: another}")
     return Suspicion(
         name,

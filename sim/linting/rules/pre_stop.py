@@ -6,7 +6,8 @@ from collections.abc import Iterator
 
 from sim.linting.rule import Cure, Suspicion, Trial, When, rule
 from sim.linting.system import System
-from sim.linting.trials import STRIKES_AT_S, calm, duration
+from sim.linting.trials import STRIKES_AT_S, calm
+from sim.units import ascii_duration
 
 SLEEP = "5s"
 
@@ -16,7 +17,7 @@ def pre_stop(system: System) -> Iterator[Suspicion]:
     for service in system.own:
         if service.name in system.on_kubernetes and service.serves_on_s == 0.0 and len(service.instances) > 1:
             name, key = service.name, f"services.{service.name}.stop"
-            release = {"rollouts": f"{{trial: {{at: {duration(STRIKES_AT_S)}, service: {name}}}}}"}
+            release = {"rollouts": f"{{trial: {{at: {ascii_duration(STRIKES_AT_S)}, service: {name}}}}}"}
             yield Suspicion(
                 name,
                 f"{name} has no pre_stop, so a release may lose requests",

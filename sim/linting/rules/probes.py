@@ -6,10 +6,11 @@ from collections.abc import Iterator
 
 from sim.linting.rule import Cure, Suspicion, Trial, When, rule
 from sim.linting.system import System
-from sim.linting.trials import STRIKES_AT_S, duration, fault, its_story, slowed
+from sim.linting.trials import STRIKES_AT_S, fault, its_story, slowed
 from sim.machines import ContainerProbe
 from sim.model import Goroutines, Service
 from sim.numbers import declared_time
+from sim.units import ascii_duration
 
 OVERLOAD, OVERLOAD_S, AFTERWARDS_S = 1.1, 60.0, 140.0
 CHEAP_S = 0.001
@@ -42,7 +43,7 @@ def _may_wait(system: System, service: Service) -> bool:
 
 def _suspicion(system: System, service: Service, liveness: ContainerProbe | None, ready_s: float | None) -> Suspicion:
     name, key = service.name, f"services.{service.name}.liveness_probe"
-    patient = {"timeout": duration(PATIENT_S), "failures": str(PATIENT_FAILURES)}
+    patient = {"timeout": ascii_duration(PATIENT_S), "failures": str(PATIENT_FAILURES)}
     changes = {f"{key}.{name}": value for name, value in patient.items()} if liveness else {}
     ready = f"services.{name}.readiness_probe" if service.readiness else "registry"
     if ready_s:

@@ -10,9 +10,10 @@ import numpy as np
 
 from sim.linting.rule import Cure, Suspicion, rule
 from sim.linting.system import Edge, System
-from sim.linting.trials import as_written, duration
+from sim.linting.trials import as_written
 from sim.names import Endpoint
 from sim.numbers import declared_time, write
+from sim.units import ascii_duration
 
 DEVIATIONS = 3.6
 """From the mean to the p99 of an exponential distribution."""
@@ -73,6 +74,6 @@ def _suspicion(system: System, edges: list[Edge], p99_s: float) -> Suspicion:
         f"The slowest 1 % of them take roughly {write(p99_s, 'time', 1)} or more.",
         system.line_of(edge, key),
         (as_written(system),),
-        (Cure(f"a {key} of {declared_time(longer_s)}", system.setting(edges, key, duration(longer_s))),),
+        (Cure(f"a {key} of {declared_time(longer_s)}", system.setting(edges, key, ascii_duration(longer_s))),),
         system.share(edge.callee) * (1.0 - _limit_s(edge) / p99_s),
     )

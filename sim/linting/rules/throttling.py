@@ -7,8 +7,9 @@ from collections.abc import Iterator
 from sim.linting.figures import P99
 from sim.linting.rule import Cure, Suspicion, rule
 from sim.linting.system import System
-from sim.linting.trials import as_written, number
+from sim.linting.trials import as_written
 from sim.names import Endpoint
+from sim.units import plain_number
 
 
 @rule
@@ -27,10 +28,10 @@ def throttling(system: System) -> Iterator[Suspicion]:
             key = f"services.{name}.cores"
             yield Suspicion(
                 name,
-                f"The CPU limit of {number(cgroup.limit)} cores throttles {name}",
+                f"The CPU limit of {plain_number(cgroup.limit)} cores throttles {name}",
                 "When it has used its quota, all its requests stand still until the next period.",
                 system.line(key),
                 (as_written(system, P99),),
-                (Cure("a request and no limit", {key: f"{{request: {number(cgroup.requested)}}}"}),),
+                (Cure("a request and no limit", {key: f"{{request: {plain_number(cgroup.requested)}}}"}),),
                 0.1 * system.share(name),
             )

@@ -9,11 +9,10 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from sim.errors import DsimError
-from sim.forms.base import first_few
 from sim.manifests.calls import duration_of
 from sim.manifests.documents import Map
 from sim.units import format_duration
-from sim.words import listed
+from sim.words import first_few, listed
 
 Value = TypeVar("Value")
 Key = tuple[str, str]

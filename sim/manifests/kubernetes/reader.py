@@ -7,7 +7,6 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from sim.errors import DsimError
-from sim.forms.base import first_few
 from sim.known import Basis, Fact, Known, Link, Part
 from sim.manifests.calls import Hosts, links_of, lost_addresses, own_stores
 from sim.manifests.documents import Map
@@ -18,7 +17,7 @@ from sim.manifests.kubernetes.services import Services
 from sim.manifests.kubernetes.zones import place
 from sim.manifests.nginx import nginx_links
 from sim.stores import STORES, Store
-from sim.words import listed
+from sim.words import first_few, listed
 
 MOST_WARNINGS = 8
 _PRODUCTS = "|".join(of.images for of in STORES.values() if issubclass(of, Store) and of.images)
