@@ -23,7 +23,7 @@ def _run() -> None:
     from sim.startup import hurry
 
     hurry()
-    from sim.cli.commands import app
+    from sim.cli.commands import build_app
     from sim.cli.errors import Status, drop_output, tell
     from sim.cli.output import open_streams
 
@@ -31,7 +31,7 @@ def _run() -> None:
     warnings.formatwarning = lambda message, *_: f"{message}\n"  # a sentence, not its place
     warnings.filterwarnings("ignore", "Glyph")  # a picture's font lacks a letter of a name: nobody can help it
     try:
-        app()
+        build_app(next(iter(sys.argv[1:]), None))()
     except OSError as error:  # of what no command prints: help, and the version
         tell(error, "nothing was done")
         sys.exit(Status.BAD_INPUT)

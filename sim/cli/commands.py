@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Annotated
 
 import typer
@@ -25,31 +26,28 @@ from sim.cli.sweep import sweep
 from sim.cli.trace import trace
 from sim.cli.upgrade import format_, upgrade
 
-app = typer.Typer(
-    add_completion=False,
-    no_args_is_help=True,
-    pretty_exceptions_enable=False,
-    help="See how a distributed system behaves under load and failure.",
-    epilog="First steps: dsim run quickstart, then dsim list. For your own system: dsim fit FILES, or dsim new shop",
-)
-app.command()(run)
-app.command()(compare)
-app.command()(play)
-app.command()(fit)
-app.command()(lint)
-app.command()(check)
-app.command()(sweep)
-app.command()(capacity)
-app.command()(report)
-app.command()(explain)
-app.command()(diff)
-app.command()(states)
-app.command()(trace)
-app.command("list")(list_)
-app.command()(new)
-app.command("format")(format_)
-app.command()(upgrade)
-app.command()(schema)
+EPILOG = "First steps: dsim run quickstart, then dsim list. For your own system: dsim fit FILES, or dsim new shop"
+COMMANDS: dict[str, Callable[..., None]] = {
+    "run": run,
+    "compare": compare,
+    "play": play,
+    "fit": fit,
+    "lint": lint,
+    "check": check,
+    "sweep": sweep,
+    "capacity": capacity,
+    "report": report,
+    "explain": explain,
+    "diff": diff,
+    "states": states,
+    "trace": trace,
+    "list": list_,
+    "new": new,
+    "format": format_,
+    "upgrade": upgrade,
+    "schema": schema,
+}
+"""In the order in which the help lists them."""
 
 
 def _print_version(wanted: bool) -> None:
@@ -58,10 +56,27 @@ def _print_version(wanted: bool) -> None:
         raise typer.Exit
 
 
-@app.callback()
 def _options(
     version: Annotated[
         bool, typer.Option("--version", callback=_print_version, is_eager=True, help="Print the version.")
     ] = False,
 ) -> None:
     """See how a distributed system behaves under load and failure."""
+
+
+def build_app(wanted: str | None = None) -> typer.Typer:
+    """Return the command line; with only the `wanted` command if there is one of that name, which starts faster."""
+    built = typer.Typer(
+        add_completion=False,
+        no_args_is_help=True,
+        pretty_exceptions_enable=False,
+        help="See how a distributed system behaves under load and failure.",
+        epilog=EPILOG,
+    )
+    built.callback()(_options)
+    for name in [wanted] if wanted in COMMANDS else COMMANDS:
+        built.command(name)(COMMANDS[name])
+    return built
+
+
+app = build_app()

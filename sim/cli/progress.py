@@ -10,14 +10,14 @@ from types import TracebackType
 from typing import TYPE_CHECKING
 
 from rich.console import Console
-from rich.progress import BarColumn, TextColumn, TimeRemainingColumn
-from rich.progress import Progress as Bar
 from rich.text import Text
 
 from sim.cli.interrupt import Interrupts
 from sim.cli.output import printable
 
 if TYPE_CHECKING:
+    from rich.progress import Progress as Bar
+
     from sim.experiment import Progress
 
 SHOWN_AFTER_S = 1.0
@@ -38,20 +38,12 @@ class ProgressBar:
     """
 
     def __init__(self, enabled: bool = True) -> None:
-        console = Console(stderr=True)
+        self._console = Console(stderr=True)
         announce_compilation(enabled)
-        self._enabled = enabled and console.is_terminal
-        columns = (
-            TextColumn("{task.description}"),
-            BarColumn(),
-            TextColumn("{task.fields[pace]}"),
-            TimeRemainingColumn(),
-        )
-        self._bar = Bar(*columns, console=console, transient=True)
-        self._task = self._bar.add_task("", total=1.0, pace="")
+        self._enabled = enabled and self._console.is_terminal
+        self._bar: Bar | None = None
         self._first: tuple[float, int] | None = None
         self._started_s = time.perf_counter()
-        self._shown = False
 
     def __enter__(self) -> ProgressBar:
         return self
@@ -60,12 +52,12 @@ class ProgressBar:
         now = time.perf_counter()
         if not self._enabled or now - self._started_s < SHOWN_AFTER_S:
             return
-        if not self._shown:
+        if self._bar is None:
+            self._bar = _new_bar(self._console)
             self._bar.start()
-            self._shown = True
         self._first = self._first or (now, progress.events)
         self._bar.update(
-            self._task,
+            self._bar.task_ids[0],
             completed=progress.share,
             description=f"{progress.done} of {progress.jobs} runs done, {progress.simulated_s:.0f} s simulated",
             pace=_pace(progress.events - self._first[1], now - self._first[0]),
@@ -74,8 +66,18 @@ class ProgressBar:
     def __exit__(
         self, kind: type[BaseException] | None, value: BaseException | None, trace: TracebackType | None
     ) -> None:
-        if self._shown:
+        if self._bar is not None:
             self._bar.stop()
+
+
+def _new_bar(console: Console) -> Bar:
+    from rich.progress import BarColumn, TextColumn, TimeRemainingColumn
+    from rich.progress import Progress as Bar
+
+    columns = TextColumn("{task.description}"), BarColumn(), TextColumn("{task.fields[pace]}"), TimeRemainingColumn()
+    bar = Bar(*columns, console=console, transient=True)
+    bar.add_task("", total=1.0, pace="")
+    return bar
 
 
 def _pace(events: int, seconds: float) -> str:

@@ -12,7 +12,6 @@ import signal
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import BrokenExecutor, Executor, Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
-from multiprocessing import parent_process, resource_tracker
 from pathlib import Path
 from queue import Empty, SimpleQueue
 from threading import Event, Thread
@@ -107,17 +106,20 @@ def _run_here(
 
 
 def _submit(executor: Executor, work: Work[Job, Result], jobs: Sequence[Job], board: Board | Path | None) -> Waiting:
-    with _deaf_to_signals():
+    with _deaf_to_signals(starts_processes=not isinstance(executor, ThreadPoolExecutor)):
         return {executor.submit(_do, work, job, board, number): number for number, job in enumerate(jobs)}
 
 
 @contextmanager
-def _deaf_to_signals() -> Iterator[None]:
+def _deaf_to_signals(*, starts_processes: bool) -> Iterator[None]:
     """Processes that start meanwhile stay deaf: signals may reach the whole group, and this process decides."""
     if not hasattr(signal, "pthread_sigmask"):
         yield
         return
-    resource_tracker.ensure_running()  # would end the deafness, if it started meanwhile
+    if starts_processes:
+        from multiprocessing import resource_tracker
+
+        resource_tracker.ensure_running()  # would end the deafness, if it started meanwhile
     before = signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
     try:
         yield
@@ -195,6 +197,8 @@ def _begin(plugins: tuple[Plugin, ...], parent: int) -> None:
 
 def _end_with(parent: int) -> None:
     """End this process once the one that started it has ended: a killed one cannot say so."""
+    from multiprocessing import parent_process
+
     if os.name == "posix":
         while os.getppid() == parent:
             Event().wait(ORPHAN_S)

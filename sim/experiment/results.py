@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Literal
 
 from sim.errors import DsimError
-from sim.experiment import registry, tables
+from sim.experiment import tables
 from sim.experiment.availability import accounts, accounts_table, burn_table, downtime_table
 from sim.experiment.blast import blast_table, blasts, impact_table, impacts
 from sim.experiment.comparison import Comparison, compare
@@ -92,6 +92,8 @@ class Results(Replications, NotebookDisplay):
             each: a row each death of an instance, death and client's view, return, time in which a registry could not
                 commit, or hand-off of a lock. Infinite is what was not over before anybody could have seen it.
         """
+        from sim.experiment import registry
+
         if each is None:
             return registry.registry_table(registry.knowledge_of(self))
         return registry.events_table(self, each)

@@ -16,7 +16,6 @@ from sim.experiment.comparison import Comparison
 from sim.experiment.differences import Difference, Outcome
 from sim.grid import Grid, paragraph, to_html
 from sim.numbers import MISSING, measured
-from sim.report.evidence import evidence
 from sim.report.screen import heading, say, show, show_fitting
 from sim.report.summary import (
     cell,
@@ -76,6 +75,8 @@ def print_comparison(results: Results, comparison: Comparison, console: Console,
     print_notes(results, console)
     print_claims(results, console)
     if full:
+        from sim.report.evidence import evidence
+
         show(console, (*differences(comparison), *evidence(results)))
 
 

@@ -14,9 +14,7 @@ from sim.experiment import Results
 from sim.experiment.comparison import Comparison
 from sim.experiment.estimates import gauge_estimates
 from sim.experiment.judging import judge_all
-from sim.experiment.registry import is_logged
 from sim.experiment.robustness import Robustness
-from sim.report.availability import is_told
 from sim.report.faults import fault_sentences
 from sim.report.unheard import unheard_sentences
 from sim.statistics import Estimate
@@ -53,6 +51,9 @@ def document(results: Results) -> dict[str, Any]:
 
 def _tables(results: Results) -> dict[str, pd.DataFrame]:
     """Accounts and blast radii where there is anything to account for, what clients knew where anything told them."""
+    from sim.experiment.registry import is_logged
+    from sim.report.availability import is_told
+
     tables = {}
     if is_told(results):
         tables = {"availability": results.availability().reset_index(), "blast_radius": results.blast_radius()}

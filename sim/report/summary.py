@@ -23,7 +23,6 @@ from sim.grid import Grid, paragraph, to_html
 from sim.measures import MEASURES, Measure
 from sim.numbers import MISSING, measured, write
 from sim.report.columns import Columns, Row, latency_caption, latency_columns, outcome_columns
-from sim.report.evidence import evidence
 from sim.report.screen import heading, say, show, show_fitting
 from sim.scenario.notes import told
 from sim.words import first_few, listed
@@ -53,6 +52,8 @@ def print_summary(results: Results, console: Console, *, full: bool = False) -> 
     if notes:
         show(console, notes)
     if full:
+        from sim.report.evidence import evidence
+
         show(console, evidence(results))
 
 

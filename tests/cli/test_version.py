@@ -15,8 +15,9 @@ import sim
 HEAVY = ("numba", "numpy", "pandas", "scipy", "simpy", "matplotlib", "pyarrow", "networkx", "pydantic", "rich.progress")
 NOT_FOR_RUNS = (
     "matplotlib", "networkx", "pandas", "pyarrow", "scipy.optimize", "scipy.sparse", "scipy.stats", "sim.analysis",
+    "multiprocessing", "rich.progress", "sim.experiment.registry", "sim.experiment.states", "sim.report.evidence",
 )  # fmt: skip
-"""Each takes as long as a small run, or a good part of it."""
+"""Each takes a noticeable part of the time of a small run."""
 KNEE = """\
 scenario: knee
 run: {duration: 2s, replications: 2}

@@ -57,6 +57,13 @@ def test_a_comparison_takes_extra_measures_by_name_or_in_extras(name: str) -> No
     assert getattr(Comparison("base", 2, (), ()), name) == {}
 
 
+def test_names_that_the_report_package_offered_without_exporting_them() -> None:
+    from sim.experiment.states import States
+    from sim.report.states import states_html
+
+    assert (sim.report.States, sim.report.states_html) == (States, states_html)
+
+
 def test_listed() -> None:
     assert listed("abc", "or") == "a, b or c"
 

@@ -12,8 +12,6 @@ import numpy as np
 from sim.experiment.bottleneck.consumers import consumer_station
 from sim.experiment.bottleneck.imbalance import Group, saturated_s, together, typical_or_worst
 from sim.experiment.bottleneck.station import Station
-from sim.experiment.coordination import handoffs
-from sim.experiment.registry import journals_of
 from sim.experiment.results import Results
 from sim.measures.instance_hours import running_instances
 from sim.names import Endpoint
@@ -224,10 +222,13 @@ def _pools(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
 
 def locks(results: Results, variant: str) -> Iterator[Station]:
     """Yield each lock with the share of the time in which somebody held it."""
+    if not any(run.logged("acquired") for run in results.of(variant)):
+        return
+    from sim.experiment.coordination import handoffs
+    from sim.experiment.registry import journals_of
+
     held: dict[str, list[tuple[float, float]]] = {}
-    has_locks = any(run.logged("acquired") for run in results.of(variant))
-    journals = journals_of(results, variant) if has_locks else []
-    for journal in journals:
+    for journal in journals_of(results, variant):
         by_key: dict[str, list[tuple[float, float]]] = {}
         for handoff in handoffs(journal):
             by_key.setdefault(handoff.key, []).append((handoff.free_s, min(handoff.taken_s, journal.end_s)))
