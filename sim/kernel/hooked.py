@@ -256,7 +256,12 @@ def addresses(kind: type[Hooked]) -> dict[str, int]:
 
 
 def _bind(kind: type[Hooked], hook: str) -> Any:
-    """A function of the signature HOOK that calls a hook with what it asks for."""
+    """A function of the signature HOOK that calls a hook with what it asks for.
+
+    The adapter is generated from text because Numba needs the number and the types of a call's arguments at compile
+    time, and each hook chooses its own. A single adapter would have to compute every argument on every call. The text
+    consists of the hook's name and the expressions in `Hooked.found` and `RETURNS`; nothing comes from a scenario.
+    """
     function = getattr(kind, hook)
     found = [kind.found.get(f"{hook}.{name}", kind.found[name]) for name in inspect.signature(function).parameters]
     asked = ", ".join(found).format(request=kind.request)
