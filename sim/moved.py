@@ -56,6 +56,17 @@ MOVED = {
     "sim.traffic.labels": "sim.traffic.keys",
 }
 MOVED_CLASSES = {
+    "sim.kernel.streams.bind": "sim.kernel.connection_state.bind",
+    "sim.kernel.streams.blame": "sim.kernel.connection_state.blame",
+    "sim.kernel.streams.close": "sim.kernel.connection_state.close",
+    "sim.kernel.streams.cut_off": "sim.kernel.connection_state.cut_off",
+    "sim.kernel.streams.enlist": "sim.kernel.connection_state.enlist",
+    "sim.kernel.streams.is_replaced": "sim.kernel.connection_state.is_replaced",
+    "sim.kernel.streams.put_first": "sim.kernel.connection_state.put_first",
+    "sim.kernel.streams.take_out": "sim.kernel.connection_state.take_out",
+    "sim.kernel.streams.time_out_packet": "sim.kernel.connection_state.time_out_packet",
+    "sim.kernel.streams.unbind": "sim.kernel.connection_state.unbind",
+    "sim.kernel.streams.unlist": "sim.kernel.connection_state.unlist",
     "sim.messaging.Broker": "sim.stores.rabbitmq.rules.QuorumQueues",
     "sim.messaging.MessageQueue": "sim.stores.rabbitmq.rules.MessageQueue",
     "sim.model.Broker": "sim.stores.rabbitmq.rules.QuorumQueues",

@@ -26,7 +26,7 @@ class Policy(Hooked):
     - `on_response(client, servers, now, started, endpoint, outcome, report)`: the client learns how the attempt that
       it sent at `started` ended: the answer, a refusal or reset, its own timeout or cancellation (`outcome` is a code
       of `sim.kernel.codes`, 0 is ok). `report` is what the server says about its load in an answer
-      (`sim.kernel.tables.REPORT`; `report.known` is 0 if it says nothing);
+      (`sim.kernel.metric_tables.REPORT`; `report.known` is 0 if it says nothing);
     - `on_view_change(client, view, servers, now)`: on first use and whenever the client's view changes;
     - `probe(client, view, servers, now, seed, number) -> int`: called after each attempt with `number` 0, 1, 2 …: which
       endpoint to ask about its load, -1 for no more;
@@ -41,7 +41,7 @@ class Policy(Hooked):
     record for every endpoint of the service, so state survives its leaving the view. Records' fields are read and
     changed by name. `uniform(seed, k)`, k = 0, 1 …, are the attempt's own draws. A policy sees nothing else, unless
     it declares `perfect_knowledge`: then `pick` may ask for `world`, the service's true instance rows
-    (`world[endpoint].in_system` and the other fields of `sim.kernel.tables.INSTANCE`; read only).
+    (`world[endpoint].in_system` and the other fields of `sim.kernel.service_tables.INSTANCE`; read only).
     """
 
     noun = "policy"

@@ -12,7 +12,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.compiled.jit import INTERPRETED
+from sim.compiled.declarations import INTERPRETED
 
 _known: dict[int, Any] = {}
 

@@ -22,8 +22,9 @@ from numba import types
 from numba.extending import intrinsic
 
 from sim.compiled import addresses, internals
+from sim.compiled.declarations import Declared, declared
 from sim.compiled.internals import Entries
-from sim.compiled.jit import Declared, declared, raised
+from sim.compiled.target import raised
 
 
 def compile_entries(entries: Entries) -> bytes | list[int]:

@@ -26,7 +26,8 @@ import numba
 from llvmlite import ir as llvm_ir
 from numba import types
 
-from sim.compiled.jit import WITHOUT, Declared, target_machine
+from sim.compiled.declarations import WITHOUT, Declared
+from sim.compiled.target import target_machine
 
 TESTED = "0.68"
 """The version of Numba that the pieces were written for."""

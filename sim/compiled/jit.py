@@ -10,50 +10,31 @@ from __future__ import annotations
 import ast
 import ctypes
 import hashlib
-import os
-import pickle
 import shutil
 import sys
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import cache
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
 from sim.cache import keep, read_kept, writable_root
+from sim.compiled.declarations import CHECKED, INTERPRETED, WITHOUT, Declared, declared
+from sim.compiled.target import raised, target_machine  # noqa: F401 (re-exported)
 
 PACKAGE = Path(__file__).resolve().parent.parent
 KERNEL_FOLDERS = ("compiled", "kernel", "distributions", "traffic", "steps")
 KERNEL_LOOP = "engine/loop.py"
-"""All that is compiled beside these folders."""
+KERNEL_FILES = (KERNEL_LOOP, "engine/arrivals.py", "engine/dispatch.py")
+"""The compiled modules outside these folders."""
 HOOK_FOLDERS = ("balancing", "filters", "limits", "stores")
 """The kernel calls what stands there by its address, so an edit compiles the hooks anew, and not the kernel."""
 CACHES_KEPT = 32
 
-INTERPRETED = os.environ.get("NUMBA_DISABLE_JIT", "0") not in ("", "0")
-CHECKED = os.environ.get("NUMBA_BOUNDSCHECK", "0") not in ("", "0")
-WITHOUT = tuple(sorted(os.environ.get("DSIM_NUMBA_WITHOUT", "").replace(",", " ").split()))
-"""Pieces of `sim.compiled.internals` that are switched off."""
-
 void, i8, f8, u8, b1 = "void", "int64", "float64", "uint64", "boolean"
 f8s, u4s = "float64[::1]", "uint32[::1]"
 """Types of arguments and results, by Numba's names; a record's type is its NumPy dtype."""
-
-
-@dataclass(frozen=True)
-class Declared:
-    """A kernel function's types. Without them, its body is pasted into its callers, and takes their types."""
-
-    result: Any = None
-    arguments: tuple[Any, ...] = ()
-    inline: bool = False
-    """Its machine code is pasted into its callers: small functions that each request runs through, and those with a
-    single caller."""
-
-
-declared: dict[Callable[..., Any], Declared] = {}
 
 
 def kernel(result: Any = None, *arguments: Any, inline: bool = False) -> Callable[[Any], Any]:
@@ -69,9 +50,6 @@ def kernel(result: Any = None, *arguments: Any, inline: bool = False) -> Callabl
 # Entry points -------------------------------------------------------------------------------------------------------
 
 C_TYPES: dict[str, Any] = {void: None, i8: ctypes.c_int64, f8: ctypes.c_double, u8: ctypes.c_uint64}
-
-raised: list[str] = []
-"""What compiled code raised, which it only does where indices are checked or a user's policy raises."""
 
 
 class Unit:
@@ -145,19 +123,6 @@ KERNEL = Unit("kernel")
 """What every simulation needs."""
 
 
-def target_machine() -> Any:
-    """What LLVM makes code for: this processor, with the options of Numba's own."""
-    import llvmlite.binding as llvm
-
-    llvm.initialize_native_target()
-    llvm.initialize_native_asmprinter()
-    llvm.add_symbol("dsim_raise", ctypes.cast(_on_raise, ctypes.c_void_p).value)
-    target = llvm.Target.from_default_triple()
-    place = "static" if target.name.startswith("x86") else "default"
-    processor = {"cpu": llvm.get_host_cpu_name(), "features": llvm.get_host_cpu_features().flatten()}
-    return target.create_target_machine(**processor, opt=3, reloc=place, codemodel="jitdefault", jit=True)
-
-
 def _load(code: bytes, names: Any) -> list[int]:
     """The addresses of functions of an object file, which stays loaded."""
     import llvmlite.binding as llvm
@@ -173,17 +138,6 @@ def _load(code: bytes, names: Any) -> list[int]:
 _engines: list[Any] = []
 
 
-@ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_int32)
-def _on_raise(address: int | None, length: int) -> None:
-    """Of a pickle that begins with an exception's class and arguments; None where they are not known."""
-    kind: type = Exception
-    arguments: Any = ("in compiled code",)
-    if address:
-        with suppress(Exception):
-            kind, arguments, *_ = pickle.loads(ctypes.string_at(address, length))
-    raised.append(f"{kind.__name__}: {' '.join(map(str, arguments or ()))}")
-
-
 # The cache ----------------------------------------------------------------------------------------------------------
 
 
@@ -192,7 +146,7 @@ def sources_in(folders: tuple[str, ...]) -> list[Path]:
 
 
 def kernel_sources() -> list[Path]:
-    return [*sources_in(KERNEL_FOLDERS), PACKAGE / KERNEL_LOOP]
+    return [*sources_in(KERNEL_FOLDERS), *(PACKAGE / name for name in KERNEL_FILES)]
 
 
 @cache

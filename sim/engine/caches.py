@@ -17,7 +17,7 @@ from sim.filters.stick import Cookie
 from sim.kernel.codes import NONE
 from sim.kernel.hooked import addresses
 from sim.kernel.hooks import set_array
-from sim.kernel.tables import ENTRY
+from sim.kernel.service_tables import ENTRY
 from sim.model import Model, Source
 from sim.traffic import Trace
 

@@ -9,215 +9,30 @@ from __future__ import annotations
 import numpy as np
 
 from sim.compiled.addresses import address_of, invoke
-from sim.compiled.draws import derive, uniform
-from sim.compiled.jit import KERNEL, b1, f8, i8, kernel, u8, void
-from sim.compiled.keys import CROWD_WORD, MIX_WORD
-from sim.kernel import calls, codes
-from sim.kernel.codes import DATA, NONE, OK
+from sim.compiled.jit import KERNEL, b1, f8, i8, kernel, u8
+from sim.engine.arrivals import FAR, arrive, choose_crowd, choose_target, end_thinking, issue, probe, schedule_arrival  # noqa: F401 (re-exported)
+from sim.engine.dispatch import handle, receive, run_out, sever, strike, time_out  # noqa: F401 (re-exported)
+from sim.kernel import call_completion, channels, codes
+from sim.kernel.codes import NONE, OK
 from sim.kernel.errands import disk_time, occupy
-from sim.kernel.events import KIND_MASK, READY_MASK, pop_heap, schedule, wake
-from sim.kernel.hooks import ask, ask_log, data_of, state_at
+from sim.kernel.events import KIND_MASK, READY_MASK, pop_heap, wake
+from sim.kernel.hooks import ask, state_at
 from sim.kernel.measure import count_pending
 from sim.kernel.memory import weigh
-from sim.kernel.pauses import change_cap, hold, is_paused, must_wait, pause_instance, pause_node, release
+from sim.kernel.pauses import change_cap, pause_instance, pause_node, release
 from sim.kernel.processors import change_speed, finish_burst, start_burst
-from sim.kernel.rows import free_task, new_branch, new_call
+from sim.kernel.rows import new_branch
 from sim.kernel.scheduler import take_turns
-from sim.kernel.servers import cancel, crash_instance, deliver
+from sim.kernel.servers import crash_instance
 from sim.kernel.tables import ATTEMPTS, CAPACITY, STATE
-from sim.kernel.timers import expired, stop_alarm
-from sim.kernel.traces import REQUESTED, must_be_taken
+from sim.kernel.timers import stop_alarm
+from sim.kernel.traces import must_be_taken
 from sim.kernel.windows import book_at, count_window, next_end
-from sim.steps import run_task
-from sim.traffic.kernel import next_arrival
 
-FAR = np.inf
 TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"], CAPACITY["ready"]
 ARENA, HELD, PACKETS = CAPACITY["arena"], CAPACITY["held"], CAPACITY["packet"]
 NOTES, PROPOSALS = CAPACITY["note"], CAPACITY["proposal"]
 MESSAGES, ORIGINS, CONNECTIONS = CAPACITY["message"], CAPACITY["origin"], CAPACITY["connection"]
-
-
-# Roots --------------------------------------------------------------------------------------------------------------
-
-
-@kernel(i8, STATE, i8, i8, u8)
-def choose_crowd(S, source_row, user, key):
-    """The row of the clients who send a request: a user is always one of the same."""
-    source, data = S.source[source_row], data_of(S)
-    who = key if user == NONE else derive(source.key, np.uint64(user - source.first_user))
-    share, crowd = uniform(who, CROWD_WORD), 0
-    while crowd < source.crowds - 1 and data[source.crowd_start + crowd] <= share:
-        crowd += 1
-    return source_row if crowd == 0 else source.other_crowds + crowd - 1
-
-
-@kernel(i8, STATE, i8, i8, u8, inline=True)
-def choose_target(S, source_row, number, key):
-    """The branch row of the request's endpoint: the trace's, or one of the mix."""
-    source = S.source[source_row]
-    if source.scripted >= 0:
-        return source.targets + int(data_of(S)[source.scripted + number])
-    target = source.targets
-    if source.target_count == 1:
-        return target
-    last = source.targets + source.target_count - 1
-    share = uniform(key, MIX_WORD)
-    while target < last and S.branch[target].cumulative <= share:
-        target += 1
-    return target
-
-
-@kernel(void, STATE, i8, i8, i8, u8)
-def issue(S, source_row, user, index, key):
-    source = S.source[source_row]
-    crowd = source_row if source.crowds < 2 else choose_crowd(S, source_row, user, key)
-    target = choose_target(S, crowd, source.issued, key)
-    measured = 1 if S.cohort_start <= S.now <= S.cohort_end else 0
-    call_row = new_call(S, NONE, crowd, S.branch[target].pc)
-    call = S.call[call_row]
-    call.user = user
-    call.measured = measured
-    call.depth = 1
-    call.index = index
-    call.fresh = key
-    call.kept = key
-    source.issued += 1
-    S.in_flight += 1
-    if S.in_flight > S.in_flight_limit:
-        S.unchecked = 0
-    S.cohort_open += measured
-    ask(S, S.tracer, REQUESTED, call_row, 0)
-    ask(S, S.queues, codes.REQUESTED, call_row, 0)
-    calls.start_call(S, call_row)
-
-
-@kernel(void, STATE, i8)
-def schedule_arrival(S, row):
-    """Let a source's next request arrive when its arrival process says."""
-    source = S.source[row]
-    time = next_arrival(source.arrival, S.distribution[source.arrival.gap], data_of(S))
-    if time < FAR:
-        schedule(S, max(time, S.now), DATA, codes.ARRIVE, row, 0)
-
-
-@kernel(void, STATE, i8, inline=True)
-def arrive(S, row):
-    """A request of an open source arrives."""
-    source = S.source[row]
-    issue(S, row, NONE, source.issued, derive(source.key, np.uint64(source.issued)))
-    schedule_arrival(S, row)
-
-
-@kernel(void, STATE, i8, inline=True)
-def end_thinking(S, row):
-    """A closed user issues a request."""
-    user = S.user[row]
-    source = S.source[user.source]
-    number = row - source.first_user
-    person = derive(source.key, np.uint64(number))
-    issue(S, user.source, row, user.cycle * source.users + number, derive(person, np.uint64(user.cycle)))
-
-
-@kernel(void, STATE, i8, i8, i8, i8, u8, inline=True)
-def probe(S, edge_row, client, number, endpoint, key):
-    """A request of the control plane's sets out, to one instance; no traffic's, so nobody's cohort."""
-    call_row = new_call(S, max(client, NONE), NONE if client >= 0 else -1 - client, edge_row)
-    call = S.call[call_row]
-    call.ticket = number
-    call.endpoint = endpoint
-    call.measured = 0
-    call.depth = 1
-    call.index = number
-    call.fresh = key
-    call.kept = key
-    calls.start_call(S, call_row)
-
-
-# Events -------------------------------------------------------------------------------------------------------------
-
-
-@kernel(void, STATE, i8, inline=True)
-def receive(S, row):
-    task = S.task[row]
-    if task.call != NONE:
-        calls.end_attempt(S, task.call, row, task.result)
-    free_task(S, row)
-
-
-@kernel(void, STATE, i8)
-def time_out(S, row):
-    """The caller of an attempt stops waiting; perhaps it tells the callee."""
-    calls.end_attempt(S, S.task[row].call, row, codes.TIMEOUT)
-    if S.task[row].state == codes.SILENT:
-        free_task(S, row)
-    elif S.edge[S.task[row].edge].recalls:
-        calls.recall(S, row)
-
-
-@kernel(void, STATE, i8)
-def run_out(S, row):
-    """The time of an attempt is up; a paused caller notices later."""
-    if S.paused and is_paused(S, S.task[row].client_instance):
-        S.task[row].timed = codes.STRUCK
-        hold(S, codes.OVERDUE, row, 0)
-    else:
-        time_out(S, row)
-
-
-@kernel(void, STATE, i8, inline=True)
-def strike(S, row):
-    """An attempt's timeout fell due while its caller was paused; a response that waited too came before it."""
-    if S.task[row].call != NONE and S.task[row].timed == codes.STRUCK:
-        time_out(S, row)
-
-
-@kernel(void, STATE, i8, inline=True)
-def sever(S, row):
-    """An attempt has lost its connection."""
-    if S.task[row].call != NONE and S.task[row].connection == codes.GONE:
-        calls.end_attempt(S, S.task[row].call, row, codes.RESET)
-        if S.task[row].state == codes.SILENT:
-            free_task(S, row)
-
-
-@kernel(void, STATE, i8, i8, i8, inline=True)
-def handle(S, kind, slot, generation):
-    """One event. Events of rows carry the row's generation; those of an earlier use are stale."""
-    if S.paused and must_wait(S, kind, slot, generation):
-        return
-    if kind == codes.ARRIVE:
-        arrive(S, slot)
-    elif kind == codes.THINK:
-        end_thinking(S, slot)
-    elif kind == codes.EXPIRE:
-        attempt = expired(S, slot)
-        if attempt != NONE:
-            run_out(S, attempt)
-    elif kind == codes.RETRY:
-        if S.call[slot].generation == generation:
-            calls.start_attempt(S, slot)
-    elif kind == codes.OVERDUE:
-        strike(S, slot)
-    elif kind >= codes.SEVERED:
-        if kind >= codes.LAPSED:
-            ask(S, S.reports if kind >= codes.QUESTIONED else S.queues, kind, slot, generation)
-        elif kind >= codes.NOTE:
-            ask_log(S, kind, slot, generation)
-        elif kind >= codes.HOP:
-            ask(S, S.wire, kind, slot, generation)
-        else:
-            sever(S, slot)
-    elif S.task[slot].generation != generation:
-        return
-    elif kind == codes.STEP:
-        run_task(S, slot)
-    elif kind == codes.DELIVER:
-        deliver(S, slot)
-    elif kind == codes.REPLY:
-        receive(S, slot)
-    elif kind == codes.CANCEL:
-        cancel(S, slot)
 
 
 @kernel(i8, STATE)
@@ -258,7 +73,7 @@ def look_around(S):
     may_wait = told > 0 and S.outbox[told - 1].kind == codes.SIGNAL_APPLIED and more_is_due(S)
     if told > 0 and not may_wait:
         return codes.OUTBOX
-    if S.spool_length >= calls.SPOOLED or must_be_taken(S):
+    if S.spool_length >= call_completion.SPOOLED or must_be_taken(S):
         return codes.SPOOL
     if S.in_flight > S.in_flight_limit:
         return codes.LIMIT
@@ -382,7 +197,7 @@ def control(address, act, row, generation, pc, operation, amount):
         if S.source[row].users == 0:
             schedule_arrival(S, row)
         for user in range(S.source[row].first_user, S.source[row].first_user + S.source[row].users):
-            calls.start_thinking(S, user)
+            call_completion.start_thinking(S, user)
     elif act == FLUSH:
         count_pending(S)
         ask(S, S.queues, codes.ADD_UP, 0, 0)
@@ -428,7 +243,7 @@ def control(address, act, row, generation, pc, operation, amount):
     elif act == WEIGH:
         weigh(S, row)
     elif act == RENEW_VIEW:
-        calls.renew_view(S, row)
+        channels.renew_view(S, row)
     elif act in (PROBE, WRITE) and room(S) == 0:
         return -1
     elif act == PROBE:
@@ -437,7 +252,7 @@ def control(address, act, row, generation, pc, operation, amount):
         work = disk_time(S, row, amount, 1, np.uint64(generation), operation)
         occupy(S, operation, 0, S.node[row].disk, codes.REPORT_PC, work)
     elif act == CUT_SESSIONS:
-        calls.cut_sessions(S, row, pc)
+        call_completion.cut_sessions(S, row, pc)
     elif act == CHANGE_NETWORK:
         pass  # somebody has changed its tables; those below want to know
     elif act == SIGN_OFF:
@@ -450,7 +265,7 @@ def control(address, act, row, generation, pc, operation, amount):
     elif S.task[row].generation != generation:
         return 0
     elif act == FINISH:
-        calls.resume(S, row, pc)
+        call_completion.resume(S, row, pc)
     elif room(S) == 0:
         return -1
     else:

@@ -29,8 +29,9 @@ from sim.kernel.codes import EVENT_LOOP, GOROUTINES, NONE, TCP, THREADS
 from sim.kernel.filters import HIDES
 from sim.kernel.hooked import Hooked, addresses
 from sim.kernel.hooks import set_array, set_arrays
+from sim.kernel.metric_tables import REPORT, VITALS
 from sim.kernel.reports import REPORTS, reports
-from sim.kernel.tables import CAPACITY, REPORT, VITALS, new_state
+from sim.kernel.tables import CAPACITY, new_state
 from sim.limits.limit import LIMITS
 from sim.model import Balance, CallPolicy, Crowd, EventLoop, Ideal, Mirror, Model, Service, Source, Threads, Transport
 from sim.names import Backlog, Call, Caller, Endpoint, client_of

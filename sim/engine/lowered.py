@@ -14,7 +14,8 @@ from sim.engine.devices import check_room
 from sim.engine.wires import Wires
 from sim.kernel.codes import NONE
 from sim.kernel.hooks import set_array
-from sim.kernel.tables import NODES, SIGNAL
+from sim.kernel.metric_tables import SIGNAL
+from sim.kernel.tables import NODES
 from sim.kernel.wire import WIRE, wire
 from sim.messaging import BrokerRules
 from sim.model import CallPolicy, Crowd, Model

@@ -16,6 +16,7 @@ from __future__ import annotations
 from sim.compiled.jit import i8, kernel, void
 from sim.kernel import codes, traces
 from sim.kernel.codes import NONE, OK
+from sim.kernel.connection_state import bind, blame, close, cut_off, enlist, is_replaced, unbind, unlist
 from sim.kernel.dials import (
     dial,
     dial_another,
@@ -28,7 +29,6 @@ from sim.kernel.dials import (
 )
 from sim.kernel.hooks import ask
 from sim.kernel.rows import deaths_of
-from sim.kernel.streams import bind, blame, close, cut_off, enlist, is_replaced, unbind, unlist
 from sim.kernel.tables import STATE, annex
 
 FILL_EVERY_S = 1.0

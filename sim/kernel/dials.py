@@ -6,13 +6,13 @@ import numpy as np
 
 from sim.compiled.draws import derive
 from sim.compiled.jit import b1, i8, kernel, u8, void
-from sim.kernel import calls, codes, doors, packets
+from sim.kernel import channels, codes, doors, packets
 from sim.kernel.codes import DATA, NONE
+from sim.kernel.connection_state import blame
 from sim.kernel.doors import DIAL_SALT
 from sim.kernel.events import schedule
 from sim.kernel.lists import linked
 from sim.kernel.rows import deaths_of, take
-from sim.kernel.streams import blame
 from sim.kernel.tables import STATE, annex
 
 FAR = np.inf
@@ -142,7 +142,7 @@ def dial_another(S, pool_row, row):
     if pool.shared:
         call = S.call[task.call]
         attempts, call.first_attempt = call.first_attempt, NONE  # it is no copy that has to avoid their servers
-        endpoint = calls.pick(S, task.call, key)
+        endpoint = channels.pick(S, task.call, key)
         call.first_attempt = attempts
         if endpoint != NONE:
             server = S.service[S.edge[task.edge].service].first_instance + endpoint

@@ -12,13 +12,14 @@ from sim.compiled.draws import derive, uniform
 from sim.compiled.jit import f8, i8, kernel, void
 from sim.kernel import codes, doors, lifetimes, packets
 from sim.kernel.codes import DATA, NONE
+from sim.kernel.congestion import measure
 from sim.kernel.connections import serve, use
 from sim.kernel.dials import LOOKUP_S, dial_failed, end_dial, is_orphan, is_single_use, leave_queue
 from sim.kernel.doors import DIAL_SALT
 from sim.kernel.events import schedule
 from sim.kernel.pauses import is_paused
 from sim.kernel.rows import is_up
-from sim.kernel.streams import BACK, OUT, is_server_gone, measure
+from sim.kernel.streams import BACK, OUT, is_server_gone
 from sim.kernel.tables import STATE, annex
 
 LOOKUPS = 2

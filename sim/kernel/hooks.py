@@ -13,7 +13,9 @@ import numpy as np
 from sim.compiled import addresses
 from sim.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.codes import NOTE, PROPOSE, READ_INDEX
-from sim.kernel.tables import ENTRY, REPORT, STATE, VITALS
+from sim.kernel.metric_tables import REPORT, VITALS
+from sim.kernel.service_tables import ENTRY
+from sim.kernel.tables import STATE
 
 HOOK = i8, u8, i8, u8, i8, f8, i8
 """(address of the state, row, seed, place, seconds, code) → a word; what each is, the callers and the hooks agree."""

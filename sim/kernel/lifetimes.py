@@ -16,11 +16,12 @@ from sim.compiled.draws import derive, uniform
 from sim.compiled.jit import f8, i8, kernel, void
 from sim.kernel import codes, packets
 from sim.kernel.codes import DATA, LATE
+from sim.kernel.connection_state import cut_off
 from sim.kernel.connections import retire
 from sim.kernel.events import schedule
 from sim.kernel.pauses import is_paused
 from sim.kernel.rows import deaths_of
-from sim.kernel.streams import BACK, OUT, cut_off, is_server_gone
+from sim.kernel.streams import BACK, OUT, is_server_gone
 from sim.kernel.tables import STATE, annex
 
 FAR = np.inf

@@ -19,7 +19,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.compiled.jit import Unit, f8, i8, kernel, void
-from sim.kernel import codes, notes, replicas
+from sim.kernel import append_entries, codes, notes, proposals, replicas
 from sim.kernel.codes import DATA, NONE
 from sim.kernel.epochs import is_same, meet, put
 from sim.kernel.events import schedule
@@ -38,10 +38,10 @@ def write_entries(S, n, row):
     if replica.commit.index > peer.told_commit and (
         S.replica[note.receiver].pending_head != NONE or peer.told_commit < S.group[replica.group].commanded
     ):
-        replicas.call_for(S, note.sender, row)
+        proposals.call_for(S, note.sender, row)
     if peer.probe:
         put(note.last, peer.upto)
-    elif replicas.may_send(S, row) and (peer.force or peer.next.index < replica.last.index):
+    elif append_entries.may_send(S, row) and (peer.force or peer.next.index < replica.last.index):
         put(note.last, replica.last)
     else:
         return 0
@@ -172,9 +172,9 @@ def answer_requests(S, r):
     """Resume tasks whose write is committed or whose read is confirmed."""
     replica = S.replica[r]
     if replica.commit.index > replica.applied:
-        replicas.apply_committed(S, r)
+        proposals.apply_committed(S, r)
     if replica.reading == codes.CONFIRMED and replica.applied >= replica.read_index:
-        replicas.end_round(S, r, codes.OK)
+        proposals.end_round(S, r, codes.OK)
 
 
 @kernel(void, STATE, i8)
@@ -188,7 +188,7 @@ def end_flush(S, r):
     meet(S, replica.stable, replica.writing, replica.last)
     if replica.leading:
         put(S.peer[notes.peer_of(S, r, r)].match, replica.stable)
-        replicas.commit_more(S, r)
+        append_entries.commit_more(S, r)
         replicas.close_rounds(S, r)
     send_notes(S, r)
 
@@ -253,7 +253,7 @@ def tick(S, r):
         peer = S.peer[notes.peer_of(S, r, other)]
         if other != r and (peer.match.index < replica.last.index or reads):
             peer.beat = 1
-            replicas.stir(S, r)
+            proposals.stir(S, r)
 
 
 # What comes in ------------------------------------------------------------------------------------------------------
@@ -267,7 +267,7 @@ def hear_leader(S, r, n):
     replicas.set_leader(S, r, note.sender)
     replica = S.replica[r]
     if note.append:
-        replicas.take_entries(S, r, n, row)
+        append_entries.take_entries(S, r, n, row)
     if note.beat:
         S.peer[row].echo = 1
         S.peer[row].echoed = max(S.peer[row].echoed, note.context)
@@ -282,13 +282,13 @@ def hear_follower(S, r, n):
     note = S.note[n]
     row = notes.peer_of(S, r, note.sender)
     if note.ack:
-        replicas.take_answer(S, r, n, row)
+        append_entries.take_answer(S, r, n, row)
     if note.echo:
         peer = S.peer[row]
         peer.heard = max(peer.heard, note.echoed)
-        replicas.free_one(S, row)
+        append_entries.free_one(S, row)
         if peer.match.index < S.replica[r].last.index:
-            replicas.call_for(S, r, row)
+            proposals.call_for(S, r, row)
     replicas.close_rounds(S, r)
 
 
@@ -311,9 +311,9 @@ def hear(S, r, n):
         replicas.open_round(S, r, row)
         replicas.close_rounds(S, r)
     if note.forwarded != NONE:
-        replicas.take_forwarded(S, r, note.forwarded)
+        proposals.take_forwarded(S, r, note.forwarded)
         note.forwarded = NONE
-    replicas.stir(S, r)
+    proposals.stir(S, r)
 
 
 @kernel(void, STATE, i8)
@@ -331,10 +331,10 @@ def learn_of_loss(S, n):
     if S.group[replica.group].asks_again:
         if note.ask and note.ask_round == replica.round_number and replica.reading == codes.ASKED:
             replica.asking = 1
-            replicas.stir(S, note.sender)
+            proposals.stir(S, note.sender)
         if note.answer and note.answer_round == peer.asked_round:
             peer.answer = 1
-            replicas.stir(S, note.sender)
+            proposals.stir(S, note.sender)
 
 
 @kernel(void, STATE, i8)
@@ -354,14 +354,14 @@ def request(S, r, task, number, bytes_, is_read):
     """Begin a write or a linearizable read, of a task or of the control plane."""
     replicas.notice_death(S, r)
     p = notes.new_proposal(S, r, task, number, bytes_)
-    replicas.sweep_later(S, r)
+    proposals.sweep_later(S, r)
     if is_read:
         S.proposal[p].index = NONE
         S.proposal[p].listed = 1
         replicas.append_read(S.replica[r], S.proposal, p)
     else:
-        replicas.propose(S, r, p)
-    replicas.stir(S, r)
+        proposals.propose(S, r, p)
+    proposals.stir(S, r)
 
 
 LOG = Unit("log")
@@ -401,11 +401,11 @@ def log(address, row, key, value, bytes_, what):
         turn(S, row)
     elif what == codes.FLUSHED:
         S.replica[row].flushing = codes.DONE_FLUSH
-        replicas.stir(S, row)
+        proposals.stir(S, row)
     elif what == codes.TICK:
         tick(S, row)
     elif what == codes.SWEEP:
-        replicas.sweep(S, row)
+        proposals.sweep(S, row)
     elif what == codes.HANG:
         look_at_flush(S, row)
     return 0

@@ -21,8 +21,8 @@ from sim.kernel.errands import occupy
 from sim.kernel.events import schedule
 from sim.kernel.hooks import data_of
 from sim.kernel.network import plain_latency, site_of
+from sim.kernel.responses import fall_silent
 from sim.kernel.rows import give_back, take
-from sim.kernel.servers import fall_silent
 from sim.kernel.tables import NODES, STATE, annex
 
 AT_ONCE, NO_WAY = -1, -2

@@ -17,7 +17,7 @@ from sim.compiled.draws import derive, uniform
 from sim.compiled.jit import Unit, b1, f8, i8, kernel, u8, void
 from sim.compiled.keys import step_key
 from sim.kernel import codes
-from sim.kernel.calls import resume
+from sim.kernel.call_completion import resume
 from sim.kernel.codes import AT_PIPE, IN_IO, IN_WORK, LATE, NONE, STEP
 from sim.kernel.events import schedule, wake
 from sim.kernel.hooks import HOOK, state_at

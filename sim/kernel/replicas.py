@@ -1,7 +1,8 @@
 """Members of a group: what they append, acknowledge and commit (Raft, Ongaro & Ousterhout; as etcd's raft does it).
 
 Terms, leaders and votes are the control plane's, whose elections look at these logs: it tells each member what that
-member has learnt, and is told of newer terms that the member hears of first. Here are entries:
+member has learnt, and is told of newer terms that the member hears of first. This module has roles, flushes and read
+rounds, `sim.kernel.proposals` has client requests, and `sim.kernel.append_entries` replicates entries:
 a leader sends what it has appended without waiting for answers (`next` runs ahead of `match`), until one is refused or
 given up; then it probes, one message at a time. An entry is committed when a quorum has it on its disk, the leader
 counted once its own flush is done, and only by a leader in whose term an entry is (section 5.4.2).
@@ -12,33 +13,44 @@ from __future__ import annotations
 import numpy as np
 
 from sim.compiled.draws import derive
-from sim.compiled.jit import b1, i8, kernel, void
+from sim.compiled.jit import i8, kernel, void
 from sim.kernel import codes
-from sim.kernel.calls import resume
+from sim.kernel.append_entries import (  # noqa: F401 (re-exported)
+    INFLIGHT,
+    commit_more,
+    free_one,
+    has_quorum,
+    may_send,
+    take_acceptance,
+    take_answer,
+    take_entries,
+)
 from sim.kernel.codes import DATA, NONE
 from sim.kernel.epochs import holds, meet, put
 from sim.kernel.errands import disk_time, occupy
 from sim.kernel.events import schedule
 from sim.kernel.lists import first_in_first_out
-from sim.kernel.notes import forget_proposal, free_note, mark_appended, unlist, unlist_all
-from sim.kernel.rows import deaths_of, note_for_control, tell_control
+from sim.kernel.notes import forget_proposal, free_note, unlist, unlist_all
+from sim.kernel.proposals import (  # noqa: F401 (re-exported)
+    append_outgoing,
+    apply_committed,
+    call_for,
+    call_for_probes,
+    end_round,
+    finish,
+    propose,
+    stir,
+    sweep,
+    sweep_later,
+    take_forwarded,
+    take_outgoing,
+)
+from sim.kernel.rows import deaths_of
 from sim.kernel.tables import STATE
 
-INFLIGHT = 512
-"""Messages with entries that may be unanswered (etcd's maxInflightMsgs)."""
 FLUSHES = np.uint64(0x464C555348)
 """Salt of the keys of flushes. Entries count them, so that a flush takes as long however many messages went before."""
-append_outgoing, take_outgoing = first_in_first_out("outgoing_head", "outgoing_tail", "next")
 append_read, _ = first_in_first_out("reads_head", "reads_tail", "next")
-
-
-@kernel(void, STATE, i8)
-def stir(S, r):
-    """Let a member's loop take a turn, after all that arrives at this time."""
-    replica = S.replica[r]
-    if replica.turning == 0 and replica.flushing != codes.RUNS_FLUSH:
-        replica.turning = 1
-        schedule(S, S.now, DATA, codes.TURN, r, replica.generation)
 
 
 @kernel(i8, STATE, i8)
@@ -69,176 +81,6 @@ def begin_partial_flush(S, r):
     work = disk_time(S, node, size_bytes, 1, key, 0)
     occupy(S, r, replica.generation, S.node[node].disk, codes.LOG_PC, work)
     return codes.RUNS_FLUSH
-
-
-# Requests -----------------------------------------------------------------------------------------------------------
-
-
-@kernel(void, STATE, i8, i8)
-def finish(S, p, outcome):
-    """A request has its answer: its task goes on, if it still is there; or the control plane hears of it, except for a
-    command that it hears to be applied."""
-    proposal = S.proposal[p]
-    task = proposal.task
-    if task == NONE:
-        if outcome != codes.OK or proposal.index == NONE:
-            tell_control(S, codes.SIGNAL_ANSWERED, proposal.replica, 0, proposal.number, outcome)
-    elif S.task[task].generation == proposal.task_generation:
-        resume(S, task, outcome == codes.OK)
-    forget_proposal(S, p)
-
-
-@kernel(void, STATE, i8, i8)
-def end_round(S, r, outcome):
-    """The reads of a round are answered."""
-    replica = S.replica[r]
-    p = replica.round_head
-    replica.round_head = NONE
-    replica.reading = codes.IDLE
-    while p != NONE:
-        following = S.proposal[p].next
-        if S.proposal[p].done == 0:
-            finish(S, p, outcome)
-        unlist(S, p)
-        p = following
-
-
-@kernel(void, STATE, i8)
-def apply_committed(S, r):
-    """Answer the writes that were made at this member and are committed. Other writes in the list are not in its log
-    any more: they wait until they time out, as in etcd."""
-    replica = S.replica[r]
-    if replica.applied < S.group[replica.group].commanded:
-        tell_control(S, codes.SIGNAL_APPLIED, r, replica.commit.epoch, replica.commit.index, 0)
-    replica.applied = replica.commit.index
-    p = replica.appended_head
-    while p != NONE:
-        proposal = S.proposal[p]
-        following = proposal.appended_next
-        if holds(S, replica.last, proposal.epoch, proposal.index):
-            if proposal.index > replica.applied:
-                return
-            finish(S, p, codes.OK)
-        p = following
-
-
-@kernel(void, STATE, i8)
-def sweep_later(S, r):
-    """Look again when the request that has waited for the longest has waited for too long."""
-    replica = S.replica[r]
-    if replica.sweeping == 0 and replica.pending_head != NONE:
-        replica.sweeping = 1
-        due = S.proposal[replica.pending_head].started + S.group[replica.group].patience
-        schedule(S, due, DATA, codes.SWEEP, r, replica.generation)
-
-
-@kernel(void, STATE, i8)
-def sweep(S, r):
-    """Requests that have waited for too long are answered with an error; what was proposed may yet be committed."""
-    replica = S.replica[r]
-    replica.sweeping = 0
-    patience = S.group[replica.group].patience
-    while replica.pending_head != NONE and S.proposal[replica.pending_head].started + patience <= S.now:
-        finish(S, replica.pending_head, codes.TIMEOUT)
-    p = replica.round_head
-    while p != NONE and S.proposal[p].done:
-        p = S.proposal[p].next
-    if replica.reading == codes.ASKED and p == NONE:
-        end_round(S, r, codes.TIMEOUT)
-        stir(S, r)
-    sweep_later(S, r)
-
-
-@kernel(void, STATE, i8, i8)
-def call_for(S, r, row):
-    """A leader sends entries to a peer in its next turn; a probe has those that there are now."""
-    peer = S.peer[row]
-    if peer.probing == 0:
-        peer.force = 1
-    elif peer.probed == 0:
-        peer.probed = 1
-        peer.probe = 1
-        put(peer.upto, S.replica[r].last)
-
-
-@kernel(void, STATE, i8)
-def call_for_probes(S, r):
-    """Send a leader's new entries also to peers that it only probes."""
-    replica = S.replica[r]
-    for row in range(replica.peers, replica.peers + S.group[replica.group].count):
-        if S.peer[row].probing:
-            call_for(S, r, row)
-
-
-@kernel(void, STATE, i8, i8)
-def propose(S, r, p):
-    """A leader appends a write; another forwards it, or waits for a leader. One that hands over drops it, and says so
-    where it was made there (etcd: ErrProposalDropped)."""
-    replica, proposal = S.replica[r], S.proposal[p]
-    if replica.leading == 0:
-        proposal.listed = 1
-        append_outgoing(replica, S.proposal, p)
-        return
-    if replica.handing:
-        if proposal.replica == r and proposal.done == 0:
-            finish(S, p, codes.REFUSED)
-        return
-    replica.last.index += 1
-    replica.last.offset += proposal.bytes
-    proposal.index = replica.last.index
-    if proposal.task == NONE:
-        S.group[replica.group].commanded = proposal.index
-        note_for_control(S, codes.SIGNAL_COMMAND, r, replica.last.epoch, proposal.number, proposal.index)
-    if proposal.done == 0:
-        mark_appended(S, p, replica.last.epoch)
-    call_for_probes(S, r)
-
-
-@kernel(void, STATE, i8, i8)
-def take_forwarded(S, r, p):
-    """Writes from another member come in, in the list that begins with `p`."""
-    while p != NONE:
-        proposal = S.proposal[p]
-        following = proposal.next
-        proposal.listed = 0
-        proposal.next = NONE
-        done = proposal.done
-        propose(S, r, p)
-        if done and S.replica[r].leading:
-            unlist(S, p)
-        p = following
-
-
-# Commits ------------------------------------------------------------------------------------------------------------
-
-
-@kernel(b1, STATE, i8, i8)
-def has_quorum(S, r, index):
-    """Do most members have a leader's entries up to an index on their disks, as far as it knows?"""
-    group = S.group[S.replica[r].group]
-    having = 0
-    for peer in range(S.replica[r].peers, S.replica[r].peers + group.count):
-        if S.peer[peer].match.index >= index:
-            having += 1
-    return 2 * having > group.count
-
-
-@kernel(void, STATE, i8)
-def commit_more(S, r):
-    """Commit the entries that a majority has on disk. Called when a leader has learnt that a member has more."""
-    replica = S.replica[r]
-    group = S.group[replica.group]
-    best = NONE
-    for k in range(group.count):
-        index = S.peer[replica.peers + k].match.index
-        is_more = index > replica.commit.index and index >= replica.first_index
-        if is_more and has_quorum(S, r, index):
-            put(replica.commit, S.peer[replica.peers + k].match)
-            best = k
-    if best != NONE:
-        call_for_probes(S, r)
-        if replica.commit.index > group.committed.index:
-            put(group.committed, replica.commit)
 
 
 # Roles --------------------------------------------------------------------------------------------------------------
@@ -411,98 +253,6 @@ def follow(S, r, leader, term):
             replica.handing = 0
             forget_duties(S, r)
         set_leader(S, r, leader)
-
-
-# Entries ------------------------------------------------------------------------------------------------------------
-
-
-@kernel(void, STATE, i8, i8, i8)
-def take_entries(S, r, n, row):
-    """A follower gets entries: it takes them if its log has the one before; `row` is what it knows of the leader."""
-    replica, note, peer = S.replica[r], S.note[n], S.peer[row]
-    peer.ack_number = note.number
-    if note.previous.index < replica.commit.index:
-        if peer.ack != codes.TAKEN or replica.commit.index > peer.acked.index:
-            put(peer.acked, replica.commit)
-        peer.ack = codes.TAKEN
-        return
-    if not holds(S, replica.last, note.previous.epoch, note.previous.index):
-        peer.ack = codes.REJECTED
-        peer.refused = note.previous.index
-        put(peer.acked, replica.last)
-        return
-    if not holds(S, replica.last, note.last.epoch, note.last.index):
-        put(replica.last, note.last)
-        if not holds(S, replica.last, replica.stable.epoch, replica.stable.index):
-            meet(S, replica.stable, replica.stable, replica.last)
-    if min(note.commit.index, note.last.index) > replica.commit.index:
-        if note.commit.index <= note.last.index:
-            put(replica.commit, note.commit)
-        else:
-            put(replica.commit, note.last)
-    if peer.ack != codes.TAKEN or note.last.index > peer.acked.index:
-        put(peer.acked, note.last)
-    peer.ack = codes.TAKEN
-
-
-@kernel(b1, STATE, i8)
-def may_send(S, row):
-    """May a leader send more entries to a peer?"""
-    peer = S.peer[row]
-    return peer.probing == 0 and peer.sent - peer.seen < INFLIGHT
-
-
-@kernel(void, STATE, i8, i8, i8)
-def take_acceptance(S, r, n, row):
-    """A leader learns what a peer has on its disk. If nothing could be sent to it, it may not know of a commit yet."""
-    replica, note, peer = S.replica[r], S.note[n], S.peer[row]
-    was_held_up, known = not may_send(S, row), replica.commit.index
-    is_news = note.acked.index > peer.match.index
-    if is_news:
-        put(peer.match, note.acked)
-        peer.probed = 0
-    logs_met = peer.probing and note.acked.index == peer.match.index
-    if not (is_news or logs_met):
-        return
-    if logs_met:
-        peer.probing = 0
-        peer.probe = 0
-        put(peer.next, peer.match)
-    elif peer.next.index < peer.match.index:
-        put(peer.next, peer.match)
-    commit_more(S, r)
-    if was_held_up and replica.commit.index == known:
-        call_for(S, r, row)
-    if replica.handing and peer.match.index == replica.last.index:
-        tell_control(S, codes.SIGNAL_CAUGHT_UP, r, 0, note.sender, 0)
-
-
-@kernel(void, STATE, i8, i8, i8)
-def take_answer(S, r, n, row):
-    """A leader learns that entries were taken, or were not."""
-    replica, note, peer = S.replica[r], S.note[n], S.peer[row]
-    if note.ack == codes.TAKEN:
-        take_acceptance(S, r, n, row)
-    elif peer.probing:
-        if note.refused == peer.next.index:
-            meet(S, peer.next, replica.last, note.acked)
-            peer.probed = 0
-            call_for(S, r, row)
-    elif note.refused > peer.match.index:
-        put(peer.next, peer.match)
-        peer.probing = 1
-        peer.probed = 0
-        call_for(S, r, row)
-    peer.seen = max(peer.seen, note.ack_number)
-
-
-@kernel(void, STATE, i8)
-def free_one(S, row):
-    """An answered heartbeat lets one more message leave, if the limit of unanswered ones is reached."""
-    peer = S.peer[row]
-    peer.probed = 0
-    if peer.sent - peer.seen >= INFLIGHT:
-        peer.seen += 1
 
 
 # What reads need of a leader ----------------------------------------------------------------------------------------

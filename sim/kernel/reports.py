@@ -22,12 +22,13 @@ from sim.compiled.draws import derive, uniform
 from sim.compiled.jit import Unit, f8, i8, kernel, u8, void
 from sim.compiled.keys import NETWORK_BACK, NETWORK_OUT, PROBES
 from sim.kernel import codes, packets, pauses
-from sim.kernel.calls import reset_channel
+from sim.kernel.channels import reset_channel
 from sim.kernel.codes import DATA, NONE, OK
 from sim.kernel.events import schedule
 from sim.kernel.hooks import HOOK, reported_of, state_at, vitals_of
+from sim.kernel.metric_tables import RANGES, RECENT
 from sim.kernel.rows import deaths_of, free_task, is_up, new_task
-from sim.kernel.tables import RANGES, RECENT, STATE
+from sim.kernel.tables import STATE
 
 WINDOW_S, ALPHA, MESSAGE_BYTES = 1.0, 0.1, 100.0
 

@@ -14,25 +14,23 @@ import numpy as np
 from sim.compiled.draws import derive
 from sim.compiled.jit import b1, f8, i8, kernel, void
 from sim.compiled.keys import NETWORK_BACK, NETWORK_OUT
-from sim.kernel import codes, doors, packets
+from sim.kernel import codes, packets
 from sim.kernel.codes import DATA, NONE, OK
+from sim.kernel.congestion import LEAST_WINDOW, grow, measure, shrink  # noqa: F401 (re-exported)
 from sim.kernel.events import schedule
-from sim.kernel.lists import first_in_first_out, linked
-from sim.kernel.rows import sever_later
-from sim.kernel.servers import fall_silent
+from sim.kernel.lists import first_in_first_out
+from sim.kernel.responses import fall_silent
 from sim.kernel.tables import STATE, annex
+from sim.moved import keep_old_classes
 
 OUT, BACK = 0, 1
 TELLING = 3
 """Segments behind a lost one that tell of it (RFC 5681, three duplicate acknowledgements)."""
-LEAST_WINDOW = 2.0
 MOST_SEGMENTS = 8.0
 """In one packet: as with segmentation offload, a window goes in bursts; acknowledgements come in between."""
 RESET_SALT = np.uint64(0x525354)
 append_sent, take_sent = first_in_first_out("first", "last", "next")
 append_message, take_message = first_in_first_out("backlog_head", "backlog_tail", "next")
-put_first, take_out = linked("last", "first", "previous", "next")
-"""Of a pool's connections with room: the list from its end."""
 
 
 @kernel(i8, STATE, i8, i8)
@@ -281,48 +279,6 @@ def reach_stream(S, p):
         packets.send_later(S, p)
 
 
-# Acknowledgements and losses ----------------------------------------------------------------------------------------
-
-
-@kernel(void, STATE, i8, i8, f8)
-def measure(S, c, way, round_trip):
-    """A measured round trip: the retransmission timeout follows (RFC 6298, section 2; the lower bound is on what the
-    deviation adds, as in Linux)."""
-    flow, rules = annex(S).connection[c].flow[way], S.transport[annex(S).connection[c].transport]
-    if flow.smooth == 0.0:
-        flow.smooth = round_trip
-        flow.deviation = round_trip / 2.0
-    else:
-        flow.deviation += (abs(flow.smooth - round_trip) - flow.deviation) / 4.0
-        flow.smooth += (round_trip - flow.smooth) / 8.0
-    spare = max(4.0 * flow.deviation, rules.resend_least)
-    flow.resend = min(flow.smooth + spare, rules.resend_most)
-
-
-@kernel(void, STATE, i8, i8, f8)
-def grow(S, c, way, bytes_):
-    """The window after an acknowledgement: only what fills it makes it grow."""
-    connection = annex(S).connection[c]
-    flow, segment = connection.flow[way], S.transport[connection.transport].segment
-    acknowledged = bytes_ / segment
-    if flow.window < flow.threshold:
-        if 2.0 * flow.flight >= flow.window * segment:
-            flow.window = min(flow.window + acknowledged, max(flow.threshold, flow.window))
-    elif flow.flight + segment > np.floor(flow.window) * segment:
-        flow.window += acknowledged / flow.window
-
-
-@kernel(void, STATE, i8, i8, f8)
-def shrink(S, p, way, window):
-    """A loss halves the window (once a round trip); the timer leaves one segment of it."""
-    packet = S.packet[p]
-    flow = annex(S).connection[packet.connection].flow[way]
-    if packet.sent >= flow.cut:
-        flow.threshold = max(flow.window / 2.0, LEAST_WINDOW)
-        flow.cut = S.now
-        flow.window = window if window > 0.0 else flow.threshold
-
-
 @kernel(void, STATE, i8, i8)
 def repeat_lost(S, p, way):
     """Send the lost segments of a packet again; the others have left the network."""
@@ -361,134 +317,4 @@ def acknowledge(S, p):
         pump(S, c, way)
 
 
-# Use, and end -------------------------------------------------------------------------------------------------------
-
-
-@kernel(void, STATE, i8, i8)
-def bind(S, c, row):
-    """Send an attempt's request through a connection that has room."""
-    connection, task = annex(S).connection[c], S.task[row]
-    pool_row = connection.pool
-    if connection.listed and connection.streams == 0:
-        S.pool[S.pool[pool_row].keeper].idle -= 1
-    task.state = codes.FLYING
-    task.connection = c
-    task.stream_previous = NONE
-    task.stream_next = connection.first_stream
-    if connection.first_stream != NONE:
-        S.task[connection.first_stream].stream_previous = row
-    connection.first_stream = row
-    connection.streams += 1
-    if connection.streams >= S.transport[connection.transport].streams:
-        unlist(S, pool_row, c)
-    send_message(S, c, row, codes.REQUEST)
-
-
-@kernel(void, STATE, i8, i8)
-def unbind(S, c, row):
-    """An attempt's time with a connection is over."""
-    task, connection = S.task[row], annex(S).connection[c]
-    if task.stream_previous == NONE:
-        connection.first_stream = task.stream_next
-    else:
-        S.task[task.stream_previous].stream_next = task.stream_next
-    if task.stream_next != NONE:
-        S.task[task.stream_next].stream_previous = task.stream_previous
-    connection.streams -= 1
-    task.connection = NONE
-    if connection.listed and connection.streams == 0:
-        S.pool[S.pool[connection.pool].keeper].idle += 1
-
-
-@kernel(void, STATE, i8)
-def enlist(S, c):
-    """A connection has room: it heads its pool's list."""
-    connection = annex(S).connection[c]
-    pool = S.pool[connection.pool]
-    if connection.listed:
-        return
-    connection.listed = 1
-    put_first(pool, annex(S).connection, c)
-    if connection.streams == 0:
-        S.pool[pool.keeper].idle += 1
-
-
-@kernel(void, STATE, i8, i8)
-def unlist(S, pool_row, c):
-    """Take a connection out of its pool's list of those with room."""
-    pool, connection = S.pool[pool_row], annex(S).connection[c]
-    if connection.listed == 0:
-        return
-    connection.listed = 0
-    if connection.streams == 0:
-        S.pool[pool.keeper].idle -= 1
-    take_out(pool, annex(S).connection, c)
-
-
-@kernel(b1, STATE, i8)
-def is_replaced(S, c):
-    """Has a connection given its place in the pool to another, while its last streams end?"""
-    return annex(S).connection[c].retired > 0 and S.transport[annex(S).connection[c].transport].streams > 1
-
-
-@kernel(void, STATE, i8, i8)
-def blame(S, row, cause):
-    """Count why an attempt fails, if that is known."""
-    if cause != NONE:
-        S.edge[S.task[row].edge].cause[cause] += 1
-
-
-@kernel(void, STATE, i8)
-def close(S, c):
-    """The client leaves a connection: no message enters it any more, what is on its way may arrive."""
-    connection = annex(S).connection[c]
-    unlist(S, connection.pool, c)
-    if not is_replaced(S, c):
-        S.pool[connection.pool].open -= 1
-    doors.release(S, c)
-    connection.state = codes.CLOSING
-    empty_backlog(S, c, OUT)
-    empty_backlog(S, c, BACK)
-    packets.free_if_done(S, c)
-
-
-@kernel(void, STATE, i8)
-def cut_off(S, c):
-    """A connection is gone, with all attempts that are bound to it: their callers learn it at once."""
-    connection = annex(S).connection[c]
-    if connection.state == codes.CLOSING:
-        return
-    while connection.first_stream != NONE:
-        row = connection.first_stream
-        unbind(S, c, row)
-        blame(S, row, connection.cause)
-        sever_later(S, row)
-    close(S, c)
-
-
-@kernel(void, STATE, i8, i8)
-def time_out_packet(S, p, way):
-    """The retransmission timer of a packet strikes."""
-    packet = S.packet[p]
-    c = packet.connection
-    connection = annex(S).connection[c]
-    rules = S.transport[connection.transport]
-    if connection.state == codes.CLOSING or packets.has_forgotten(S, p):
-        abandon_packet(S, p)
-    elif S.now >= packets.given_up_at(S, p):
-        connection.cause = codes.GIVEN_UP
-        cut_off(S, c)
-        abandon_packet(S, p)
-    elif packet.tries >= rules.tries and packets.given_up_at(S, p) == np.inf:
-        cut_off(S, c)
-        abandon_packet(S, p)
-    else:
-        flow = connection.flow[way]
-        if packet.sent >= flow.cut:
-            flow.resend = min(2.0 * flow.resend, rules.resend_most)
-        shrink(S, p, way, 1.0)
-        if packet.here:
-            packet.tries += 1
-            packets.launch(S, p)
-        else:
-            repeat_lost(S, p, way)
+keep_old_classes(__name__)

@@ -11,7 +11,8 @@ from sim.compiled.row_types import row
 from sim.kernel.codes import ADD_UP, ALL, CANCELLED, OK
 from sim.kernel.hooks import ask, bins_of, state_at
 from sim.kernel.measure import count_pending
-from sim.kernel.tables import OUTCOME_COUNT, STATE
+from sim.kernel.request_tables import OUTCOME_COUNT
+from sim.kernel.tables import STATE
 
 COUNTS = ("offered", "ok", "good", "failed", "cancelled")
 AREAS = ("in_system", "queue", "busy")

@@ -15,7 +15,7 @@ import numpy as np
 from sim.compiled.draws import derive
 from sim.compiled.jit import Unit, i8, kernel, void
 from sim.compiled.keys import NETWORK_OUT
-from sim.kernel import codes, connections, dials, doors, handshakes, lifetimes, packets, streams
+from sim.kernel import codes, connection_state, connections, dials, doors, handshakes, lifetimes, packets, streams
 from sim.kernel.codes import DATA, NONE, OK
 from sim.kernel.events import schedule
 from sim.kernel.filters import endpoint_of
@@ -71,7 +71,7 @@ def cut_off(S, row):
     elif S.task[row].state == codes.DIALLING:
         dials.fail(S, pool, row, codes.RESET, NONE)
     elif c >= 0:
-        streams.cut_off(S, c)
+        connection_state.cut_off(S, c)
 
 
 @kernel(void, STATE, i8)
@@ -153,7 +153,7 @@ def reach(S, p):
         if task != NONE and S.task[task].generation == generation:
             schedule(S, S.now, DATA, codes.REPLY, task, generation)
         elif packet.connection != NONE:
-            streams.cut_off(S, packet.connection)
+            connection_state.cut_off(S, packet.connection)
         packets.free_packet(S, p)
     elif packet.what == codes.CANCELLATION:
         if S.task[task].generation == generation:
@@ -182,7 +182,7 @@ def resend(S, p):
     elif packet.what >= codes.GOAWAY:
         lifetimes.say_again(S, p)
     elif packet.connection != NONE:
-        streams.time_out_packet(S, p, streams.OUT if packet.what == codes.REQUEST else streams.BACK)
+        connection_state.time_out_packet(S, p, streams.OUT if packet.what == codes.REQUEST else streams.BACK)
     elif S.task[packet.task].generation != packet.task_generation:
         packets.free_packet(S, p)
     elif S.task[packet.task].call == NONE or packets.has_forgotten(S, p):

@@ -5,8 +5,6 @@ A new kind is one file, one entry of KINDS and one line of `run_task`, the kerne
 
 from __future__ import annotations
 
-from typing import Any
-
 from sim.compiled.jit import i8, kernel, void
 from sim.forms import STEP_FORMS
 from sim.kernel.errands import come_back
@@ -34,11 +32,11 @@ from sim.steps import (
     send,
 )
 from sim.steps.hooked import HookedStep, register
-from sim.steps.program import END_CODE, ERRAND_CODE, JUMP_CODE, Program
+from sim.steps.program import END_CODE, ERRAND_CODE, JUMP_CODE, KINDS, Program, lower_step  # noqa: F401 (re-exported)
 
 __all__ = ["KINDS", "STEP_FORMS", "HookedStep", "lower_step", "register", "run_task"]
 
-KINDS: dict[type, Any] = {
+KINDS |= {
     cpu.Cpu: cpu,
     io.Io: io,
     io.IoRemainder: io,
@@ -59,12 +57,6 @@ KINDS: dict[type, Any] = {
     publish.SendOff: publish,
     send.Send: send,
 }
-"""File by machine class."""
-
-
-def lower_step(step: Any, program: Program, path: str, level: int) -> None:
-    """Emit the rows of one step."""
-    KINDS[type(step)].lower(step, program, path, level)
 
 
 @kernel(void, STATE, i8, inline=True)

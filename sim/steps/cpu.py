@@ -11,8 +11,8 @@ from sim.compiled.jit import i8, kernel, void
 from sim.distributions import Distribution
 from sim.forms import DistributionField, StepForm, StepScope
 from sim.forms.fields import Draw
+from sim.kernel.admission import interrupt
 from sim.kernel.processors import start_burst
-from sim.kernel.servers import interrupt
 from sim.kernel.tables import STATE
 from sim.steps.draws import draw_step
 from sim.steps.program import Program

@@ -17,6 +17,9 @@ from sim.kernel.hooked import Hooked
 JUMP_CODE, END_CODE = 0, 1
 ERRAND_CODE = 12
 
+KINDS: dict[type, Any] = {}
+"""The module that lowers each class of step. `sim.steps` fills it."""
+
 
 class Names(Protocol):
     """What lowering needs to know about the rest of the model."""
@@ -79,8 +82,6 @@ class Program:
 
     def sequence(self, steps: Sequence[Any], path: str, level: int) -> int:
         """Emit steps one after the other; `level` is the number of repeats around them in this task."""
-        from sim.steps import lower_step
-
         entry, number = len(self.rows), -1
         for step in steps:
             if not step.shares_draw:  # a step's draws are keyed by its path
@@ -108,3 +109,8 @@ class Program:
 
     def set_branch(self, row: int, entry: int) -> None:
         self.branches[row] = (entry, self.branches[row][1])
+
+
+def lower_step(step: Any, program: Program, path: str, level: int) -> None:
+    """Emit the rows of one step."""
+    KINDS[type(step)].lower(step, program, path, level)

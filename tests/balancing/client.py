@@ -13,7 +13,7 @@ import numpy as np
 from sim.balancing import POLICIES
 from sim.balancing.policy import NOBODY
 from sim.kernel.codes import ERROR, OK
-from sim.kernel.tables import REPORT
+from sim.kernel.metric_tables import REPORT
 
 
 class Row(SimpleNamespace):

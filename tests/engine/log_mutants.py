@@ -30,6 +30,8 @@ def lost_writes() -> None:
 
 
 LOG, REPLICAS, WAL = "sim.kernel.log", "sim.kernel.replicas", "sim.stores.postgres.wal"
+APPEND_ENTRIES, PROPOSALS = "sim.kernel.append_entries", "sim.kernel.proposals"
+WAL_COMMITS = "sim.stores.postgres.wal_commits"
 ONE_ENTRY = """S.replica[r].writing.index = S.replica[r].stable.index + 1
     return"""
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
@@ -42,7 +44,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_quorum_is_the_middle_member,
     ),
     "half of the members are a quorum": (
-        Mutant(REPLICAS, "has_quorum", "2 * having > group.count", "2 * having + 1 >= group.count"),
+        Mutant(APPEND_ENTRIES, "has_quorum", "2 * having > group.count", "2 * having + 1 >= group.count"),
         stories.test_one_of_three_may_be_dead_and_not_two,
     ),
     "a new leader takes what it knows to be committed for all that is": (
@@ -74,7 +76,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_reads_ask_a_quorum_and_touch_no_disk,
     ),
     "a leader forgets what it sent to one that died": (
-        Mutant(REPLICAS, "take_answer", "put(peer.next, peer.match)", "pass"),
+        Mutant(APPEND_ENTRIES, "take_answer", "put(peer.next, peer.match)", "pass"),
         stories.test_what_was_not_flushed_dies,
     ),
     "a read under way survives a change of leader": (
@@ -82,11 +84,13 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_reads_in_a_round_fail_when_another_leads,
     ),
     "a member that is behind is left behind": (
-        Mutant(LOG, "hear_follower", "replicas.call_for(S, r, row)", "pass"),
+        Mutant(LOG, "hear_follower", "proposals.call_for(S, r, row)", "pass"),
         stories.test_a_member_that_is_back_catches_up,
     ),
     "entries are taken whatever stands before them": (
-        Mutant(REPLICAS, "take_entries", "if not holds(S, replica.last, note.previous.epoch", "if False and (S.now"),
+        Mutant(
+            APPEND_ENTRIES, "take_entries", "if not holds(S, replica.last, note.previous.epoch", "if False and (S.now"
+        ),
         stories.test_what_was_not_flushed_dies,
     ),
     "followers hear of a command with the next one": (
@@ -98,7 +102,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         commands.test_what_nobody_can_commit_ends_with_the_patience,
     ),
     "a leader that hands over takes writes": (
-        Mutant(REPLICAS, "propose", "if replica.handing:", "if False:"),
+        Mutant(PROPOSALS, "propose", "if replica.handing:", "if False:"),
         commands.test_a_leader_that_hands_over_takes_no_writes,
     ),
     "a disk may hang for ever": (
@@ -110,7 +114,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         commands.test_a_member_hears_of_terms_that_its_log_has_heard_of,
     ),
     "a commit does not wait for its flush": (
-        Mutant(WAL, "answer_commits", "index > replica.stable.index or ", ""),
+        Mutant(WAL_COMMITS, "answer_commits", "index > replica.stable.index or ", ""),
         databases.test_what_comes_during_a_flush_is_flushed_together,
     ),
     "a standby confirms what it has not flushed": (
@@ -118,12 +122,12 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         databases.test_what_comes_during_a_flush_is_flushed_together,
     ),
     "one standby is enough": (
-        Mutant(WAL, "is_confirmed", "having >= replica.needed", "having >= min(replica.needed, 1)"),
+        Mutant(WAL_COMMITS, "is_confirmed", "having >= replica.needed", "having >= min(replica.needed, 1)"),
         databases.test_a_commit_waits_for_any_k_standbys,
     ),
     "what a failover loses is not counted": (Mutant(WAL, "promote", "group.lost += ", "_ = "), lost_writes),
     "an old primary's writes count as kept": (
-        Mutant(WAL, "acknowledge", "if holds(S, S.replica[group.primary].last, ", "if True or (S, "),
+        Mutant(WAL_COMMITS, "acknowledge", "if holds(S, S.replica[group.primary].last, ", "if True or (S, "),
         databases.test_an_old_primary_that_goes_on_loses_all_that_it_takes,
     ),
     "paused members answer": (

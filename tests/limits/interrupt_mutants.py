@@ -19,7 +19,7 @@ MUTANTS = {
 
 
 def is_noticed(function: str, right: str, wrong: str) -> bool:
-    with planted(Mutant("sim.kernel.servers", function, right, wrong)):
+    with planted(Mutant("sim.kernel.admission", function, right, wrong)):
         try:
             test_important_requests_interrupt_others()
         except (AssertionError, IndexError):

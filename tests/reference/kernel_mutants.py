@@ -34,10 +34,10 @@ class Mutant(NamedTuple):
 
 MUTANTS = {
     "a full queue takes one more": Mutant(
-        "sim.kernel.servers", "has_room", "< instance.queue_bound", "<= instance.queue_bound"
+        "sim.kernel.admission", "has_room", "< instance.queue_bound", "<= instance.queue_bound"
     ),
     "workers take the last in the queue": Mutant(
-        "sim.kernel.servers", "choose_next", "following = instance.queue_head", "following = instance.queue_tail"
+        "sim.kernel.admission", "choose_next", "following = instance.queue_head", "following = instance.queue_tail"
     ),
     "one retry too many": Mutant("sim.filters.retry", "Retry.next_attempt", "sent >= ", "sent > "),
     "back-off grows one retry early": Mutant(
@@ -53,7 +53,7 @@ MUTANTS = {
         "    if kind == REPLY:",
         "    if kind == 4:\n        return False\n    if kind == REPLY:",
     ),
-    "timeouts that strike in a pause are lost": Mutant("sim.engine.loop", "strike", "== codes.STRUCK", "== 9"),
+    "timeouts that strike in a pause are lost": Mutant("sim.engine.dispatch", "strike", "== codes.STRUCK", "== 9"),
     "a crash forgets who waits at the door": Mutant(
         "sim.kernel.pauses", "waits", "(instance.down > 0 and node.paused == 0)", "False"
     ),
@@ -63,7 +63,7 @@ MUTANTS = {
     "speed is ignored": Mutant("sim.kernel.processors", "grant", " * instance.speed", ""),
     "a dead host answers": Mutant("sim.kernel.servers", "kill", "if silent:", "if False:"),
     "a timeout stops the callee": Mutant(
-        "sim.engine.loop",
+        "sim.engine.dispatch",
         "time_out",
         "    if S.task[row].state == codes.SILENT",
         "    cancel(S, row)\n    if S.task[row].state == codes.SILENT",
@@ -71,7 +71,7 @@ MUTANTS = {
     "a join fails late": Mutant(
         "sim.kernel.servers", "end_branch", "waiting.join_open < waiting.join_needed", "waiting.join_open == 0"
     ),
-    "cancel messages are lost": Mutant("sim.kernel.calls", "drop_attempts", "elif notify", "elif not notify"),
+    "cancel messages are lost": Mutant("sim.kernel.call_completion", "drop_attempts", "elif notify", "elif not notify"),
     "responses draw the request's latency": Mutant(
         "sim.kernel.network", "attempt_latency", "NETWORK_BACK if back else", ""
     ),
@@ -85,10 +85,10 @@ MUTANTS = {
         "sim.filters.hedge", "Hedge.next_attempt", " if failure == UNDER_WAY else 0.0", "", hedges=True
     ),
     "other hedges run on": Mutant(
-        "sim.kernel.calls", "end_attempt", "wait_s == filters.CANCEL_OTHERS)", "0)", hedges=True
+        "sim.kernel.call_completion", "end_attempt", "wait_s == filters.CANCEL_OTHERS)", "0)", hedges=True
     ),
     "hedges leave at the old time too": Mutant(
-        "sim.kernel.calls", "plan_attempt", "call.generation += 1", "pass", hedges=True
+        "sim.kernel.lines", "plan_attempt", "call.generation += 1", "pass", hedges=True
     ),
     "an event loop takes the last": Mutant(
         "sim.kernel.processors", "leave_processor", "else instance.queue_head", "else instance.queue_tail"

@@ -20,11 +20,11 @@ MUTANTS = {
         "tcp-dial-to-a-dead-host",
     ),
     "RTO does not double": (
-        Mutant("sim.kernel.streams", "time_out_packet", "min(2.0 * ", "min(1.0 * "),
+        Mutant("sim.kernel.connection_state", "time_out_packet", "min(2.0 * ", "min(1.0 * "),
         "partition-answers-late",
     ),
     "RTO leaves out its lower bound": (
-        Mutant("sim.kernel.streams", "measure", "max(4.0 * ", "min(4.0 * "),
+        Mutant("sim.kernel.congestion", "measure", "max(4.0 * ", "min(4.0 * "),
         "partition-answers-late",
     ),
     "messages of an ideal transport are repeated without doubling": (
@@ -87,7 +87,7 @@ MUTANTS = {
         "link-first-come",
     ),
     "windows do not grow": (
-        Mutant("sim.kernel.streams", "grow", "flow.window + acknowledged, ", "flow.window, "),
+        Mutant("sim.kernel.congestion", "grow", "flow.window + acknowledged, ", "flow.window, "),
         "tcp-slow-start",
     ),
     "who waits for a connection that is reset waits on": (

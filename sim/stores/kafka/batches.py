@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from sim.compiled.jit import i8, kernel, void
 from sim.kernel import codes, traces
+from sim.kernel.admission import NO_SLO
 from sim.kernel.codes import NONE, OK
 from sim.kernel.lists import first_in_first_out
 from sim.kernel.measure import count_offered, count_outcome
 from sim.kernel.origins import release_origin
-from sim.kernel.servers import NO_SLO, answer
+from sim.kernel.responses import answer
 from sim.kernel.tables import STATE
 from sim.stores.kafka import log, tables
 from sim.stores.kafka.tables import KAFKA, UNSENT

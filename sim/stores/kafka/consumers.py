@@ -17,7 +17,8 @@ import numpy as np
 from sim.compiled.draws import derive
 from sim.compiled.jit import f8, i8, kernel, void
 from sim.kernel import codes
-from sim.kernel.calls import drop_call, start_call
+from sim.kernel.call_completion import drop_call
+from sim.kernel.calls import start_call
 from sim.kernel.codes import NONE, OK
 from sim.kernel.hooks import ask
 from sim.kernel.rows import deaths_of, is_up, new_call

@@ -24,28 +24,37 @@ from pathlib import Path
 import numpy as np
 
 from sim.compiled.draws import derive, uniform
-from sim.compiled.jit import Unit, b1, i8, kernel, void
-from sim.kernel import codes, notes, replicas
+from sim.compiled.jit import Unit, i8, kernel, void
+from sim.kernel import codes, notes, proposals, replicas
 from sim.kernel.codes import DATA, NONE
 from sim.kernel.epochs import holds, is_same, meet, put
 from sim.kernel.events import schedule
 from sim.kernel.hooks import HOOK, state_at
 from sim.kernel.rows import is_up
 from sim.kernel.tables import STATE
-
-COMMIT_OFF, COMMIT_LOCAL, COMMIT_WRITE, COMMIT_FLUSH, COMMIT_APPLY = range(5)
-"""What a commit in a streamed log waits for: nothing; the primary's disk; and that standbys have written it, have it on
-their disks, have replayed it."""
+from sim.stores.postgres.wal_commits import (  # noqa: F401 (re-exported)
+    COMMIT_APPLY,
+    COMMIT_FLUSH,
+    COMMIT_LOCAL,
+    COMMIT_OFF,
+    COMMIT_WRITE,
+    acknowledge,
+    answer_commits,
+    is_confirmed,
+    write,
+)
+from sim.stores.postgres.wal_writer import (  # noqa: F401 (re-exported)
+    FLUSH_AFTER_PAGES,
+    IDLE_ROUNDS,
+    PAGE_BYTES,
+    RING_BYTES,
+    WRITER_DELAY_S,
+    choose_end,
+    may_flush,
+)
 
 STATUS, CONNECT = 1, 2
 """What a standby says to its primary: how far it is; that it begins anew from there."""
-
-WRITER_DELAY_S = 0.2
-"""wal_writer_delay."""
-IDLE_ROUNDS = 50.0
-"""After which the WAL writer sleeps until it is woken (LOOPS_UNTIL_HIBERNATE)."""
-PAGE_BYTES, FLUSH_AFTER_PAGES, RING_BYTES = 8192.0, 128.0, 4194304.0
-"""XLOG_BLCKSZ; wal_writer_flush_after; wal_buffers, where shared_buffers have their default of 128 MB."""
 PHASE = np.uint64(0x57414C)
 """Salt of the phase that a WAL writer has at time 0."""
 LOOK_S = 5.0
@@ -54,64 +63,6 @@ SILENT_S = 60.0
 """wal_sender_timeout."""
 WINDOW_BYTES = float(1 << 20)
 """WAL that may be on its way to a standby when more is sent: about what TCP's windows grow to."""
-
-# Commits ------------------------------------------------------------------------------------------------------------
-
-
-@kernel(void, STATE, i8)
-def write(S, task):
-    """A task writes, and waits for its commit. A standby refuses (read-only transaction)."""
-    r = replicas.replica_of(S, task)
-    replicas.notice_death(S, r)
-    replica = S.replica[r]
-    p = notes.new_proposal(S, r, task, NONE, S.step[S.task[task].pc].x)
-    if replica.leading == 0:
-        replicas.finish(S, p, codes.ERROR)
-        return
-    replica.last.index += 1
-    replica.last.offset += S.proposal[p].bytes
-    S.proposal[p].index = replica.last.index
-    notes.mark_appended(S, p, replica.last.epoch)
-    replicas.stir(S, r)
-    if S.group[replica.group].commit == COMMIT_OFF:
-        acknowledge(S, p)
-
-
-@kernel(b1, STATE, i8, i8)
-def is_confirmed(S, r, index):
-    """Have as many standbys as a primary requires, of those that count, said that they have its log up to an index?"""
-    replica, having = S.replica[r], 0
-    for row in range(replica.peers, replica.peers + S.group[replica.group].count):
-        peer = S.peer[row]
-        if peer.counts and peer.probing == 0 and peer.match.index >= index:
-            having += 1
-    return having >= replica.needed
-
-
-@kernel(void, STATE, i8)
-def acknowledge(S, p):
-    """A commit is answered. Where another primary has been promoted without it, it is lost already."""
-    proposal = S.proposal[p]
-    group, task = S.group[S.replica[proposal.replica].group], S.task[proposal.task]
-    if holds(S, S.replica[group.primary].last, proposal.epoch, proposal.index):
-        if proposal.index > group.committed.index:
-            group.committed.epoch = proposal.epoch
-            group.committed.index = proposal.index
-    elif task.generation == proposal.task_generation and task.call != NONE:
-        group.lost += 1
-    replicas.finish(S, p, codes.OK)
-
-
-@kernel(void, STATE, i8)
-def answer_commits(S, r):
-    """In the order of the log."""
-    replica = S.replica[r]
-    while replica.appended_head != NONE:
-        p = replica.appended_head
-        index = S.proposal[p].index
-        if index > replica.stable.index or not is_confirmed(S, r, index):
-            return
-        acknowledge(S, p)
 
 
 # Streams ------------------------------------------------------------------------------------------------------------
@@ -189,43 +140,7 @@ def replay(S, r):
     schedule(S, S.now + wait, DATA, codes.TICK, r, replica.generation)
 
 
-# Turns --------------------------------------------------------------------------------------------------------------
-
-
-@kernel(b1, STATE, i8)
-def may_flush(S, r):
-    """Without waiting commits, a primary leaves the flush to its WAL writer. Only the first entry of its timeline it
-    flushes itself (`CreateEndOfRecoveryRecord`)."""
-    replica = S.replica[r]
-    if replica.leading == 0 or S.group[replica.group].commit != COMMIT_OFF:
-        return True
-    if replica.stable.index <= S.epoch[replica.last.epoch].origin.index:
-        return True
-    late = S.now - replica.round_at
-    due = max(replica.round_at + np.ceil(max(late, 0.0) / WRITER_DELAY_S) * WRITER_DELAY_S, S.now)
-    full_pages = np.floor(replica.last.offset / PAGE_BYTES) - np.floor(replica.stable.offset / PAGE_BYTES)
-    if full_pages >= FLUSH_AFTER_PAGES or late > IDLE_ROUNDS * WRITER_DELAY_S:
-        due = S.now
-    if replica.ticking == 0 or due < replica.round_at:
-        replica.ticking = 1
-        replica.round_at = due
-        schedule(S, due, DATA, codes.TICK, r, replica.generation)
-    return False
-
-
-@kernel(void, STATE, i8)
-def choose_end(S, r):
-    """How far the WAL writer flushes in this round. Of an entry that goes on behind that, nothing counts."""
-    replica = S.replica[r]
-    base, last, end = S.epoch[replica.last.epoch].origin, replica.last, replica.last.offset
-    full = np.floor(end / PAGE_BYTES) * PAGE_BYTES
-    put(replica.writing, last)
-    if full <= replica.stable.offset:
-        return
-    end = min(full, (np.floor(replica.stable.offset / RING_BYTES) + 1.0) * RING_BYTES)
-    written = (end - base.offset) / (last.offset - base.offset)  # all entries but a timeline's first have one size
-    replica.writing.index = base.index + 1 + np.int64(written * (last.index - base.index - 1) + 1e-6)
-    replica.writing.offset = end
+# Flushes and timers -------------------------------------------------------------------------------------------------
 
 
 @kernel(void, STATE, i8)
@@ -263,7 +178,7 @@ def tick(S, r):
     elif replica.flushing == codes.IDLE:
         choose_end(S, r)
         replica.flushing = replicas.begin_partial_flush(S, r)
-    replicas.stir(S, r)
+    proposals.stir(S, r)
 
 
 @kernel(void, STATE, i8)
@@ -355,7 +270,7 @@ def take_note(S, n):
                 hear_standby(S, r, n)
             elif note.append and replica.leader == note.sender:
                 take_wal(S, r, n)
-                replicas.stir(S, r)
+                proposals.stir(S, r)
     elif S.node[S.instance[S.replica[r].instance].node].down == 0:
         lose(S, n)
     notes.free_note(S, n)
@@ -405,7 +320,7 @@ def promote(S, r, term):
     if S.now == 0.0:
         replica.round_at = WRITER_DELAY_S * uniform(derive(replica.key, PHASE), 0)
     look_later(S, r)
-    replicas.stir(S, r)
+    proposals.stir(S, r)
 
 
 @kernel(void, STATE, i8, i8, i8)
@@ -416,7 +331,7 @@ def follow(S, r, leader, term):
         return
     if replica.leading:
         while replica.pending_head != NONE:
-            replicas.finish(S, replica.pending_head, codes.ERROR)
+            proposals.finish(S, replica.pending_head, codes.ERROR)
         replicas.forget_all(S, r, replica.deaths)
     replicas.adopt(S, r, term)
     replica.leader = leader
@@ -468,7 +383,7 @@ def wal(address, row, key, value, unused, what):
         flush(S, row)
     elif what == codes.FLUSHED:
         S.replica[row].flushing = codes.DONE_FLUSH
-        replicas.stir(S, row)
+        proposals.stir(S, row)
     elif what == codes.TICK:
         tick(S, row)
     elif what == codes.SWEEP:

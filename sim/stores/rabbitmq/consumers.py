@@ -13,7 +13,7 @@ import numpy as np
 from sim.compiled.draws import derive, uniform
 from sim.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel import codes
-from sim.kernel.calls import drop_call
+from sim.kernel.call_completion import drop_call
 from sim.kernel.codes import DATA, NONE
 from sim.kernel.events import schedule
 from sim.kernel.network import instance_latency

@@ -13,7 +13,7 @@ import numpy as np
 
 from sim.compiled.addresses import address_in_python
 from sim.compiled.draws import GOLDEN
-from sim.kernel.tables import ENTRY
+from sim.kernel.service_tables import ENTRY
 from sim.stores.redis.commands import FREE, ROLE, Get, bytes_of
 
 if TYPE_CHECKING:

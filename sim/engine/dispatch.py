@@ -1,0 +1,99 @@
+"""Compiled code that passes each event to its handler."""
+
+from __future__ import annotations
+
+from sim.compiled.jit import i8, kernel, void
+from sim.engine.arrivals import arrive, end_thinking
+from sim.kernel import call_completion, calls, codes
+from sim.kernel.admission import deliver
+from sim.kernel.codes import NONE
+from sim.kernel.hooks import ask, ask_log
+from sim.kernel.pauses import hold, is_paused, must_wait
+from sim.kernel.rows import free_task
+from sim.kernel.servers import cancel
+from sim.kernel.tables import STATE
+from sim.kernel.timers import expired
+from sim.steps import run_task
+
+
+@kernel(void, STATE, i8, inline=True)
+def receive(S, row):
+    task = S.task[row]
+    if task.call != NONE:
+        call_completion.end_attempt(S, task.call, row, task.result)
+    free_task(S, row)
+
+
+@kernel(void, STATE, i8)
+def time_out(S, row):
+    """The caller of an attempt stops waiting; perhaps it tells the callee."""
+    call_completion.end_attempt(S, S.task[row].call, row, codes.TIMEOUT)
+    if S.task[row].state == codes.SILENT:
+        free_task(S, row)
+    elif S.edge[S.task[row].edge].recalls:
+        call_completion.recall(S, row)
+
+
+@kernel(void, STATE, i8)
+def run_out(S, row):
+    """The time of an attempt is up; a paused caller notices later."""
+    if S.paused and is_paused(S, S.task[row].client_instance):
+        S.task[row].timed = codes.STRUCK
+        hold(S, codes.OVERDUE, row, 0)
+    else:
+        time_out(S, row)
+
+
+@kernel(void, STATE, i8, inline=True)
+def strike(S, row):
+    """An attempt's timeout fell due while its caller was paused; a response that waited too came before it."""
+    if S.task[row].call != NONE and S.task[row].timed == codes.STRUCK:
+        time_out(S, row)
+
+
+@kernel(void, STATE, i8, inline=True)
+def sever(S, row):
+    """An attempt has lost its connection."""
+    if S.task[row].call != NONE and S.task[row].connection == codes.GONE:
+        call_completion.end_attempt(S, S.task[row].call, row, codes.RESET)
+        if S.task[row].state == codes.SILENT:
+            free_task(S, row)
+
+
+@kernel(void, STATE, i8, i8, i8, inline=True)
+def handle(S, kind, slot, generation):
+    """One event. Events of rows carry the row's generation; those of an earlier use are stale."""
+    if S.paused and must_wait(S, kind, slot, generation):
+        return
+    if kind == codes.ARRIVE:
+        arrive(S, slot)
+    elif kind == codes.THINK:
+        end_thinking(S, slot)
+    elif kind == codes.EXPIRE:
+        attempt = expired(S, slot)
+        if attempt != NONE:
+            run_out(S, attempt)
+    elif kind == codes.RETRY:
+        if S.call[slot].generation == generation:
+            calls.start_attempt(S, slot)
+    elif kind == codes.OVERDUE:
+        strike(S, slot)
+    elif kind >= codes.SEVERED:
+        if kind >= codes.LAPSED:
+            ask(S, S.reports if kind >= codes.QUESTIONED else S.queues, kind, slot, generation)
+        elif kind >= codes.NOTE:
+            ask_log(S, kind, slot, generation)
+        elif kind >= codes.HOP:
+            ask(S, S.wire, kind, slot, generation)
+        else:
+            sever(S, slot)
+    elif S.task[slot].generation != generation:
+        return
+    elif kind == codes.STEP:
+        run_task(S, slot)
+    elif kind == codes.DELIVER:
+        deliver(S, slot)
+    elif kind == codes.REPLY:
+        receive(S, slot)
+    elif kind == codes.CANCEL:
+        cancel(S, slot)
