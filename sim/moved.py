@@ -56,6 +56,12 @@ MOVED = {
     "sim.traffic.labels": "sim.traffic.keys",
 }
 MOVED_CLASSES = {
+    "sim.analysis.reach.MOST_ROUNDS": "sim.analysis.load_spread.MOST_ROUNDS",
+    "sim.analysis.reach.executions": "sim.analysis.load_spread.executions",
+    "sim.analysis.reach.spread_of": "sim.analysis.load_spread.spread_of",
+    "sim.engine.wires.Interference": "sim.engine.network_faults.Interference",
+    "sim.engine.wires.add_resolver": "sim.engine.connection_rows.add_resolver",
+    "sim.engine.wires.most_open": "sim.engine.connection_rows.most_open",
     "sim.kernel.streams.bind": "sim.kernel.connection_state.bind",
     "sim.kernel.streams.blame": "sim.kernel.connection_state.blame",
     "sim.kernel.streams.close": "sim.kernel.connection_state.close",
@@ -72,6 +78,7 @@ MOVED_CLASSES = {
     "sim.model.Broker": "sim.stores.rabbitmq.rules.QuorumQueues",
     "sim.model.Commit": "sim.stores.postgres.Commit",
     "sim.model.StreamedLog": "sim.stores.postgres.StreamedLog",
+    "sim.registries.locks.Election": "sim.registries.election.Election",
 }
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.analysis.latency import NoContention, on_one_node
-from sim.analysis.reach import executions
+from sim.analysis.load_spread import executions
 from sim.analysis.traffic import Traffic
 from sim.model import Model
 from sim.steps.enqueue import Enqueue

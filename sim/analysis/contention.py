@@ -17,8 +17,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.analysis.explain import Analysis
 from sim.analysis.latency import cores_of
+from sim.analysis.operational import Analysis
 from sim.analysis.stations import NOWHERE
 from sim.model import EventLoop, Service, Threads
 from sim.steps.call import Call

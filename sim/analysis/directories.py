@@ -8,7 +8,8 @@ from sim.analysis import words
 from sim.model import Directory, Model
 from sim.names import client_of
 from sim.numbers import declared_time
-from sim.registries.health import HealthChecks, Watch
+from sim.registries.health import HealthChecks
+from sim.registries.health_watch import Watch
 from sim.words import listed
 
 

@@ -17,6 +17,7 @@ from typing import Any
 import numpy as np
 
 from sim.analysis.moments import Moments, kth, mixed
+from sim.analysis.placement import Seats
 from sim.analysis.reach import Reach
 from sim.analysis.wires import Wires
 from sim.distributions import Distribution
@@ -31,20 +32,6 @@ SETTLED = 1e-9
 NEGLIGIBLE = 1e-15
 SETTLED_WAITS, QUANTILES = 30, 200
 """Waits with decorrelated jitter after which the next ones are distributed alike."""
-
-
-@dataclass(frozen=True, slots=True)
-class Seats:
-    """Where instances (or the one client of a source) are: arrays with an entry an instance."""
-
-    site: np.ndarray
-    """Its number in the `Wires`; -1: at the callee's door, no network."""
-    node: np.ndarray
-    """Number of the node; -1: on none."""
-    burst_s: np.ndarray
-    """Seconds that a core-second takes."""
-    disks: tuple[Disk | None, ...] = ()
-    """Of their nodes."""
 
 
 class NoContention:

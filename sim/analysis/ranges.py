@@ -11,7 +11,7 @@ import numpy as np
 
 from sim.analysis import words
 from sim.analysis.contention import pool_limit
-from sim.analysis.explain import Analysis, analyse
+from sim.analysis.operational import Analysis, analyse
 from sim.analysis.stations import NOWHERE
 from sim.model import Model
 from sim.names import Numbered

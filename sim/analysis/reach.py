@@ -9,16 +9,13 @@ import numpy as np
 
 from sim.analysis.connections import most_servers
 from sim.analysis.spread import shares
-from sim.analysis.traffic import Traffic
 from sim.analysis.wires import Wires
 from sim.model import CallPolicy, Endpoint, Model, Node, Service, Use, clients_site
+from sim.moved import keep_old_classes
 from sim.steps.step import EndpointName
 
 if TYPE_CHECKING:
-    from sim.analysis.latency import NoContention, Seats
-
-MOST_ROUNDS = 20
-"""Of following calls from service to service."""
+    from sim.analysis.placement import Seats
 
 
 class Reach:
@@ -99,29 +96,4 @@ def _idle(service: Service, endpoint: Endpoint, nodes: Mapping[str, Node]) -> np
     return np.array([nodes[instance.node].reserve for instance in service.instances])
 
 
-def executions(model: Model, traffic: Traffic, times: NoContention, source: int) -> dict[str, np.ndarray]:
-    """The share of each instance in its service's work for one source."""
-    found = {service: np.full(len(there.site), 1.0 / len(there.site)) for service, there in times.seats.items()}
-    for _ in range(MOST_ROUNDS):
-        loads = {service: np.zeros(len(there.site)) for service, there in times.seats.items()}
-        for number, edge in enumerate(traffic.edges):
-            attempts = np.nan_to_num(traffic.per_request(number), nan=0.0)[source]
-            if attempts > 0.0:
-                loads[edge.service] += attempts * spread_of(model, traffic, times, number, found)
-        before, found = found, {name: load / max(load.sum(), 1e-300) for name, load in loads.items()}
-        if all(np.allclose(found[name], before[name]) for name in found):
-            break
-    return found
-
-
-def spread_of(
-    model: Model, traffic: Traffic, times: NoContention, number: int, work: dict[str, np.ndarray]
-) -> np.ndarray:
-    """The share of each instance in the attempts along an edge; `work` is that of the caller's instances."""
-    edge, source = traffic.edges[number], traffic.source_of(number)
-    seats = times.seats[edge.client] if source is None else times.client(model.sources[source])
-    reached = times.reach.of(seats, edge.callee, times.seats[edge.service], edge.policy)
-    if reached.ndim == 1:
-        return reached
-    callers = work[edge.client] if source is None else np.array([*model.sources[source].sites.values()] or [1.0])
-    return np.asarray(callers @ reached)
+keep_old_classes(__name__)

@@ -17,7 +17,7 @@ from sim.analysis.carried import copies_of, link_demands
 from sim.analysis.explanation import StationKind
 from sim.analysis.handlers import Handler
 from sim.analysis.latency import NoContention, cores_of, operation_time, transfer_s
-from sim.analysis.reach import executions, spread_of
+from sim.analysis.load_spread import executions, spread_of
 from sim.analysis.spread import choices, shares
 from sim.analysis.traffic import Traffic
 from sim.filters.filter import Bound, bounds

@@ -7,15 +7,19 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby
+from typing import TYPE_CHECKING
 
 from rich.console import Console
 from rich.markup import escape
 
 from sim.analysis import words
-from sim.analysis.explanation import Explanation, Link, Placed, StationLoad
 from sim.grid import Grid, to_rich, within
 from sim.numbers import declared_time
 from sim.units import format_bit_rate
+
+if TYPE_CHECKING:
+    from sim.analysis.explanation import Explanation, Link, Placed, StationLoad
+
 
 WIDTH = 120
 ROWS_SHOWN = 16

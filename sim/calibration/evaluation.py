@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from sim.analysis.explain import analyse
+from sim.analysis.operational import analyse
 from sim.analysis.ranges import saturation_point
 from sim.calibration.evidence import Evidence, Figures, Observation
 from sim.calibration.parameters import Parameter

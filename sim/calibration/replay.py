@@ -6,7 +6,7 @@ import math
 from collections import Counter
 from dataclasses import replace
 
-from sim.analysis.explain import analyse
+from sim.analysis.operational import analyse
 from sim.analysis.rates import mix_of
 from sim.calibration.evidence import Figures, Observation
 from sim.distributions.plain import Constant, Uniform

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
     from rich.console import Console
 
-    from sim.experiment.capacity import Attempt, Capacities
+    from sim.experiment.capacity_results import Attempt, Capacities
     from sim.scenario import Scenario
 
 

@@ -81,7 +81,8 @@ def compare(
             results = load_kept(file, given, {"out": out, "change": change or None, "until-known": until_known or None})
             results = results.only(_chosen(file, results.variants, variant or [], baseline))
         else:
-            from sim.experiment.checking import enough_replications, unrecorded
+            from sim.experiment.checking import enough_replications
+            from sim.experiment.execution import unrecorded
 
             scenario = given.read(file)
             if change:

@@ -133,7 +133,7 @@ def refuse_notes(scenarios: Iterable[Scenario]) -> None:
 def read_budget(replications: int | None, time: str | None) -> Budget:
     """How far runs may be added. Raises: DsimError."""
     from sim.experiment.checking import BUDGET_S, MOST_REPLICATIONS, Budget
-    from sim.experiment.runner import check_plan
+    from sim.experiment.execution import check_plan
     from sim.units import UnitError, parse_duration
 
     check_plan(replications, None)

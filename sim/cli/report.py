@@ -75,7 +75,7 @@ def report(
 
 
 def _run_all(stage: Stage, given: options.Running, groups: Any, finish: Any) -> None:
-    from sim.experiment.runner import check_workers, run_experiments
+    from sim.experiment.execution import check_workers, run_experiments
 
     with watched(stage, given) as (progress, _):
         run_experiments(groups, finish, check_workers(given.workers, None), progress)
@@ -83,7 +83,7 @@ def _run_all(stage: Stage, given: options.Running, groups: Any, finish: Any) -> 
 
 def _of_results(results: Results) -> tuple[Baked, Results]:
     """As they are in their folder; nothing is simulated but the messages that are shown."""
-    from sim.experiment.runner import Experiment
+    from sim.experiment.execution import Experiment
     from sim.page.baked import Baked, scenario_of
 
     baked = Baked(scenario_of(results), results.variants)
@@ -94,7 +94,7 @@ def _of_results(results: Results) -> tuple[Baked, Results]:
 
 
 def _of_scenario(scenario: Scenario, over: Sequence[str], run_all: RunAll, *, quiet: bool) -> tuple[Baked, Results]:
-    from sim.experiment.runner import results_of
+    from sim.experiment.results import results_of
     from sim.page.baked import Baked
     from sim.scenario.ranges import read_ranges
 

@@ -24,7 +24,7 @@ from sim.compiled.draws import derive, stream_key
 from sim.compiled.jit import KERNEL
 from sim.engine.clock import Environment
 from sim.engine.hosts import Host
-from sim.engine.wires import Interference
+from sim.engine.network_faults import Interference
 from sim.kernel.mail import MOMENTS, first_odd_turn, longest_time, time_of_message
 from sim.model import Ideal
 

@@ -14,6 +14,7 @@ from sim.engine import collect, loop
 from sim.engine.behaviours import Behaviours
 from sim.engine.clock import SLICE_EVENTS, Environment, Process
 from sim.engine.cluster import Cluster
+from sim.engine.connection_rows import most_open
 from sim.engine.deadlocks import deadlock
 from sim.engine.episodes import episodes
 from sim.engine.limits_seen import log_limits
@@ -24,7 +25,6 @@ from sim.engine.spans import Spans
 from sim.engine.spool import Spool
 from sim.engine.tracer import Tracer
 from sim.engine.unanswered import never_answered, stuck_pools, unasked
-from sim.engine.wires import most_open
 from sim.errors import DsimError, PluginError
 from sim.kernel.codes import BROKEN, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model

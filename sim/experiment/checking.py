@@ -9,10 +9,11 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from sim.claims import Claim
 from sim.experiment.comparison import compare
+from sim.experiment.execution import unrecorded
 from sim.experiment.judging import Judgement, judge, lines_of
 from sim.experiment.results import Results
 from sim.scenario import Scenario
@@ -78,9 +79,3 @@ def enough_replications(run: Callable[..., Results], margin: float, budget: Budg
         if not any(of.more_replications for of in comparison.differences if of.primary):
             break
     return replications, confidence
-
-
-def unrecorded(scenario: Scenario) -> Scenario:
-    """The scenario without its record of requests, for runs that nobody keeps."""
-    plans = {name: replace(model.run, record="none") for name, model in scenario.models.items()}
-    return replace(scenario, models={name: replace(m, run=plans[name]) for name, m in scenario.models.items()})

@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
     from sim.analysis.outlook import Outlook
-    from sim.experiment.robustness import Robustness
+    from sim.experiment.corner_verdicts import Robustness
 
 
 __all__ = ["Comparison", "Difference", "Meaning", "Pair", "compare", "differences"]

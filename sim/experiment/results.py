@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 from dataclasses import replace
 from functools import cached_property
@@ -14,7 +15,19 @@ from sim.experiment.blast import blast_table, blasts, impact_table, impacts
 from sim.experiment.comparison import Comparison, compare
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.downtime import DOWN_BELOW
+from sim.experiment.execution import (
+    Experiment,
+    _check_number,
+    check_plan,
+    models_of,
+    run_experiments,
+    unrecorded,
+)
+from sim.experiment.jobs import run_groups
+from sim.experiment.origin import Origin
 from sim.experiment.replications import Replications
+from sim.observed.outline import outline
+from sim.observed.run import Run
 from sim.statistics.means import CONFIDENCE
 
 if TYPE_CHECKING:
@@ -45,7 +58,6 @@ class Results(Replications, NotebookDisplay):
 
         Raises: DsimError where the results were read from a folder, or recorded requests.
         """
-        from sim.experiment.runner import run_more
 
         return run_more(self, replications)
 
@@ -171,15 +183,48 @@ class Results(Replications, NotebookDisplay):
         comparison = compare(self, baseline, margin=margin, confidence=confidence)
         if not corners or not comparison.outlooks:
             return comparison
-        from sim.experiment.checking import unrecorded
         from sim.experiment.robustness import robustness
-        from sim.experiment.runner import run_scenario
 
         def again(scenario: Scenario, replications: int) -> Comparison:
             if callable(corners):
                 results = corners(unrecorded(scenario), replications)
             else:
-                results = run_scenario(unrecorded(scenario), replications=replications, seed=self.runs[0].seed)
+                results = _run_corner(unrecorded(scenario), replications, self.runs[0].seed)
             return compare(results, comparison.baseline, margin=margin, confidence=confidence)
 
         return replace(comparison, robustness=robustness(self, comparison, again))
+
+
+def run_more(results: Results, replications: int) -> Results:
+    """See `Results.more`. The warm-up stays as it was found."""
+    scenario, before = results.scenario, len(results.of(results.variants[0]))
+    if scenario is None or any(run.requests for run in results.runs):
+        what = "from a folder, not from a run" if scenario is None else "with recorded requests"
+        raise DsimError(f"more: got results {what}; run the scenario again, with `replications` as many as you need")
+    _check_number("replications", replications, 1)
+    check_plan(before + replications, None)
+    start = time.perf_counter()
+    plans = {v: replace(results.models[v].run, replications=before + replications) for v in results.variants}
+    models = [replace(scenario.resolve(variant), run=plan) for variant, plan in plans.items()]
+    new: list[Run] = []
+    run_groups([models], lambda _, runs: new.extend(runs), first=before)
+    runs = [run for variant in results.variants for run in (*results.of(variant), *new) if run.variant == variant]
+    return results_of(scenario, Experiment(models, runs, results.warmup), results.wall_s + time.perf_counter() - start)
+
+
+def results_of(scenario: Scenario, experiment: Experiment, wall_s: float) -> Results:
+    from sim.scenario.resolved import plain  # workers need no language
+
+    models = {model.variant: plain(model) for model in experiment.models}
+    origin = Origin(scenario.files, scenario.texts, scenario.overrides, models, scenario.expectations)
+    outlines = {variant: outline(model) for variant, model in models.items()}
+    return Results(outlines, experiment.runs, wall_s, origin=origin, warmup=experiment.warmup, scenario=scenario)
+
+
+def _run_corner(scenario: Scenario, replications: int, seed: int) -> Results:
+    """Run all variants of a scenario that records no requests."""
+    models = models_of(scenario, None, replications, seed)
+    start = time.perf_counter()
+    ended: list[Experiment] = []
+    run_experiments([models], lambda _, experiment: ended.append(experiment), None)
+    return results_of(scenario, ended[0], time.perf_counter() - start)

@@ -3,47 +3,30 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from concurrent.futures import Executor
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from sim.errors import DsimError
+from sim.experiment.execution import (  # noqa: F401 (re-exported)
+    Experiment,
+    Progress,
+    Report,
+    check_plan,
+    check_workers,
+    models_of,
+    run_experiments,
+)
 from sim.experiment.folder import new_folder
-from sim.experiment.jobs import Workers, counting_on, run_groups
-from sim.experiment.origin import Origin
-from sim.experiment.pool import Watch
-from sim.experiment.results import Results
+from sim.experiment.results import Results, results_of, run_more  # noqa: F401 (re-exported)
 from sim.experiment.store import save
 from sim.experiment.unfinished import Scratch
-from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
-from sim.model import Model
-from sim.observed.outline import outline
 from sim.observed.run import Run
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario
-
-
-@dataclass(frozen=True, slots=True)
-class Progress:
-    """How far an experiment is. `to_simulate_s` does not count the time it takes to drain."""
-
-    done: int
-    jobs: int
-    simulated_s: float
-    to_simulate_s: float
-    events: int
-
-    @property
-    def share(self) -> float:
-        return min(self.simulated_s / self.to_simulate_s, 1.0) if self.to_simulate_s else 1.0
-
-
-Report = Callable[[Progress], None]
 
 
 def run_scenario(
@@ -90,129 +73,6 @@ def run_scenario(
     return results
 
 
-def run_more(results: Results, replications: int) -> Results:
-    """See `Results.more`. The warm-up stays as it was found."""
-    scenario, before = results.scenario, len(results.of(results.variants[0]))
-    if scenario is None or any(run.requests for run in results.runs):
-        what = "from a folder, not from a run" if scenario is None else "with recorded requests"
-        raise DsimError(f"more: got results {what}; run the scenario again, with `replications` as many as you need")
-    _check_number("replications", replications, 1)
-    check_plan(before + replications, None)
-    start = time.perf_counter()
-    plans = {v: replace(results.models[v].run, replications=before + replications) for v in results.variants}
-    models = [replace(scenario.resolve(variant), run=plan) for variant, plan in plans.items()]
-    new: list[Run] = []
-    run_groups([models], lambda _, runs: new.extend(runs), first=before)
-    runs = [run for variant in results.variants for run in (*results.of(variant), *new) if run.variant == variant]
-    return results_of(scenario, Experiment(models, runs, results.warmup), results.wall_s + time.perf_counter() - start)
-
-
-@dataclass(frozen=True, slots=True)
-class Experiment:
-    """The models of one scenario's variants, and their runs. `warmup`: what was found, where it had to be."""
-
-    models: Sequence[Model]
-    runs: Sequence[Run]
-    warmup: Warmup | None
-
-
-def results_of(scenario: Scenario, experiment: Experiment, wall_s: float) -> Results:
-    from sim.scenario.resolved import plain  # workers need no language
-
-    models = {model.variant: plain(model) for model in experiment.models}
-    origin = Origin(scenario.files, scenario.texts, scenario.overrides, models, scenario.expectations)
-    outlines = {variant: outline(model) for variant, model in models.items()}
-    return Results(outlines, experiment.runs, wall_s, origin=origin, warmup=experiment.warmup, scenario=scenario)
-
-
-def run_experiments(
-    groups: Sequence[Sequence[Model]],
-    finish: Callable[[int, Experiment], None],
-    workers: Workers,
-    progress: Report | None = None,
-    folder: Path | None = None,
-) -> int:
-    """Run the variants of several scenarios, all at once; returns how many runs were stored before.
-
-    Args:
-        finish: is handed the number of a group and its runs as soon as the last of them has ended.
-        folder: where recorded requests are written.
-    """
-    watch = _watch([model for models in groups for model in models], progress or (lambda reached: None))
-    warmups, watch = _find_warmups(groups, workers, watch)
-    settled = [
-        [replace(model, run=final_plan(model.run, warmups[number])) for model in models]
-        if number in warmups
-        else models
-        for number, models in enumerate(groups)
-    ]
-
-    def finish_group(number: int, runs: Sequence[Run]) -> None:
-        finish(number, Experiment(settled[number], runs, warmups.get(number)))
-
-    return run_groups(settled, finish_group, workers, watch, folder)
-
-
-def _find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Watch) -> tuple[dict[int, Warmup], Watch]:
-    """Of the groups that leave it to be found, by a first pass that measures all; it counts as progress."""
-    asking = [number for number, models in enumerate(groups) if any(model.run.warmup_auto for model in models)]
-    found: dict[int, Warmup] = {}
-    reached = (0, 0.0, 0)
-
-    def finish(place: int, runs: Sequence[Run]) -> None:
-        variants = dict.fromkeys(run.variant for run in runs)
-        found[asking[place]] = find_warmup({v: [run for run in runs if run.variant == v] for v in variants})
-
-    def note(done: int, simulated_s: float, events: int) -> None:
-        nonlocal reached
-        reached = done, simulated_s, events
-        watch(*reached)
-
-    pilots = [[replace(model, run=pilot_plan(model.run)) for model in groups[number]] for number in asking]
-    run_groups(pilots, finish, workers, note)
-    return found, counting_on(watch, *reached)
-
-
-def check_plan(replications: int | None, seed: int | None) -> None:
-    """What is given instead of the scenario's own has the same limits. Raises DsimError."""
-    from sim.forms.fields import LARGEST_SEED  # workers need no language
-    from sim.scenario.document import MOST_REPLICATIONS
-
-    _check_number("replications", replications, 1, MOST_REPLICATIONS)
-    _check_number("seed", seed, 0, LARGEST_SEED)
-
-
-def check_workers(workers: int | None, executor: Executor | None, *, records: bool = False) -> Workers:
-    """Raises DsimError."""
-    _check_number("workers", workers, 1)
-    if executor is None:
-        return workers
-    if workers is not None:
-        raise DsimError(f"workers: got {workers} beside an executor, which has workers of its own; leave one out")
-    if records:
-        raise DsimError(
-            "run.record: requests are recorded to files of this machine, which the workers of a cluster cannot write; "
-            "run without --cluster, or set run.record=none"
-        )
-    return executor
-
-
-def _check_number(name: str, given: int | None, least: int, most: int | None = None) -> None:
-    if given is not None and given < least:
-        raise DsimError(f"{name}: got {given}; must be an integer of at least {least}")
-    if given is not None and most is not None and given > most:
-        raise DsimError(f"{name}: got {given}; must be an integer of at most {most:,}")
-
-
-def models_of(
-    scenario: Scenario, variants: Sequence[str] | None, replications: int | None, seed: int | None
-) -> list[Model]:
-    given = {"replications": replications, "seed": seed}
-    changes: dict[str, Any] = {key: value for key, value in given.items() if value is not None}
-    models = [scenario.resolve(variant) for variant in dict.fromkeys(variants or scenario.variants)]
-    return [replace(model, run=replace(model.run, **changes)) for model in models]
-
-
 @contextmanager
 def _folder(
     records: bool, directory: str | Path | None
@@ -230,14 +90,6 @@ def _folder(
             raise
     else:
         yield None, None
-
-
-def _watch(models: Sequence[Model], progress: Callable[[Progress], None]) -> Watch:
-    """Where the warm-up is to be found, every job is done twice."""
-    plans = [plan for model in models for plan in [model.run] * (2 if model.run.warmup_auto else 1)]
-    jobs = sum(plan.replications for plan in plans)
-    to_simulate_s = sum(plan.replications * plan.duration_s for plan in plans)
-    return lambda done, simulated_s, events: progress(Progress(done, jobs, simulated_s, to_simulate_s, events))
 
 
 def _move_requests(runs: Sequence[Run], directory: Path) -> None:

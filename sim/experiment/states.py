@@ -21,7 +21,7 @@ from sim.compiled.draws import stream_key
 from sim.engine.episodes import random_episodes
 from sim.errors import DsimError
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.runner import check_plan
+from sim.experiment.execution import check_plan
 from sim.experiment.tables import frame, row_of
 from sim.model import Fault, Model, Renewal
 from sim.scenario import Scenario, scenario_of

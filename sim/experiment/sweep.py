@@ -15,16 +15,9 @@ from typing import TYPE_CHECKING, Any
 
 from sim.errors import ScenarioErrors
 from sim.experiment.display import NotebookDisplay
+from sim.experiment.execution import Experiment, Progress, check_plan, check_workers, models_of, run_experiments
 from sim.experiment.groups import Minority, endpoint_groups, minorities
-from sim.experiment.runner import (
-    Experiment,
-    Progress,
-    check_plan,
-    check_workers,
-    models_of,
-    results_of,
-    run_experiments,
-)
+from sim.experiment.results import results_of
 from sim.experiment.tables import columns_of, frame
 from sim.measures import measures_of
 from sim.model import Model

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from sim.errors import DsimError
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.runner import check_plan, check_workers
+from sim.experiment.execution import check_plan, check_workers
 from sim.forms import unknown
 from sim.linting.budget import Budget
 from sim.linting.proof import Dropped, Finding, Prover

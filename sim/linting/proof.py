@@ -12,7 +12,7 @@ from typing import Any, Literal
 from sim.answer.course import stuck
 from sim.errors import DsimError, ScenarioErrors
 from sim.experiment import run_scenario
-from sim.experiment.runner import Progress
+from sim.experiment.execution import Progress
 from sim.linting.assumptions import Assumptions, assumptions_of
 from sim.linting.budget import SETUP_EVENTS, Budget
 from sim.linting.figures import CURED_PART

@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from sim.analysis.explain import loads_of
 from sim.analysis.explanation import StationLoad
+from sim.analysis.operational import loads_of
 from sim.analysis.outlook import Outlook, outlook
 from sim.model import CallPolicy, Service
 from sim.names import Endpoint

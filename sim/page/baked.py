@@ -16,8 +16,8 @@ import numpy as np
 from sim.engine import simulate
 from sim.errors import DsimError
 from sim.experiment import Results
+from sim.experiment.execution import Experiment
 from sim.experiment.outlooks import outlook_if_shown
-from sim.experiment.runner import Experiment
 from sim.experiment.unfinished import Scratch
 from sim.model import Model
 from sim.observed.traces import Traced, Tracing

@@ -9,19 +9,37 @@ that failed is tried again is the application's affair, not etcd's: here after 1
 
 from __future__ import annotations
 
+from typing import Protocol
+
 import simpy
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
-from sim.registries.locks import Election, Holding, Locks, Steps
+from sim.registries.locks import Holding, Locks, Steps
 
 RETRY_S = 1.0
+
+
+class ElectionSettings(Protocol):
+    """The fields of `sim.registries.election.Election`."""
+
+    @property
+    def name(self) -> str: ...
+
+    @property
+    def service(self) -> str: ...
+
+    @property
+    def store(self) -> str: ...
+
+    @property
+    def lease_s(self) -> float: ...
 
 
 class Candidate(Daemon):
     """`holding`: by which it believes to lead; None: it stands by."""
 
-    def __init__(self, cluster: Cluster, host: str, election: Election) -> None:
+    def __init__(self, cluster: Cluster, host: str, election: ElectionSettings) -> None:
         super().__init__(cluster, host, election.name)
         self._election = election
         self.holding: Holding | None = None

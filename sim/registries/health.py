@@ -5,26 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from sim.model import Balance, CallPolicy, Component, HealthCheck, Probe
+from sim.model import Balance, CallPolicy, Component, Probe
+from sim.registries.health_watch import NAME, Watch
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-
-NAME = "health"
-
-
-@dataclass(frozen=True, slots=True)
-class Watch:
-    """The clients at `client` (a service, or `source:NAME`) probe the instances of `service`."""
-
-    client: str
-    service: str
-    check: HealthCheck
-
-    @property
-    def probe(self) -> str:
-        """The name of its requests."""
-        return f"{NAME}: {self.client} → {self.service}"
 
 
 @dataclass(frozen=True)

@@ -14,7 +14,7 @@ from math import inf
 from typing import TYPE_CHECKING, Any
 
 from sim.checks.events import UNKNOWN, Lease, Operation
-from sim.model import Component
+from sim.moved import keep_old_classes
 from sim.steps.lock import locks_in
 
 if TYPE_CHECKING:
@@ -202,17 +202,4 @@ def users_of(store: str, cluster: Cluster) -> list[str]:
     ]
 
 
-@dataclass(frozen=True)
-class Election(Component):
-    """All instances of `service` campaign for the lock of its name in `store`, and so elect a leader."""
-
-    name: str
-    service: str
-    store: str
-    lease_s: float
-
-    def start(self, cluster: Cluster) -> None:
-        from sim.registries.candidate import Candidate
-
-        instances = cluster.instances_of(self.service)
-        cluster.components[self.name] = {host: Candidate(cluster, host, self) for host in instances}
+keep_old_classes(__name__)

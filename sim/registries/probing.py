@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.model import HealthCheck
-from sim.registries.health import NAME, Watch
+from sim.registries.health_watch import NAME, Watch
 
 HANDSHAKE_BYTES = 60.0
 """Of a SYN, or its answer, with the headers of IP and TCP and usual options."""

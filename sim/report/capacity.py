@@ -12,8 +12,8 @@ from matplotlib.ticker import FuncFormatter, LogLocator, NullLocator
 
 from sim.analysis import words
 from sim.analysis.sentences import name_stations
-from sim.experiment.capacity import Capacities, Capacity, Point
 from sim.experiment.capacity_range import CapacityRange
+from sim.experiment.capacity_results import Capacities, Capacity, Point
 from sim.experiment.goals import KeepsUp
 from sim.experiment.load_search import PRECISION
 from sim.grid import Grid, paragraph, to_html

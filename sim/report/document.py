@@ -12,9 +12,9 @@ from sim.answer.fates import fates_sentences
 from sim.answer.saturation import saturation_load
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
+from sim.experiment.corner_verdicts import Robustness
 from sim.experiment.estimates import gauge_estimates
 from sim.experiment.judging import judge_all
-from sim.experiment.robustness import Robustness
 from sim.report.faults import fault_sentences
 from sim.report.unheard import unheard_sentences
 from sim.statistics import Estimate

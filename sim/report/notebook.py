@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from sim.experiment import Results
-from sim.experiment.capacity import Capacities
+from sim.experiment.capacity_results import Capacities
 from sim.experiment.comparison import Comparison
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.states import States

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from sim.forms import MistakeError, MistakesError
 from sim.model import Service
-from sim.registries.locks import Election
+from sim.registries.election import Election
 from sim.scenario.calls import CallerScope
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings

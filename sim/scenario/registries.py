@@ -11,8 +11,10 @@ from sim.machines import ReadinessProbe
 from sim.model import Component, Directory, Goroutines, HealthCheck, Instance, Probe, Service, Source
 from sim.registries import REGISTRIES, Registry
 from sim.registries.dns import Dns
-from sim.registries.health import HealthChecks, Watch
-from sim.registries.kubernetes.kubelets import KUBELETS, Kubelets, requests_of
+from sim.registries.health import HealthChecks
+from sim.registries.health_watch import Watch
+from sim.registries.kubernetes.kubelets import Kubelets, requests_of
+from sim.registries.kubernetes.names import KUBELETS
 from sim.scenario.calls import Policies, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings

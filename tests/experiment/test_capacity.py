@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from sim.experiment.capacity import Capacity, find_capacity
+from sim.experiment.capacity import find_capacity
+from sim.experiment.capacity_results import Capacity
 from sim.experiment.goals import Goal, KeepsUp
 from sim.scenario import load_text
 

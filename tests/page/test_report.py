@@ -15,8 +15,9 @@ import pytest
 from sim.engine import simulate
 from sim.errors import DsimError
 from sim.experiment import Results, run_scenario
+from sim.experiment.execution import run_experiments
 from sim.experiment.origin import Origin
-from sim.experiment.runner import results_of, run_experiments
+from sim.experiment.results import results_of
 from sim.experiment.store import load_results
 from sim.observed.blame import sample_of
 from sim.page import bundle

@@ -21,7 +21,7 @@ import pytest
 from sim.engine import Run, simulate
 from sim.failures import Crash, Pause
 from sim.model import Fault, Model, Once
-from sim.registries import health, probing
+from sim.registries import health, health_watch, probing
 from sim.scenario import load
 
 FILE = Path(__file__).parent / "haproxy-checks.yaml"
@@ -45,7 +45,7 @@ def model_of(variant: str, kind: type[Fault], for_s: float, record: bool = False
 
 def out_and_back_s(model: Model, run: Run) -> tuple[np.ndarray, np.ndarray]:
     """How long after each strike the proxy took the backend out, and after its end back in."""
-    told = run.control[run.control["component"] == health.NAME]
+    told = run.control[run.control["component"] == health_watch.NAME]
     out, back = [], []
     for fault in model.faults:
         assert isinstance(fault.when, Once) and fault.when.for_s is not None
@@ -93,7 +93,7 @@ def test_a_stopped_process_goes_on() -> None:
 def test_a_connection_does_not_notice_a_stopped_process() -> None:
     """The kernel of its machine answers for it (listen(2))."""
     model = model_of("connecting", Pause, 12.0)
-    assert not (simulate(model).control["component"] == health.NAME).any()
+    assert not (simulate(model).control["component"] == health_watch.NAME).any()
 
 
 @pytest.mark.parametrize("key", ["fall", "rise"])

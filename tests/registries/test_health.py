@@ -6,7 +6,7 @@ import pandas as pd
 import pytest
 
 from sim.engine import Run, Simulation, simulate
-from sim.registries import health, probing
+from sim.registries import health_watch, probing
 from sim.scenario import load_text
 
 FILE = """
@@ -26,7 +26,7 @@ def checker(**rules: object) -> probing.Checker:
     overrides = {f"{RULES}.{key}": value for key, value in rules.items()}
     simulation = Simulation(load_text(FILE, "s.yaml", overrides).resolve("baseline"))
     simulation.cluster.start_components()
-    found: probing.Checker = simulation.cluster.component(health.NAME)[0]
+    found: probing.Checker = simulation.cluster.component(health_watch.NAME)[0]
     return found
 
 
@@ -37,7 +37,7 @@ def run_with(faults: str, overrides: dict[str, str] | None = None) -> Run:
 def changes(run: Run, client: str) -> pd.DataFrame:
     """What one client found out."""
     log = run.control
-    return log[(log["component"] == health.NAME) & (log["detail"] == client)]
+    return log[(log["component"] == health_watch.NAME) & (log["detail"] == client)]
 
 
 def test_intervals() -> None:

@@ -7,7 +7,7 @@ from collections.abc import Callable
 import numpy as np
 import pytest
 
-from sim.analysis.explain import explain
+from sim.analysis.operational import explain
 from sim.engine import Simulation
 from sim.observed.run import Run
 from sim.scenario import load_text

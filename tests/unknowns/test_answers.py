@@ -10,7 +10,7 @@ import pytest
 
 import sim
 from sim.experiment.capacity_range import POINT_EXECUTIONS
-from sim.experiment.runner import run_experiments
+from sim.experiment.execution import run_experiments
 from sim.page.baked import Baked
 from sim.report import document
 from sim.report.capacity import answers

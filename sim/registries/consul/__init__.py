@@ -16,18 +16,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, ClassVar, Literal
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.forms.base import Mistake
 from sim.model import Probe, ReplicatedLog, Service
 from sim.parameters import NEVER, choice, setting
+from sim.registries.consul.consistency import Consistency
 from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
 from sim.units import format_duration
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-
-Consistency = Literal["default", "stale", "consistent"]
 SESSION_TTL_LEAST_S = 10.0
 DEREGISTER_LEAST_S = 60.0
 HEARTBEAT_S = 0.15

@@ -12,18 +12,21 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from math import inf
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from sim.engine.beats import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.protocols.swim.config import spread_s
-from sim.registries.consul import Consul
 from sim.registries.consul.calls import Failed, Servers
 from sim.registries.consul.catalog import Deregister, Entry, Register, Status
 from sim.registries.consul.server import KeyQuery, Listing, Query, RenewSession, Write
 from sim.registries.gossip_member import GossipMember, Pool
 from sim.registries.probing import Verdict
+
+if TYPE_CHECKING:
+    from sim.registries.consul import Consul
+
 
 DEFINITION_BYTES = 1000.0
 """Of a service, as JSON in a file of its own."""

@@ -7,14 +7,13 @@ that failed after 5 s times the square of the failures in a row, 180 s at most. 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from sim.checks.events import Registration
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.names import SOURCE
 from sim.protocols.swim import SERF
-from sim.registries.consul import Consul
 from sim.registries.consul.agent import Agent
 from sim.registries.consul.calls import JITTER_FRACTION, Failed, Servers, Then
 from sim.registries.consul.catalog import Catalog, Command, Deregister, Entry, NodeHealth, Register
@@ -23,6 +22,10 @@ from sim.registries.consul.server import Found, Query, Server
 from sim.registries.gossip_member import Pool
 from sim.registries.locks import users_of
 from sim.registries.raft_group import RaftGroup, hashicorp_timers
+
+if TYPE_CHECKING:
+    from sim.registries.consul import Consul
+
 
 RETRY_S, RETRY_MOST_S = 5.0, 180.0
 REGISTER_TIMEOUT_S = 10.0

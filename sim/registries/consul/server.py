@@ -10,18 +10,22 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from copy import deepcopy
 from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.beats import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.protocols.swim import Record
-from sim.registries.consul import Consistency, Consul
 from sim.registries.consul.calls import JITTER_FRACTION, RPC_HOLD_S, Connections, Failed, KeepAlive
 from sim.registries.consul.catalog import Acquire, Catalog, Command, CreateSession, DestroySession, NodeHealth, Status
+from sim.registries.consul.consistency import Consistency
 from sim.registries.gossip_member import GossipMember, Pool
 from sim.registries.raft_group import Done, RaftGroup
 from sim.registries.raft_member import RaftMember, StateMachine
+
+if TYPE_CHECKING:
+    from sim.registries.consul import Consul
+
 
 Reply = Callable[[Any], None]
 SESSION_TTL_MULTIPLIER = 2

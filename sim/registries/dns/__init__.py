@@ -22,13 +22,11 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from sim.model import HealthCheck, Probe, Service
 from sim.parameters import choice, setting, words
+from sim.registries.dns.constants import DOTS, FOR_EVER_S, SEARCH_DOMAINS
 from sim.registries.form import MOST_SERVERS, Registry, RegistryScope
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-
-FOR_EVER_S = 1e9
-DOTS, SEARCH_DOMAINS = 2, 3
 
 
 @dataclass(frozen=True)
@@ -124,7 +122,7 @@ class Dns(Registry):
 
     def _before_dials(self, cluster: Cluster, client: str, service: str, caches: list[str]) -> None:
         """Let a client's dials wait for lookups: at the addresses of some caches, else at the servers."""
-        from sim.engine.wires import add_resolver
+        from sim.engine.connection_rows import add_resolver
 
         add_resolver(
             cluster.env.tables,

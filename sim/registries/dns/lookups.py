@@ -7,12 +7,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
-from sim.registries.dns import FOR_EVER_S, Dns
+from sim.registries.dns.constants import FOR_EVER_S
 from sim.registries.probing import Prober
+
+if TYPE_CHECKING:
+    from sim.registries.dns import Dns
+
 
 QUESTION_BYTES = 60.0
 RECORD_BYTES = 16.0

@@ -8,15 +8,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.registries.etcd import Etcd
 from sim.registries.etcd.connections import Connection, MemberStream
 from sim.registries.etcd.renewals import Renewals
 from sim.registries.etcd.server import Changed, Failed, Range, Stop, Watch, Write
 from sim.registries.etcd.state import Event, Grant, Result, Revoke
+
+if TYPE_CHECKING:
+    from sim.registries.etcd import Etcd
+
 
 Then = Callable[[Any], object]
 """Gets what a member answered, or Failed."""

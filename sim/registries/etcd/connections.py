@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Literal
 
 from sim.engine.beats import Exchange, Timer
 from sim.engine.daemons import Answer, Daemon
-from sim.registries.etcd import Etcd
 from sim.registries.etcd.server import Hello
 
 if TYPE_CHECKING:
+    from sim.registries.etcd import Etcd
     from sim.registries.etcd.client import Client
 
 DIAL_TIMEOUT_S, BACKOFF_S, BACKOFF_FACTOR, BACKOFF_MOST_S, BACKOFF_JITTER = 20.0, 1.0, 1.6, 120.0, 0.2

@@ -9,11 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from math import floor
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from sim.checks.events import Registration as Known
 from sim.engine.cluster import Cluster
-from sim.registries.etcd import Etcd
 from sim.registries.etcd.client import Client, Session
 from sim.registries.etcd.locks import PREFIX as LOCKS
 from sim.registries.etcd.locks import EtcdLocks
@@ -22,6 +21,10 @@ from sim.registries.etcd.server import Ranged, Server
 from sim.registries.etcd.state import Command, Event, Grant, Put, Result, Revoke
 from sim.registries.locks import users_of
 from sim.registries.raft_group import RaftGroup, etcd_timers
+
+if TYPE_CHECKING:
+    from sim.registries.etcd import Etcd
+
 
 PREFIX = "services"
 

@@ -12,15 +12,18 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from math import floor, inf
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.beats import Beat
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.registries.etcd import Etcd
 from sim.registries.etcd.state import CHECK_EVERY_S, Command, Event, Grant, KeyValue, Lessor, Result, Revoke, Store
 from sim.registries.raft_group import Done, RaftGroup
 from sim.registries.raft_member import RaftMember, StateMachine
+
+if TYPE_CHECKING:
+    from sim.registries.etcd import Etcd
+
 
 Reply = Callable[[Any], None]
 EVENT_BYTES = 200.0

@@ -7,12 +7,16 @@ Read in Eureka 1.10: `DiscoveryClient` (HeartbeatThread, CacheRefreshThread, shu
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.registries.eureka import Eureka
 from sim.registries.eureka.server import READ_TIMEOUT_S, Act, Fetch, Members, Status
 from sim.registries.form import Party
+
+if TYPE_CHECKING:
+    from sim.registries.eureka import Eureka
+
 
 NAME = "eureka-client"
 CLIENT_TRIES = 3

@@ -9,11 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Literal, NamedTuple
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.registries.eureka import Eureka
+
+if TYPE_CHECKING:
+    from sim.registries.eureka import Eureka
+
 
 NAME = "eureka-server"
 Members = tuple[str, ...]

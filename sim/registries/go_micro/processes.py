@@ -12,13 +12,16 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
-from typing import Any, Literal, NamedTuple
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from sim.engine.beats import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.registries.form import Party
-from sim.registries.go_micro import GoMicro
+
+if TYPE_CHECKING:
+    from sim.registries.go_micro import GoMicro
+
 
 REGISTRY, CLIENT = "registry", "go-micro"
 """Names of daemons."""

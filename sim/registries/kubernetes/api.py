@@ -12,15 +12,18 @@ in no time, and know what it knows.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.beats import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
-from sim.registries.kubernetes import Kubernetes
 from sim.registries.kubernetes.store import Command, Delete, Endpoints, Lead, Lose, Renew, Report, Store
 from sim.registries.raft_group import Done, RaftGroup, Then
 from sim.registries.raft_member import RaftMember, StateMachine
+
+if TYPE_CHECKING:
+    from sim.registries.kubernetes import Kubernetes
+
 
 Reply = Callable[[Any], None]
 Waiting = tuple[int, Reply]

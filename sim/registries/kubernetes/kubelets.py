@@ -8,11 +8,10 @@ from typing import TYPE_CHECKING
 
 from sim.model import Balance, CallPolicy, Component, Probe, Service
 from sim.registries.form import RegistryScope
+from sim.registries.kubernetes.names import KUBELETS
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-
-KUBELETS = "kubelet"
 
 
 @dataclass(frozen=True)

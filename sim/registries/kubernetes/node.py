@@ -10,18 +10,21 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import partial
 from math import inf
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.beats import Beat, Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.machines import UNPROBED, ReadinessProbe
-from sim.registries.kubernetes import Kubernetes
 from sim.registries.kubernetes.api import API, RELIST_FIRST_S, Watch
-from sim.registries.kubernetes.kubelets import KUBELETS
+from sim.registries.kubernetes.names import KUBELETS
 from sim.registries.kubernetes.probes import Container
 from sim.registries.kubernetes.store import Delete, Endpoints, Renew, Report
 from sim.registries.probing import Verdict
+
+if TYPE_CHECKING:
+    from sim.registries.kubernetes import Kubernetes
+
 
 KUBELET, POD = "kubelet", "pod"
 """Names of daemons."""

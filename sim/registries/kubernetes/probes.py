@@ -16,7 +16,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon
 from sim.machines import ContainerProbe
 from sim.observed.journal import RESTARTED
-from sim.registries.kubernetes.kubelets import KUBELETS
+from sim.registries.kubernetes.names import KUBELETS
 
 LIVENESS, STARTUP = "liveness", "startup"
 

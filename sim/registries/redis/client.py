@@ -9,12 +9,17 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
+from typing import TYPE_CHECKING
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.registries.form import Party
-from sim.registries.redis import Redis, sentinel, server
+from sim.registries.redis import sentinel, server
 from sim.registries.redis.server import Command, Delete, Put, Scan, Value
+
+if TYPE_CHECKING:
+    from sim.registries.redis import Redis
+
 
 NAME = "redis-client"
 

@@ -12,12 +12,16 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
 from sim.engine.cluster import Cluster
-from sim.registries.redis import Redis, server
+from sim.registries.redis import server
 from sim.registries.redis.event_loop import PING_MS, EventLoop, Hello, IsDown, Opinion, Peer, Watched
 from sim.registries.redis.server import Info, SlaveOf
+
+if TYPE_CHECKING:
+    from sim.registries.redis import Redis
+
 
 NAME = "sentinel"
 DEFAULT_HZ = 10

@@ -9,11 +9,14 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from math import inf
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.registries.redis import Redis
+
+if TYPE_CHECKING:
+    from sim.registries.redis import Redis
+
 
 NAME = "redis"
 REPLICATION_CRON_S = 1.0

@@ -31,14 +31,12 @@ from sim.steps.cpu import Cpu
 from sim.steps.replicate import Replicate
 from sim.stores.postgres import wal
 from sim.stores.postgres.pgbouncer import PgBouncer
+from sim.stores.postgres.roles import REPLICA
 from sim.stores.store import Store
 from sim.units import format_duration
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
-
-REPLICA = "replica"
-"""What clients' lists of those are called."""
 REPLAY_S = 20e-6
 """Of one write by a replica's startup process."""
 Commit = Literal["off", "local", "remote_write", "on", "remote_apply"]

@@ -8,10 +8,15 @@ Departure: no hop more.
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.registries.probing import Verdict
-from sim.stores.postgres import Postgres
+
+if TYPE_CHECKING:
+    from sim.stores.postgres import Postgres
+
 
 INTERVAL_S, FALL, RISE = 3.0, 3, 2
 

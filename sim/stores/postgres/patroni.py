@@ -6,14 +6,19 @@ Patroni 4.1, `ha.py`, whose functions are named at ours. Each looks every `loop_
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.beats import Timer
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.stores.postgres import REPLICA, Postgres, dcs
+from sim.stores.postgres import dcs
 from sim.stores.postgres.dcs import Acquire, Renew, State, Vote
 from sim.stores.postgres.haproxy import Haproxy
+from sim.stores.postgres.roles import REPLICA
+
+if TYPE_CHECKING:
+    from sim.stores.postgres import Postgres
+
 
 NAME = "patroni"
 STATUS_TIMEOUT_S = 2.0

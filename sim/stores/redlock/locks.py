@@ -6,12 +6,14 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import count
 from math import inf
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
 from sim.registries.locks import Holding, Locks, Steps, users_of
-from sim.stores.redlock import Redlock
+
+if TYPE_CHECKING:
+    from sim.stores.redlock import Redlock
 
 
 class SetIfAbsent(NamedTuple):

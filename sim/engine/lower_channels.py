@@ -1,0 +1,108 @@
+"""Lower the clients' load balancers and connection pools into the kernel's tables."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.balancing.policy import POLICIES
+from sim.engine.devices import check_room as _check
+from sim.engine.devices import store
+from sim.engine.filters import Template
+from sim.engine.lookups import reserve_table
+from sim.engine.lower_state import LoweringState, put
+from sim.kernel.codes import NONE, TCP
+from sim.kernel.hooked import addresses
+from sim.kernel.hooks import set_array
+from sim.kernel.metric_tables import REPORT, VITALS
+from sim.kernel.reports import REPORTS, reports
+from sim.kernel.tables import CAPACITY
+from sim.model import Balance
+
+
+class ChannelLowering(LoweringState):
+    """Fills the rows of balancer channels, connection pools and load reports."""
+
+    def _channels(self) -> None:
+        S, next_row = self.state, 0
+        for row, service in enumerate(self.model.services):
+            known = S.listing[row]
+            known.start, known.count = self._members(row), len(service.instances)
+            S.service[row].channel_count = len(self.balances.get(service.name, ()))
+            for instance in range(len(service.all_instances)):
+                S.instance[self.first_instance[service.name] + instance].channels = next_row
+                next_row = self._client_channels(service.name, next_row)
+        for row, (_, number) in enumerate(self.model.crowds):
+            S.source[row].channels = next_row
+            next_row = self._client_channels(f"source:{self.model.sources[number].name}", next_row)
+
+    def _members(self, service: int) -> int:
+        """Write the view of a service's instances that run from the start; returns where it begins."""
+        before = self.state.listing[service - 1]
+        start = int(before.start + before.count) if service else 0
+        count = len(self.model.services[service].instances)
+        _check("member", start + count)
+        self.state.member[start : start + count] = np.arange(count)
+        return start
+
+    def _client_channels(self, client: str, row: int) -> int:
+        for service, balance, transport, by_connection in self.balances.get(client, ()):
+            _check("channel", row + 1)
+            pools, policy = self._pools(service, transport, by_connection), self._policy(balance)
+            template, client_words, _, words, *_ = self._template(service, balance)
+            to, known = self.state["channel"][row], self.service_row[service]
+            put(to, transport=transport, pools=pools, policy=policy, service=known, listing=known, listed=known)
+            put(to, template=template, client_words=client_words, words=words)
+            row += 1
+        return row
+
+    def _pools(self, service: str, transport: int, are_one: bool) -> int:
+        """The first of a client's pools of connections, one a server; -1 where the transport has none."""
+        if self.state.transport[transport].kind != TCP:
+            return NONE
+        first, count = self.pools, len(self.model.services[self.service_row[service]].all_instances)
+        self.pools += count
+        _check("pool", self.pools)
+        for end in ("first", "last", "waiting_head", "waiting_tail"):
+            self.state.pool[end][first : self.pools] = NONE
+        self.state.pool["keeper"][first : self.pools] = first if are_one else np.arange(first, self.pools)
+        rules = self.state.transport[transport]
+        self.state.pool["pinned"][first : self.pools] = are_one
+        self.state.pool["shared"][first] = are_one and (rules.most_open != NONE or rules.least_open > 0)
+        return first
+
+    def _policy(self, balance: Balance) -> int:
+        if balance.policy not in self.policy_row:
+            self.policy_row[balance.policy] = len(self.policy_row)
+            for hook, address in addresses(POLICIES[balance.policy]).items():
+                self.state.policy[self.policy_row[balance.policy]][hook] = address
+        return self.policy_row[balance.policy]
+
+    def _template(self, service: str, balance: Balance) -> Template:
+        """A balancer's initial records."""
+        key = (service, balance.policy, repr(sorted(balance.params.items())))
+        if key not in self.templates:
+            count = len(self.model.services[self.service_row[service]].all_instances)
+            self.templates[key] = Template.of(self.state, POLICIES[balance.policy], balance.params, count)
+            reserve_table(self.state, POLICIES[balance.policy], balance.params, count)
+            self.state.channel_words = max(self.state.channel_words, self.templates[key].words)
+        return self.templates[key]
+
+    def _reports(self) -> tuple[np.ndarray, ...]:
+        """Let servers say how they are, where a policy asks for it. Returns what has to be kept."""
+        if not any(POLICIES[name].needs_reports() for name in self.policy_row):
+            return ()
+        self.state.reports = REPORTS.address(reports)
+        said, vitals = np.zeros(CAPACITY["task"], REPORT), np.zeros(len(self.instances), VITALS)
+        vitals["deaths"] = NONE
+        set_array(self.state, "reported", said)
+        set_array(self.state, "vitals", vitals)
+        hearers: dict[str, list[int]] = {}
+        for number, (_, client, row) in enumerate(self._hosts()):
+            who = number if number < len(self.instances) else len(self.instances) - 1 - number
+            for ordinal, (service, balance, *_) in enumerate(self.balances.get(client, ())):
+                if POLICIES[balance.policy].on_idle is not None:
+                    hearers.setdefault(service, []).extend((int(row["channels"]) + ordinal, who))
+        for name, words in hearers.items():
+            to = self.state.service[self.service_row[name]]
+            to.hearers, to.hearer_count = store(self.state, np.array(words, np.int64)), len(words) // 2
+        return said, vitals

@@ -1,0 +1,160 @@
+"""The state that all stages of lowering share while they turn a model into the kernel's tables."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from sim.balancing.policy import POLICIES
+from sim.distributions import Distribution, DistributionTable
+from sim.engine.brokers import pipes_of
+from sim.engine.devices import check_room as _check
+from sim.engine.filters import Template
+from sim.engine.lowered import Edge
+from sim.kernel.codes import NONE
+from sim.kernel.hooked import Hooked
+from sim.kernel.tables import new_state
+from sim.model import Balance, CallPolicy, Ideal, Mirror, Model, Transport
+from sim.names import Backlog, Call, Caller, Endpoint
+from sim.steps.program import Program
+
+
+class LoweringState:
+    """The tables under construction, and the rows that have been assigned to names so far."""
+
+    def __init__(self, model: Model, replication: int) -> None:
+        self.model = model
+        self.replication = replication
+        self.state = new_state()
+        self.laws = DistributionTable()
+        self.program = Program(self)
+        self.edges: list[Edge] = []
+        self.edge_rows: dict[str, dict[str, int]] = {}
+        self.behaviours: list[tuple[Any, list[int]]] = []
+        self.cells: dict[str, list[Template]] = {}
+        self.shared_cells: dict[tuple[str, str], int] = {}
+        self.limits = 0
+        self.limit_cells: dict[str, int] = {}
+        self.entries: dict[tuple[str, str], int] = {}
+        self.new_entries: dict[tuple[str, str], int] = {}
+        self.zone = {name: row for row, name in enumerate(self._zones())}
+        self.node_row = {node.name: row for row, node in enumerate(model.nodes)}
+        self.service_row = {service.name: row for row, service in enumerate(model.services)}
+        self.instances = [seat for service in model.services for seat in service.seats]
+        self.spare = {instance.name for service in model.services for instance in service.spare}
+        self.instance_row = {instance.name: row for row, (_, instance) in enumerate(self.instances)}
+        self.disk_row: dict[str, int] = {}
+        self.queue_row: dict[str, int] = {}
+        self.deliveries: dict[str, list[int]] = {}
+        self.first_instance: dict[str, int] = {}
+        self.endpoint_rows: list[tuple[str, str]] = []
+        self.channel_of: dict[str, dict[tuple[str, str, str, int, bool, str], int]] = {}
+        self.balances: dict[str, list[tuple[str, Balance, int, bool]]] = {}
+        self.views = {(s.name, e.name): f"{s.name}/{e.role}" for s in model.services for e in s.endpoints if e.role}
+        self.brokers = {service.name for service in model.services if service.broker is not None}
+        """They look nobody up: consumers connect to them."""
+        self.followed: dict[str, list[str]] = {}
+        """By client, the view that each of its channels follows; empty: none."""
+        self.probe_row: dict[str, int] = {}
+        self.policy_row: dict[str, int] = {}
+        self.templates: dict[tuple[str, str, str], Template] = {}
+        self.timers: dict[float, int] = {}
+        self.drifts = list(dict.fromkeys([0.0, *(node.clock.drift for node in model.nodes if node.clock is not None)]))
+        self.state.drifts = len(self.drifts) > 1
+        self.transport_row: dict[Transport, int] = {Ideal(): 0}
+        self.pools = 0
+        self.other_crowds = len(model.sources)
+
+    def _zones(self) -> list[str]:
+        named = [node.site for node in self.model.nodes] + [site for s in self.model.sources for site in s.sites]
+        named += [zone for pair in self.model.network.links for zone in pair]
+        return sorted(set(named))
+
+    # What `Program` asks for
+
+    def distribution(self, distribution: Distribution) -> int:
+        return self.laws.add(distribution)
+
+    def edge(self, call: Any, caller: str, **cached: Any) -> int:
+        who = Caller(*Endpoint.read(caller))
+        return self._edge(Edge(who, call.service, call.endpoint, call.policy, "", NONE, **cached), who.client)
+
+    def cell(self, kind: type[Hooked], params: Mapping[str, Any], service: str = "") -> int:
+        service = service or Endpoint.read(self.program.endpoint).service
+        of = self.cells.setdefault(service, [])
+        record = getattr(kind, "record", "")
+        if record and (service, record) in self.shared_cells:
+            return self.shared_cells[service, record]
+        of.append(Template.of(self.state, kind, params, 1))
+        if record:
+            self.shared_cells[service, record] = len(of) - 1
+        return len(of) - 1
+
+    def queue(self, endpoint: str, edges: Sequence[int]) -> int:
+        self.deliveries[endpoint] = list(edges)
+        return [str(Backlog.read(name).queue) for name in self.queue_row].index(endpoint)
+
+    def pipe(self, service: str, channel: str) -> int:
+        return pipes_of(self.model.services[self.service_row[service]]).index(channel)
+
+    def behaviour(self, handler: Any, entries: Sequence[int]) -> int:
+        self.behaviours.append((handler, list(entries)))
+        return len(self.behaviours) - 1
+
+    def _edge(self, edge: Edge, client: str) -> int:
+        call = Call(edge.caller, edge.to, None if edge.about == NONE else self.edges[edge.about].to)
+        twins = self.edge_rows.setdefault(str(call), {})
+        policy = repr((edge.policy, edge.about, edge.ttl_s))
+        if policy in twins:
+            return twins[policy]
+        edge.name = str(call._replace(twin=len(twins) + 1))
+        twins[policy] = len(self.edges)
+        edge.client = client
+        view = self.views.get((edge.service, edge.endpoint), edge.service)
+        looks_up = not edge.probe and client not in self.brokers
+        edge.channel = self._channel(client, edge.service, edge.policy, edge.probe, view if looks_up else "")
+        self.edges.append(edge)
+        row = len(self.edges) - 1
+        if edge.policy.mirror is not None:
+            self._copies(edge, edge.policy.mirror)
+        return row
+
+    def _copies(self, edge: Edge, mirror: Mirror) -> int:
+        """The edge along which the copies of an edge's calls go."""
+        return self._edge(Edge(edge.caller, mirror.service, mirror.endpoint, mirror.policy, "", NONE), edge.client)
+
+    def _channel(self, client: str, service: str, policy: CallPolicy, probe: str, view: str) -> int:
+        """The ordinal of a client's balancer and connections towards a service; probes have their own."""
+        known = self.channel_of.setdefault(client, {})
+        balance, transport = as_it_picks(policy), self._transport(policy.transport)
+        params, by_connection = repr(sorted(balance.params.items())), policy.by_connection
+        key = (service, balance.policy, params, transport, by_connection, probe or view)
+        if key not in known:
+            known[key] = len(known)
+            self.followed.setdefault(client, []).append(view)
+            self.balances.setdefault(client, []).append((service, balance, transport, by_connection))
+        return known[key]
+
+    def _transport(self, transport: Transport) -> int:
+        row = self.transport_row.setdefault(transport, len(self.transport_row))
+        _check("transport", row + 1)
+        return row
+
+    def _hosts(self) -> Iterator[tuple[str, str, Any]]:
+        """Everything that calls: its name, whose edges it has (a service, or itself as `source:NAME`), and its row."""
+        for row, (service, instance) in enumerate(self.instances):
+            yield instance.name, service.name, self.state["instance"][row]
+        for row, (crowd, number) in enumerate(self.model.crowds):
+            yield crowd.name, f"source:{self.model.sources[number].name}", self.state["source"][row]
+
+
+def as_it_picks(policy: CallPolicy) -> Balance:
+    """A balancer that picks for connections counts these, where it would count requests."""
+    other = POLICIES[policy.balance.policy].by_connection if policy.by_connection else ""
+    return Balance(other, {"weights": policy.balance.params.get("weights", 1.0)}) if other else policy.balance
+
+
+def put(row: Any, **fields: Any) -> None:
+    """Fill a row."""
+    for name, value in fields.items():
+        row[name] = value

@@ -1,0 +1,169 @@
+"""The results of a capacity search: the loads that were tried, and the capacity of each variant."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from sim.analysis import Explanation, words
+from sim.analysis.outlook import Outlook
+from sim.errors import DsimError
+from sim.experiment.busiest import Busiest
+from sim.experiment.capacity_range import CapacityRange
+from sim.experiment.confirmation import Confirmation
+from sim.experiment.display import NotebookDisplay
+from sim.experiment.execution import Progress
+from sim.experiment.fates import Fates
+from sim.experiment.goals import Goal, KeepsUp
+from sim.experiment.load_search import Trial
+from sim.experiment.tables import columns_of, frame
+from sim.statistics import Estimate
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+
+@dataclass(frozen=True, slots=True)
+class Attempt:
+    """Where a search is: it tries `load`, and has found `holds` to hold and `fails` to fail, factors on the file's."""
+
+    variant: str
+    load: float
+    holds: float | None
+    fails: float | None
+    progress: Progress
+
+    @property
+    def text(self) -> str:
+        """`monolith at 212 % of the file's load (33 % done); it holds at 200 % and fails at 250 %`."""
+        known = [("holds", self.holds), ("fails", self.fails)]
+        between = " and ".join(f"{verb} at {words.percentage(load)}" for verb, load in known if load is not None)
+        return (
+            f"{self.variant} at {words.percentage(self.load)} of the file's load "
+            f"({words.percentage(self.progress.share)} done){'; it ' if between else ''}{between}"
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Point:
+    """What the runs at one load measured. `values` are those of the claim's goals, in their order."""
+
+    load: float
+    offered_per_s: float
+    throughput_per_s: float
+    values: tuple[Estimate, ...]
+    holds: bool
+    replications: int
+    busiest: Busiest | None
+    fates: tuple[Fates, ...]
+
+
+@dataclass(frozen=True)
+class Capacity:
+    """Up to which load a claim holds for one variant.
+
+    `load` is a factor on the file's load, at which open traffic sends `declared_per_s` and there are `declared_users`.
+    """
+
+    variant: str
+    load: Estimate
+    declared_per_s: float
+    declared_users: int
+    goals: tuple[Goal, ...]
+    binding: Goal | KeepsUp
+    """What fails first."""
+    curve: tuple[Point, ...]
+    """Every load that was run, ascending."""
+    replications: int
+    explained: Explanation | None = None
+    """What is full first, and at which load, without simulating."""
+    growing: tuple[str, ...] = ()
+    """Services whose autoscaler may add instances."""
+    across: CapacityRange | None = None
+    """The range across the unknowns; None if the variant has none."""
+    values: str = ""
+    """With unknowns, which of their values `load` and `curve` belong to: `most plausible`, or `pessimistic` if no
+    limit was found with the most plausible ones."""
+    is_limit: bool = True
+    """False if the claim held up to the highest load that was tried, which `load` then is."""
+    outlook: Outlook | None = None
+    """None if the scenario has neither unknowns nor a recorded load."""
+    confirmation: Confirmation | None = None
+    """The fresh runs at `load`; None where no limit was found, and in the corners of the unknowns."""
+    refuted_load: float | None = None
+    """The load that the search had found, if fresh runs refuted it and `load` is lower."""
+
+    @property
+    def amount(self) -> float:
+        """Return the capacity in requests a second, or in users if all traffic is closed."""
+        return self.rate_per_s.value if self.declared_per_s else float(math.floor(self.users.value + 1e-9))
+
+    @property
+    def rate_per_s(self) -> Estimate:
+        """Of open traffic, all sources together."""
+        return _times(self.load, self.declared_per_s)
+
+    @property
+    def users(self) -> Estimate:
+        """Of closed traffic, all sources together."""
+        return _times(self.load, self.declared_users)
+
+    @property
+    def at(self) -> Point:
+        """The run that is nearest to the answer, of those that met the claim."""
+        return max((point for point in self.curve if point.holds and point.load <= self.load.high), key=_load)
+
+
+@dataclass(frozen=True)
+class Capacities(NotebookDisplay):
+    """The capacity of each variant, the highest first; `without` says why others have none."""
+
+    scenario: str
+    claim: str
+    found: tuple[Capacity, ...]
+    without: Mapping[str, str] = field(default_factory=dict)
+
+    def __iter__(self) -> Iterator[Capacity]:
+        return iter(self.found)
+
+    def of(self, variant: str) -> Capacity:
+        """Raises: DsimError for a variant that has none."""
+        for capacity in self.found:
+            if capacity.variant == variant:
+                return capacity
+        raise DsimError(self.without.get(variant, f"variant {variant!r} was not run"))
+
+    def summary(self) -> pd.DataFrame:
+        """A row a variant: its load as a factor on the file's, its rate and its users, with 95 % intervals."""
+        rows = [
+            {"variant": of.variant}
+            | columns_of("load", of.load)
+            | columns_of("rate_per_s", of.rate_per_s)
+            | columns_of("users", of.users)
+            for of in self
+        ]
+        return frame(rows).set_index("variant")
+
+    def curve(self) -> pd.DataFrame:
+        """A row a variant and load, with the metrics of the claim."""
+        return frame(
+            {"variant": of.variant, "load": point.load, "offered_per_s": point.offered_per_s}
+            | {"throughput_per_s": point.throughput_per_s, "replications": point.replications, "holds": point.holds}
+            | {
+                name: value
+                for goal, estimate in zip(of.goals, point.values, strict=True)
+                for name, value in columns_of(goal.metric, estimate).items()
+            }
+            for of in self
+            for point in of.curve
+        )
+
+
+def _times(estimate: Estimate, factor: float) -> Estimate:
+    return Estimate(estimate.value * factor, estimate.low * factor, estimate.high * factor, estimate.reason)
+
+
+def _load(of: Point | Trial) -> float:
+    return of.load

@@ -1,0 +1,39 @@
+"""The verdicts of a comparison at the pessimistic and optimistic corners of the unknowns."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from sim.scenario.unknowns import Corner, Unknown
+
+
+@dataclass(frozen=True, slots=True)
+class Robustness:
+    """The verdict on one variant at the most plausible values of the unknowns, and in both corners."""
+
+    variant: str
+    verdict: str
+    """One of `worse`, `better`, `differs` (or several joined by `and`), `trade-off`, `equal` and `undecided`."""
+    corners: Mapping[Corner, str]
+    depends_on: tuple[Unknown, ...] = ()
+
+    @property
+    def holds(self) -> bool:
+        """Return whether both corners have the same verdict as the most plausible values."""
+        return all(verdict == self.verdict for verdict in self.corners.values())
+
+    @property
+    def sentence(self) -> str:
+        """Return whether the verdict holds, or else how it changes and what that depends on."""
+        if self.holds and self.verdict == "undecided":
+            return "undecided across the unknowns: with pessimistic and optimistic values too"
+        if self.holds:
+            return f"the verdict holds across the unknowns: {self.verdict} with pessimistic and optimistic values too"
+        is_open = all(verdict in (self.verdict, "undecided") for verdict in self.corners.values())
+        start = "is not confirmed across" if is_open else "changes with"
+        ends = ", ".join(f"{verdict} with {corner} ones" for corner, verdict in self.corners.items())
+        text = f"the verdict {start} the unknowns: {self.verdict} with the most plausible values, {ends}"
+        from sim.analysis.ranges import dependence  # a plain run does not load the analysis
+
+        return "; ".join(filter(None, (text, dependence(self.depends_on))))

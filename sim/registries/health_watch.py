@@ -1,0 +1,23 @@
+"""The settings of one client's active health check of a service."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from sim.model import HealthCheck
+
+NAME = "health"
+
+
+@dataclass(frozen=True, slots=True)
+class Watch:
+    """The clients at `client` (a service, or `source:NAME`) probe the instances of `service`."""
+
+    client: str
+    service: str
+    check: HealthCheck
+
+    @property
+    def probe(self) -> str:
+        """The name of its requests."""
+        return f"{NAME}: {self.client} → {self.service}"
