@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 from sim.engine import loop
 from sim.engine.clock import Environment
@@ -17,10 +17,15 @@ from sim.engine.node_clocks import NodeClock
 from sim.errors import DsimError
 
 if TYPE_CHECKING:
-    from sim.engine.beats import Beat
     from sim.engine.daemons import Daemon
 
 HOSTS_MOST = 1 << 24
+
+
+class SkippingTimer(Protocol):
+    """A periodic timer that skips the ticks at which nothing is due: `sim.engine.beats.Beat`."""
+
+    def skip_nothing(self) -> None: ...
 
 
 @dataclass(eq=False)
@@ -45,7 +50,7 @@ class Host:
     pauses: list[tuple[float, float]] = field(default_factory=list)
     """When it stood still, from and to, on its node's monotonic clock."""
     paused_at_s: float = 0.0
-    looks: dict[Beat, None] = field(default_factory=dict)
+    looks: dict[SkippingTimer, None] = field(default_factory=dict)
     """Beats that leave out turns at which nothing is due."""
     held: list[Callable[[], None]] = field(default_factory=list)
     """What a paused process has still to do, in the order in which it fell due."""
