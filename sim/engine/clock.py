@@ -12,7 +12,8 @@ from typing import Any
 import simpy
 from simpy.core import EmptySchedule, Infinity, StopSimulation
 
-from sim.compiled.jit import KERNEL, raised
+from sim.compiled.jit import KERNEL
+from sim.compiled.target import raised
 from sim.engine import loop
 from sim.engine.lowered import Lowered
 from sim.errors import DsimError, PluginError

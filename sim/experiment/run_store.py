@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from sim.cache import cache_root
-from sim.compiled.jit import CHECKED, INTERPRETED
+from sim.compiled.declarations import CHECKED, INTERPRETED
 from sim.experiment.packed import packed, unpacked
 from sim.experiment.unfinished import ABANDONED_S
 from sim.observed.run import Run
