@@ -104,7 +104,7 @@ def _overlapped(found: Sequence[Blast]) -> list[str]:
     from sim.analysis import words
 
     causes = list(dict.fromkeys(of.cause for of in found if of.overlapping == of.episodes))
-    return [f"Blast radius of {words.first_few(causes)}: {OVERLAPPED}."] if causes else []
+    return [f"Blast radius of {words.short_list(causes)}: {OVERLAPPED}."] if causes else []
 
 
 def _burn_window(found: Iterable[Account]) -> str:

@@ -96,7 +96,7 @@ def sweep_sentences(sweep: Sweep) -> list[str]:
     troubles += [(point.stopped, "Unstable", point) for point in sweep.points if point.stopped]
     for (reason, what), found in groupby(sorted(troubles, key=lambda of: of[:2]), key=lambda of: of[:2]):
         places = [_place(sweep, point) for *_, point in found]
-        sentences.append(f"{what} at {words.first_few(places)}: {reason}")
+        sentences.append(f"{what} at {words.short_list(places)}: {reason}")
     return sentences
 
 
