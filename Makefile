@@ -36,13 +36,13 @@ demo: $(VENV)/.installed-run
 	$(BIN)/dsim compare quickstart --out runs/demo
 
 test: lint kernel
-	$(PYTEST) -m "not slow" --ignore tests/notebooks --ignore tests/browser
+	$(PYTEST) -m "not slow" --ignore tests/ui/notebooks --ignore tests/ui/browser
 
 notebooks: kernel $(VENV)/.installed-dev
-	$(BIN)/python -m pytest -m "not slow" tests/notebooks
+	$(BIN)/python -m pytest -m "not slow" tests/ui/notebooks
 
 browser: kernel $(VENV)/.installed-dev | $(VENV)/axe
-	$(BIN)/python -m pytest -rs tests/browser
+	$(BIN)/python -m pytest -rs tests/ui/browser
 
 $(VENV)/axe:
 	-npm install --silent --no-save --prefix $@ axe-core@4
@@ -62,7 +62,7 @@ verify: $(VENV)/.installed-dev
 	$(PYTEST) -m slow
 
 digests: $(VENV)/.installed-dev
-	$(BIN)/python -m tests.contracts.digests
+	$(BIN)/python -m tests.kernel.digests
 
 results: $(VENV)/.installed-run
 	$(BIN)/python -m benchmarks.gallery

@@ -20,7 +20,7 @@ from rich.table import Table
 
 from benchmarks import simpy_mm1
 from benchmarks.cases import CASES, CONTROL, GUARDED, balancing_seconds, cpu_seconds, seconds
-from sim.balancing import POLICIES
+from sim.model.balancing import POLICIES
 from sim.scenario.gallery import gallery
 
 ROOT = Path(__file__).resolve().parents[1]

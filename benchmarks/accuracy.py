@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-from tests.real.recordings import INPUTS, SYSTEMS, Recorded, fit, latencies_ms
+from tests.validation.real.recordings import INPUTS, SYSTEMS, Recorded, fit, latencies_ms
 
 
 def forecasts(folder: Path, rates: list[float]) -> None:

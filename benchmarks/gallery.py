@@ -17,9 +17,9 @@ from PIL import Image
 from rich.console import Console
 
 import sim
-from sim.report import print_comparison
-from sim.report.pictures import write_pictures
 from sim.scenario.gallery import gallery
+from sim.ui.report import print_comparison
+from sim.ui.report.pictures import write_pictures
 
 ROOT = Path(__file__).resolve().parents[1]
 RESULTS, PAGE = ROOT / "results", ROOT / "results/README.md"

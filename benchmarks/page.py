@@ -18,8 +18,8 @@ from typing import TYPE_CHECKING
 from rich.console import Console
 from rich.table import Table
 
-from tests.browser.tab import opened, played, wait_for_runs
-from tests.page.systems import tree
+from tests.ui.browser.tab import opened, played, wait_for_runs
+from tests.ui.page.systems import tree
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from PIL import Image, ImageDraw
 
 from benchmarks.gallery import shrink
-from tests.browser.tab import opened, played, wait_for_runs, wait_until
+from tests.ui.browser.tab import opened, played, wait_for_runs, wait_until
 
 if TYPE_CHECKING:
     from playwright.sync_api import Locator, Page

@@ -14,13 +14,11 @@ import sys
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
-from sim.moved import OldNames
+from sim.core.moved import OldNames
 
 if TYPE_CHECKING:
-    from sim import network, report
-    from sim.analysis import explain_scenario as explain
     from sim.answer.least import find_least as least
-    from sim.calibration.files import calibrate_file as calibrate
+    from sim.answer.linting.lint import lint_scenario as lint
     from sim.experiment import Results, load_results
     from sim.experiment import run_scenario as run
     from sim.experiment.capacity import find_capacity as capacity
@@ -30,10 +28,13 @@ if TYPE_CHECKING:
     from sim.experiment.state_runs import weigh
     from sim.experiment.states import failure_states
     from sim.experiment.sweep import run_sweep as sweep
-    from sim.fitting.fit import fit_traces as fit
-    from sim.linting.lint import lint_scenario as lint
-    from sim.page.structure import structure_of as structure
+    from sim.importers.calibration.files import calibrate_file as calibrate
+    from sim.importers.fitting.fit import fit_traces as fit
+    from sim.model import network
     from sim.scenario import load, load_text
+    from sim.scenario.analysis import explain_scenario as explain
+    from sim.ui import report
+    from sim.ui.page.structure import structure_of as structure
 
 sys.meta_path.insert(0, OldNames())
 
@@ -64,20 +65,20 @@ __all__ = [
 
 _HOMES = {
     "Results": ("sim.experiment", "Results"),
-    "calibrate": ("sim.calibration.files", "calibrate_file"),
+    "calibrate": ("sim.importers.calibration.files", "calibrate_file"),
     "capacity": ("sim.experiment.capacity", "find_capacity"),
     "compare": ("sim.experiment.changes", "compare_results"),
-    "explain": ("sim.analysis", "explain_scenario"),
+    "explain": ("sim.scenario.analysis", "explain_scenario"),
     "failure_states": ("sim.experiment.states", "failure_states"),
-    "fit": ("sim.fitting.fit", "fit_traces"),
+    "fit": ("sim.importers.fitting.fit", "fit_traces"),
     "follow": ("sim.experiment.live", "follow"),
     "least": ("sim.answer.least", "find_least"),
-    "lint": ("sim.linting.lint", "lint_scenario"),
+    "lint": ("sim.answer.linting.lint", "lint_scenario"),
     "load": ("sim.scenario", "load"),
     "load_results": ("sim.experiment", "load_results"),
     "load_text": ("sim.scenario", "load_text"),
     "run": ("sim.experiment", "run_scenario"),
-    "structure": ("sim.page.structure", "structure_of"),
+    "structure": ("sim.ui.page.structure", "structure_of"),
     "sweep": ("sim.experiment.sweep", "run_sweep"),
     "trace": ("sim.experiment.live", "trace_requests"),
     "weigh": ("sim.experiment.state_runs", "weigh"),

@@ -4,17 +4,21 @@ from __future__ import annotations
 
 import sys
 
-from sim.balancing.policy import POLICIES
-from sim.compiled.jit import KERNEL
+from sim.core.compiled.jit import KERNEL
 from sim.engine import loop
-from sim.filters import FILTERS
-from sim.filters.eviction import EVICTIONS
-from sim.kernel import hooked, log, pipes, queues, reports, wire
-from sim.limits import LIMITS
-from sim.steps.hooked import STEPS
-from sim.stores.kafka import rules as kafka
-from sim.stores.postgres import wal
-from sim.stores.rabbitmq import rules
+from sim.kernel.messaging import go_channels, queues
+from sim.kernel.replication import log
+from sim.kernel.rpc import hooked
+from sim.kernel.transport import entry as wire
+from sim.kernel.transport import load_reports
+from sim.model.balancing.policy import POLICIES
+from sim.model.filters import FILTERS
+from sim.model.filters.eviction import EVICTIONS
+from sim.model.limits import LIMITS
+from sim.model.steps.hooked import STEPS
+from sim.systems.stores.kafka import rules as kafka
+from sim.systems.stores.postgres import wal
+from sim.systems.stores.rabbitmq import rules
 
 
 def engine() -> None:
@@ -25,13 +29,13 @@ def messages() -> None:
     wire.WIRE.address(wire.wire)
     log.LOG.address(log.log)
     wal.WAL.address(wal.wal)
-    reports.REPORTS.address(reports.reports)
+    load_reports.REPORTS.address(load_reports.reports)
     kafka.RULES.address(kafka.rules)
 
 
 def hooks() -> None:
     queues.QUEUES.address(queues.queues)
-    pipes.PIPES.address(pipes.pipes)
+    go_channels.PIPES.address(go_channels.pipes)
     rules.RULES.address(rules.rules)
     for kinds in (POLICIES, *FILTERS.values(), EVICTIONS, LIMITS, STEPS):
         for kind in kinds.values():

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import cached_property
 from typing import Any
 
-from sim.compiled.jit import INTERPRETED
+from sim.core.compiled.jit import INTERPRETED
 
 
 class compiled:  # noqa: N801
@@ -22,7 +22,7 @@ class compiled:  # noqa: N801
     def _compiled(self) -> Any:
         import numba
 
-        from sim.compiled import compiler
+        from sim.core.compiled import compiler
 
         before, compiler._forms = compiler._forms, dict(compiler.INTRINSICS)  # those of units are never linked alone
         try:

@@ -12,17 +12,17 @@ import pytest
 from hypothesis import settings
 
 import sim.experiment.jobs
-from sim import plugins
-from sim.balancing.policy import POLICIES
-from sim.failures import FAULT_FORMS
-from sim.filters.filter import FILTERS
-from sim.forms import STEP_FORMS
-from sim.limits.limit import LIMITS
-from sim.measures import CLAIMED, MEASURES
-from sim.registries import REGISTRIES, STORES
-from sim.rollouts import STRATEGIES
-from sim.scaling import SCALERS
-from sim.steps.hooked import STEPS
+from sim.core import plugins
+from sim.engine.measures import CLAIMED, MEASURES
+from sim.model.balancing.policy import POLICIES
+from sim.model.filters.filter import FILTERS
+from sim.model.forms import STEP_FORMS
+from sim.model.limits.limit import LIMITS
+from sim.model.steps.hooked import STEPS
+from sim.systems.failures import FAULT_FORMS
+from sim.systems.registries import REGISTRIES, STORES
+from sim.systems.rollouts import STRATEGIES
+from sim.systems.scaling import SCALERS
 
 os.environ["DSIM_STORE"] = "off"
 settings.register_profile("dsim", deadline=None)  # how long an example takes says how busy the machine is

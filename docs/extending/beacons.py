@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from sim.engine.daemons import Daemon
-from sim.registries import Registry, setting
+from sim.systems.registries import Registry, setting
 
 
 class Beacon(Daemon):

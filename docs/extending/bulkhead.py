@@ -1,7 +1,7 @@
 """A filter of calls: `filters: [{bulkhead: {calls: 20}}]` — a caller has so many calls under way at most."""
 
-from sim.distributions import Parameter
-from sim.filters import SEND, SHED, Filter, refuse, register
+from sim.core.distributions import Parameter
+from sim.model.filters import SEND, SHED, Filter, refuse, register
 
 
 @register

@@ -1,7 +1,7 @@
 """A balancing policy: `balance: fastest` — the server that answered fastest lately, and now and then another."""
 
-from sim.balancing import Policy, register, uniform
-from sim.distributions import Parameter
+from sim.core.distributions import Parameter
+from sim.model.balancing import Policy, register, uniform
 
 
 @register

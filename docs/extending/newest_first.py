@@ -1,7 +1,7 @@
 """A limit at a server: `limit: newest_first` — in a jam, those are served first who have waited least."""
 
-from sim.distributions import Parameter
-from sim.limits import TAKE, TAKE_NEWEST, Limit, register
+from sim.core.distributions import Parameter
+from sim.model.limits import TAKE, TAKE_NEWEST, Limit, register
 
 
 @register

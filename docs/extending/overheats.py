@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass
 
-from sim.failures import NodesForm, fault
+from sim.core.parameters import needed
 from sim.model import Fault, all_of
-from sim.parameters import needed
+from sim.systems.failures import NodesForm, fault
 
 
 @fault("overheats", NodesForm, "the node throttles itself", "app-2")

@@ -1,7 +1,7 @@
 """A step: `{pauses: {every: 500, pause: 40ms}}` — each instance stops for a while every so many requests."""
 
-from sim.distributions import Parameter
-from sim.steps import HookedStep, register
+from sim.core.distributions import Parameter
+from sim.model.steps import HookedStep, register
 
 
 @register

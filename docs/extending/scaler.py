@@ -2,8 +2,8 @@
 
 from math import ceil
 
-from sim.distributions import Parameter
-from sim.scaling import Scaler, register
+from sim.core.distributions import Parameter
+from sim.systems.scaling import Scaler, register
 
 
 @register

@@ -2,13 +2,13 @@
 
 from dataclasses import dataclass, replace
 
-from sim.distributions import Parameter
-from sim.machines import Threads
+from sim.core.distributions import Parameter
 from sim.model import Endpoint
-from sim.registries import setting
-from sim.steps import HookedStep, register
-from sim.steps.hooked import Hooked
-from sim.stores import Store
+from sim.model.machines import Threads
+from sim.model.steps import HookedStep, register
+from sim.model.steps.hooked import Hooked
+from sim.systems.registries import setting
+from sim.systems.stores import Store
 
 
 @register

@@ -1,6 +1,6 @@
 """Join idle queue (Lu et al., Performance Evaluation 68(11), 2011) with perfect knowledge: an idle server, else any."""
 
-from sim.balancing import Policy, register, uniform
+from sim.model.balancing import Policy, register, uniform
 
 
 @register

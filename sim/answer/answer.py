@@ -8,36 +8,36 @@ from dataclasses import dataclass, replace
 from heapq import nlargest
 from typing import TYPE_CHECKING
 
+from sim.answer.bimodal import fates_sentence
 from sim.answer.cause import Cause, cause_of
 from sim.answer.claims import spaced
 from sim.answer.connections import connections
-from sim.answer.course import Growth, Stuck, deadlock_of, growth, hanging, stuck
 from sim.answer.effects import Effect, effects
 from sim.answer.failures import Failures, failures_of
-from sim.answer.fates import fates_sentence
 from sim.answer.idle_faults import idle_faults
-from sim.answer.minorities import WORST_HIT, minorities_sentence
+from sim.answer.outlier_groups import WORST_HIT, minorities_sentence
 from sim.answer.queues import Queue, queues
 from sim.answer.releases import Release, releases
 from sim.answer.saturation import bottleneck_sentence, corrected_outlook
 from sim.answer.simplifications import simplifications
 from sim.answer.traffic import PERCENTILES, Traffic, all_work_sentence, classes, complete, in_order, total
+from sim.answer.trends import Growth, Stuck, deadlock_of, growth, hanging, stuck
+from sim.core.names import Stop
+from sim.core.statistics import Estimate
+from sim.core.units import format_duration
+from sim.engine.measures import MEASURES
+from sim.engine.measures.instance_hours import mean_instances, running_instances
+from sim.engine.measures.nodes import blocked_drain
+from sim.engine.observed.outline import ServiceOutline
+from sim.engine.observed.run import Run
 from sim.experiment import Results
+from sim.experiment.bimodal import Fates
 from sim.experiment.bottleneck import Station, cores_busy, mean_use, stations, workers_busy
 from sim.experiment.estimates import Estimates, scope_estimates
-from sim.experiment.fates import Fates
 from sim.experiment.groups import Minority, minorities
-from sim.measures import MEASURES
-from sim.measures.instance_hours import mean_instances, running_instances
-from sim.measures.nodes import blocked_drain
-from sim.names import Stop
-from sim.observed.outline import ServiceOutline
-from sim.observed.run import Run
-from sim.statistics import Estimate
-from sim.units import format_duration
 
 if TYPE_CHECKING:
-    from sim.analysis.outlook import Outlook
+    from sim.scenario.analysis.outlook import Outlook
 
 STUCK = "did not recover"
 

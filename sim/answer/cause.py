@@ -9,18 +9,18 @@ from itertools import pairwise
 
 import numpy as np
 
-from sim.answer.cause_words import matter, whole
-from sim.answer.counted import Followed
+from sim.answer.cause_text import matter, whole
 from sim.answer.culprits import FULL, Culprit
-from sim.answer.overload_words import SHORT_S
+from sim.answer.overload_text import SHORT_S
 from sim.answer.queues import BACKLOG, Queue, waiting
+from sim.answer.window_counts import Followed
+from sim.core.names import Backlog, Endpoint
+from sim.core.numbers import declared_time, write
+from sim.core.words import listed
+from sim.engine.observed.outline import Outline
+from sim.engine.observed.peaks import arrivals, as_declared, find_peak
+from sim.engine.observed.run import CALLS, Run
 from sim.experiment.bottleneck import Station
-from sim.names import Backlog, Endpoint
-from sim.numbers import declared_time, write
-from sim.observed.outline import Outline
-from sim.observed.peaks import arrivals, as_declared, find_peak
-from sim.observed.run import CALLS, Run
-from sim.words import listed
 
 ENOUGH, AGREEING = 8, 4
 """Followed requests, below which nothing is said; fewer do if all lead to one culprit."""

@@ -8,13 +8,13 @@ from collections.abc import Mapping
 from typing import NamedTuple
 from xml.etree import ElementTree
 
-from sim.claims import Claim, Op
+from sim.core.units import format_duration, format_share
+from sim.engine.measures import CLAIMED
+from sim.engine.measures.measure import MOST_DIGITS
 from sim.experiment import Results
 from sim.experiment.checking import Checked
 from sim.experiment.judging import Judgement, Status, judge_all
-from sim.measures import CLAIMED
-from sim.measures.measure import MOST_DIGITS
-from sim.units import format_duration, format_share
+from sim.model.claims import Claim, Op
 
 MARKS: dict[Status, str] = {"holds": "✓", "fails": "✗", "undecided": "?"}
 _WORDS: dict[Op, str] = {"<": "below", "<=": "at most", ">": "above", ">=": "at least"}

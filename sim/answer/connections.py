@@ -6,10 +6,10 @@ import math
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from sim.observed.hazards import AT_THE_START, Hazard
-from sim.observed.journal import MOST_OPEN
-from sim.observed.outline import Outline, ServiceOutline
-from sim.observed.run import CALLS, Run
+from sim.engine.observed.hazards import AT_THE_START, Hazard
+from sim.engine.observed.journal import MOST_OPEN
+from sim.engine.observed.outline import Outline, ServiceOutline
+from sim.engine.observed.run import CALLS, Run
 
 RARE = (
     "None was in these runs: it takes a connection that rests just so long, to within a round trip. "

@@ -6,10 +6,10 @@ from collections import defaultdict
 from collections.abc import Collection, Sequence
 from functools import cached_property
 
-from sim.answer.counted import Counted, Followed
+from sim.answer.window_counts import Counted, Followed
+from sim.engine.observed.amplifiers import Cache
+from sim.engine.observed.outline import FaultOutline, Outline
 from sim.experiment.bottleneck import Station
-from sim.observed.amplifiers import Cache
-from sim.observed.outline import FaultOutline, Outline
 
 FULL = 0.95
 FEW = 0.1

@@ -10,10 +10,10 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.numbers import write
-from sim.observed.outline import FaultOutline, Outline
-from sim.observed.run import Run
-from sim.words import listed
+from sim.core.numbers import write
+from sim.core.words import listed
+from sim.engine.observed.outline import FaultOutline, Outline
+from sim.engine.observed.run import Run
 
 BEFORE_S = 30.0
 """The level before a fault is that of so many seconds at most."""

@@ -6,16 +6,16 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from sim.core.names import Caller
+from sim.core.numbers import write
+from sim.core.words import first_few, listed
+from sim.engine.observed.outline import FaultOutline, Outline
+from sim.engine.observed.run import CALLS, Run, Scope
+from sim.engine.observed.windows import windows_of
 from sim.experiment import Results
 from sim.experiment.availability import lag_of
 from sim.experiment.downtime import Struck
-from sim.kernel.codes import CAUSES
-from sim.names import Caller
-from sim.numbers import write
-from sim.observed.outline import FaultOutline, Outline
-from sim.observed.run import CALLS, Run, Scope
-from sim.observed.windows import windows_of
-from sim.words import first_few, listed
+from sim.kernel.state.codes import CAUSES
 
 WORDS = {
     "timeout": "timed out waiting for {}",

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from sim.observed.outline import FaultOutline, Outline
-from sim.observed.run import Run
+from sim.engine.observed.outline import FaultOutline, Outline
+from sim.engine.observed.run import Run
 
 
 def idle_faults(outline: Outline, runs: Sequence[Run]) -> Iterator[str]:

@@ -13,20 +13,20 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from sim.analysis.outlook import outlook
-from sim.analysis.ranges import dependence
 from sim.answer.claims import claim_sentence
 from sim.answer.failures import failures_of
-from sim.claims import Claim
-from sim.errors import DsimError
+from sim.core.errors import DsimError
 from sim.experiment.bottleneck import FULL, Station, stations
 from sim.experiment.confirmation import Confirmation, confirmation_of, fresh_seed, runs_to_confirm
 from sim.experiment.judging import Judgement, judge
 from sim.experiment.load_search import SCOUTS
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
-from sim.forms import MistakeError
+from sim.model.claims import Claim
+from sim.model.forms import MistakeError
 from sim.scenario import Scenario, scenario_of
+from sim.scenario.analysis.outlook import outlook
+from sim.scenario.analysis.ranges import dependence
 from sim.scenario.expectations import parse_claims
 from sim.scenario.ranges import Range, read_ranges
 from sim.scenario.unknowns import Corner, Unknown

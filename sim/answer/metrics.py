@@ -1,13 +1,14 @@
-"""Kept for programs written against an earlier release. New code uses `sim.measures` and `Difference.meaning`."""
+"""Kept for programs written against an earlier release. New code uses `sim.engine.measures` and
+`Difference.meaning`."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterable
 
+from sim.core.numbers import Kind, Unit, unit_of
+from sim.engine.measures import MEASURES
 from sim.experiment.differences import Difference, Meaning
-from sim.measures import MEASURES
-from sim.numbers import Kind, Unit, unit_of
 
 NAMES = {name: measure.label for name, measure in MEASURES.items()}
 

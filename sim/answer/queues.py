@@ -8,11 +8,11 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from sim.core.names import Backlog
+from sim.core.numbers import write
+from sim.engine.observed.outline import Outline
+from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.names import Backlog
-from sim.numbers import write
-from sim.observed.outline import Outline
-from sim.observed.run import Run
 
 BACKLOG = 20.0
 """Messages from which on it is worth a word when the queue was empty again."""

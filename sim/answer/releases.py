@@ -7,11 +7,11 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from sim.core.numbers import write
+from sim.engine.observed.journal import Line
+from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.experiment.blast import impacts
-from sim.numbers import write
-from sim.observed.journal import Line
-from sim.observed.run import Run
+from sim.experiment.blast_radius import impacts
 
 ENDS = {"rolled_back": "rolled back", "completed": "complete"}
 """Events of the journal that end a roll-out, in words."""

@@ -6,11 +6,11 @@ import math
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
+from sim.core.numbers import write
 from sim.experiment.bottleneck import FULL, Station
-from sim.numbers import write
 
 if TYPE_CHECKING:
-    from sim.analysis.outlook import Outlook
+    from sim.scenario.analysis.outlook import Outlook
 
 AGREEMENT = 0.05
 """Within this share, the analytic figure is preferred to the measured one, because it has no sampling noise."""

@@ -8,8 +8,8 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
-from sim.observed.outline import FaultOutline, Outline
-from sim.observed.run import Run
+from sim.engine.observed.outline import FaultOutline, Outline
+from sim.engine.observed.run import Run
 
 SIMPLIFIED = "Simplified"
 MOST_LINES = 2

@@ -6,11 +6,11 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from sim.core.numbers import declared_time, measured
+from sim.core.statistics import Estimate
+from sim.core.words import listed
 from sim.experiment import Results
 from sim.experiment.estimates import Estimates
-from sim.numbers import declared_time, measured
-from sim.statistics import Estimate
-from sim.words import listed
 
 ALL = "all traffic"
 PERCENTILES = ("p50", "p99")

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from sim.core.words import listed
 from sim.experiment.comparison import Comparison
-from sim.words import listed
 
 if TYPE_CHECKING:
-    from sim.analysis.outlook import Outlook
+    from sim.scenario.analysis.outlook import Outlook
 
 Line = tuple[str, str]
 """A label and a sentence. The label is empty if it would repeat the one above."""
@@ -19,8 +19,8 @@ def variant_lines(outlooks: Mapping[str, Outlook], offered_per_s: Mapping[str, f
     """Return each variant's first lines. Variants that share a line are named together, or not at all if all do."""
     if not outlooks:
         return []
-    from sim.analysis.outlook import LABELS, POINT_VALUES  # a plain run does not load the analysis
-    from sim.analysis.ranges import dependence
+    from sim.scenario.analysis.outlook import LABELS, POINT_VALUES  # a plain run does not load the analysis
+    from sim.scenario.analysis.ranges import dependence
 
     sharing: dict[str, dict[str, list[str]]] = {label: {} for label in LABELS}
     has_unknowns = any(outlook.unknowns for outlook in outlooks.values())

@@ -6,10 +6,10 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from sim.core.numbers import LEAST_SHARE, MISSING, in_percent, measured, span, write
+from sim.core.words import first_few, listed
 from sim.experiment.comparison import Comparison
 from sim.experiment.differences import Difference, Outcome, trade_off
-from sim.numbers import LEAST_SHARE, MISSING, in_percent, measured, span, write
-from sim.words import first_few, listed
 
 ORDER: tuple[Outcome, ...] = ("trade-off", "worse", "better", "differs", "undecided", "equal")
 MOST_NAMED = 3

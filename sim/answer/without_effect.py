@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from sim.experiment import Results
-from sim.notes import ineffective_policies
+from sim.scenario.diagnostics import ineffective_policies
 
 
 def without_effect(results: Results, variant: str) -> tuple[str, ...]:

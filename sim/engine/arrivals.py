@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.compiled.draws import derive, uniform
-from sim.compiled.jit import i8, kernel, u8, void
-from sim.compiled.keys import CROWD_WORD, MIX_WORD
-from sim.kernel import calls, codes
-from sim.kernel.codes import DATA, NONE
-from sim.kernel.events import schedule
-from sim.kernel.hooks import ask, data_of
-from sim.kernel.rows import new_call
-from sim.kernel.tables import STATE
-from sim.kernel.traces import REQUESTED
-from sim.traffic.kernel import next_arrival
+from sim.core.compiled.draws import derive, uniform
+from sim.core.compiled.jit import i8, kernel, u8, void
+from sim.core.compiled.keys import CROWD_WORD, MIX_WORD
+from sim.core.traffic.kernel import next_arrival
+from sim.kernel.rpc import calls
+from sim.kernel.state import codes
+from sim.kernel.state.codes import DATA, NONE
+from sim.kernel.state.events import schedule
+from sim.kernel.state.hooks import ask, data_of
+from sim.kernel.state.rows import new_call
+from sim.kernel.state.tables import STATE
+from sim.kernel.state.traces import REQUESTED
 
 FAR = np.inf
 

@@ -22,17 +22,17 @@ from typing import Any
 
 import simpy
 
-from sim.compiled.draws import draw
-from sim.compiled.keys import USER_WORDS
+from sim.core.compiled.draws import draw
+from sim.core.compiled.keys import USER_WORDS
+from sim.core.errors import DsimError, PluginError
 from sim.engine import loop
 from sim.engine.brokers import record_news
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
 from sim.engine.lowered import Lowered
 from sim.engine.node_clocks import NodeClock
-from sim.errors import DsimError, PluginError
-from sim.kernel import codes
-from sim.kernel.requests import key_of, priority_of
+from sim.kernel.state import codes
+from sim.kernel.state.requests import key_of, priority_of
 
 Handler = Callable[["Request"], Generator[simpy.Event, Any, Any]]
 BODY = "body"

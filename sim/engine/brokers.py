@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from sim.compiled.draws import stream_key
+from sim.core.compiled.draws import stream_key
+from sim.core.names import Backlog
 from sim.engine.devices import add_device, add_node, check_room
-from sim.kernel.codes import BY_LIBRARY, GOROUTINES, IN_PROCESS, NONE
-from sim.kernel.pipes import PIPES, pipes
-from sim.kernel.queues import QUEUES, queues
-from sim.messaging import Consume
+from sim.kernel.messaging.go_channels import PIPES, pipes
+from sim.kernel.messaging.queues import QUEUES, queues
+from sim.kernel.state.codes import BY_LIBRARY, GOROUTINES, IN_PROCESS, NONE
 from sim.model import Model, Service, Workers
-from sim.names import Backlog
+from sim.model.messaging import Consume
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

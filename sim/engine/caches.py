@@ -8,18 +8,18 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.errors import DsimError
+from sim.core.traffic import Trace
 from sim.engine.devices import check_room
 from sim.engine.filters import uses_of
 from sim.engine.lowered import Edge
-from sim.errors import DsimError
-from sim.filters.eviction import EVICTIONS
-from sim.filters.stick import Cookie
-from sim.kernel.codes import NONE
-from sim.kernel.hooked import addresses
-from sim.kernel.hooks import set_array
-from sim.kernel.service_tables import ENTRY
+from sim.kernel.rpc.hooked import addresses
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.hooks import set_array
+from sim.kernel.state.service_tables import ENTRY
 from sim.model import Model, Source
-from sim.traffic import Trace
+from sim.model.filters.eviction import EVICTIONS
+from sim.model.filters.stick import Cookie
 
 MOST_ENTRIES, MOST_COOKIES = 1 << 26, 1_000_000
 """Of all caches together, which take 3 GB when all are used; and sessions of users with cookies."""

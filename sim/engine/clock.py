@@ -12,13 +12,13 @@ from typing import Any
 import simpy
 from simpy.core import EmptySchedule, Infinity, StopSimulation
 
-from sim.compiled.jit import KERNEL
-from sim.compiled.target import raised
+from sim.core.compiled.jit import KERNEL
+from sim.core.compiled.target import raised
+from sim.core.errors import DsimError, PluginError
+from sim.core.names import Stop
 from sim.engine import loop
 from sim.engine.lowered import Lowered
-from sim.errors import DsimError, PluginError
-from sim.kernel.codes import DUE, OUTBOX, RECALLED, SLICE, SPOOL
-from sim.names import Stop
+from sim.kernel.state.codes import DUE, OUTBOX, RECALLED, SLICE, SPOOL
 
 SLICE_EVENTS = 1 << 20
 """Events between two looks at the world outside at most."""
@@ -218,7 +218,8 @@ class Environment(simpy.Environment):
     def begin(
         self, act: int, row: int, key: int, then: Callable[[str], None], pc: int = 0, amount: float = 0.0
     ) -> None:
-        """Begin something in the kernel (PROBE, WRITE) whose outcome, a word of `sim.kernel.codes`, goes to `then`."""
+        """Begin something in the kernel (PROBE, WRITE) whose outcome, a word of `sim.kernel.state.codes`, goes to
+        `then`."""
         number = self._begun_count
         self._begun_count = (number + 1) & 0x7FFFFFFF
         self._begun[number] = then

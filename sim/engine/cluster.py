@@ -9,25 +9,25 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from sim.checks import CHECKS
-from sim.checks.events import Event, View
-from sim.compiled.draws import stream_key
+from sim.core.compiled.draws import stream_key
+from sim.core.names import SOURCE
 from sim.engine import loop
-from sim.engine.calm import Calm
 from sim.engine.clock import Environment
+from sim.engine.control_messages import Mail
 from sim.engine.daemons import Daemon, operation_key
 from sim.engine.fault_injection import FaultInjector, InForce, _known  # noqa: F401 (re-exported)
 from sim.engine.groups import Groups
 from sim.engine.hosts import Hosts
-from sim.engine.mail import Mail
 from sim.engine.monitor import Load, Monitor
+from sim.engine.observed.journal import Line
 from sim.engine.pods import Pods
+from sim.engine.quiescence import Calm
 from sim.engine.spares import Spares
 from sim.engine.stops import Stops
 from sim.engine.views import Views, service_of
-from sim.kernel.codes import NONE
-from sim.names import SOURCE
-from sim.observed.journal import Line
+from sim.kernel.state.codes import NONE
+from sim.model.checks import CHECKS
+from sim.model.checks.events import Event, View
 
 
 class Route(NamedTuple):
@@ -250,7 +250,7 @@ class Cluster(FaultInjector):
 
         `to` is an endpoint that the client calls anyway (`orders.place`), with that call's policy, and counts as such a
         call; its balancer picks the server, unless `instance` names one. Or it is one of `Model.probes` by its name,
-        which goes to an `instance`. `then` gets the outcome, a word of `sim.kernel.codes`.
+        which goes to an `instance`. `then` gets the outcome, a word of `sim.kernel.state.codes`.
         """
         route = client, to, instance
         if route not in self._routes:

@@ -7,13 +7,13 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.names import Backlog
 from sim.engine.histograms import NO_BINS, Histograms
 from sim.engine.lowered import Lowered
 from sim.engine.observe import Observer, Totals
+from sim.engine.observed.run import Counts, Gauge, Latency, Scope
 from sim.engine.scopes import Grouping
-from sim.kernel.codes import ALL, CAUSES, COHORT, OK, OUTCOMES
-from sim.names import Backlog
-from sim.observed.run import Counts, Gauge, Latency, Scope
+from sim.kernel.state.codes import ALL, CAUSES, COHORT, OK, OUTCOMES
 
 CLIENT_CODES = range(OUTCOMES.index("killed"))
 SERVER_CODES = [OUTCOMES.index(name) for name in ("ok", "error", "shed", "refused", "lost", "killed", "cancelled")]

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from sim.kernel.codes import NONE
+from sim.kernel.state.codes import NONE
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,8 +28,8 @@ class Checkpoint:
 
 
 class Commands:
-    """Committed commands are the same at all members, so they are kept once. Epochs (`sim.kernel.epochs`) tell apart
-    what different leaders have appended."""
+    """Committed commands are the same at all members, so they are kept once. Epochs (`sim.kernel.replication.epochs`)
+    tell apart what different leaders have appended."""
 
     def __init__(self, tables: Any) -> None:
         self._tables = tables

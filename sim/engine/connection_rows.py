@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sim.engine.devices import check_room
-from sim.kernel.codes import NONE
+from sim.kernel.state.codes import NONE
 
 if TYPE_CHECKING:
     from sim.engine.lowered import Lowered
@@ -23,7 +23,7 @@ def most_open(tables: Lowered) -> dict[str, int]:
 
 def add_resolver(tables: Lowered, client: str, service: str, servers: Sequence[str], **rules: float) -> None:
     """Let a client look a service up before it dials, at some instances of one service. `rules` are the other fields of
-    `sim.kernel.wire_tables.RESOLVER`."""
+    `sim.kernel.state.transport_tables.RESOLVER`."""
     S = tables.state
     for channel in tables.clients[client][service]:
         if (first := int(S["channel"][channel]["pools"])) != NONE:

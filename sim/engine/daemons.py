@@ -7,17 +7,17 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any, Literal
 
-from sim.compiled.draws import draw, stream_key
+from sim.core.compiled.draws import draw, stream_key
+from sim.core.errors import DsimError
 from sim.engine import loop
-from sim.engine.beats import Beat, Exchange, Timer
-from sim.errors import DsimError
-from sim.kernel.codes import NONE
+from sim.engine.timers import Beat, Exchange, Timer
+from sim.kernel.state.codes import NONE
 
 if TYPE_CHECKING:
     import numpy as np
 
     from sim.engine.cluster import Cluster
-    from sim.engine.mail import Letter
+    from sim.engine.control_messages import Letter
 
 MESSAGE_BYTES = 200.0
 RESET_BYTES = 40.0

@@ -12,10 +12,10 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.names import Call
 from sim.engine.lowered import Lowered
-from sim.kernel.caches import LEADS
-from sim.kernel.codes import NONE
-from sim.names import Call
+from sim.kernel.rpc.caches import LEADS
+from sim.kernel.state.codes import NONE
 
 
 def deadlock(tables: Lowered) -> list[str]:

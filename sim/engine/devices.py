@@ -12,10 +12,10 @@ from typing import Any
 
 import numpy as np
 
-from sim.distributions import DistributionTable
-from sim.errors import DsimError
-from sim.kernel.codes import EVENT_LOOP, GOROUTINES, NONE
-from sim.kernel.tables import CAPACITY
+from sim.core.distributions import DistributionTable
+from sim.core.errors import DsimError
+from sim.kernel.state.codes import EVENT_LOOP, GOROUTINES, NONE
+from sim.kernel.state.tables import CAPACITY
 from sim.model import Instance, Memory, Node
 
 ENDLESS = 1 << 30

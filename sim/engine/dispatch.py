@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from sim.compiled.jit import i8, kernel, void
+from sim.core.compiled.jit import i8, kernel, void
 from sim.engine.arrivals import arrive, end_thinking
-from sim.kernel import call_completion, calls, codes
-from sim.kernel.admission import deliver
-from sim.kernel.codes import NONE
-from sim.kernel.hooks import ask, ask_log
-from sim.kernel.pauses import hold, is_paused, must_wait
-from sim.kernel.rows import free_task
-from sim.kernel.servers import cancel
-from sim.kernel.tables import STATE
-from sim.kernel.timers import expired
-from sim.steps import run_task
+from sim.kernel.resources.pauses import hold, is_paused, must_wait
+from sim.kernel.resources.timeouts import expired
+from sim.kernel.rpc import call_completion, calls
+from sim.kernel.rpc.admission import deliver
+from sim.kernel.rpc.servers import cancel
+from sim.kernel.state import codes
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.hooks import ask, ask_log
+from sim.kernel.state.rows import free_task
+from sim.kernel.state.tables import STATE
+from sim.model.steps import run_task
 
 
 @kernel(void, STATE, i8, inline=True)

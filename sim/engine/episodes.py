@@ -7,8 +7,8 @@ from itertools import count
 
 import numpy as np
 
-from sim.compiled.draws import stream_key
-from sim.distributions import draw_many
+from sim.core.compiled.draws import stream_key
+from sim.core.distributions import draw_many
 from sim.model import Fault, Once, Renewal
 
 DRAWN_AT_ONCE = 64

@@ -7,16 +7,16 @@ from functools import partial
 from math import prod
 from typing import Any, Literal
 
-from sim.distributions import Distribution
+from sim.core.distributions import Distribution
+from sim.core.errors import DsimError
 from sim.engine import devices, loop
-from sim.engine.calm import Calm
 from sim.engine.clock import Environment
 from sim.engine.memory import Fillings, OutOfMemory
+from sim.engine.network import Change
 from sim.engine.network_faults import Interference
 from sim.engine.node_clocks import NodeClock
+from sim.engine.quiescence import Calm
 from sim.engine.starts import Starts
-from sim.engine.wires import Change
-from sim.errors import DsimError
 from sim.model import TargetKind, Undo
 
 

@@ -8,14 +8,9 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from sim.balancing.policy import POLICIES
 from sim.engine.devices import check_room, store
 from sim.engine.lowered import Edge
-from sim.filters.filter import FILTERS, Filter
-from sim.filters.kubernetes import ZONES
-from sim.filters.retry import Retry, fields_of
-from sim.kernel.codes import NONE
-from sim.kernel.filters import (
+from sim.kernel.rpc.filters import (
     ADMITS,
     ANOTHER,
     COPIES,
@@ -30,8 +25,13 @@ from sim.kernel.filters import (
     TIES,
     UNTRIED,
 )
-from sim.kernel.hooked import Hooked, addresses
+from sim.kernel.rpc.hooked import Hooked, addresses
+from sim.kernel.state.codes import NONE
 from sim.model import CallPolicy, Model, Node, zones_of
+from sim.model.balancing.policy import POLICIES
+from sim.model.filters.filter import FILTERS, Filter
+from sim.model.filters.kubernetes import ZONES
+from sim.model.filters.retry import Retry, fields_of
 
 BITS = {
     "admit": ADMITS,

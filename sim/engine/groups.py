@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple, Protocol
 
-from sim.compiled.draws import stream_key
+from sim.core.compiled.draws import stream_key
+from sim.core.errors import DsimError
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.commands import Command, Commands
 from sim.engine.devices import check_room
-from sim.errors import DsimError
-from sim.kernel.codes import (
+from sim.kernel.state.codes import (
     COMMAND,
     FOLLOW,
     HAND_OVER,
@@ -27,7 +27,7 @@ from sim.kernel.codes import (
     SIGNAL_HANGS,
     SIGNAL_TERM,
 )
-from sim.kernel.tables import CAPACITY
+from sim.kernel.state.tables import CAPACITY
 from sim.model import Model, Service
 
 
@@ -186,7 +186,7 @@ class Groups:
         self._tell(READ, instance, number)
 
     def hear(self, kind: int, replica: int, other: int, value: int, outcome: int) -> None:
-        """A signal of a member's log; see `sim.kernel.codes`."""
+        """A signal of a member's log; see `sim.kernel.state.codes`."""
         if kind == SIGNAL_COMMAND:
             data = self._proposed.pop(value)
             if other != NONE:

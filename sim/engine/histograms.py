@@ -6,8 +6,8 @@ import mmap
 
 import numpy as np
 
-from sim.compiled.histogram import BINS
-from sim.errors import DsimError
+from sim.core.compiled.histogram import BINS
+from sim.core.errors import DsimError
 
 LARGE = 3000
 """Histograms from which on most of them stay nearly empty."""

@@ -11,10 +11,10 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any, Protocol
 
+from sim.core.errors import DsimError
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.node_clocks import NodeClock
-from sim.errors import DsimError
 
 if TYPE_CHECKING:
     from sim.engine.daemons import Daemon
@@ -23,7 +23,7 @@ HOSTS_MOST = 1 << 24
 
 
 class SkippingTimer(Protocol):
-    """A periodic timer that skips the ticks at which nothing is due: `sim.engine.beats.Beat`."""
+    """A periodic timer that skips the ticks at which nothing is due: `sim.engine.timers.Beat`."""
 
     def skip_nothing(self) -> None: ...
 

@@ -1,4 +1,4 @@
-"""Room for the lookup tables of balancing policies that hash (`sim.kernel.lookups`)."""
+"""Room for the lookup tables of balancing policies that hash (`sim.kernel.rpc.hash_tables`)."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from typing import Any
 
 import numpy as np
 
-from sim.balancing.policy import Policy
-from sim.kernel.hooks import set_array
-from sim.kernel.lookups import WAYS
+from sim.kernel.rpc.hash_tables import WAYS
+from sim.kernel.state.hooks import set_array
+from sim.model.balancing.policy import Policy
 
 WORDS = 1 << 25
 """Of all tables together, 256 MB. Only those that are used take memory."""

@@ -8,26 +8,27 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.compiled.addresses import address_of, invoke
-from sim.compiled.jit import KERNEL, b1, f8, i8, kernel, u8
+from sim.core.compiled.addresses import address_of, invoke
+from sim.core.compiled.jit import KERNEL, b1, f8, i8, kernel, u8
 from sim.engine.arrivals import FAR, arrive, choose_crowd, choose_target, end_thinking, issue, probe, schedule_arrival  # noqa: F401 (re-exported)
 from sim.engine.dispatch import handle, receive, run_out, sever, strike, time_out  # noqa: F401 (re-exported)
-from sim.kernel import call_completion, channels, codes
-from sim.kernel.codes import NONE, OK
-from sim.kernel.errands import disk_time, occupy
-from sim.kernel.events import KIND_MASK, READY_MASK, pop_heap, wake
-from sim.kernel.hooks import ask, state_at
-from sim.kernel.measure import count_pending
-from sim.kernel.memory import weigh
-from sim.kernel.pauses import change_cap, pause_instance, pause_node, release
-from sim.kernel.processors import change_speed, finish_burst, start_burst
-from sim.kernel.rows import new_branch
-from sim.kernel.scheduler import take_turns
-from sim.kernel.servers import crash_instance
-from sim.kernel.tables import ATTEMPTS, CAPACITY, STATE
-from sim.kernel.timers import stop_alarm
-from sim.kernel.traces import must_be_taken
-from sim.kernel.windows import book_at, count_window, next_end
+from sim.kernel.metrics.measure import count_pending
+from sim.kernel.metrics.windows import book_at, count_window, next_end
+from sim.kernel.resources.io_jobs import disk_time, occupy
+from sim.kernel.resources.memory import weigh
+from sim.kernel.resources.pauses import change_cap, pause_instance, pause_node, release
+from sim.kernel.resources.processors import change_speed, finish_burst, start_burst
+from sim.kernel.resources.scheduler import take_turns
+from sim.kernel.resources.timeouts import stop_alarm
+from sim.kernel.rpc import call_completion, channels
+from sim.kernel.rpc.servers import crash_instance
+from sim.kernel.state import codes
+from sim.kernel.state.codes import NONE, OK
+from sim.kernel.state.events import KIND_MASK, READY_MASK, pop_heap, wake
+from sim.kernel.state.hooks import ask, state_at
+from sim.kernel.state.rows import new_branch
+from sim.kernel.state.tables import ATTEMPTS, CAPACITY, STATE
+from sim.kernel.state.traces import must_be_taken
 
 TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"], CAPACITY["ready"]
 ARENA, HELD, PACKETS = CAPACITY["arena"], CAPACITY["held"], CAPACITY["packet"]
@@ -87,7 +88,8 @@ def look_around(S):
 def handle_events(S, until, budget):
     """Handle events earlier than `until` (s), at most `budget` of them.
 
-    Returns: a status of `sim.kernel.codes`; S.now is the last event's time, or `until` where that was reached (DUE).
+    Returns: a status of `sim.kernel.state.codes`; S.now is the last event's time, or `until` where that was reached
+    (DUE).
     """
     if S.goes_on == 0:
         S.unchecked = 0

@@ -5,8 +5,9 @@ from __future__ import annotations
 from math import inf
 from typing import Any
 
-from sim.compiled.addresses import address_in_python
-from sim.compiled.draws import stream_key
+from sim.core.compiled.addresses import address_in_python
+from sim.core.compiled.draws import stream_key
+from sim.core.names import Backlog, Caller, client_of
 from sim.engine.brokers import add_brokers, add_pipes
 from sim.engine.caches import lower_caches
 from sim.engine.devices import check_room as _check
@@ -18,13 +19,12 @@ from sim.engine.lower_sources import SourceLowering
 from sim.engine.lower_state import LoweringState, as_it_picks, put  # noqa: F401 (re-exported)
 from sim.engine.lower_topology import EMPTY, TopologyLowering  # noqa: F401 (re-exported)
 from sim.engine.lowered import Edge, Lowered
+from sim.engine.network import add_transport, needs_wire
 from sim.engine.references import check_references
-from sim.engine.wires import add_transport, needs_wire
-from sim.kernel.codes import NONE
-from sim.kernel.filters import HIDES
-from sim.kernel.hooks import set_arrays
+from sim.kernel.rpc.filters import HIDES
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.hooks import set_arrays
 from sim.model import Balance, CallPolicy, Model
-from sim.names import Backlog, Caller, client_of
 
 ROWS_SPARE = 64
 UNUSED = CallPolicy(Balance("round_robin"))

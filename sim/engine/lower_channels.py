@@ -4,19 +4,19 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.balancing.policy import POLICIES
 from sim.engine.devices import check_room as _check
 from sim.engine.devices import store
 from sim.engine.filters import Template
 from sim.engine.lookups import reserve_table
 from sim.engine.lower_state import LoweringState, put
-from sim.kernel.codes import NONE, TCP
-from sim.kernel.hooked import addresses
-from sim.kernel.hooks import set_array
-from sim.kernel.metric_tables import REPORT, VITALS
-from sim.kernel.reports import REPORTS, reports
-from sim.kernel.tables import CAPACITY
+from sim.kernel.rpc.hooked import addresses
+from sim.kernel.state.codes import NONE, TCP
+from sim.kernel.state.hooks import set_array
+from sim.kernel.state.metric_tables import REPORT, VITALS
+from sim.kernel.state.tables import CAPACITY
+from sim.kernel.transport.load_reports import REPORTS, reports
 from sim.model import Balance
+from sim.model.balancing.policy import POLICIES
 
 
 class ChannelLowering(LoweringState):

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.compiled.draws import stream_key
+from sim.core.compiled.draws import stream_key
+from sim.core.errors import DsimError
+from sim.core.names import Caller
+from sim.core.traffic import Closed, Trace, lower_arrivals
+from sim.core.traffic.keys import bits_of_labels
 from sim.engine.devices import check_room as _check
 from sim.engine.lower_state import LoweringState
 from sim.engine.lowered import Edge
-from sim.errors import DsimError
-from sim.kernel.codes import NONE
+from sim.kernel.state.codes import NONE
 from sim.model import Crowd, Source
-from sim.names import Caller
-from sim.traffic import Closed, Trace, lower_arrivals
-from sim.traffic.keys import bits_of_labels
 
 
 class SourceLowering(LoweringState):

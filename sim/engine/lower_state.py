@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from sim.balancing.policy import POLICIES
-from sim.distributions import Distribution, DistributionTable
+from sim.core.distributions import Distribution, DistributionTable
+from sim.core.names import Backlog, Call, Caller, Endpoint
 from sim.engine.brokers import pipes_of
 from sim.engine.devices import check_room as _check
 from sim.engine.filters import Template
 from sim.engine.lowered import Edge
-from sim.kernel.codes import NONE
-from sim.kernel.hooked import Hooked
-from sim.kernel.tables import new_state
+from sim.kernel.rpc.hooked import Hooked
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import new_state
 from sim.model import Balance, CallPolicy, Ideal, Mirror, Model, Transport
-from sim.names import Backlog, Call, Caller, Endpoint
-from sim.steps.program import Program
+from sim.model.balancing.policy import POLICIES
+from sim.model.steps.program import Program
 
 
 class LoweringState:

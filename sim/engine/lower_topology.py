@@ -6,16 +6,16 @@ from math import inf
 
 import numpy as np
 
-from sim.compiled.draws import draw, stream_key
+from sim.core.compiled.draws import draw, stream_key
 from sim.engine import devices
 from sim.engine.brokers import add_places
 from sim.engine.devices import check_room as _check
 from sim.engine.groups import add_groups
 from sim.engine.lower_state import LoweringState, put
-from sim.kernel.codes import EVENT_LOOP, GOROUTINES, NONE, THREADS
-from sim.kernel.hooked import addresses
-from sim.limits.limit import LIMITS
+from sim.kernel.rpc.hooked import addresses
+from sim.kernel.state.codes import EVENT_LOOP, GOROUTINES, NONE, THREADS
 from sim.model import EventLoop, Service, Threads
+from sim.model.limits.limit import LIMITS
 
 EMPTY = "top", "queue_head", "queue_tail", "loop_head", "loop_tail", "first_resident", "last_resident"
 """Lists of an instance."""

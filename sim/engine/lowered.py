@@ -8,18 +8,18 @@ from typing import Any
 
 import numpy as np
 
-from sim.compiled.addresses import forget
-from sim.distributions import Distribution, DistributionTable
+from sim.core.compiled.addresses import forget
+from sim.core.distributions import Distribution, DistributionTable
+from sim.core.names import Caller, Endpoint
 from sim.engine.devices import check_room
-from sim.engine.wires import Wires
-from sim.kernel.codes import NONE
-from sim.kernel.hooks import set_array
-from sim.kernel.metric_tables import SIGNAL
-from sim.kernel.tables import NODES
-from sim.kernel.wire import WIRE, wire
-from sim.messaging import BrokerRules
+from sim.engine.network import Wires
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.hooks import set_array
+from sim.kernel.state.metric_tables import SIGNAL
+from sim.kernel.state.tables import NODES
+from sim.kernel.transport.entry import WIRE, wire
 from sim.model import CallPolicy, Crowd, Model
-from sim.names import Caller, Endpoint
+from sim.model.messaging import BrokerRules
 
 
 @dataclass

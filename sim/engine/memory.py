@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Literal
 
+from sim.core.errors import DsimError
 from sim.engine import loop
 from sim.engine.clock import Environment, Process
-from sim.errors import DsimError
-from sim.kernel.codes import NONE
+from sim.kernel.state.codes import NONE
 from sim.model import Undo
 
 FIRST_BACKOFF_S, LONGEST_BACKOFF_S, CALM_S = 10.0, 300.0, 600.0

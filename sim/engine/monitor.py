@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from sim.compiled.draws import draw, stream_key
+from sim.core.compiled.draws import draw, stream_key
 from sim.engine.clock import Environment, Process
 from sim.engine.hosts import Hosts
-from sim.machines import METRICS_EVERY_S
+from sim.model.machines import METRICS_EVERY_S
 
 
 @dataclass(frozen=True, slots=True)

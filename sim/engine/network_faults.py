@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.distributions import Distribution
-from sim.engine.wires import Change, Wires, is_steady
-from sim.errors import DsimError
-from sim.kernel.codes import NONE
-from sim.kernel.packets import RECEIVES, SENDS
-from sim.kernel.tables import CAPACITY
+from sim.core.distributions import Distribution
+from sim.core.errors import DsimError
+from sim.engine.network import Change, Wires, is_steady
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import CAPACITY
+from sim.kernel.transport.packets import RECEIVES, SENDS
 from sim.model import Undo
 
 if TYPE_CHECKING:

@@ -9,16 +9,16 @@ from typing import Any
 
 import numpy as np
 
-from sim.compiled.addresses import address_in_python, forget
-from sim.compiled.histogram import BINS, bin_middles
-from sim.compiled.jit import KERNEL
+from sim.core.compiled.addresses import address_in_python, forget
+from sim.core.compiled.histogram import BINS, bin_middles
+from sim.core.compiled.jit import KERNEL
 from sim.engine import loop
 from sim.engine.clock import Environment
+from sim.engine.observed.series import Block, Series
 from sim.engine.scopes import Grouping, place_groupings, stat_groupings
 from sim.engine.unanswered import unanswered
-from sim.kernel.codes import ALL
-from sim.kernel.windows import AREAS, BOOK, COUNTS, QUANTILES, end_last_window
-from sim.observed.series import Block, Series
+from sim.kernel.metrics.windows import AREAS, BOOK, COUNTS, QUANTILES, end_last_window
+from sim.kernel.state.codes import ALL
 
 FLOW_KINDS = ("source", "request", "call", "service", "done")
 TOTALS = {"in_system": ("in_system",), "queue": ("queue_length", "held_back"), "busy": ("share",)}

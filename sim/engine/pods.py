@@ -13,9 +13,9 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING
 
-from sim.machines import SLACK
+from sim.engine.observed.journal import PENDING, SCHEDULED, SCHEDULER
 from sim.model import Instance, Service
-from sim.observed.journal import PENDING, SCHEDULED, SCHEDULER
+from sim.model.machines import SLACK
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from sim.compiled.histogram import BINS
+from sim.core.compiled.histogram import BINS
 
 REFERENCES = {
     "stat": (("edge", "stat"), ("source", "done"), ("queue", "stat"), ("instance", "stats")),

@@ -9,10 +9,10 @@ from typing import Any
 
 import numpy as np
 
+from sim.core.names import Endpoint
 from sim.engine.lowered import Lowered
+from sim.engine.observed.run import ScopeKind
 from sim.model import prefetch_of
-from sim.names import Endpoint
-from sim.observed.run import ScopeKind
 
 
 @dataclass

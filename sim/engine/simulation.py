@@ -9,7 +9,9 @@ from pathlib import Path
 
 import numpy as np
 
-from sim.compiled.jit import KERNEL
+from sim.core.compiled.jit import KERNEL
+from sim.core.errors import DsimError, PluginError
+from sim.core.names import Stop
 from sim.engine import collect, loop
 from sim.engine.behaviours import Behaviours
 from sim.engine.clock import SLICE_EVENTS, Environment, Process
@@ -17,22 +19,20 @@ from sim.engine.cluster import Cluster
 from sim.engine.connection_rows import most_open
 from sim.engine.deadlocks import deadlock
 from sim.engine.episodes import episodes
-from sim.engine.limits_seen import log_limits
+from sim.engine.limit_log import log_limits
 from sim.engine.lower import lower
 from sim.engine.observe import Observer
+from sim.engine.observed.blame import blame_of
+from sim.engine.observed.journal import MOST_OPEN
+from sim.engine.observed.run import Run
+from sim.engine.observed.traces import Tracing
 from sim.engine.scopes import places
 from sim.engine.spans import Spans
 from sim.engine.spool import Spool
 from sim.engine.tracer import Tracer
 from sim.engine.unanswered import never_answered, stuck_pools, unasked
-from sim.errors import DsimError, PluginError
-from sim.kernel.codes import BROKEN, FREE, FULL, LIMIT, NONE
+from sim.kernel.state.codes import BROKEN, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model
-from sim.names import Stop
-from sim.observed.blame import blame_of
-from sim.observed.journal import MOST_OPEN
-from sim.observed.run import Run
-from sim.observed.traces import Tracing
 
 Progress = Callable[[float, int], None]
 """Called now and then with the simulated time in seconds and the events handled so far."""

@@ -10,12 +10,12 @@ from typing import NamedTuple
 
 import numpy as np
 
-from sim.compiled.histogram import BINS
+from sim.core.compiled.histogram import BINS
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.observe import Observer
-from sim.kernel.codes import ALL, OUTCOMES
-from sim.observed.run import Counts, Latency, Scope, span_name
+from sim.engine.observed.run import Counts, Latency, Scope, span_name
+from sim.kernel.state.codes import ALL, OUTCOMES
 
 
 class _Counted(NamedTuple):

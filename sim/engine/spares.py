@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Protocol
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from sim.core.traffic import Trace
 from sim.engine.lowered import Lowered
-from sim.kernel.codes import OUTCOMES
-from sim.traffic import Trace
+from sim.kernel.state.codes import OUTCOMES
 
 if TYPE_CHECKING:
     import pyarrow as pa

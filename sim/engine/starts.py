@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from math import inf
 
-from sim.compiled.draws import stream_key
-from sim.distributions import Distribution, draw_many
+from sim.core.compiled.draws import stream_key
+from sim.core.distributions import Distribution, draw_many
 from sim.engine import loop
 from sim.engine.boot_work import BootWork
 from sim.engine.clock import Environment, Process

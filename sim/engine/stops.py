@@ -11,8 +11,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from sim.engine.clock import Process
-from sim.machines import Stop
-from sim.observed.journal import KILLED
+from sim.engine.observed.journal import KILLED
+from sim.model.machines import Stop
 
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.compiled.addresses import address_in_python, forget
-from sim.compiled.draws import MASK
-from sim.compiled.jit import KERNEL
+from sim.core.compiled.addresses import address_in_python, forget
+from sim.core.compiled.draws import MASK
+from sim.core.compiled.jit import KERNEL
 from sim.engine.lowered import Lowered
-from sim.kernel import traces
-from sim.observed.traces import Traced, Tracing
+from sim.engine.observed.traces import Traced, Tracing
+from sim.kernel.state import traces
 
 
 class Tracer:

@@ -15,7 +15,7 @@ import numpy as np
 
 from sim.engine.lowered import Lowered
 from sim.engine.scopes import Grouping
-from sim.kernel.codes import COHORT, FREE, IN_CALL, IN_JOIN, NONE, QUEUED, SILENT, THREADS
+from sim.kernel.state.codes import COHORT, FREE, IN_CALL, IN_JOIN, NONE, QUEUED, SILENT, THREADS
 
 
 def open_calls(tables: Lowered) -> np.ndarray:

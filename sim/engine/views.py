@@ -11,10 +11,10 @@ from itertools import product
 
 import numpy as np
 
+from sim.core.errors import DsimError
 from sim.engine import loop
 from sim.engine.clock import Environment
-from sim.errors import DsimError
-from sim.kernel.filters import PEERS_START, SCRATCH
+from sim.kernel.rpc.filters import PEERS_START, SCRATCH
 
 REFERRING = "listing", "listed"
 """Fields of a channel that refer to a list."""

@@ -13,17 +13,17 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.core.statistics import Estimate, availability, burn_rate, exact_rate, mean_estimate, nines, ratio_estimate
+from sim.core.statistics.availability import FEW
+from sim.core.statistics.estimate import withheld
+from sim.engine.observed.outline import Outline
+from sim.engine.observed.run import CALLS, Run
+from sim.engine.observed.windows import Thing, Windows, windows_by_thing
 from sim.experiment.downtime import DOWN_BELOW, NO_FAULT, Course, course
 from sim.experiment.estimates import stop_caveat, with_caveats
 from sim.experiment.replications import Replications
 from sim.experiment.tables import frame, row_of
-from sim.observed.outline import Outline
-from sim.observed.run import CALLS, Run
-from sim.observed.windows import Thing, Windows, windows_by_thing
-from sim.statistics import Estimate, availability, burn_rate, exact_rate, mean_estimate, nines, ratio_estimate
-from sim.statistics.availability import FEW
-from sim.statistics.estimate import withheld
 
 if TYPE_CHECKING:
     import pandas as pd

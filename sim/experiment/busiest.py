@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from sim.analysis.explanation import StationLoad
+from sim.engine.observed.outline import Outline
 from sim.experiment.bottleneck import Station, stations
 from sim.experiment.results import Results
-from sim.observed.outline import Outline
+from sim.scenario.analysis.explanation import StationLoad
 
 DISAGREEMENT = 0.15
 ALIKE = 0.95

@@ -11,11 +11,9 @@ from pathlib import Path
 
 import numpy as np
 
-from sim.analysis import Explanation, explain, words
-from sim.analysis.outlook import Outlook, outlook
-from sim.analysis.ranges import saturation_point
-from sim.claims import Claim
-from sim.errors import DsimError, ScenarioErrors
+from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.statistics import Estimate
+from sim.core.statistics.crossing import Excess, crossing
 from sim.experiment.busiest import busiest
 from sim.experiment.capacity_range import CORNER_EXECUTIONS, POINT_EXECUTIONS, CapacityRange, within_budget
 from sim.experiment.capacity_results import Attempt, Capacities, Capacity, Point, _load
@@ -27,10 +25,12 @@ from sim.experiment.load_search import LEAST, SCOUTS, EveryLoadError, LoadSearch
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.model import Model
+from sim.model.claims import Claim
 from sim.scenario import Scenario, scenario_of
+from sim.scenario.analysis import Explanation, explain, words
+from sim.scenario.analysis.outlook import Outlook, outlook
+from sim.scenario.analysis.ranges import saturation_point
 from sim.scenario.unknowns import CORNERS, Corner
-from sim.statistics import Estimate
-from sim.statistics.crossing import Excess, crossing
 
 REPLICATIONS = 5
 """At least so many at first, for an interval."""

@@ -5,11 +5,11 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, replace
 
-from sim.analysis import Explanation, words
-from sim.analysis.ranges import LEAST_INFLUENCE, dependence
+from sim.core.traffic import Closed, Poisson, Renewal
 from sim.model import Model
+from sim.scenario.analysis import Explanation, words
+from sim.scenario.analysis.ranges import LEAST_INFLUENCE, dependence
 from sim.scenario.unknowns import Unknown
-from sim.traffic import Closed, Poisson, Renewal
 
 CORNER_EXECUTIONS, POINT_EXECUTIONS = 100_000, 1_000_000
 """The most handler executions of one run: in a corner, and at the most plausible values."""

@@ -7,19 +7,19 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from sim.analysis import Explanation, words
-from sim.analysis.outlook import Outlook
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.core.statistics import Estimate
+from sim.experiment.bimodal import Fates
 from sim.experiment.busiest import Busiest
 from sim.experiment.capacity_range import CapacityRange
 from sim.experiment.confirmation import Confirmation
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.execution import Progress
-from sim.experiment.fates import Fates
 from sim.experiment.goals import Goal, KeepsUp
 from sim.experiment.load_search import Trial
 from sim.experiment.tables import columns_of, frame
-from sim.statistics import Estimate
+from sim.scenario.analysis import Explanation, words
+from sim.scenario.analysis.outlook import Outlook
 
 if TYPE_CHECKING:
     import pandas as pd

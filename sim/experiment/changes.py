@@ -6,13 +6,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TypeAlias
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.core.words import listed
 from sim.experiment.comparison import Comparison, compare
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.experiment.store import is_results, load_results
 from sim.scenario import Scenario
-from sim.words import listed
 
 BEFORE, NOW = "before", "now"
 Compared: TypeAlias = "Results | Scenario | str | Path"

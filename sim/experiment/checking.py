@@ -11,13 +11,13 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
-from sim.claims import Claim
+from sim.core.statistics.means import CONFIDENCE
 from sim.experiment.comparison import compare
 from sim.experiment.execution import unrecorded
 from sim.experiment.judging import Judgement, judge, lines_of
 from sim.experiment.results import Results
+from sim.model.claims import Claim
 from sim.scenario import Scenario
-from sim.statistics.means import CONFIDENCE
 
 FIRST_LOOK = 5
 MOST_REPLICATIONS = 160

@@ -10,7 +10,7 @@ from socket import create_connection
 from typing import Any
 from urllib.parse import urlsplit
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
 
 CONNECT_S = 5.0
 OPTION = "--cluster"

@@ -9,7 +9,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.core.statistics import (
+    Estimate,
+)
+from sim.core.statistics.means import CONFIDENCE
+from sim.core.statistics.paired import sign_test
+from sim.engine.measures import Measure
+from sim.engine.measures.measure import MARGIN
+from sim.experiment.bimodal import Fates
 from sim.experiment.differences import (
     Difference,
     Meaning,
@@ -21,22 +29,14 @@ from sim.experiment.differences import (
 )
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.estimates import Estimates
-from sim.experiment.fates import Fates
 from sim.experiment.replications import Replications
 from sim.experiment.tables import frame, row_of
-from sim.measures import Measure
-from sim.measures.measure import MARGIN
-from sim.statistics import (
-    Estimate,
-)
-from sim.statistics.means import CONFIDENCE
-from sim.statistics.paired import sign_test
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from sim.analysis.outlook import Outlook
     from sim.experiment.corner_verdicts import Robustness
+    from sim.scenario.analysis.outlook import Outlook
 
 
 __all__ = ["Comparison", "Difference", "Meaning", "Pair", "compare", "differences"]

@@ -9,11 +9,11 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from sim.core.numbers import declared_time
+from sim.engine.measures.availability import good_share
+from sim.engine.observed.run import Run
 from sim.experiment.results import Results
-from sim.forms.fields import LARGEST_SEED
-from sim.measures.availability import good_share
-from sim.numbers import declared_time
-from sim.observed.run import Run
+from sim.model.forms.fields import LARGEST_SEED
 
 FEWEST_RUNS, MOST_RUNS = 10, 60
 """If none of 60 runs collapses, the probability of a collapse is below 5 % with 95 % confidence."""

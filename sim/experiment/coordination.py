@@ -20,8 +20,8 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from sim.observed.control import Journal
-from sim.observed.journal import TRUTH, Line
+from sim.engine.observed.control_plane import Journal
+from sim.engine.observed.journal import TRUTH, Line
 
 FREES = ("released", "lost", "expired")
 

@@ -34,6 +34,6 @@ class Robustness:
         start = "is not confirmed across" if is_open else "changes with"
         ends = ", ".join(f"{verdict} with {corner} ones" for corner, verdict in self.corners.items())
         text = f"the verdict {start} the unknowns: {self.verdict} with the most plausible values, {ends}"
-        from sim.analysis.ranges import dependence  # a plain run does not load the analysis
+        from sim.scenario.analysis.ranges import dependence  # a plain run does not load the analysis
 
         return "; ".join(filter(None, (text, dependence(self.depends_on))))

@@ -8,12 +8,7 @@ from dataclasses import dataclass, field
 from itertools import islice
 from typing import Literal
 
-from sim.experiment.estimates import Estimates, stop_caveat
-from sim.experiment.groups import Group, endpoint_groups
-from sim.experiment.replications import Judged, Replications
-from sim.measures import MEASURES, Measure, measures_of
-from sim.measures.measure import MARGIN
-from sim.statistics import (
+from sim.core.statistics import (
     Contrast,
     Estimate,
     Verdict,
@@ -23,7 +18,12 @@ from sim.statistics import (
     more_replications,
     simultaneous_confidence,
 )
-from sim.statistics.means import CONFIDENCE
+from sim.core.statistics.means import CONFIDENCE
+from sim.engine.measures import MEASURES, Measure, measures_of
+from sim.engine.measures.measure import MARGIN
+from sim.experiment.estimates import Estimates, stop_caveat
+from sim.experiment.groups import Group, endpoint_groups
+from sim.experiment.replications import Judged, Replications
 
 Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
 Outcome = Meaning | Literal["trade-off"]

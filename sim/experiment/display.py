@@ -4,11 +4,11 @@ from __future__ import annotations
 
 
 class NotebookDisplay:
-    """Adds Jupyter's display method. `sim.report.notebook` has the renderer of each subclass."""
+    """Adds Jupyter's display method. `sim.ui.report.notebook` has the renderer of each subclass."""
 
     __slots__ = ()
 
     def _repr_html_(self) -> str:
-        from sim.report.notebook import html_of
+        from sim.ui.report.notebook import html_of
 
         return html_of(self)

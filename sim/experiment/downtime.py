@@ -13,9 +13,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.observed.outline import FaultOutline
-from sim.observed.run import Run
-from sim.observed.windows import Windows
+from sim.engine.observed.outline import FaultOutline
+from sim.engine.observed.run import Run
+from sim.engine.observed.windows import Windows
 
 DOWN_BELOW = 0.9
 """Share of good requests below which a window is down."""

@@ -6,11 +6,11 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 
-from sim.measures import MEASURES, Seen, measures_of
-from sim.measures.measure import Table
-from sim.observed.run import Gauge, Run, ScopeKind
-from sim.statistics import Estimate, Samples, mean_estimate
-from sim.statistics.means import CONFIDENCE
+from sim.core.statistics import Estimate, Samples, mean_estimate
+from sim.core.statistics.means import CONFIDENCE
+from sim.engine.measures import MEASURES, Seen, measures_of
+from sim.engine.measures.measure import Table
+from sim.engine.observed.run import Gauge, Run, ScopeKind
 
 GAUGES = ("utilization", "in_system_mean", "queue_mean", "busy_cores_mean")
 

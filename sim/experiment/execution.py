@@ -8,12 +8,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.engine.observed.run import Run
 from sim.experiment.jobs import Workers, counting_on, run_groups
 from sim.experiment.pool import Watch
 from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
-from sim.observed.run import Run
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario
@@ -96,7 +96,7 @@ def _find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Wa
 
 def check_plan(replications: int | None, seed: int | None) -> None:
     """What is given instead of the scenario's own has the same limits. Raises DsimError."""
-    from sim.forms.fields import LARGEST_SEED  # workers need no language
+    from sim.model.forms.fields import LARGEST_SEED  # workers need no language
     from sim.scenario.document import MOST_REPLICATIONS
 
     _check_number("replications", replications, 1, MOST_REPLICATIONS)

@@ -16,19 +16,19 @@ from pathlib import Path
 from typing import Any
 
 import sim
-from sim.balancing import POLICIES
+from sim.core.plugins import loaded_plugins
 from sim.experiment.origin import versions
-from sim.failures import FAULT_FORMS
-from sim.filters import FILTERS
-from sim.forms import STEP_FORMS
-from sim.limits.limit import LIMITS
 from sim.model import Model
-from sim.plugins import loaded_plugins
-from sim.registries import REGISTRIES
-from sim.rollouts import STRATEGIES
-from sim.scaling import SCALERS
-from sim.steps.hooked import STEPS
-from sim.stores import STORES
+from sim.model.balancing import POLICIES
+from sim.model.filters import FILTERS
+from sim.model.forms import STEP_FORMS
+from sim.model.limits.limit import LIMITS
+from sim.model.steps.hooked import STEPS
+from sim.systems.failures import FAULT_FORMS
+from sim.systems.registries import REGISTRIES
+from sim.systems.rollouts import STRATEGIES
+from sim.systems.scaling import SCALERS
+from sim.systems.stores import STORES
 
 PACKAGE = Path(sim.__file__).parent
 READERS = ("answer", "cli", "page", "report")

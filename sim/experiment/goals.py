@@ -10,16 +10,16 @@ import math
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from sim.analysis import words
-from sim.claims import Claim
-from sim.errors import DsimError
-from sim.forms import MistakeError, unknown
-from sim.measures import CLAIMED, Seen
-from sim.numbers import declared_time, write
-from sim.observed.run import Run
-from sim.observed.windows import windows_of
+from sim.core.errors import DsimError
+from sim.core.numbers import declared_time, write
+from sim.core.words import listed
+from sim.engine.measures import CLAIMED, Seen
+from sim.engine.observed.run import Run
+from sim.engine.observed.windows import windows_of
+from sim.model.claims import Claim
+from sim.model.forms import MistakeError, unknown
+from sim.scenario.analysis import words
 from sim.scenario.expectations import parse_claims
-from sim.words import listed
 
 STOPPED = 100.0
 """The excess of a run that stopped at a limit: it would have gone on to grow."""

@@ -6,12 +6,12 @@ import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from sim.core.statistics.availability import exact_share
+from sim.engine.measures import Seen
+from sim.engine.observed.outline import SourceOutline
+from sim.engine.observed.run import Scope, taken_together
 from sim.experiment.estimates import Estimates
 from sim.experiment.replications import Replications
-from sim.measures import Seen
-from sim.observed.outline import SourceOutline
-from sim.observed.run import Scope, taken_together
-from sim.statistics.availability import exact_share
 
 LEAST_BAD_SHARE = 0.01
 """A group is reported from this share of failed or late requests on, or from its error budget if that is smaller."""

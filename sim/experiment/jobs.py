@@ -11,13 +11,13 @@ from hashlib import sha256
 from pathlib import Path
 from threading import Lock
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.core.plugins import Plugin, load_plugin, loaded_plugins
+from sim.engine.observed.run import Run
 from sim.experiment.fingerprint import code_digest, engine_digest, model_digest
 from sim.experiment.pool import Report, Take, Watch, run_jobs
 from sim.experiment.run_store import open_store
 from sim.model import Model
-from sim.observed.run import Run
-from sim.plugins import Plugin, load_plugin, loaded_plugins
 
 WORTH_PROCESSES_S = 4.0
 """Remaining work from which starting processes (about a second each) pays."""
@@ -158,7 +158,7 @@ def _compile(watch: Watch) -> None:
 def simulate_job(job: Job, report: Report) -> Run:
     """Runs in the workers; they import the engine when they need it."""
     from sim.engine import simulate
-    from sim.observed.blame import sample_of
+    from sim.engine.observed.blame import sample_of
 
     sample = sample_of(job.model)
     run = simulate(job.model, job.replication, requests_path=job.requests_path, progress=report, tracing=sample)

@@ -14,14 +14,14 @@ from typing import Literal
 
 import numpy as np
 
-from sim.claims import Claim, Expectation, Op
-from sim.compiled.histogram import quantile
+from sim.core.compiled.histogram import quantile
+from sim.core.statistics import Estimate, Latencies, Samples, slower_share
+from sim.core.statistics.means import CONFIDENCE
+from sim.engine.measures import CLAIMED, Measure
+from sim.engine.observed.run import Run
 from sim.experiment.estimates import Estimates
 from sim.experiment.replications import Replications
-from sim.measures import CLAIMED, Measure
-from sim.observed.run import Run
-from sim.statistics import Estimate, Latencies, Samples, slower_share
-from sim.statistics.means import CONFIDENCE
+from sim.model.claims import Claim, Expectation, Op
 
 Status = Literal["holds", "fails", "undecided"]
 Interval = tuple[float, float]

@@ -9,14 +9,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from sim.core.errors import DsimError
 from sim.engine import simulate
+from sim.engine.observed.run import Run
+from sim.engine.observed.series import Series
+from sim.engine.observed.traces import Traced, Tracing
 from sim.engine.simulation import Simulation
-from sim.errors import DsimError
 from sim.experiment.pool import Cancelled
 from sim.model import Model
-from sim.observed.run import Run
-from sim.observed.series import Series
-from sim.observed.traces import Traced, Tracing
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from sim.statistics import Estimate
-from sim.statistics.crossing import LEAST_EXCESS, STEEP, Excess, crossing, first_crossing
+from sim.core.statistics import Estimate
+from sim.core.statistics.crossing import LEAST_EXCESS, STEEP, Excess, crossing, first_crossing
 
 STEPS = 5
 """On the way up to the load that is the most by analysis; from there on, each step adds OVERLOAD."""

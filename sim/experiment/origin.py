@@ -10,7 +10,7 @@ from importlib.metadata import version
 from typing import Any
 
 import sim
-from sim.claims import Expectation
+from sim.model.claims import Expectation
 
 PACKAGES = ("numba", "numpy", "pandas", "pyarrow", "scipy", "simpy")
 

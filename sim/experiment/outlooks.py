@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from sim.core.traffic import Trace
 from sim.model import Threads
-from sim.traffic import Trace
 
 if TYPE_CHECKING:
-    from sim.analysis.outlook import Outlook
     from sim.scenario import Scenario
+    from sim.scenario.analysis.outlook import Outlook
 
 
 def outlook_if_shown(scenario: Scenario, variant: str, *, always: bool = False) -> Outlook | None:
@@ -19,6 +19,6 @@ def outlook_if_shown(scenario: Scenario, variant: str, *, always: bool = False) 
     has_replay = any(isinstance(source.arrivals, Trace) for source in model.sources)
     if not (always or scenario.unknowns_in(variant) or scenario.recorded or has_pools or has_replay):
         return None
-    from sim.analysis.outlook import outlook
+    from sim.scenario.analysis.outlook import outlook
 
     return outlook(scenario, variant)

@@ -19,10 +19,10 @@ from typing import Any, Literal, TypeVar
 
 import numpy as np
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.core.plugins import Plugin, load_plugin, loaded_plugins
+from sim.core.startup import tune_collector
 from sim.experiment.unfinished import Scratch
-from sim.plugins import Plugin, load_plugin, loaded_plugins
-from sim.startup import tune_collector
 
 Job = TypeVar("Job")
 Result = TypeVar("Result")

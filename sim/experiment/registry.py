@@ -12,17 +12,17 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import TYPE_CHECKING, Any
 
-from sim.errors import DsimError
-from sim.experiment import coordination, knowledge
+from sim.core.errors import DsimError
+from sim.core.statistics import Estimate, mean_estimate, ratio_estimate
+from sim.core.statistics.estimate import withheld
+from sim.engine.observed.control_plane import Journal, read_journal
+from sim.engine.observed.journal import TRUTH
+from sim.engine.observed.outline import Outline
+from sim.engine.observed.run import Run
+from sim.experiment import coordination, discovery
 from sim.experiment.estimates import stop_caveat, with_caveats
 from sim.experiment.replications import Replications
 from sim.experiment.tables import frame
-from sim.observed.control import Journal, read_journal
-from sim.observed.journal import TRUTH
-from sim.observed.outline import Outline
-from sim.observed.run import Run
-from sim.statistics import Estimate, mean_estimate, ratio_estimate
-from sim.statistics.estimate import withheld
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -82,7 +82,7 @@ def journal_of(results: Replications, variant: str, replication: int) -> Journal
     return read_journal(results.run_of(variant, replication), results.models[variant].instances)
 
 
-def cause_of(run: Run, model: Outline, end: knowledge.End) -> str:
+def cause_of(run: Run, model: Outline, end: discovery.End) -> str:
     """The entry of `failures` that took an instance down; empty where none did at that moment."""
     node = next(i.node for service in model.services for i in service.instances if i.name == end.instance)
     places = {("instance", end.instance), ("node", node)}
@@ -103,11 +103,11 @@ def registry_table(found: Sequence[Knowledge]) -> pd.DataFrame:
 
 EVENTS: dict[str, tuple[Callable[[Journal], Iterable[Any]], Sequence[str]]] = {
     "death": (
-        knowledge.ends,
+        discovery.ends,
         ("service", "instance", "kind", "at_s", "until_s", "detect_s", "converge_all_s", "views"),
     ),
-    "view": (knowledge.convergences, ("service", "instance", "kind", "at_s", "client", "converge_s")),
-    "return": (knowledge.returns, ("service", "instance", "at_s", "until_s", "registered_s", "back_all_s", "views")),
+    "view": (discovery.convergences, ("service", "instance", "kind", "at_s", "client", "converge_s")),
+    "return": (discovery.returns, ("service", "instance", "at_s", "until_s", "registered_s", "back_all_s", "views")),
     "outage": (coordination.outages, ("component", "start_s", "end_s", "lasts")),
     "handoff": (
         coordination.handoffs,
@@ -137,8 +137,8 @@ def events_table(results: Replications, each: str) -> pd.DataFrame:
 
 def _of_variant(results: Replications, variant: str) -> Knowledge:
     runs, journals = results.of(variant), journals_of(results, variant)
-    deaths = [[end for end in knowledge.ends(journal) if end.kind == "death"] for journal in journals]
-    returns = [knowledge.returns(journal) for journal in journals]
+    deaths = [[end for end in discovery.ends(journal) if end.kind == "death"] for journal in journals]
+    returns = [discovery.returns(journal) for journal in journals]
     stopped = stop_caveat(runs)
     times = {
         "detect": [[end.detect_s for end in of] for of in deaths],
@@ -170,7 +170,7 @@ def _of_variant(results: Replications, variant: str) -> Knowledge:
 def _sums(run: Run, journal: Journal) -> dict[str, float]:
     outages = coordination.outages(journal)
     return {
-        **asdict(knowledge.staleness(journal)),
+        **asdict(discovery.staleness(journal)),
         "requests_to_dead": sum(_requests_to_dead(run, instances) for instances in journal.instances.items()),
         "unwritable_s": sum(outage.end_s - outage.start_s for outage in outages),
         "unwritable": len(outages),

@@ -8,21 +8,21 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, NamedTuple, Self
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.core.statistics import Estimate
+from sim.engine.measures import MEASURES, Measure, Seen, measures_of
+from sim.engine.measures.measure import WINDOW_TARGET
+from sim.engine.observed.outline import Outline
+from sim.engine.observed.run import Run
+from sim.experiment.bimodal import Fates, fates_of
 from sim.experiment.estimates import Estimates
-from sim.experiment.fates import Fates, fates_of
 from sim.experiment.origin import Origin
 from sim.experiment.outlooks import outlook_if_shown
 from sim.experiment.warmup import Warmup
-from sim.measures import MEASURES, Measure, Seen, measures_of
-from sim.measures.measure import WINDOW_TARGET
-from sim.observed.outline import Outline
-from sim.observed.run import Run
-from sim.statistics import Estimate
 
 if TYPE_CHECKING:
-    from sim.analysis.outlook import Outlook
     from sim.scenario import Scenario
+    from sim.scenario.analysis.outlook import Outlook
 
 
 class Judged(NamedTuple):

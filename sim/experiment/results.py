@@ -8,10 +8,13 @@ from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Literal
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.core.statistics.means import CONFIDENCE
+from sim.engine.observed.outline import outline
+from sim.engine.observed.run import Run
 from sim.experiment import tables
 from sim.experiment.availability import accounts, accounts_table, burn_table, downtime_table
-from sim.experiment.blast import blast_table, blasts, impact_table, impacts
+from sim.experiment.blast_radius import blast_table, blasts, impact_table, impacts
 from sim.experiment.comparison import Comparison, compare
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.downtime import DOWN_BELOW
@@ -26,9 +29,6 @@ from sim.experiment.execution import (
 from sim.experiment.jobs import run_groups
 from sim.experiment.origin import Origin
 from sim.experiment.replications import Replications
-from sim.observed.outline import outline
-from sim.observed.run import Run
-from sim.statistics.means import CONFIDENCE
 
 if TYPE_CHECKING:
     from types import SimpleNamespace
@@ -49,7 +49,7 @@ class Results(Replications, NotebookDisplay):
     @property
     def plot(self) -> SimpleNamespace:
         """The plots of these results, such as `results.plot.latency_ccdf()`. Each returns a matplotlib Figure."""
-        from sim.report.plots import plots_of
+        from sim.ui.report.plots import plots_of
 
         return plots_of(self)
 
@@ -113,7 +113,7 @@ class Results(Replications, NotebookDisplay):
     @cached_property
     def notes(self) -> tuple[Note, ...]:
         """What the scenario says without any effect in these variants; nothing of results from a folder."""
-        from sim.notes import notes
+        from sim.scenario.diagnostics import notes
 
         return () if self.scenario is None else notes(self.scenario, self.variants)
 

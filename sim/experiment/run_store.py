@@ -13,11 +13,11 @@ import warnings
 from contextlib import suppress
 from pathlib import Path
 
-from sim.cache import cache_root
-from sim.compiled.declarations import CHECKED, INTERPRETED
-from sim.experiment.packed import packed, unpacked
+from sim.core.cache import cache_root
+from sim.core.compiled.declarations import CHECKED, INTERPRETED
+from sim.engine.observed.run import Run
+from sim.experiment.serialization import packed, unpacked
 from sim.experiment.unfinished import ABANDONED_S
-from sim.observed.run import Run
 
 VARIABLE = "DSIM_STORE"
 OFF = "off"

@@ -10,6 +10,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
+from sim.engine.observed.run import Run
 from sim.experiment.execution import (  # noqa: F401 (re-exported)
     Experiment,
     Progress,
@@ -23,7 +24,6 @@ from sim.experiment.folder import new_folder
 from sim.experiment.results import Results, results_of, run_more  # noqa: F401 (re-exported)
 from sim.experiment.store import save
 from sim.experiment.unfinished import Scratch
-from sim.observed.run import Run
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario

@@ -15,17 +15,17 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.core.statistics import Estimate
+from sim.core.statistics.means import student_factor
+from sim.engine.observed.outline import outline
+from sim.engine.observed.run import Run
 from sim.experiment.estimates import scope_estimates
 from sim.experiment.jobs import run_groups
 from sim.experiment.states import State, States
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model, Once
-from sim.observed.outline import outline
-from sim.observed.run import Run
 from sim.scenario.resolved import plain
-from sim.statistics import Estimate
-from sim.statistics.means import student_factor
 
 if TYPE_CHECKING:
     import pandas as pd

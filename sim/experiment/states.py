@@ -17,16 +17,16 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.compiled.draws import stream_key
+from sim.core.compiled.draws import stream_key
+from sim.core.errors import DsimError
+from sim.core.statistics import Estimate, exact_rate, mean_estimate, ratio_estimate
+from sim.core.statistics.availability import FEW
 from sim.engine.episodes import random_episodes
-from sim.errors import DsimError
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.execution import check_plan
 from sim.experiment.tables import frame, row_of
 from sim.model import Fault, Model, Renewal
 from sim.scenario import Scenario, scenario_of
-from sim.statistics import Estimate, exact_rate, mean_estimate, ratio_estimate
-from sim.statistics.availability import FEW
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -17,16 +17,16 @@ from dataclasses import asdict, fields
 from pathlib import Path
 from typing import Any
 
-from sim.claims import Claim, Expectation
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.engine.observed.outline import outline
+from sim.engine.observed.run import Blame, Run
 from sim.experiment import tidy
 from sim.experiment.migrations import OLDEST, migrated
 from sim.experiment.origin import Origin
 from sim.experiment.results import Results
 from sim.experiment.tables import read_table
 from sim.experiment.warmup import Warmup
-from sim.observed.outline import outline
-from sim.observed.run import Blame, Run
+from sim.model.claims import Claim, Expectation
 
 FORMAT = 5
 """Of the folder. It grows with every change that an older reader would misread. Then `migrations` gets a step."""
@@ -75,7 +75,7 @@ def load_results(directory: str | Path) -> Results:
     Those of older versions, too. Raises: DsimError where the folder is none of results, is incomplete or damaged, or
     was written by a newer version.
     """
-    from sim.analysis.outlook import Outlook  # workers need no analysis
+    from sim.scenario.analysis.outlook import Outlook  # workers need no analysis
 
     folder = Path(directory)
     facts = _read_manifest(folder)

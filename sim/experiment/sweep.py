@@ -13,18 +13,18 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sim.errors import ScenarioErrors
+from sim.core.errors import ScenarioErrors
+from sim.core.statistics import Estimate
+from sim.engine.measures import measures_of
+from sim.engine.observed.outline import SourceOutline
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.execution import Experiment, Progress, check_plan, check_workers, models_of, run_experiments
 from sim.experiment.groups import Minority, endpoint_groups, minorities
 from sim.experiment.results import results_of
 from sim.experiment.tables import columns_of, frame
-from sim.measures import measures_of
 from sim.model import Model
-from sim.observed.outline import SourceOutline
 from sim.scenario import Scenario, scenario_of
 from sim.scenario.ranges import Range, about_ranges, read_ranges
-from sim.statistics import Estimate
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -91,7 +91,7 @@ class Sweep(NotebookDisplay):
 
     def plot(self, metric: str = "latency_p99_s") -> Figure:
         """Plot a metric of `Results.estimates` along the range, with its 95 % intervals."""
-        from sim.report.along import along
+        from sim.ui.report.sweep_lines import along
 
         return along(self, metric)
 

@@ -7,10 +7,10 @@ from dataclasses import fields
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from sim.errors import DsimError
-from sim.measures.latency import QUANTILES
-from sim.observed.run import Run, Scope
-from sim.statistics import Estimate
+from sim.core.errors import DsimError
+from sim.core.statistics import Estimate
+from sim.engine.measures.latency import QUANTILES
+from sim.engine.observed.run import Run, Scope
 
 if TYPE_CHECKING:
     import pandas as pd

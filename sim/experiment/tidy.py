@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from sim.engine.observed.journal import Line
+from sim.engine.observed.run import Counts, Gauge, Latency, Run, Scope
+from sim.engine.observed.series import series_of
 from sim.experiment.tables import COUNTS, LATENCIES, RATES, frame, scope_numbers, stacked
-from sim.observed.journal import Line
-from sim.observed.run import Counts, Gauge, Latency, Run, Scope
-from sim.observed.series import series_of
 
 if TYPE_CHECKING:
     import pandas as pd

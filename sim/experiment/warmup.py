@@ -3,8 +3,8 @@
 The first pass makes the same runs (same seeds, same paths) in 500 windows. Two series of each variant are looked at,
 both over all its replications: how many tasks are in the system, which a start from empty bends first, and the mean
 latency of the requests that ended, which is what is reported and follows later. Batches of five windows go through
-MSER-5 (`sim.statistics.mser`). The latest of all cuts holds for all variants, so that they stay comparable. Where it
-lies in the second half of the run, no steady state was shown.
+MSER-5 (`sim.core.statistics.mser`). The latest of all cuts holds for all variants, so that they stay comparable. Where
+it lies in the second half of the run, no steady state was shown.
 """
 
 from __future__ import annotations
@@ -15,10 +15,10 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from sim.core.statistics.mser import BATCH, mser_cut
+from sim.core.units import format_duration
+from sim.engine.observed.run import Run
 from sim.model import RunPlan
-from sim.observed.run import Run
-from sim.statistics.mser import BATCH, mser_cut
-from sim.units import format_duration
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -7,22 +7,22 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from sim.balancing import POLICIES
-from sim.forms import STEP_FORMS, CallPolicyForm, MistakeError, MistakesError, StepForm, merge_policies
-from sim.forms.base import Location, Mistake, suggestion, unknown
-from sim.forms.policy import DEFAULT_BALANCE, Lost
+from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
+from sim.core.words import listed
 from sim.model import Balance, CallPolicy, HealthCheck, Ideal, Mirror, Service, Source, Transport, Use
-from sim.plugins import PLUGIN_OPTION, loaded_plugins
-from sim.registries import Registry
+from sim.model.balancing import POLICIES
+from sim.model.forms import STEP_FORMS, CallPolicyForm, MistakeError, MistakesError, StepForm, merge_policies
+from sim.model.forms.base import Location, Mistake, suggestion, unknown
+from sim.model.forms.policy import DEFAULT_BALANCE, Lost
+from sim.model.steps.cached import Cached
+from sim.model.steps.call import Call
+from sim.model.steps.step import EndpointName, Step, calls_in
 from sim.scenario.channels import Channels
 from sim.scenario.findings import Findings
 from sim.scenario.scales import scaled_steps
 from sim.scenario.services import EVERY_CALLEE, INLINE, EndpointParts, ServiceForm
-from sim.steps.cached import Cached
-from sim.steps.call import Call
-from sim.steps.step import EndpointName, Step, calls_in
-from sim.stores import BrokerStore, CacheStore, usual
-from sim.words import listed
+from sim.systems.registries import Registry
+from sim.systems.stores import BrokerStore, CacheStore, usual
 
 MAIN = "main"
 OF_SERVERS = ("balance", "balance_by", "locality", "subset", "stick", "transport")
@@ -289,7 +289,7 @@ def _lists_of(balance: Balance) -> dict[str, tuple[Any, ...]]:
 
 
 class CallerScope:
-    """What the steps of one service may ask while they are resolved (`sim.forms.StepScope`)."""
+    """What the steps of one service may ask while they are resolved (`sim.model.forms.StepScope`)."""
 
     def __init__(
         self,

@@ -8,14 +8,14 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from sim.forms.scalar import written
+from sim.core.units import UnitError, parse_duration, parse_rate, parse_share, parse_size
 from sim.model import Model
+from sim.model.forms.scalar import written
 from sim.scenario.document import EVIDENCE, FILE_ONLY, ScenarioForm
-from sim.scenario.judge import judge
 from sim.scenario.loader import Scenario
 from sim.scenario.patch import apply_variant, read_variants
 from sim.scenario.tree import Path, path_text, without
-from sim.units import UnitError, parse_duration, parse_rate, parse_share, parse_size
+from sim.scenario.validation import judge
 
 
 @dataclass(frozen=True)

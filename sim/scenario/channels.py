@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from sim.forms import MistakesError, StepScope, unknown
-from sim.forms.base import Mistake
+from sim.core.words import listed
 from sim.model import Service, Workers
+from sim.model.forms import MistakesError, StepScope, unknown
+from sim.model.forms.base import Mistake
+from sim.model.steps.send import name_of
+from sim.model.steps.step import EndpointName
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.services import ServiceForm
-from sim.steps.send import name_of
-from sim.steps.step import EndpointName
-from sim.words import listed
 
 
 class Channels:

@@ -8,10 +8,10 @@ from pathlib import Path
 
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Finding
-from sim.scenario.judge import Judgement, judge
 from sim.scenario.patch import Problems, apply_override
 from sim.scenario.tree import Map, copy_tree, value_at
 from sim.scenario.unknowns import KEY, Corner, Unknown
+from sim.scenario.validation import Judgement, judge
 
 PLAIN_KEYS = frozenset({"concurrency", "cores", "cpu_scale", "cpu_share", "io_scale", "scheduler"})
 """Keys of a service that exclude no other key. They are set directly: `apply_override` takes 2 ms a key."""

@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 from typing import Any
 
-from sim.steps.step import EndpointName, course_of
+from sim.model.steps.step import EndpointName, course_of
 
 Programs = Mapping[EndpointName, Sequence[Any]]
 

@@ -7,13 +7,13 @@ from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, ValidationInfo, WithJsonSchema
 
-import sim.stores  # noqa: F401 — registers the kinds of stores
-from sim.distributions import Parameter
-from sim.failures import Faults
-from sim.failures.chaos import ChaosForm
-from sim.forms import CallPolicyForm, Form, MistakeError, inside, show, suggestion
-from sim.forms.base import Mistake, read_as, read_each
-from sim.forms.fields import (
+import sim.systems.stores  # noqa: F401 — registers the kinds of stores
+from sim.core.distributions import Parameter
+from sim.core.parameters import words
+from sim.core.words import listed
+from sim.model.forms import CallPolicyForm, Form, MistakeError, inside, show, suggestion
+from sim.model.forms.base import Mistake, read_as, read_each
+from sim.model.forms.fields import (
     Duration,
     DurationOrZero,
     Identifier,
@@ -30,17 +30,17 @@ from sim.forms.fields import (
     read_by,
     require,
 )
-from sim.forms.schemas import any_of, choices_schema, list_schema, one_or_several
-from sim.parameters import words
-from sim.registries import RegistryField, StoreField
+from sim.model.forms.schemas import any_of, choices_schema, list_schema, one_or_several
 from sim.scenario.expectations import ExpectForm
-from sim.scenario.judged import JudgeBy
+from sim.scenario.judge_by import JudgeBy
 from sim.scenario.machines import NetworkForm, PoolForm
 from sim.scenario.origins import BASES
 from sim.scenario.rollouts import RolloutForm
 from sim.scenario.services import EVERY_CALLEE, ServiceForm
 from sim.scenario.traffic import TrafficForm
-from sim.words import listed
+from sim.systems.failures import Faults
+from sim.systems.failures.chaos import ChaosForm
+from sim.systems.registries import RegistryField, StoreField
 
 DEFAULT_RECORD_SHARE = 0.01
 MOST_REPLICATIONS = 10_000

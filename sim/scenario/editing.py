@@ -10,7 +10,7 @@ from typing import Any
 
 from yaml import ScalarEvent
 
-from sim.forms.scalar import written
+from sim.model.forms.scalar import written
 from sim.scenario import syntax
 from sim.scenario.layout import STEP, Place, indent_step, lines_of, top, with_entries
 from sim.scenario.loader import Scenario

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from sim.forms import MistakeError, MistakesError
+from sim.core.words import listed
 from sim.model import Service
-from sim.registries.election import Election
+from sim.model.forms import MistakeError, MistakesError
+from sim.model.steps.leads import Leads
+from sim.model.steps.lock import Lock, locks_in
 from sim.scenario.calls import CallerScope
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
-from sim.steps.leads import Leads
-from sim.steps.lock import Lock, locks_in
-from sim.words import listed
+from sim.systems.registries.election import Election
 
 
 def leads(name: str, scope: CallerScope, sessions: Sequence[str]) -> tuple[Leads, ...]:

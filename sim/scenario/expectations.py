@@ -12,19 +12,19 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Annotated, Any, cast
 
-from sim.claims import Claim, Expectation, Op
-from sim.distributions import Parameter
-from sim.forms import Form, MistakeError, MistakesError, inside, show, unknown
-from sim.forms.base import read_as, with_version
-from sim.forms.fields import Duration, DurationOrZero, Identifier, Text, declare, read_by, require
-from sim.forms.parameters import IDENTIFIER, pattern_schema, quantity_pattern, read_value
-from sim.forms.schemas import part, schema_of
-from sim.forms.spellings import note, usual_of
-from sim.measures import CLAIMED
+from sim.core.distributions import Parameter
+from sim.core.units import format_duration
+from sim.engine.measures import CLAIMED
 from sim.model import Model, RunPlan
+from sim.model.claims import Claim, Expectation, Op
+from sim.model.forms import Form, MistakeError, MistakesError, inside, show, unknown
+from sim.model.forms.base import read_as, with_version
+from sim.model.forms.fields import Duration, DurationOrZero, Identifier, Text, declare, read_by, require
+from sim.model.forms.parameters import IDENTIFIER, pattern_schema, quantity_pattern, read_value
+from sim.model.forms.schemas import part, schema_of
+from sim.model.forms.spellings import note, usual_of
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Seq, locate
-from sim.units import format_duration
 
 _AND = re.compile(r"\s+and(?:\s+|$)")
 _SHAPE = re.compile(r"\s*(?:([^\s.<>=]*)\.)?([^\s.<>=]+)\s*(<=|>=|<|>)\s*([^\s<>=].*?)\s*", re.DOTALL)

@@ -4,15 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from sim.failures import FaultForm
-from sim.failures.chaos import NO_TARGET, ChaosForm, Drawn
-from sim.failures.form import Strike
-from sim.failures.overlaps import Dead, overlaps
-from sim.failures.system import System
-from sim.forms import MistakeError, MistakesError
-from sim.forms.scalar import written
+from sim.core.units import format_duration
 from sim.model import Chaos, Fault, Network, Once, Renewal, RunPlan, Service, Source, Tcp
-from sim.registries import REGISTRIES, STORES
+from sim.model.forms import MistakeError, MistakesError
+from sim.model.forms.scalar import written
+from sim.model.steps.step import calls_in
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
@@ -20,8 +16,12 @@ from sim.scenario.registries import Added
 from sim.scenario.sites import Sites
 from sim.scenario.topologies import Spot
 from sim.scenario.vertices import Vertices
-from sim.steps.step import calls_in
-from sim.units import format_duration
+from sim.systems.failures import FaultForm
+from sim.systems.failures.chaos import NO_TARGET, ChaosForm, Drawn
+from sim.systems.failures.form import Strike
+from sim.systems.failures.overlaps import Dead, overlaps
+from sim.systems.failures.system import System
+from sim.systems.registries import REGISTRIES, STORES
 
 MOST_EPISODES = 100_000
 """Of one random fault in a run."""

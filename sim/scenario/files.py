@@ -8,8 +8,8 @@ import re
 import sys
 from pathlib import Path
 
-from sim.encodings import encoding_of
-from sim.errors import ScenarioErrors
+from sim.core.encodings import encoding_of
+from sim.core.errors import ScenarioErrors
 
 LARGEST_BYTES = 2**20
 STANDARD_INPUT = "-"

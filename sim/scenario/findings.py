@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from sim.forms import Form, MistakeError, MistakesError
-from sim.forms.base import Location, Mistake
+from sim.model.forms import Form, MistakeError, MistakesError
+from sim.model.forms.base import Location, Mistake
 from sim.scenario.tree import Map, Mark, locate
 
 

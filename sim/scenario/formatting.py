@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from yaml import ScalarEvent
 
-from sim.errors import DsimError
-from sim.forms.spellings import Spellings, noting_spellings
+from sim.core.errors import DsimError
+from sim.model.forms.spellings import Spellings, noting_spellings
 from sim.scenario.loader import Scenario, load_text
 from sim.scenario.pasted import cleaned, unquoted, with_quoted_texts
 from sim.scenario.renames import RENAMES

@@ -10,7 +10,7 @@ import os
 from functools import cache
 from pathlib import Path
 
-from sim.errors import ScenarioErrors
+from sim.core.errors import ScenarioErrors
 from sim.scenario.files import STANDARD_INPUT, SUFFIXES, similar
 
 FIRST = "quickstart"

@@ -13,9 +13,9 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from sim.errors import ScenarioErrors
-from sim.forms import show
-from sim.forms.parameters import as_identifier
+from sim.core.errors import ScenarioErrors
+from sim.model.forms import show
+from sim.model.forms.parameters import as_identifier
 from sim.scenario.files import LARGEST_BYTES, read_scenario
 from sim.scenario.kinds import scenario
 from sim.scenario.notes import Renamed

@@ -13,12 +13,12 @@ from typing import Annotated, Any, Union, get_args, get_origin
 
 from pydantic import WithJsonSchema
 
-from sim.forms import CallPolicyForm, Form
-from sim.forms.base import FORMS, keys_of, rename_keys
-from sim.forms.policy import RIVALS
-from sim.forms.schemas import ALSO, PARTS
-from sim.forms.spellings import is_none
-from sim.readings import meant
+from sim.core.readings import meant
+from sim.model.forms import CallPolicyForm, Form
+from sim.model.forms.base import FORMS, keys_of, rename_keys
+from sim.model.forms.policy import RIVALS
+from sim.model.forms.schemas import ALSO, PARTS
+from sim.model.forms.spellings import is_none
 from sim.scenario.document import ScenarioForm
 from sim.scenario.services import ServiceForm
 

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from yaml import MappingEndEvent, MappingStartEvent, NodeEvent, ScalarEvent, SequenceEndEvent, SequenceStartEvent
 
-from sim.forms.scalar import written
+from sim.model.forms.scalar import written
 from sim.scenario import syntax
 
 WIDTH = 110

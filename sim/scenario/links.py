@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Annotated, Any, ClassVar, Literal
 
-from sim.forms import DistributionField, Form, MistakeError
-from sim.forms.base import Mistake
-from sim.forms.fields import PROBABILITY, BitRate, Identifier, choice_field, declare, read_by, require
-from sim.forms.names import EndsForm, Names, Vertex, Vertices, ends_rules
-from sim.forms.parameters import read_value, value_schema
-from sim.forms.schemas import Rules
 from sim.model import Link
+from sim.model.forms import DistributionField, Form, MistakeError
+from sim.model.forms.base import Mistake
+from sim.model.forms.fields import PROBABILITY, BitRate, Identifier, choice_field, declare, read_by, require
+from sim.model.forms.names import EndsForm, Names, Vertex, Vertices, ends_rules
+from sim.model.forms.parameters import read_value, value_schema
+from sim.model.forms.schemas import Rules
 
 Sharing = Annotated[Literal["first_come", "fair"], *choice_field("first_come", "fair")]
 

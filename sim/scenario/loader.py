@@ -9,13 +9,13 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from sim.claims import Expectation
-from sim.errors import DsimError, ScenarioErrors
-from sim.forms import unknown
-from sim.forms.named_files import noting_files, only_files
-from sim.forms.spellings import is_noting
+from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.plugins import load_plugin
 from sim.model import Model
-from sim.plugins import load_plugin
+from sim.model.claims import Expectation
+from sim.model.forms import unknown
+from sim.model.forms.named_files import noting_files, only_files
+from sim.model.forms.spellings import is_noting
 from sim.scenario.corners import Assignment, VariantDocument, blamed, judge_with
 from sim.scenario.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
 from sim.scenario.expectations import Known, read_expectations, with_spans
@@ -23,7 +23,6 @@ from sim.scenario.files import other_kind, read_scenario
 from sim.scenario.findings import Finding
 from sim.scenario.gallery import locate, plugins_of
 from sim.scenario.includes import Document, read_document
-from sim.scenario.judge import Judgement, gather, judge, mixed_warmups, notes_of
 from sim.scenario.notes import Note
 from sim.scenario.origins import Origins, read_origins
 from sim.scenario.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
@@ -31,6 +30,7 @@ from sim.scenario.play import Knob, read_play, try_out
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Mark, copy_tree, entries_of, without
 from sim.scenario.unknowns import CORNERS, Corner, Unknown, read_unknowns, unpinned
+from sim.scenario.validation import Judgement, gather, judge, mixed_warmups, notes_of
 
 Overrides = Iterable[str] | Mapping[str, Any]
 

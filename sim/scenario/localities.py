@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from sim.filters.locality_weights import EnvoyWeighted
-from sim.filters.zone_aware import ZoneAware
-from sim.forms import CallPolicyForm
+from sim.core.words import listed
 from sim.model import Node, Service, Source, Use, zones_of
+from sim.model.filters.locality_weights import EnvoyWeighted
+from sim.model.filters.zone_aware import ZoneAware
+from sim.model.forms import CallPolicyForm
 from sim.scenario.calls import Policies, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
-from sim.words import listed
 
 
 def weigh_localities(

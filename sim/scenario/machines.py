@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Annotated
 
-from sim.forms import Form
-from sim.forms.base import Mistake
-from sim.forms.clients import TransportField
-from sim.forms.fields import Cores, Flag, Identifier, PositiveNumber, Size, count_field, declare
-from sim.forms.names import Names, Vertices
-from sim.forms.schemas import ONLY_PATCHES
-from sim.forms.settings import settings_field
-from sim.machines import Clock, Disk, Growth
+from sim.model.forms import Form
+from sim.model.forms.base import Mistake
+from sim.model.forms.clients import TransportField
+from sim.model.forms.fields import Cores, Flag, Identifier, PositiveNumber, Size, count_field, declare
+from sim.model.forms.names import Names, Vertices
+from sim.model.forms.schemas import ONLY_PATCHES
+from sim.model.forms.settings import settings_field
+from sim.model.machines import Clock, Disk, Growth
 from sim.scenario.links import BetweenForm, LinkForm, SameNodeForm
 from sim.scenario.topologies import TopologyField
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import product
 
-from sim.forms.base import MistakeError, inside, unknown
 from sim.model import Link, Network, Node, Service, Source, clients_site
+from sim.model.forms.base import MistakeError, inside, unknown
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.links import BetweenForm, link_of

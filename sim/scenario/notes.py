@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from sim.errors import ScenarioErrors
+from sim.core.errors import ScenarioErrors
+from sim.core.words import listed
 from sim.scenario.tree import Path, path_text
-from sim.words import listed
 
 MOST_TOLD = 3
 """Notes below an answer."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from sim.forms import MistakeError, show, suggestion, unknown
+from sim.core.words import listed
+from sim.model.forms import MistakeError, show, suggestion, unknown
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map
-from sim.words import listed
 
 KEY = "origins"
 BASES = ("measured", "configured", "inferred", "assumed")

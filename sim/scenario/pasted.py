@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 
-from sim.errors import ScenarioErrors
-from sim.forms import show
+from sim.core.errors import ScenarioErrors
+from sim.model.forms import show
 from sim.scenario.syntax import node_of
 
 TYPOGRAPHIC_QUOTES = tuple("“”„‘’‚")

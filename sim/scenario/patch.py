@@ -7,15 +7,15 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from sim.errors import ScenarioErrors
-from sim.forms import MistakeError, MistakesError, show, suggestion, unknown
-from sim.forms.fields import read_identifier
-from sim.forms.scalar import written
+from sim.core.errors import ScenarioErrors
+from sim.core.words import listed
+from sim.model.forms import MistakeError, MistakesError, show, suggestion, unknown
+from sim.model.forms.fields import read_identifier
+from sim.model.forms.scalar import written
 from sim.scenario.kinds import Place, scenario
 from sim.scenario.reader import Problem, parse
 from sim.scenario.renames import in_new_names
 from sim.scenario.tree import Map, Mark, Path, Seq, copy_tree, existing, locate, without
-from sim.words import listed
 
 ONLY_VARIANT = "baseline"
 """The name of the one variant of a scenario without `variants:`."""

@@ -7,18 +7,18 @@ import math
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from sim.forms import MistakeError, inside
-from sim.forms.base import read_each, unknown
-from sim.machines import Cgroup
+from sim.core.words import listed
 from sim.model import EventLoop, Instance, Node, Threads
+from sim.model.forms import MistakeError, inside
+from sim.model.forms.base import read_each, unknown
+from sim.model.machines import Cgroup
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.machines import DEFAULT_ZONE, PoolForm
 from sim.scenario.processors import cgroup_of, most_cores
-from sim.scenario.seats import Seats
 from sim.scenario.services import ServiceForm
 from sim.scenario.sites import Sites
-from sim.words import listed
+from sim.scenario.start_slots import Seats
 
 NOWHERE = Node("nowhere", DEFAULT_ZONE, 1e9)
 """Stands in for nodes that do not exist, so that the rest can be judged."""

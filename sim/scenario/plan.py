@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from sim.core.traffic import Arrivals, Closed, Diurnal, Steps, Trace
+from sim.core.traffic.varying import Piecewise
+from sim.core.units import format_count, format_duration
+from sim.core.words import listed
 from sim.model import RunPlan, Source
 from sim.scenario.document import AUTO, RunForm, ScenarioForm
 from sim.scenario.findings import Findings
-from sim.traffic import Arrivals, Closed, Diurnal, Steps, Trace
-from sim.traffic.varying import Piecewise
-from sim.units import format_count, format_duration
-from sim.words import listed
 
 WINDOWS = 600
 """As many as the default window makes at most."""

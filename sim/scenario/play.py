@@ -11,15 +11,15 @@ from dataclasses import dataclass
 from itertools import zip_longest
 from typing import Any, NamedTuple
 
-from sim.errors import ScenarioErrors
-from sim.forms import MistakeError, show
-from sim.forms.fields import read_label
-from sim.forms.scalar import written
-from sim.scenario.judge import Judgement
+from sim.core.errors import ScenarioErrors
+from sim.model.forms import MistakeError, show
+from sim.model.forms.fields import read_label
+from sim.model.forms.scalar import written
 from sim.scenario.patch import apply_override, read_overrides
 from sim.scenario.ranges import Range, read_range
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Mark, Seq, copy_tree, path_text
+from sim.scenario.validation import Judgement
 
 KEY = "play"
 EXAMPLE = "{run.load: 50%..300%}"

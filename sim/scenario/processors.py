@@ -7,20 +7,20 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Annotated, Any, NamedTuple
 
-from sim.forms import MistakeError, inside, suggestion
-from sim.forms.base import not_one, with_version
-from sim.forms.fields import read_by
-from sim.forms.parameters import read_value, value_schema
-from sim.forms.schemas import any_of, choices_schema, one_key
-from sim.forms.settings import settings_part
-from sim.forms.spellings import is_none
-from sim.machines import AWARE_OF_LIMITS, SCHEDULERS, Cgroup, EventLoop, Scheduler, Threads
+from sim.core.parameters import Parameter
+from sim.core.traffic import Arrivals, Closed
 from sim.model import Instance, Node, Service
-from sim.parameters import Parameter
-from sim.steps.behaviour import Behaviour
-from sim.steps.cpu import Cpu
-from sim.steps.step import walk
-from sim.traffic import Arrivals, Closed
+from sim.model.forms import MistakeError, inside, suggestion
+from sim.model.forms.base import not_one, with_version
+from sim.model.forms.fields import read_by
+from sim.model.forms.parameters import read_value, value_schema
+from sim.model.forms.schemas import any_of, choices_schema, one_key
+from sim.model.forms.settings import settings_part
+from sim.model.forms.spellings import is_none
+from sim.model.machines import AWARE_OF_LIMITS, SCHEDULERS, Cgroup, EventLoop, Scheduler, Threads
+from sim.model.steps.behaviour import Behaviour
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.step import walk
 
 _CORES = Parameter("cores", above=0.0)
 _NAMES = tuple(dict.fromkeys([*(name.partition("@")[0] for name in SCHEDULERS), *SCHEDULERS]))

@@ -6,20 +6,20 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from sim.forms import MistakeError, MistakesError
-from sim.forms.policy import DEFAULT_BALANCE
-from sim.messaging import BrokerRules, Consume, Consuming, Consumption
+from sim.core.words import listed
 from sim.model import Balance, CallPolicy, Endpoint, Service
-from sim.registries import Registry
+from sim.model.forms import MistakeError, MistakesError
+from sim.model.forms.policy import DEFAULT_BALANCE
+from sim.model.messaging import BrokerRules, Consume, Consuming, Consumption
+from sim.model.steps.call import Call
+from sim.model.steps.enqueue import Enqueue
+from sim.model.steps.step import calls_in
 from sim.scenario.calls import MAIN, Callees
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.services import ServiceForm
-from sim.steps.call import Call
-from sim.steps.enqueue import Enqueue
-from sim.steps.step import calls_in
-from sim.stores import BrokerStore
-from sim.words import listed
+from sim.systems.registries import Registry
+from sim.systems.stores import BrokerStore
 
 CONNECTION = CallPolicy(Balance(DEFAULT_BALANCE))
 """Of deliveries: the broker picks the consumer, and waits for its acknowledgement as long as it lives."""

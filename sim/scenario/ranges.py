@@ -16,11 +16,11 @@ from typing import Any
 
 from yaml import SequenceNode
 
-from sim.errors import DsimError, ScenarioErrors
-from sim.forms import MistakeError
+from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.units import MEASURES, PREFIXES
+from sim.model.forms import MistakeError
 from sim.scenario.patch import OPTION as SET
 from sim.scenario.syntax import node_of
-from sim.units import MEASURES, PREFIXES
 
 OPTION = "--over"
 MOST_ONE_BY_ONE = 20

@@ -22,9 +22,10 @@ from yaml import (
     SequenceEndEvent,
 )
 
-from sim.errors import ScenarioErrors
-from sim.forms import show
-from sim.forms.scalar import PlacedText, resolve_scalar
+from sim.core.errors import ScenarioErrors
+from sim.core.words import listed
+from sim.model.forms import show
+from sim.model.forms.scalar import PlacedText, resolve_scalar
 from sim.scenario.pasted import (
     FREE_TEXTS,
     TYPOGRAPHIC_QUOTES,
@@ -38,7 +39,6 @@ from sim.scenario.pasted import (
 )
 from sim.scenario.syntax import NOT_YAML, events
 from sim.scenario.tree import Map, Mark, Path, Seq, copy_tree, depth, size
-from sim.words import listed
 
 DEEPEST = 40
 MOST_VALUES = 100_000

@@ -5,25 +5,25 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from sim.forms import MistakeError, MistakesError
-from sim.forms.base import Location
-from sim.machines import ReadinessProbe
+from sim.core.words import listed
 from sim.model import Component, Directory, Goroutines, HealthCheck, Instance, Probe, Service, Source
-from sim.registries import REGISTRIES, Registry
-from sim.registries.dns import Dns
-from sim.registries.health import HealthChecks
-from sim.registries.health_watch import Watch
-from sim.registries.kubernetes.kubelets import Kubelets, requests_of
-from sim.registries.kubernetes.names import KUBELETS
+from sim.model.forms import MistakeError, MistakesError
+from sim.model.forms.base import Location
+from sim.model.machines import ReadinessProbe
+from sim.model.steps.guard import Guard
+from sim.model.steps.leads import Leads
+from sim.model.steps.lock import Lock, locks_in
+from sim.model.steps.step import calls_in, walk
 from sim.scenario.calls import Policies, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
-from sim.steps.guard import Guard
-from sim.steps.leads import Leads
-from sim.steps.lock import Lock, locks_in
-from sim.steps.step import calls_in, walk
-from sim.words import listed
+from sim.systems.registries import REGISTRIES, Registry
+from sim.systems.registries.dns import Dns
+from sim.systems.registries.health import HealthChecks
+from sim.systems.registries.health_watch import Watch
+from sim.systems.registries.kubernetes.kubelets import Kubelets, requests_of
+from sim.systems.registries.kubernetes.names import KUBELETS
 
 STATIC = "static"
 CHECKED = HealthCheck.made("route53@2024", {}, system="route53@2024")
@@ -33,7 +33,7 @@ ENTRY = Dns.made("go-1.22", {"health": CHECKED}, version="go-1.22")
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """What one registry or store may ask (`sim.registries.RegistryScope`)."""
+    """What one registry or store may ask (`sim.systems.registries.RegistryScope`)."""
 
     name: str
     placement: Placement

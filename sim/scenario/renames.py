@@ -7,7 +7,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
 from sim.scenario.notes import Renamed
 from sim.scenario.reader import read_tree
 from sim.scenario.tree import Map, Seq

@@ -15,9 +15,9 @@ from typing import Any
 import numpy as np
 import yaml
 
+from sim.core.parameters import NamedLaw
 from sim.model import Component, EventLoop, Fault, Goroutines, Model, Network, Once, Renewal, Threads
-from sim.parameters import NamedLaw
-from sim.steps.step import Step
+from sim.model.steps.step import Step
 
 KINDS: tuple[type, ...] = (Threads, EventLoop, Goroutines, Step, Once, Renewal, Fault, Component)
 """Classes whose objects stand where others could: they are shown with their kind."""

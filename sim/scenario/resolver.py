@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from sim.forms import MistakeError, MistakesError, shares
-from sim.kernel.codes import LOOP_DEPTH
-from sim.limits import bounded
+from sim.core.traffic import Trace
+from sim.core.traffic.keys import MOST_LABELS
+from sim.core.words import listed
+from sim.kernel.state.codes import LOOP_DEPTH
 from sim.model import Accepting, Component, Endpoint, Model, Service, Source, Target
-from sim.scaling import SCALERS, Autoscaling
+from sim.model.forms import MistakeError, MistakesError, shares
+from sim.model.limits import bounded
+from sim.model.steps.step import loops_in
 from sim.scenario.calls import Callees, CallerScope, Policies, shared_caches
 from sim.scenario.channels import programs_of, report_deadlock
 from sim.scenario.cycles import certain_cycles
@@ -17,7 +20,6 @@ from sim.scenario.document import ScenarioForm
 from sim.scenario.elections import elections, leads
 from sim.scenario.faults import faults, system_of
 from sim.scenario.findings import Findings
-from sim.scenario.idle import weigh_all
 from sim.scenario.localities import weigh_localities
 from sim.scenario.network import Zones
 from sim.scenario.placement import Placement
@@ -40,12 +42,10 @@ from sim.scenario.resources import check_clocks, check_disks, check_memory
 from sim.scenario.services import EVERY_CALLEE, OF_CONNECTIONS, EndpointParts, ServiceForm
 from sim.scenario.sites import Sites
 from sim.scenario.traffic import TrafficForm
+from sim.scenario.unused import weigh_all
 from sim.scenario.versions import Versions
 from sim.scenario.vertices import Vertices
-from sim.steps.step import loops_in
-from sim.traffic import Trace
-from sim.traffic.keys import MOST_LABELS
-from sim.words import listed
+from sim.systems.scaling import SCALERS, Autoscaling
 
 DEFAULT_BYTES = 1000.0
 """Of a message whose size the scenario does not give."""

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from sim.core.units import format_size
 from sim.model import Node, Service
+from sim.model.steps.behaviour import Behaviour
+from sim.model.steps.disk import DiskOperation
+from sim.model.steps.step import calls_in, walk
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import NOWHERE, Placement
-from sim.steps.behaviour import Behaviour
-from sim.steps.disk import DiskOperation
-from sim.steps.step import calls_in, walk
-from sim.units import format_size
 
 EXAMPLE = "disk: {access: 100us, throughput: 500MB/s, fsync: exponential(2ms)}"
 

@@ -8,20 +8,20 @@ from typing import Annotated, Any, NamedTuple, cast
 
 from pydantic import ValidationInfo
 
-from sim.claims import Claim
-from sim.distributions import Parameter
-from sim.forms import Form, MistakeError, show, suggestion
-from sim.forms.fields import DurationOrZero, Identifier, declare, read_by, require
-from sim.forms.hooked import read_use, uses_schema
-from sim.forms.parameters import READERS, Reader, read_value, value_schema
-from sim.forms.schemas import part, schema_of
+from sim.core.distributions import Parameter
+from sim.core.words import listed
 from sim.model import Use
-from sim.rollouts import STRATEGIES
-from sim.rollouts.prometheus import MEASURES
+from sim.model.claims import Claim
+from sim.model.forms import Form, MistakeError, show, suggestion
+from sim.model.forms.fields import DurationOrZero, Identifier, declare, read_by, require
+from sim.model.forms.hooked import read_use, uses_schema
+from sim.model.forms.parameters import READERS, Reader, read_value, value_schema
+from sim.model.forms.schemas import part, schema_of
 from sim.scenario.expectations import parse_claims
 from sim.scenario.machines import MOST_NODES
 from sim.scenario.tree import Map, Mark
-from sim.words import listed
+from sim.systems.rollouts import STRATEGIES
+from sim.systems.rollouts.prometheus import MEASURES
 
 CHANGEABLE = (
     "cpu",

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from sim.distributions import Distribution
-from sim.distributions.composed import Scaled
+from sim.core.distributions import Distribution
+from sim.core.distributions.composed import Scaled
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.io import Io, IoRemainder
+from sim.model.steps.step import Step
 from sim.scenario.services import ServiceForm
-from sim.steps.cpu import Cpu
-from sim.steps.io import Io, IoRemainder
-from sim.steps.step import Step
 
 
 def scaled_steps(step: Step, service: ServiceForm) -> tuple[Step, ...]:

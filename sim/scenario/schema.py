@@ -12,14 +12,14 @@ from typing import Any
 from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue, models_json_schema
 from pydantic_core.core_schema import WithDefaultSchema
 
-from sim.failures import FAULT_FORMS
-from sim.forms import Form
-from sim.forms.base import FORMS
-from sim.forms.fields import LEFT_OUT
-from sim.forms.schemas import ALSO, ONLY_PATCHES, PARTS, any_of
+from sim.model.forms import Form
+from sim.model.forms.base import FORMS
+from sim.model.forms.fields import LEFT_OUT
+from sim.model.forms.schemas import ALSO, ONLY_PATCHES, PARTS, any_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.renames import RENAMES
 from sim.scenario.schema_patch import Patches, ref
+from sim.systems.failures import FAULT_FORMS
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 _NO_DELETIONS = {

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from sim.forms.schemas import choices_schema
+from sim.model.forms.schemas import choices_schema
 from sim.scenario.document import FILE_ONLY
 from sim.scenario.patch import FIXED
 

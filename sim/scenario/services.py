@@ -8,9 +8,12 @@ from typing import Annotated, Any, ClassVar, NamedTuple
 
 from pydantic import ValidationInfo
 
-from sim.clients import MOST_COUNTED
-from sim.distributions import Parameter
-from sim.forms import (
+from sim.core.distributions import Parameter
+from sim.core.parameters import NEVER
+from sim.core.words import listed
+from sim.model import Use
+from sim.model.clients import MOST_COUNTED
+from sim.model.forms import (
     STEP_FORMS,
     CallPolicyForm,
     DistributionField,
@@ -25,8 +28,8 @@ from sim.forms import (
     suggestion,
     unknown,
 )
-from sim.forms.base import Mistake, not_one, read_as, rename_keys, with_version
-from sim.forms.fields import (
+from sim.model.forms.base import Mistake, not_one, read_as, rename_keys, with_version
+from sim.model.forms.fields import (
     MOST_LOAD,
     Count,
     Duration,
@@ -42,14 +45,14 @@ from sim.forms.fields import (
     read_by,
     require,
 )
-from sim.forms.hooked import use_field, uses_field
-from sim.forms.names import Names
-from sim.forms.parameters import IDENTIFIER_SCHEMA, parameters_schema, read_parameters, read_value, value_schema
-from sim.forms.schemas import any_of, choices_schema, one_key, part, some_of
-from sim.forms.settings import adopt, settings_field, settings_schema
-from sim.forms.steps import STEPS_SCHEMA, kinds_schema, read_steps
-from sim.limits import LIMITS, bounded
-from sim.machines import (
+from sim.model.forms.hooked import use_field, uses_field
+from sim.model.forms.names import Names
+from sim.model.forms.parameters import IDENTIFIER_SCHEMA, parameters_schema, read_parameters, read_value, value_schema
+from sim.model.forms.schemas import any_of, choices_schema, one_key, part, some_of
+from sim.model.forms.settings import adopt, settings_field, settings_schema
+from sim.model.forms.steps import STEPS_SCHEMA, kinds_schema, read_steps
+from sim.model.limits import LIMITS, bounded
+from sim.model.machines import (
     UNPROBED,
     Concurrency,
     ContainerProbe,
@@ -62,14 +65,11 @@ from sim.machines import (
     Stop,
     Threads,
 )
-from sim.model import Use
-from sim.parameters import NEVER
-from sim.scaling import SCALERS
+from sim.model.steps.lock import LEASE_S
 from sim.scenario.machines import MOST_NODES
 from sim.scenario.processors import CoresField, SchedulerField
-from sim.steps.lock import LEASE_S
-from sim.stores import consuming_keys, consuming_kinds
-from sim.words import listed
+from sim.systems.scaling import SCALERS
+from sim.systems.stores import consuming_keys, consuming_kinds
 
 _CONCURRENCY = "goroutines | event_loop | {threads: {workers: 64, queue: 128}}"
 UNBOUNDED: Mapping[Any, Concurrency] = {"goroutines": Goroutines(), "event_loop": EventLoop()}

@@ -6,8 +6,8 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from sim.forms.base import MistakeError, inside, unknown
 from sim.model import Network, Node, Service, Source
+from sim.model.forms.base import MistakeError, inside, unknown
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.machines import PoolForm

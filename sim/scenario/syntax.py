@@ -1,4 +1,4 @@
-"""The syntax of YAML 1.2, as PyYAML's events. What a scalar means is not its business (`sim.forms.scalar`).
+"""The syntax of YAML 1.2, as PyYAML's events. What a scalar means is not its business (`sim.model.forms.scalar`).
 
 libyaml reads thirty times as fast as PyYAML's own parser, which explains mistakes better. The two differ in few
 places. Text that has any of them, or a mistake, is left to the thorough parser.

@@ -8,19 +8,19 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple
 
 from pydantic import ValidationInfo
 
-from sim.errors import ScenarioErrors
-from sim.forms import Form, MistakeError, MistakesError, inside, show, suggestion, unknown
-from sim.forms.base import Mistake, not_one, read_as
-from sim.forms.fields import LABEL_SCHEMA, Identifier, count_field, declare, folder_in, read_by, require
-from sim.forms.named_files import named_file
-from sim.forms.names import read_vertex
-from sim.forms.schemas import Rules, one_key, only_one_of
+from sim.core.errors import ScenarioErrors
+from sim.core.words import listed
 from sim.model import Link
-from sim.network import EDGE_KEYS, VERTEX_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
-from sim.network.graphs import check_simple, edges_of
+from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion, unknown
+from sim.model.forms.base import Mistake, not_one, read_as
+from sim.model.forms.fields import LABEL_SCHEMA, Identifier, count_field, declare, folder_in, read_by, require
+from sim.model.forms.named_files import named_file
+from sim.model.forms.names import read_vertex
+from sim.model.forms.schemas import Rules, one_key, only_one_of
+from sim.model.network import EDGE_KEYS, VERTEX_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
+from sim.model.network.graphs import check_simple, edges_of
 from sim.scenario.links import EdgeForm, LinkForm, LinkKeys, link_of
 from sim.scenario.reader import parse
-from sim.words import listed
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -62,7 +62,7 @@ class GeneratedForm(LinkForm):
     """A topology by name; all of its links are alike."""
 
     generator: ClassVar[Callable[..., nx.Graph]]
-    """Of `sim.network.generators`; its parameters are the keys of the form."""
+    """Of `sim.model.network.generators`; its parameters are the keys of the form."""
 
     def topology(self) -> Topology:
         own = type(self).model_fields.keys() - LinkForm.model_fields.keys()

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Annotated, Any, ClassVar
 
-from sim.forms import ArrivalsField, CallPolicyForm, Form, KeysField, MistakeError, shares, show
-from sim.forms.base import Mistake, read_each
-from sim.forms.fields import (
+from sim.core.words import listed
+from sim.model.forms import ArrivalsField, CallPolicyForm, Form, KeysField, MistakeError, shares, show
+from sim.model.forms.base import Mistake, read_each
+from sim.model.forms.fields import (
     REFERENCE_SCHEMA,
     Duration,
     Identifier,
@@ -18,11 +19,10 @@ from sim.forms.fields import (
     read_reference,
     require,
 )
-from sim.forms.names import Names, Vertex
-from sim.forms.parameters import IDENTIFIER_SCHEMA
-from sim.forms.schemas import only_one_of, some_of
-from sim.forms.weights import Priorities, Weight, read_weight, shares_schema
-from sim.words import listed
+from sim.model.forms.names import Names, Vertex
+from sim.model.forms.parameters import IDENTIFIER_SCHEMA
+from sim.model.forms.schemas import only_one_of, some_of
+from sim.model.forms.weights import Priorities, Weight, read_weight, shares_schema
 
 
 def _read_regions(value: Any) -> dict[str, float]:

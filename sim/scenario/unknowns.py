@@ -10,8 +10,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from sim.forms import MistakeError, show, unknown
-from sim.forms.scalar import written
+from sim.model.forms import MistakeError, show, unknown
+from sim.model.forms.scalar import written
 from sim.scenario.kinds import scenario
 from sim.scenario.patch import NAMED_SECTIONS, UNREACHABLE
 from sim.scenario.reader import Problem

@@ -6,11 +6,13 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from sim.forms import MistakeError, MistakesError, unknown
-from sim.forms.base import read_as
-from sim.limits import bounded
+from sim.core.units import format_duration
+from sim.core.words import listed
 from sim.model import Endpoint, Instance, RunPlan, Service
-from sim.rollouts import STRATEGIES, Rollout
+from sim.model.forms import MistakeError, MistakesError, unknown
+from sim.model.forms.base import read_as
+from sim.model.limits import bounded
+from sim.model.steps.step import calls_in
 from sim.scenario.calls import Callees, endpoints_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -21,9 +23,7 @@ from sim.scenario.processors import is_lockstep, with_usual_scheduler
 from sim.scenario.rollouts import RolloutForm
 from sim.scenario.services import INLINE, EndpointParts, ServiceForm
 from sim.scenario.tree import Map, Seq, copy_tree, edit, existing
-from sim.steps.step import calls_in
-from sim.units import format_duration
-from sim.words import listed
+from sim.systems.rollouts import STRATEGIES, Rollout
 
 Resolve = Callable[[str, ServiceForm, Mapping[str, EndpointParts]], tuple[Endpoint, ...]]
 

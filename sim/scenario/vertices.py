@@ -7,16 +7,16 @@ from itertools import cycle, islice
 
 import numpy as np
 
-from sim.forms import MistakeError, MistakesError, inside, unknown
+from sim.core.words import listed
 from sim.model import Network, Node, Service, Source
+from sim.model.forms import MistakeError, MistakesError, inside, unknown
+from sim.model.steps.step import calls_in
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.machines import PoolForm
 from sim.scenario.sites import Seat, Sites, dealt
 from sim.scenario.topologies import Topology
 from sim.scenario.traffic import FromForm
-from sim.steps.step import calls_in
-from sim.words import listed
 
 PLACE = ("network", "topology")
 

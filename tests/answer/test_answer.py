@@ -9,7 +9,7 @@ import pytest
 
 import sim
 from sim.answer import Answer, answer
-from sim.answer.fates import fates_sentence
+from sim.answer.bimodal import fates_sentence
 from sim.experiment import Results
 
 HEAD = "scenario: s\nrun: {duration: 40s, warmup: 4s, replications: 4, seed: 3}\n"

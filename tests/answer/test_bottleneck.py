@@ -10,8 +10,8 @@ import pytest
 
 import sim
 from sim.answer import Answer, answer
-from sim.report import document
-from sim.report.capacity import answers
+from sim.ui.report import document
+from sim.ui.report.capacity import answers
 
 CASES = Path(__file__).parent / "bottlenecks"
 HEAD = "run: {duration: 40s, warmup: 4s, replications: 2}\n"

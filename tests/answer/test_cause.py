@@ -10,9 +10,9 @@ import pytest
 import sim
 from sim.answer import answer
 from sim.engine import simulate
+from sim.engine.observed import blame
+from sim.engine.observed.traces import Tracing
 from sim.experiment.store import save
-from sim.observed import blame
-from sim.observed.traces import Tracing
 from tests.answer.planted import KINDS, cause_in, is_named, plant, system, tried
 
 SHOP = """

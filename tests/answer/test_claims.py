@@ -8,11 +8,11 @@ from xml.etree import ElementTree
 import pytest
 
 from sim.answer.claims import MARKS, claim_text, junit_xml
+from sim.core.statistics import Estimate
 from sim.experiment.checking import Checked
 from sim.experiment.judging import Judgement, Status
 from sim.scenario import load_text
 from sim.scenario.expectations import parse_claims
-from sim.statistics import Estimate
 
 TEXT = "scenario: s\nservices: {api: {cpu: 5ms}}\ntraffic: {u: {to: api, arrivals: poisson(9/s)}}\n"
 

@@ -13,10 +13,10 @@ from scipy import stats
 import sim
 from sim.experiment.confirmation import EVENTS, FEWEST_RUNS, MOST_RUNS, Confirmation, runs_to_confirm
 from sim.experiment.judging import judge
-from sim.report.capacity import remarks
 from sim.scenario import Scenario
 from sim.scenario.expectations import parse_claims
-from tests.cli.command import Command
+from sim.ui.report.capacity import remarks
+from tests.ui.cli.command import Command
 
 LUCKY = """
 scenario: lucky

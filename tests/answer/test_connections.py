@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import sim
-from sim.analysis import explain
-from sim.analysis.connections import hazards
 from sim.answer.answer import Answer, answer
 from sim.scenario import Scenario
+from sim.scenario.analysis import explain
+from sim.scenario.analysis.connections import hazards
 from tests.engine.test_connections import system
 
 PINNED = "transport: grpc-go, balance_by: connection, balance: "

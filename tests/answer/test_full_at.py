@@ -8,7 +8,7 @@ import pytest
 
 import sim
 from sim.answer import answer
-from sim.report.capacity import answers, remarks
+from sim.ui.report.capacity import answers, remarks
 
 HEAD = "scenario: s\nrun: {duration: 40s, warmup: 4s, replications: 3}\n"
 CALLERS = """

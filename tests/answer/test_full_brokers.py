@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from sim.analysis import explain
 from sim.answer.answer import answer
 from sim.experiment import run_scenario
 from sim.scenario import Scenario, load_text
+from sim.scenario.analysis import explain
 
 TEXT = """
 scenario: full

@@ -6,12 +6,12 @@ import pytest
 
 import sim
 from sim.answer import Answer, answer, verdicts
+from sim.core.numbers import Kind, measured
+from sim.core.statistics import Averages, Estimate
 from sim.experiment import Results
-from sim.numbers import Kind, measured
-from sim.report import results_html
-from sim.statistics import Averages, Estimate
+from sim.ui.report import results_html
 from tests.experiment import fakes
-from tests.report.made import comparison, difference
+from tests.ui.report.made import comparison, difference
 
 SYSTEM = """
 scenario: s

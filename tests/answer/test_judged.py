@@ -7,10 +7,10 @@ import pytest
 import sim
 from sim.answer import answer
 from sim.answer.verdicts import verdicts
-from sim.errors import ScenarioErrors
+from sim.core.errors import ScenarioErrors
 from sim.experiment.store import save
-from sim.page.difference import changed
-from sim.page.headline import Look, headline
+from sim.ui.page.difference import changed
+from sim.ui.page.headline import Look, headline
 
 JOB = """
 judge_by: %s

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import sim
-from sim.errors import DsimError
+from sim.core.errors import DsimError
 
 POOL = """
 scenario: pool

@@ -15,10 +15,10 @@ from sim.answer import answer, verdicts
 from sim.answer.verdicts import in_a_word
 from sim.experiment import Results
 from sim.experiment.robustness import verdict_on
-from sim.page.difference import changed
-from sim.page.headline import Look, headline
-from sim.report import comparison_document, print_comparison, print_summary, results_html
-from sim.report.sweep import sweep_grid, sweep_sentences
+from sim.ui.page.difference import changed
+from sim.ui.page.headline import Look, headline
+from sim.ui.report import comparison_document, print_comparison, print_summary, results_html
+from sim.ui.report.sweep import sweep_grid, sweep_sentences
 
 PROVIDER = """
 scenario: provider

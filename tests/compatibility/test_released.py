@@ -6,10 +6,10 @@ from importlib import import_module
 from pathlib import Path
 
 import pytest
-
-from sim.engine import simulate
 from sim.moved import MOVED, MOVED_CLASSES
 from sim.plugins import load_plugin
+
+from sim.engine import simulate
 from sim.scenario import load_text
 from tests.compatibility.surface import surface
 

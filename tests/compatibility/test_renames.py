@@ -6,14 +6,14 @@ from pathlib import Path
 
 import pytest
 from jsonschema import Draft202012Validator
-from typer.testing import CliRunner
-
 from sim.cli import app
 from sim.errors import DsimError, ScenarioErrors
+from typer.testing import CliRunner
+
 from sim.scenario import load, load_text, schema
 from sim.scenario.notes import refuse
 from sim.scenario.renames import RENAMES, upgraded
-from tests.scenarios.texts import data_of
+from tests.scenario.files.texts import data_of
 
 OLD = """\
 # My shop.

@@ -14,14 +14,14 @@ from typing import Any
 import pandas as pd
 import pytest
 from pandas.testing import assert_frame_equal
+from sim.cli import app
+from sim.report import document
 from typer.testing import CliRunner
 
 from sim.answer import answers
-from sim.cli import app
 from sim.experiment import Results, load_results
 from sim.experiment.migrations import OLDEST, STEPS, migrated
 from sim.experiment.store import FORMAT
-from sim.report import document
 
 FOLDER = Path(__file__).parent / "results"
 FORMATS = sorted(int(folder.name.removeprefix("format")) for folder in FOLDER.glob("format*"))

@@ -11,9 +11,9 @@ from collections.abc import Callable
 
 from tests.engine import test_channels as stories
 from tests.engine.planting import plant_all
-from tests.reference.kernel_mutants import Mutant
+from tests.validation.reference.kernel_mutants import Mutant
 
-PIPES = "sim.kernel.pipes"
+PIPES = "sim.kernel.messaging.go_channels"
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "a buffer has room for one more": (
         Mutant(PIPES, "is_ready", "< S.pipe[p].buffer", "<= S.pipe[p].buffer"),
@@ -48,7 +48,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_crash_empties_channels_and_frees_workers,
     ),
     "a cancelled sender sends": (
-        Mutant("sim.kernel.servers", "stop", "ask(S, S.pipes, codes.WITHDRAW, row, 0)", "pass"),
+        Mutant("sim.kernel.rpc.servers", "stop", "ask(S, S.pipes, codes.WITHDRAW, row, 0)", "pass"),
         stories.test_a_sender_that_is_cancelled_sends_nothing,
     ),
     "select takes the first that is ready": (

@@ -10,11 +10,15 @@ from collections.abc import Callable
 
 from tests.engine import test_connections as stories
 from tests.engine.planting import plant_all
-from tests.real import test_connections as measured
-from tests.reference.kernel_mutants import Mutant
+from tests.validation.real import test_connections as measured
+from tests.validation.reference.kernel_mutants import Mutant
 
-CONNECTIONS, DIALS, DOORS = "sim.kernel.connections", "sim.kernel.dials", "sim.kernel.doors"
-LIFETIMES, HANDSHAKES = "sim.kernel.lifetimes", "sim.kernel.handshakes"
+CONNECTIONS, DIALS, DOORS = (
+    "sim.kernel.transport.connections",
+    "sim.kernel.transport.dials",
+    "sim.kernel.transport.listeners",
+)
+LIFETIMES, HANDSHAKES = "sim.kernel.transport.lifetimes", "sim.kernel.transport.handshakes"
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "a request stays with the server that it waited for": (
         Mutant(CONNECTIONS, "use", "if task.instance != connection.server:", "if False:"),
@@ -61,7 +65,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_only_a_ping_finds_a_process_that_stands_still,
     ),
     "the user timeout waits for the next retransmission": (
-        Mutant("sim.kernel.packets", "send_later", "given_up_at(S, p)", "np.inf"),
+        Mutant("sim.kernel.transport.packets", "send_later", "given_up_at(S, p)", "np.inf"),
         stories.test_the_user_timeout_ends_one,
     ),
     "glibc gives up with the search list": (

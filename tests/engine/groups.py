@@ -10,7 +10,7 @@ from typing import Any
 
 import pandas as pd
 
-from sim.distributions import Constant, Distribution
+from sim.core.distributions import Constant, Distribution
 from sim.engine import Run, Simulation
 from sim.model import (
     Disk,
@@ -24,8 +24,8 @@ from sim.model import (
     Service,
     Source,
 )
-from sim.steps.replicate import Replicate
-from tests.reference.build import node, source, story
+from sim.model.steps.replicate import Replicate
+from tests.validation.reference.build import node, source, story
 
 MILLISECOND = Constant(0.001)
 SIZE = 1000.0

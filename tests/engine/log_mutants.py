@@ -14,7 +14,7 @@ from tests.engine import test_log as stories
 from tests.engine import test_wal as databases
 from tests.engine.planting import plant_all
 from tests.engine.test_log_against_raft import CRASHES, by_kernel, by_raft, drawn
-from tests.reference.kernel_mutants import Mutant
+from tests.validation.reference.kernel_mutants import Mutant
 
 
 def against_raft() -> None:
@@ -29,9 +29,9 @@ def lost_writes() -> None:
     databases.test_what_the_new_primary_has_not_is_lost("local", 0, 2)
 
 
-LOG, REPLICAS, WAL = "sim.kernel.log", "sim.kernel.replicas", "sim.stores.postgres.wal"
-APPEND_ENTRIES, PROPOSALS = "sim.kernel.append_entries", "sim.kernel.proposals"
-WAL_COMMITS = "sim.stores.postgres.wal_commits"
+LOG, REPLICAS, WAL = "sim.kernel.replication.log", "sim.kernel.replication.replicas", "sim.systems.stores.postgres.wal"
+APPEND_ENTRIES, PROPOSALS = "sim.kernel.replication.append_entries", "sim.kernel.replication.proposals"
+WAL_COMMITS = "sim.systems.stores.postgres.wal_commits"
 ONE_ENTRY = """S.replica[r].writing.index = S.replica[r].stable.index + 1
     return"""
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
@@ -132,7 +132,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "paused members answer": (
         Mutant(
-            "sim.kernel.pauses",
+            "sim.kernel.resources.pauses",
             "waits",
             "if kind >= NOTE:",
             "if kind >= NOTE:\n        return False\n    if kind == 99:",

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 
 import numpy as np
 
-from tests.reference.kernel_mutants import Mutant, planted
+from tests.validation.reference.kernel_mutants import Mutant, planted
 
 Story = Callable[[], None]
 

@@ -11,10 +11,14 @@ from collections.abc import Callable
 
 from tests.engine import test_queues as stories
 from tests.engine.planting import plant_all
-from tests.reference.kernel_mutants import Mutant
+from tests.validation.reference.kernel_mutants import Mutant
 
-QUEUES, LOG, DELIVERIES = "sim.kernel.queues", "sim.stores.rabbitmq.log", "sim.stores.rabbitmq.deliveries"
-CONSUMERS = "sim.stores.rabbitmq.consumers"
+QUEUES, LOG, DELIVERIES = (
+    "sim.kernel.messaging.queues",
+    "sim.systems.stores.rabbitmq.log",
+    "sim.systems.stores.rabbitmq.deliveries",
+)
+CONSUMERS = "sim.systems.stores.rabbitmq.consumers"
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "a request is done when it is answered": (
         Mutant(QUEUES, "new_message", "origin.open += 1", "pass"),

@@ -11,8 +11,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from sim.protocols.raft import Config
-from tests.reference.raft import Raft, Ready, Stored
+from sim.systems.protocols.raft import Config
+from tests.validation.reference.raft import Raft, Ready, Stored
 
 TICK_S = 0.1
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from tests.balancing import test_reports as stories
 from tests.engine.planting import plant_all
-from tests.reference.kernel_mutants import Mutant
+from tests.model.balancing import test_reports as stories
+from tests.validation.reference.kernel_mutants import Mutant
 
-REPORTS = "sim.kernel.reports"
+REPORTS = "sim.kernel.transport.load_reports"
 answer = stories.test_an_answer_says_how_the_server_was_when_it_left
 
 

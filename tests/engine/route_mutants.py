@@ -10,9 +10,9 @@ from collections.abc import Callable
 
 from tests.engine import test_routes as stories
 from tests.engine.planting import plant_all
-from tests.reference.kernel_mutants import Mutant
+from tests.validation.reference.kernel_mutants import Mutant
 
-CALLS, CONNECTIONS = "sim.kernel.calls", "sim.kernel.connections"
+CALLS, CONNECTIONS = "sim.kernel.rpc.calls", "sim.kernel.transport.connections"
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "each request gets its server": (
         Mutant(CALLS, "choose_server", "if S.edge[call.edge].by_connection:", "if False:"),

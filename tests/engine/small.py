@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any
 
-from sim.distributions import Constant
+from sim.core.distributions import Constant
 from sim.engine import Run, Simulation
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Daemon

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from sim.engine import calm
+from sim.engine import quiescence
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer
 from tests.engine.small import FILE, Ears, run_with
@@ -95,7 +95,7 @@ class Pinger(Ears):
 
 
 def told(kind: type[Ears], faults: Faults, monkeypatch: pytest.MonkeyPatch, enabled: bool, drift: float) -> Any:
-    monkeypatch.setattr(calm, "ENABLED", enabled)
+    monkeypatch.setattr(quiescence, "ENABLED", enabled)
 
     def begin(cluster: Cluster) -> Ears:
         Ears(cluster, "api-1")

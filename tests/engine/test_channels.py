@@ -13,10 +13,10 @@ from typing import Any
 import numpy as np
 import pytest
 
+from sim.core.traffic import Trace
 from sim.model import Model
 from sim.scenario import load_text
-from sim.traffic import Trace
-from tests.machines.told import run_of
+from tests.engine.machines.told import run_of
 
 Ends = list[tuple[float, str]]
 ONE = {"range": "jobs", "steps": [{"io": "100ms"}]}

@@ -1,12 +1,12 @@
-"""Clients as they come (`sim.clients`): what their sources say, and what follows from it."""
+"""Clients as they come (`sim.model.clients`): what their sources say, and what follows from it."""
 
 from __future__ import annotations
 
 import numpy as np
 import pytest
 
-from sim.clients import Tcp
 from sim.engine import simulate
+from sim.model.clients import Tcp
 from sim.scenario import load_text
 
 SCENARIO = """

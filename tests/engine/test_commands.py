@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 
-from sim.distributions import Constant
+from sim.core.distributions import Constant
 from sim.engine import Simulation
 from sim.engine.commands import Command
 from sim.engine.groups import Groups
-from sim.failures.slow_disk import SlowDisk
 from sim.model import Once
+from sim.systems.failures.slow_disk import SlowDisk
 from tests.engine.groups import FIRST_LEADS, Act, group_of, name, requests, told
-from tests.reference.build import crash, pause, story
+from tests.validation.reference.build import crash, pause, story
 
 TEN = Constant(0.01)
 THREE = (*group_of(3, TEN), requests("get0", [0.02], "get"))

@@ -1,4 +1,5 @@
-"""The life of connections, rule by rule. What was measured on real programs is in `tests/real/test_connections.py`."""
+"""The life of connections, rule by rule. What was measured on real programs is in
+`tests/validation/real/test_connections.py`."""
 
 from __future__ import annotations
 
@@ -12,14 +13,14 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.analysis import explain
 from sim.answer.failures import failures_of
 from sim.engine import Simulation, simulate
+from sim.engine.observed.run import Run
 from sim.experiment.bottleneck import stations
-from sim.kernel.codes import OPEN
-from sim.kernel.tables import annex
-from sim.observed.run import Run
+from sim.kernel.state.codes import OPEN
+from sim.kernel.state.tables import annex
 from sim.scenario import Scenario, load_text
+from sim.scenario.analysis import explain
 
 SYSTEM = """\
 scenario: s

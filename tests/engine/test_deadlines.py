@@ -11,9 +11,9 @@ import pandas as pd
 import pytest
 
 import sim
+from sim.core.plugins import load_plugin
 from sim.engine import Simulation
-from sim.observed.run import Run
-from sim.plugins import load_plugin
+from sim.engine.observed.run import Run
 from sim.scenario import load_text
 
 RUN = "scenario: s\nrun: {duration: 10s, warmup: 0s, drain: 5s, replications: 1}\n"
@@ -152,7 +152,7 @@ def test_answered_calls_leave_no_timers() -> None:
 
 
 PLUGIN = """
-from sim.limits import Limit, register
+from sim.model.limits import Limit, register
 
 @register
 class EarliestDeadline(Limit):

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from sim.compiled import compiler, jit
-from sim.compiled.jit import Unit, i8
+from sim.core.compiled import compiler, jit
+from sim.core.compiled.jit import Unit, i8
 
 pytestmark = pytest.mark.skipif(jit.INTERPRETED, reason="nothing is compiled")
 

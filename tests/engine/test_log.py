@@ -9,11 +9,11 @@ from dataclasses import replace
 
 import pytest
 
-from sim.distributions import Constant
-from sim.failures.slow_disk import SlowDisk
+from sim.core.distributions import Constant
 from sim.model import Once, ReplicatedLog
+from sim.systems.failures.slow_disk import SlowDisk
 from tests.engine.groups import FIRST_LEADS, Act, answers, group_of, name, requests, told
-from tests.reference.build import crash, pause, story
+from tests.validation.reference.build import crash, pause, story
 
 TEN = Constant(0.01)
 THREE = group_of(3, TEN)

@@ -15,14 +15,14 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.distributions import Constant
+from sim.core.distributions import Constant
 from sim.engine.cluster import Cluster
 from sim.model import Component
-from sim.registries.raft_group import RaftGroup, etcd_timers
-from sim.registries.raft_member import RaftMember, StateMachine
+from sim.systems.registries.raft_group import RaftGroup, etcd_timers
+from sim.systems.registries.raft_member import RaftMember, StateMachine
 from tests.engine.groups import Act, group_of, name, requests, told
 from tests.engine.raft_host import World
-from tests.reference.build import crash, story
+from tests.validation.reference.build import crash, story
 
 UNTIL_S = 12.0
 Log = list[tuple[int, int]]

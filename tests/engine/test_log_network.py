@@ -12,14 +12,14 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.distributions import Constant
+from sim.core.distributions import Constant
 from sim.engine import Simulation
-from sim.failures.impairment import Way
-from sim.failures.loss import Loss
-from sim.failures.partition import Partition
 from sim.model import Link, Network, Once
+from sim.systems.failures.impairment import Way
+from sim.systems.failures.loss import Loss
+from sim.systems.failures.partition import Partition
 from tests.engine.groups import FIRST_LEADS, Act, answers, group_of, name, requests, told
-from tests.reference.build import crash, pause, story
+from tests.validation.reference.build import crash, pause, story
 
 TEN = Constant(0.01)
 THREE = group_of(3, TEN)

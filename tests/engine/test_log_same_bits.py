@@ -9,13 +9,13 @@ import sys
 import numpy as np
 import pytest
 
-from sim.compiled.jit import INTERPRETED
-from sim.distributions import Lognormal
-from sim.failures.impairment import Way
-from sim.failures.loss import Loss
+from sim.core.compiled.jit import INTERPRETED
+from sim.core.distributions import Lognormal
 from sim.model import Once
+from sim.systems.failures.impairment import Way
+from sim.systems.failures.loss import Loss
 from tests.engine.groups import FIRST_LEADS, Act, group_of, name, requests, told
-from tests.reference.build import crash, pause, story
+from tests.validation.reference.build import crash, pause, story
 
 
 def latencies() -> str:

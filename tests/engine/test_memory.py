@@ -10,7 +10,7 @@ import weakref
 import pytest
 
 from sim.engine import Simulation, simulate
-from sim.kernel.tables import STATE
+from sim.kernel.state.tables import STATE
 from sim.scenario import load_text
 from tests.engine.small import FILE
 

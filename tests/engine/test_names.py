@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sim.names import Call, Caller, Endpoint, Numbered, Stop
+from sim.core.names import Call, Caller, Endpoint, Numbered, Stop
 
 CART = Endpoint("cart", "read")
 CALLS = {

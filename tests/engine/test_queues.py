@@ -7,7 +7,7 @@ from itertools import product
 import pytest
 
 from sim.engine import Run, simulate
-from sim.observed.run import Scope
+from sim.engine.observed.run import Scope
 from sim.scenario import load_text
 
 STORY = """

@@ -1,7 +1,7 @@
 """Mistakes that are easily made about rest, planted. Each makes a daemon that rests hear something else, or at another
 time, than one that does not.
 
-Each was made once, in a prototype. `tests/swarm/rest.py` looks for others, in whole systems.
+Each was made once, in a prototype. `tests/validation/swarm/rest.py` looks for others, in whole systems.
 """
 
 from __future__ import annotations
@@ -12,11 +12,11 @@ from typing import Any
 
 import pytest
 
-from sim.engine import calm
-from sim.engine.beats import Beat
+from sim.engine import quiescence
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
-from sim.engine.mail import Mail
+from sim.engine.control_messages import Mail
+from sim.engine.timers import Beat
 from tests.engine.small import Ears, run_with
 
 ODD_TIMES = 1 / 3
@@ -82,7 +82,7 @@ def heard(rests: bool) -> Any:
         return [Ears(cluster, "api-1"), Speaker(cluster, "web-1")]
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(calm, "ENABLED", rests)
+        patch.setattr(quiescence, "ENABLED", rests)
         listener, speaker = run_with(begin)[0]
     return [entry for entry in listener.heard if entry[1] != "?"], speaker.heard
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from sim.engine import Run, Simulation, simulate
-from sim.kernel.codes import CANCELLED
+from sim.kernel.state.codes import CANCELLED
 from sim.model import Model
 from sim.scenario import load_text
 

@@ -9,14 +9,14 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from sim.compiled.histogram import BINS
+from sim.core.compiled.histogram import BINS
+from sim.core.errors import DsimError, ScenarioErrors
 from sim.engine import simulate
 from sim.engine.histograms import new_bins
 from sim.engine.lower import lower
-from sim.errors import DsimError, ScenarioErrors
-from sim.kernel.tables import ANNEXED, CAPACITY, STATE, annex, new_state
+from sim.engine.observed.series import Block, Series
+from sim.kernel.state.tables import ANNEXED, CAPACITY, STATE, annex, new_state
 from sim.model import Instance
-from sim.observed.series import Block, Series
 from sim.scenario import Scenario, document, load_text, topologies
 from sim.scenario.network import MOST_SITES
 

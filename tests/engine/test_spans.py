@@ -10,8 +10,8 @@ import pandas as pd
 import pytest
 
 from sim.engine import simulate
+from sim.engine.observed.run import span_name
 from sim.model import Model
-from sim.observed.run import span_name
 from sim.scenario import load_text
 
 TEXT = """

@@ -9,14 +9,14 @@ from typing import Any
 
 import pytest
 
-from sim.distributions import Constant
+from sim.core.distributions import Constant
+from sim.core.errors import DsimError
 from sim.engine import Run, Simulation
-from sim.errors import DsimError
-from sim.machines import METRICS_EVERY_S
 from sim.model import Model, Service, Start
+from sim.model.machines import METRICS_EVERY_S
 from sim.scenario import load_text
-from tests.machines.told import with_acts
-from tests.reference.build import FAIL, call, cpu, crash, io, node, pause, retry, service, source, story
+from tests.engine.machines.told import with_acts
+from tests.validation.reference.build import FAIL, call, cpu, crash, io, node, pause, retry, service, source, story
 
 EACH_SECOND = [k + 0.5 for k in range(20)]
 

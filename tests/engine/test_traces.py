@@ -12,10 +12,10 @@ import pandas as pd
 import pytest
 
 from sim.engine import Run, simulate
-from sim.kernel.traces import NOTED
-from sim.observed.traces import Traced, Tracing, in_sample
+from sim.engine.observed.traces import Traced, Tracing, in_sample
+from sim.kernel.state.traces import NOTED
 from sim.scenario import load_text
-from tests.contracts.fingerprint import columns_of, everything
+from tests.kernel.fingerprint import columns_of, everything
 
 ONE_PLACE = """
 scenario: one_place

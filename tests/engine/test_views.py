@@ -6,12 +6,12 @@ from typing import Any
 
 import pytest
 
-from sim.checks.events import Registration
+from sim.core.errors import DsimError
 from sim.engine.cluster import Cluster
 from sim.engine.views import Views
-from sim.errors import DsimError
-from sim.kernel import tables
+from sim.kernel.state import tables
 from sim.model import Balance, CallPolicy, Probe
+from sim.model.checks.events import Registration
 from tests.engine.small import Ears, Made, run_with
 
 PROBES = (

@@ -12,11 +12,11 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.distributions import Constant
+from sim.core.distributions import Constant
 from sim.model import Node
-from sim.stores.postgres import Commit, StreamedLog
+from sim.systems.stores.postgres import Commit, StreamedLog
 from tests.engine.groups import SIZE, Act, group_of, name, requests, told
-from tests.reference.build import crash, story
+from tests.validation.reference.build import crash, story
 
 TEN = Constant(0.01)
 FIRST = (Act(0.0, 0, 1, 0), *(Act(0.0, member, 1, 0) for member in (1, 2, 3)))

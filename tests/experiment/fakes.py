@@ -10,9 +10,12 @@ from types import SimpleNamespace
 import numpy as np
 import pandas as pd
 
-from sim.claims import Claim, Expectation
-from sim.compiled.histogram import bin_edges
-from sim.errors import DsimError
+from sim.core.compiled.histogram import bin_edges
+from sim.core.errors import DsimError
+from sim.core.traffic import Poisson
+from sim.engine.observed.outline import Outline, outline
+from sim.engine.observed.run import Counts, Gauge, Latency, Run, Scope, ScopeKind
+from sim.engine.observed.series import series_of
 from sim.model import (
     Balance,
     CallPolicy,
@@ -27,11 +30,8 @@ from sim.model import (
     Source,
     Target,
 )
-from sim.observed.outline import Outline, outline
-from sim.observed.run import Counts, Gauge, Latency, Run, Scope, ScopeKind
-from sim.observed.series import series_of
+from sim.model.claims import Claim, Expectation
 from sim.scenario.resolved import plain
-from sim.traffic import Poisson
 
 ENDPOINTS = (Endpoint("main", ()),)
 POLICY = CallPolicy(Balance("random"))

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from sim.engine.observed.control_plane import Journal, read_journal
+from sim.engine.observed.journal import Line
+from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.observed.control import Journal, read_journal
-from sim.observed.journal import Line
-from sim.observed.run import Run
 from tests.experiment import fakes
 
 INSTANCES = {"api": ("api-1", "api-2"), "db": ("db-1",)}

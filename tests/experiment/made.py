@@ -8,11 +8,11 @@ from dataclasses import dataclass, replace
 import numpy as np
 import pandas as pd
 
+from sim.engine.observed.outline import SourceOutline
+from sim.engine.observed.run import Run
+from sim.engine.observed.series import series_of
 from sim.experiment import Results
 from sim.experiment.warmup import Warmup
-from sim.observed.outline import SourceOutline
-from sim.observed.run import Run
-from sim.observed.series import series_of
 from tests.experiment import fakes
 
 REPLICATIONS = 8

@@ -9,14 +9,14 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from sim.core.errors import DsimError
 from sim.engine import Run
-from sim.errors import DsimError
+from sim.engine.observed.outline import FaultOutline, patience_s
+from sim.engine.observed.series import series_of
+from sim.engine.observed.windows import windows_by_thing, windows_of
 from sim.experiment import Results, run_scenario
 from sim.experiment.availability import accounts, burn_rates, burn_window_s, mtbf
 from sim.experiment.downtime import course
-from sim.observed.outline import FaultOutline, patience_s
-from sim.observed.series import series_of
-from sim.observed.windows import windows_by_thing, windows_of
 from sim.scenario import load_text
 from sim.scenario.resolved import plain
 from tests.experiment import fakes

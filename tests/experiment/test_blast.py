@@ -9,12 +9,12 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from sim.core.errors import DsimError
 from sim.engine import Run
-from sim.errors import DsimError
+from sim.engine.observed.outline import FaultOutline
+from sim.engine.observed.series import series_of
 from sim.experiment import Results, run_scenario
-from sim.experiment.blast import blasts, impacts
-from sim.observed.outline import FaultOutline
-from sim.observed.series import series_of
+from sim.experiment.blast_radius import blasts, impacts
 from sim.scenario import load_text
 from tests.experiment import fakes
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
 from sim.experiment import Results
 from sim.experiment.changes import compare_results
 from tests.experiment import made

@@ -12,12 +12,12 @@ from scipy import stats
 
 import sim
 from sim.answer import not_compared, verdicts
-from sim.answer.fates import fates_sentence
-from sim.errors import DsimError
+from sim.answer.bimodal import fates_sentence
+from sim.core.errors import DsimError
+from sim.core.statistics import holm
 from sim.experiment.comparison import Comparison, Difference, compare
 from sim.experiment.estimates import scope_estimates
 from sim.experiment.warmup import Warmup
-from sim.statistics import holm
 from tests.experiment import made
 from tests.experiment.made import Made, common_luck
 

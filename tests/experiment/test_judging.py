@@ -8,9 +8,9 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
+from sim.engine.observed.run import Run, taken_together
 from sim.experiment import Results
 from sim.experiment.judging import Judgement, judge, judge_all
-from sim.observed.run import Run, taken_together
 from sim.scenario.expectations import parse_claims
 from tests.experiment import fakes
 

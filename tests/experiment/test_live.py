@@ -7,11 +7,11 @@ import pytest
 
 import sim
 from sim.engine import simulate
+from sim.engine.observed.series import Series
 from sim.experiment.live import follow
 from sim.experiment.pool import Cancelled
 from sim.model import Model
-from sim.observed.series import Series
-from tests.contracts.fingerprint import fingerprint
+from tests.kernel.fingerprint import fingerprint
 
 OVERLOADED = """
 scenario: overloaded

@@ -8,10 +8,10 @@ import pandas as pd
 import pytest
 
 from sim.engine import Run, simulate
+from sim.engine.measures.availability import windows_met
+from sim.engine.observed.series import series_of
 from sim.experiment import run_scenario
 from sim.experiment.estimates import gauge_estimates, scope_estimates
-from sim.measures.availability import windows_met
-from sim.observed.series import series_of
 from sim.scenario.loader import load_text
 from tests.experiment import fakes, made
 

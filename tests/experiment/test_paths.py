@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import sim
-from sim.errors import DsimError
+from sim.core.errors import DsimError
 
 TINY = """\
 scenario: tiny

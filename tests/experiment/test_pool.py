@@ -13,10 +13,10 @@ from typing import Any
 
 import pytest
 
-from sim.errors import DsimError, PluginError
+from sim.core.errors import DsimError, PluginError
+from sim.core.plugins import load_plugin
 from sim.experiment import pool
 from sim.experiment.pool import Report, Side
-from sim.plugins import load_plugin
 
 
 def run_jobs(work: Any, jobs: list[Any], workers: int | Executor, *options: Any, **more: Any) -> list[Any]:

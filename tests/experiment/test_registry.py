@@ -8,9 +8,9 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
+from sim.engine.observed.outline import FaultOutline
 from sim.experiment.registry import knowledge_of, registry_table
-from sim.observed.outline import FaultOutline
-from sim.report.knowledge import knowledge_grids
+from sim.ui.report.discovery import knowledge_grids
 from tests.experiment import fakes
 from tests.experiment.journals import results, run
 

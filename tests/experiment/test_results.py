@@ -7,7 +7,7 @@ import math
 import numpy as np
 import pytest
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
 from sim.experiment import Results
 from tests.experiment import fakes
 

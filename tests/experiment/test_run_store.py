@@ -14,11 +14,11 @@ import pytest
 from pandas.testing import assert_frame_equal
 
 import sim.engine
-from sim.balancing import POLICIES, Policy, register
+from sim.core.plugins import load_plugin
 from sim.experiment import Results, fingerprint, run_scenario
 from sim.experiment.fingerprint import code_digest, model_digest
 from sim.experiment.run_store import ABANDONED_S, PARTIAL, SHELVES, RunStore, open_store
-from sim.plugins import load_plugin
+from sim.model.balancing import POLICIES, Policy, register
 from sim.scenario import load_text
 from tests.experiment import fakes
 

@@ -11,7 +11,7 @@ import pandas as pd
 import pytest
 
 import sim.engine
-from sim.errors import DsimError
+from sim.core.errors import DsimError
 from sim.experiment import Progress, load_results, run_scenario
 from tests.experiment import fakes
 

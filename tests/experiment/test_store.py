@@ -14,16 +14,16 @@ import pandas as pd
 import pytest
 from pandas.testing import assert_frame_equal
 
-from sim.errors import DsimError
+from sim.core.errors import DsimError
+from sim.engine.observed.outline import outline
 from sim.experiment import Results, load_results, run_scenario
 from sim.experiment.folder import new_folder
 from sim.experiment.origin import Origin
 from sim.experiment.store import FORMAT, save
 from sim.experiment.warmup import Warmup
-from sim.observed.outline import outline
-from sim.report import document
 from sim.scenario import load, load_text
 from sim.scenario.resolved import plain
+from sim.ui.report import document
 from tests.experiment import fakes, journals
 from tests.experiment.test_knowledge import KILL
 

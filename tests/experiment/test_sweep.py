@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.errors import DsimError, ScenarioErrors
+from sim.core.errors import DsimError, ScenarioErrors
 from sim.experiment import run_scenario
 from sim.experiment.jobs import FarJob, Job, simulate_far
 from sim.experiment.sweep import Sweep, run_sweep

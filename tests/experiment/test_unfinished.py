@@ -12,7 +12,7 @@ import pytest
 
 from sim.experiment.folder import new_folder
 from sim.experiment.unfinished import ABANDONED_S, Scratch
-from tests.cli.command import Command
+from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[2]
 WRITER = """

@@ -12,13 +12,13 @@ import pandas as pd
 import pytest
 
 import sim
+from sim.core.statistics import Estimate
 from sim.engine import Run
+from sim.engine.observed.series import Series, series_of
 from sim.experiment import Progress
 from sim.experiment.warmup import NO_STEADY_STATE, WINDOWS, Warmup, find_warmup
-from sim.observed.series import Series, series_of
 from sim.scenario import Scenario
 from sim.scenario.loader import load_text
-from sim.statistics import Estimate
 from tests.experiment import fakes
 
 TEXT = """

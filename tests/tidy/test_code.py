@@ -9,8 +9,8 @@ from pathlib import Path
 from tests.tidy.sources import imports_of, modules, name_of, project_files, python_files, tree_of
 
 BANNED = {
-    "random.": "draws come from sim.compiled.draws, keyed by name and position",
-    "numpy.random.": "draws come from sim.compiled.draws, keyed by name and position",
+    "random.": "draws come from sim.core.compiled.draws, keyed by name and position",
+    "numpy.random.": "draws come from sim.core.compiled.draws, keyed by name and position",
     "time.time": "simulated time is env.now; a duration on the wall is time.perf_counter",
     "time.sleep": "nothing in a simulator waits for the wall clock",
     "datetime.datetime.now": "results must not depend on the day",
@@ -20,7 +20,7 @@ BANNED = {
 """Calls that no file of the package makes, by dotted name or prefix."""
 
 ALLOWED = {
-    ("sim/cli/simulate.py", "datetime.datetime.now"),  # names the folder of results
+    ("sim/ui/cli/simulate.py", "datetime.datetime.now"),  # names the folder of results
 }
 
 BANNED_IN_TESTS = re.compile(r"numpy\.random\.(?!default_rng$|Generator$|SeedSequence$|PCG64$)|random\.(?!Random$)\w+$")
@@ -36,7 +36,7 @@ POSIX_NAMES = re.compile(
 MARKS = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.~$}])/(?:wo" r"rk|ro" r"ot|ho" r"me|op" r"t|Us" r"ers|m" r"nt)/\w")
 
-ENTRIES = {"sim", "sim.__main__", "sim.cli", "sim.testing"}
+ENTRIES = {"sim", "sim.__main__", "sim.ui.cli", "sim.ui.testing"}
 """Modules that nobody imports because they are where everything begins."""
 KEPT = {"sim.answer.metrics", "sim.answer.without_effect"}
 """Modules that only programs written against an earlier release import."""

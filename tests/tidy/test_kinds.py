@@ -6,17 +6,17 @@ import inspect
 
 import pytest
 
-import sim.steps
-from sim import failures
-from sim.distributions import DISTRIBUTIONS
-from sim.failures.form import FAULT_FORMS
-from sim.forms import STEP_FORMS
+import sim.model.steps
+from sim.core.distributions import DISTRIBUTIONS
 from sim.model import Fault, Once
+from sim.model.forms import STEP_FORMS
 from sim.scenario import load_text
+from sim.systems import failures
+from sim.systems.failures.form import FAULT_FORMS
 
 
 def test_registered_kinds_are_whole() -> None:
-    assert sim.steps.KINDS and load_text
+    assert sim.model.steps.KINDS and load_text
     faults = [kind for kind in vars(failures).values() if inspect.isclass(kind) and issubclass(kind, Fault)]
     kinds = [*DISTRIBUTIONS.values(), *STEP_FORMS.values(), *FAULT_FORMS.values(), *faults]
     assert len(kinds) > 25
@@ -32,6 +32,6 @@ def test_a_fault_that_does_nothing_cannot_be_made() -> None:
 
 
 def test_each_step_has_a_code_of_its_own() -> None:
-    files = {id(file): file for file in sim.steps.KINDS.values() if hasattr(file, "CODE")}
+    files = {id(file): file for file in sim.model.steps.KINDS.values() if hasattr(file, "CODE")}
     codes = [file.CODE for file in files.values()]
     assert len(set(codes)) == len(codes)

@@ -8,8 +8,8 @@ from functools import reduce
 from importlib import import_module
 from textwrap import dedent
 
-from tests.reference.kernel_mutants import Mutant
 from tests.tidy.sources import module_name, python_files
+from tests.validation.reference.kernel_mutants import Mutant
 
 
 def mutants_in(value: object) -> Iterator[Mutant]:

@@ -32,7 +32,7 @@ def cuts_in(tree: ast.AST) -> list[str]:
 def test_nobody_cuts_names_apart() -> None:
     files = [path for module, path in modules().items() if module.split(".")[1:2] in ([name] for name in READERS)]
     hits = [f"{name_of(path)}: {cut}" for path in files for cut in cuts_in(tree_of(path))]
-    assert not hits, "\n".join([*hits, "Read names with sim.names, and lines by the fields of Line."])
+    assert not hits, "\n".join([*hits, "Read names with sim.core.names, and lines by the fields of Line."])
 
 
 @pytest.mark.parametrize("code", ["scope.name.partition('.')", "call.split(' → ')", "who.endswith(')')", "line[4]"])

@@ -9,7 +9,7 @@ import pytest
 from typer.main import get_group
 
 import sim
-from sim.cli import app
+from sim.ui.cli import app
 from tools.reference import DOCS, api, generate
 from tools.reference.markdown import from_docstring, table
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.balancing import POLICIES
+from sim.model.balancing import POLICIES
 from sim.scenario import schema
 from tests.tidy.sources import ROOT
 

@@ -9,13 +9,13 @@ from typing import TypeGuard
 
 import pytest
 
-from sim.stores import STORES, Store
+from sim.systems.stores import STORES, Store
 from tests.tidy.sources import ROOT, modules, tree_of
 
 FOLDERS = sorted(path.parent.name for path in (ROOT / "sim" / "stores").glob("*/__init__.py"))
 ALSO = {"postgres": ("postgresql", "patroni", "wal"), "rabbitmq": ("rabbit",)}
 """Other words that give a store away."""
-MAY_NAME = {"sim.moved", "sim.registries", "sim.registries.redis"}
+MAY_NAME = {"sim.core.moved", "sim.systems.registries", "sim.systems.registries.redis"}
 """The old names of modules; and the registry `redis`, which is another kind with a folder of its own."""
 
 
@@ -35,21 +35,25 @@ def words_in(tree: ast.AST) -> Iterator[str]:
 def test_no_code_outside_its_folder_names_a_store() -> None:
     owners = {word: name for name in FOLDERS for word in (name, *ALSO.get(name, ()))}
     hits = [
-        f"{module} names {word}; declare it in sim/stores/{owners[word]}, and ask for it through sim.stores.Store"
+        f"{module} names {word}; declare it in sim/systems/stores/{owners[word]}, and ask for it through sim.systems.stores.Store"
         for module, path in modules().items()
-        if module not in MAY_NAME and not module.startswith("sim.registries.redis.")
+        if module not in MAY_NAME and not module.startswith("sim.systems.registries.redis.")
         if re.search("|".join(owners), path.read_text(), re.IGNORECASE)  # far quicker than to parse it
         for word in sorted(set(words_in(tree_of(path))) & owners.keys())
-        if not f"{module}.".startswith(f"sim.stores.{owners[word]}.")
+        if not f"{module}.".startswith(f"sim.systems.stores.{owners[word]}.")
     ]
     assert not hits, "\n".join(hits)
 
 
-@pytest.mark.parametrize("code", ["kind == 'redis'", "from sim.stores.redis import x", "RedisCache()", "x.REDIS_PORT"])
+@pytest.mark.parametrize(
+    "code", ["kind == 'redis'", "from sim.systems.stores.redis import x", "RedisCache()", "x.REDIS_PORT"]
+)
 def test_a_name_is_seen(code: str) -> None:
     assert "redis" in words_in(ast.parse(code))
 
 
 def test_each_folder_is_the_store_of_its_name() -> None:
     own = {name: kind.__module__ for name, kind in STORES.items() if issubclass(kind, Store)}
-    assert {name: of for name, of in own.items() if of.startswith("sim.")} == {n: f"sim.stores.{n}" for n in FOLDERS}
+    assert {name: of for name, of in own.items() if of.startswith("sim.")} == {
+        n: f"sim.systems.stores.{n}" for n in FOLDERS
+    }

@@ -20,21 +20,21 @@ import sim
 from tools.reference.markdown import code, from_docstring, page, table
 
 PLUGIN_API = {
-    "sim.balancing": ("Policy", "register", "uniform", "NOBODY"),
-    "sim.filters": ("Filter", "register", "refuse", "SEND", "SHED", "CONNECT_TIMEOUT"),
-    "sim.limits": ("Limit", "register", "TAKE", "TAKE_NEWEST", "REFUSE", "DROP_OLDEST"),
-    "sim.steps": ("HookedStep", "register"),
-    "sim.steps.hooked": ("Hooked",),
-    "sim.scaling": ("Scaler", "register"),
-    "sim.failures": ("NodesForm", "fault"),
+    "sim.model.balancing": ("Policy", "register", "uniform", "NOBODY"),
+    "sim.model.filters": ("Filter", "register", "refuse", "SEND", "SHED", "CONNECT_TIMEOUT"),
+    "sim.model.limits": ("Limit", "register", "TAKE", "TAKE_NEWEST", "REFUSE", "DROP_OLDEST"),
+    "sim.model.steps": ("HookedStep", "register"),
+    "sim.model.steps.hooked": ("Hooked",),
+    "sim.systems.scaling": ("Scaler", "register"),
+    "sim.systems.failures": ("NodesForm", "fault"),
     "sim.model": ("Fault", "all_of", "Endpoint"),
-    "sim.machines": ("Threads",),
-    "sim.registries": ("Registry", "setting"),
+    "sim.model.machines": ("Threads",),
+    "sim.systems.registries": ("Registry", "setting"),
     "sim.engine.daemons": ("Daemon",),
-    "sim.stores": ("Store",),
-    "sim.measures": ("Measure", "register"),
-    "sim.distributions": ("Parameter",),
-    "sim.parameters": ("needed",),
+    "sim.systems.stores": ("Store",),
+    "sim.engine.measures": ("Measure", "register"),
+    "sim.core.distributions": ("Parameter",),
+    "sim.core.parameters": ("needed",),
 }
 """The names that plugins import, by module."""
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from typer.main import get_group
 
-from sim.cli import app
+from sim.ui.cli import app
 from tools.reference.markdown import code, from_docstring, page, table
 
 INTRODUCTION = """\

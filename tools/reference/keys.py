@@ -16,17 +16,17 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 import sim.scenario  # noqa: F401 — declares all forms
-from sim.failures import FAULT_FORMS
-from sim.filters import FILTERS
-from sim.forms import Form
-from sim.forms.base import example_of, keys_of
-from sim.forms.fields import LEFT_OUT
-from sim.forms.parameters import written_default
-from sim.forms.policy import RETRY
-from sim.forms.scalar import written
-from sim.parameters import Parameter, Settings
-from sim.rollouts import STRATEGIES
-from sim.scaling import SCALERS
+from sim.core.parameters import Parameter, Settings
+from sim.model.filters import FILTERS
+from sim.model.forms import Form
+from sim.model.forms.base import example_of, keys_of
+from sim.model.forms.fields import LEFT_OUT
+from sim.model.forms.parameters import written_default
+from sim.model.forms.policy import RETRY
+from sim.model.forms.scalar import written
+from sim.systems.failures import FAULT_FORMS
+from sim.systems.rollouts import STRATEGIES
+from sim.systems.scaling import SCALERS
 
 TABLE = re.compile(r"^\|.*<!-- keys: (.*?) -->.*\n(?:\|.*\n)+", re.MULTILINE)
 NAME = re.compile(r"`([\w.]+)(?::[^`]*)?`")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from sim.page.simplified import Feature, features_by_subject
+from sim.ui.page.simplified import Feature, features_by_subject
 from tools.reference.markdown import page, table
 
 LONGEST_CELL = 130

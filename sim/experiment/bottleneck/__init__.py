@@ -4,11 +4,11 @@
 `ranking` orders them at the peak of the load, and `extrapolation` withholds saturation loads that would be wrong.
 """
 
+from sim.engine.observed.utilization import cores_busy, mean_use, uses_of, workers_busy
 from sim.experiment.bottleneck.imbalance import together
 from sim.experiment.bottleneck.measure import finished_per_s
 from sim.experiment.bottleneck.ranking import stations
 from sim.experiment.bottleneck.station import FULL, Station, is_cpu_bound
-from sim.observed.utilization import cores_busy, mean_use, uses_of, workers_busy
 
 __all__ = [
     "FULL",

@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from statistics import fmean
 
+from sim.core.names import Backlog
+from sim.core.numbers import write
+from sim.engine.measures.instance_hours import running_instances
+from sim.engine.observed.outline import Outline, ServiceOutline
+from sim.engine.observed.run import Run
 from sim.experiment.bottleneck.station import Station
-from sim.measures.instance_hours import running_instances
-from sim.names import Backlog
-from sim.numbers import write
-from sim.observed.outline import Outline, ServiceOutline
-from sim.observed.run import Run
 
 SKEWED = 1.25
 """A consumer with this many times an even share of the messages is named."""

@@ -9,11 +9,11 @@ import math
 from collections.abc import Iterator, Sequence
 from statistics import fmean
 
+from sim.engine.observed.amplifiers import Cache, Retry, downstream
+from sim.engine.observed.outline import Outline
+from sim.engine.observed.run import CALLS, Run
 from sim.experiment.bottleneck.measure import finished_per_s
 from sim.experiment.bottleneck.station import FULL, Station
-from sim.observed.amplifiers import Cache, Retry, downstream
-from sim.observed.outline import Outline
-from sim.observed.run import CALLS, Run
 
 TOLERANCE = 0.1
 """A saturation load is withheld if it may be wrong by more than this share."""

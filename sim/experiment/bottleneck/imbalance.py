@@ -9,11 +9,11 @@ from statistics import fmean
 
 import numpy as np
 
+from sim.core.names import Numbered
+from sim.core.numbers import write
+from sim.engine.observed.run import Run
+from sim.engine.observed.utilization import Uses
 from sim.experiment.bottleneck.station import FULL, Station
-from sim.names import Numbered
-from sim.numbers import write
-from sim.observed.run import Run
-from sim.observed.utilization import Uses
 
 ALONE = 1.1
 """A member that is so many times as busy as its group on average, in every run, is a bottleneck by itself."""

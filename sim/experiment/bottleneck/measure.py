@@ -9,17 +9,17 @@ from statistics import fmean
 
 import numpy as np
 
+from sim.core.names import Endpoint
+from sim.engine.measures.instance_hours import running_instances
+from sim.engine.observed.demands import cpu_per_request_s
+from sim.engine.observed.journal import TRUTH
+from sim.engine.observed.outline import Outline, ServiceOutline
+from sim.engine.observed.run import Gauge, Run, ScopeKind
+from sim.engine.observed.utilization import Uses, mean_use, uses_of, workers_busy
 from sim.experiment.bottleneck.consumers import consumer_station
 from sim.experiment.bottleneck.imbalance import Group, saturated_s, together, typical_or_worst
 from sim.experiment.bottleneck.station import Station
 from sim.experiment.results import Results
-from sim.measures.instance_hours import running_instances
-from sim.names import Endpoint
-from sim.observed.demands import cpu_per_request_s
-from sim.observed.journal import TRUTH
-from sim.observed.outline import Outline, ServiceOutline
-from sim.observed.run import Gauge, Run, ScopeKind
-from sim.observed.utilization import Uses, mean_use, uses_of, workers_busy
 
 MOSTLY = 0.95
 """The share of successful requests from which the work of a machine is taken to be theirs."""

@@ -7,15 +7,15 @@ from dataclasses import replace
 
 import numpy as np
 
+from sim.core.names import Backlog
+from sim.engine.observed.amplifiers import downstream
+from sim.engine.observed.outline import Outline
+from sim.engine.observed.peaks import Peak, arrivals, as_declared, during, find_peak
+from sim.engine.observed.run import Run
 from sim.experiment.bottleneck.extrapolation import nonlinearity
 from sim.experiment.bottleneck.measure import behind_queues, locks, measured
 from sim.experiment.bottleneck.station import FULL, Station, is_cpu_bound
 from sim.experiment.results import Results
-from sim.names import Backlog
-from sim.observed.amplifiers import downstream
-from sim.observed.outline import Outline
-from sim.observed.peaks import Peak, arrivals, as_declared, during, find_peak
-from sim.observed.run import Run
 
 OTHER_MIX = 0.05
 """The traffic mix at the peak is measured separately if the share of a class differs by this much from its mean."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from sim.numbers import write
-from sim.observed.peaks import Peak
+from sim.core.numbers import write
+from sim.engine.observed.peaks import Peak
 
 FULL = 0.98
 """The utilization from which a station counts as saturated."""

@@ -2,8 +2,9 @@
 
 from dataclasses import dataclass
 
-from sim.engine.daemons import Daemon
 from sim.registries import Registry, setting
+
+from sim.engine.daemons import Daemon
 
 
 class Beacon(Daemon):

@@ -1,0 +1,62 @@
+"""How much `dsim lint` may simulate: an amount of work, which is the same on every machine, or a wall time."""
+
+from __future__ import annotations
+
+import math
+import time
+from dataclasses import dataclass, field
+
+from sim.core.errors import DsimError
+from sim.core.numbers import declared_time
+from sim.core.units import UnitError, parse_duration
+
+DEFAULT_EVENTS = 100_000_000
+SETUP_EVENTS = 10_000
+"""The cost of setting up one instance for one run, as a number of events."""
+ONE_PART = 0.5
+"""The largest share of the budget that the runs of one trial or cure may take."""
+
+
+@dataclass
+class Budget:
+    """A limit on wall time in `seconds`, or on `work` as a multiple of `DEFAULT_EVENTS`; the other one is infinite."""
+
+    seconds: float = math.inf
+    work: float = 1.0
+    spent_events: float = 0.0
+    began_s: float = field(default_factory=time.perf_counter)
+
+    def next_part(self) -> tuple[float, float]:
+        """Return the deadline of the next trial on `time.perf_counter`, and the events that it may take."""
+        events = self.work * DEFAULT_EVENTS
+        deadline_s = min(self.began_s + self.seconds, time.perf_counter() + ONE_PART * self.seconds)
+        return deadline_s, min(events - self.spent_events, ONE_PART * events)
+
+    @property
+    def text(self) -> str:
+        """Return the words that complete "Not tried within …"."""
+        if math.isfinite(self.seconds):
+            return declared_time(self.seconds)
+        return "the default budget" if self.work == 1.0 else f"{self.work:g} times the default budget"
+
+    @property
+    def advice(self) -> str:
+        """Return the option that gives a larger budget of the same kind."""
+        if math.isfinite(self.seconds):
+            return f"--budget {max(round(5.0 * self.seconds), 20)}s gives more time"
+        return f"--budget {max(5.0 * self.work, 1.0):g}x allows more work"
+
+
+def read_budget(text: str) -> tuple[float | None, float]:
+    """Return the seconds (None for no time limit) and the work of `5x` or `2min`. Raises: DsimError."""
+    is_work = text.strip().endswith("x")
+    try:
+        amount = float(text.strip()[:-1]) if is_work else parse_duration(text)
+    except (UnitError, ValueError):
+        amount = math.nan
+    if not amount > 0.0:
+        raise DsimError(
+            f"--budget: got {text}; must be a multiple of the default work or a time, above 0; "
+            "write e.g. --budget 5x or --budget 60s"
+        )
+    return (None, amount) if is_work else (amount, 1.0)

@@ -1,0 +1,71 @@
+"""Without a PodDisruptionBudget, an upgrade of the nodes evicts instances before their replacements are ready."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+
+from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
+from sim.answer.linting.system import System
+from sim.answer.linting.trials import STRIKES_AT_S, as_written, calm
+from sim.core.units import ascii_duration, plain_number
+from sim.model import Service
+from sim.systems.failures.drain import Drain
+
+POOL = "upgraded"
+"""The nodes of a service that has none in the file."""
+DOWN_S, LONGEST_S = 15.0, 900.0
+
+
+@rule
+def disruption_budget(system: System) -> Iterator[Suspicion]:
+    drained = {host for of in system.model.faults if isinstance(of, Drain) for host in of.hosts}
+    for service in system.own:
+        is_drained = any(of.node in drained for of in service.instances)
+        if (
+            service.budget is None
+            and len(service.instances) > 1
+            and (is_drained or service.name in system.on_kubernetes)
+        ):
+            key = f"services.{service.name}"
+            at_once = (1, 2) if _boot_s(service) > DOWN_S * (len(service.instances) - 1) else (2,)
+            yield Suspicion(
+                service.name,
+                f"{service.name} has no disruption budget",
+                "A drain of nodes waits until the old instances are gone, not until the new ones are ready.",
+                system.line(key),
+                (*[as_written(system)] * is_drained, *(_upgrade(system, service, of) for of in at_once)),
+                (Cure("a budget of one missing instance", {f"{key}.disruption_budget": "{max_unavailable: 1}"}),),
+                system.share(service.name) / len(service.instances),
+            )
+
+
+def _boot_s(service: Service) -> float:
+    return service.start.shortest_boot_s(service.instances[0].cores) if service.start else 0.0
+
+
+def _upgrade(system: System, service: Service, at_once: int) -> Trial:
+    """Long enough for a drain that waits for each instance to start."""
+    length_s = STRIKES_AT_S + 60.0 + min(len(service.instances) * (_boot_s(service) + 2.0 * DOWN_S), LONGEST_S)
+    changes = dict(calm(system, 10.0 * math.ceil(length_s / 10.0)))
+    pools = system.form.services[service.name].nodes
+    if pools is None:
+        changes |= _own_nodes(system, service)
+    drain = f"drain: [{', '.join(pools or [POOL])}], at_once: {at_once}, for: {ascii_duration(DOWN_S)}"
+    how = "one after the other" if at_once == 1 else f"{at_once} at a time"
+    changes["failures"] = f"{{trial: {{at: {ascii_duration(STRIKES_AT_S)}, {drain}}}}}"
+    return Trial(f"the nodes of {service.name} are upgraded, {how}", changes, When.ROUTINE)
+
+
+def _own_nodes(system: System, service: Service) -> dict[str, str]:
+    """One for each instance, with room for those of two others."""
+    key, host = (
+        f"services.{service.name}",
+        next(of for of in system.model.nodes if of.name == service.instances[0].node),
+    )
+    form = system.form.services[service.name]
+    zones = f", zones: [{form.zone}]" if form.zone else ""
+    changes = {f"nodes.{POOL}": f"{{count: {service.most}, cores: {plain_number(3.0 * host.cores)}{zones}}}"}
+    changes |= {f"{key}.zone": "null"} if form.zone else {}
+    changes |= {f"{key}.cores": plain_number(service.instances[0].cores)} if form.cores is None else {}
+    return changes | {f"{key}.nodes": POOL}

@@ -1,0 +1,72 @@
+"""A call without a timeout: when the callee hangs, its callers wait for ever, and hold their workers meanwhile."""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Iterator
+
+from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
+from sim.answer.linting.system import Edge, System
+from sim.answer.linting.trials import LENGTH_S, fault, has_story, instances, its_story
+from sim.core.names import Endpoint
+from sim.core.numbers import declared_time
+from sim.core.units import ascii_duration
+from sim.model import Threads
+
+TIMES_THE_MEAN, LEAST_S = 10.0, 0.5
+"""The timeout of the cure."""
+
+
+@rule
+def no_timeout(system: System) -> Iterator[Suspicion]:
+    """Only where a timeout can save requests: another instance can answer, or others need the workers."""
+    means_s: dict[str, float] = defaultdict(float)
+    for call in system.loads.calls:
+        name = Endpoint.read(call.callee).service
+        means_s[name] = max(means_s[name], call.attempt_s)
+    for name, service in system.services.items():
+        edges = [edge for edge in system.calls_to[name] if _waits_for_ever(system, edge)]
+        if not edges or system.share(name) == 0.0 or not math.isfinite(means_s[name]):
+            continue
+        has_other = len(service.instances) > 1 and service.log is None
+        holds = any(_holds_workers_of_others(system, edge) for edge in edges)
+        if has_other or holds or has_story(system):
+            timeout_s = float(f"{max(TIMES_THE_MEAN * means_s[name], LEAST_S):.1g}")
+            yield _suspicion(system, edges, timeout_s, has_other=has_other, holds=holds)
+
+
+def _waits_for_ever(system: System, edge: Edge) -> bool:
+    """Users are not the system's to change, and a deadline of theirs holds for all calls made for them."""
+    policy = edge.policy
+    is_bounded = policy.timeout_s or policy.deadline_s or "hedge" in policy.filters
+    return (
+        not (edge.is_source or is_bounded or all(of.policy.deadline_s for of in system.model.sources))
+        and edge.caller in system.form.services
+    )
+
+
+def _holds_workers_of_others(system: System, edge: Edge) -> bool:
+    has_workers = isinstance(system.services[edge.caller].concurrency, Threads)
+    return has_workers and system.rates_per_s[edge.callee] < 0.99 * system.rates_per_s[edge.caller]
+
+
+def _suspicion(system: System, edges: list[Edge], timeout_s: float, *, has_other: bool, holds: bool) -> Suspicion:
+    name, callers = edges[0].callee, list(dict.fromkeys(edge.caller for edge in edges))
+    who = f"{callers[0]} waits" if len(callers) == 1 else f"{callers[0]} and other callers wait"
+    first = system.services[name].instances[0].name
+    hangs = Trial(f"{first} hangs", fault(system, f"pause: {instances([first])}", 2.0 * LENGTH_S), When.TROUBLE)
+    timeout, text = (
+        system.setting(edges, "timeout", ascii_duration(timeout_s)),
+        f"a timeout of {declared_time(timeout_s)}",
+    )
+    again = system.setting([edge for edge in edges if not edge.policy.retry], "retry", "{attempts: 2, server: another}")
+    return Suspicion(
+        name,
+        f"{who} for {name} without a timeout",
+        "A call to an instance that hangs never ends." + " It holds a worker that other requests need." * holds,
+        system.line_of(edges[0], "timeout"),
+        (*its_story(system), *([hangs] if has_other or holds else [])),
+        (Cure(text, timeout), *([Cure(f"{text}, and a try at another instance", timeout | again)] * has_other)),
+        system.share(name) * (1.0 if holds else 0.5 * has_other),
+    )

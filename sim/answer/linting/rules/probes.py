@@ -1,0 +1,68 @@
+"""Probes wait in the same queue as requests. So a busy instance looks dead, and the others get its load."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
+from sim.answer.linting.system import System
+from sim.answer.linting.trials import STRIKES_AT_S, fault, its_story, slowed
+from sim.core.numbers import declared_time
+from sim.core.units import ascii_duration
+from sim.model import Goroutines, Service
+from sim.model.machines import ContainerProbe
+
+OVERLOAD, OVERLOAD_S, AFTERWARDS_S = 1.1, 60.0, 140.0
+CHEAP_S = 0.001
+PATIENT_S, PATIENT_FAILURES = 10.0, 6
+
+
+@rule
+def probes(system: System) -> Iterator[Suspicion]:
+    readiness = {
+        probe.service: probe.policy.timeout_s
+        for probe in system.model.probes
+        if "readiness" in probe.name and probe.policy.timeout_s and probe.policy.timeout_s < PATIENT_S
+    }
+    for service in system.own:
+        liveness = service.probes.get("liveness")
+        if liveness is not None and (liveness.endpoint is None or liveness.timeout_s >= PATIENT_S):
+            liveness = None
+        is_probed = (liveness or service.name in readiness) and _may_wait(system, service)
+        if is_probed and 0.0 < system.utilization(service.name) < 1.0:
+            yield _suspicion(system, service, liveness, readiness.get(service.name))
+
+
+def _may_wait(system: System, service: Service) -> bool:
+    """Not where probes have a cheap endpoint of their own, and no queue of workers stands before it."""
+    asked = {probe.endpoint for probe in system.model.probes if probe.service == service.name}
+    loads = [system.endpoints.get(f"{service.name}.{name}") for name in asked]
+    is_cheap = all(of and of.rate_per_s == 0.0 and of.residence_s < CHEAP_S for of in loads)
+    return not (is_cheap and isinstance(service.concurrency, Goroutines) and not service.limits)
+
+
+def _suspicion(system: System, service: Service, liveness: ContainerProbe | None, ready_s: float | None) -> Suspicion:
+    name, key = service.name, f"services.{service.name}.liveness_probe"
+    patient = {"timeout": ascii_duration(PATIENT_S), "failures": str(PATIENT_FAILURES)}
+    changes = {f"{key}.{name}": value for name, value in patient.items()} if liveness else {}
+    ready = f"services.{name}.readiness_probe" if service.readiness else "registry"
+    if ready_s:
+        own = {f"{ready}.{name}": value for name, value in patient.items()}
+        changes |= own if service.readiness else system.within(ready, **patient)
+    slow = fault(system, slowed(system, name, OVERLOAD), OVERLOAD_S, STRIKES_AT_S + OVERLOAD_S + AFTERWARDS_S)
+    waits = declared_time(liveness.timeout_s if liveness else ready_s or 0.0)
+    return Suspicion(
+        name,
+        f"The liveness probe restarts {name} when it is only busy"
+        if liveness
+        else f"The readiness probe takes {name} out when it is only busy",
+        f"The probe waits in the same queue as requests, and gives up after {waits}.",
+        system.line(key if liveness else ready),
+        (*its_story(system), Trial(f"{name} has 10 % more work than it can do for 1 min", slow, _when(system, name))),
+        (Cure(f"probes that wait {declared_time(PATIENT_S)} and may fail {PATIENT_FAILURES} times", changes),),
+        system.share(name) * system.utilization(name) * (1.0 if liveness else 0.5),
+    )
+
+
+def _when(system: System, service: str) -> When:
+    return When.BUSY if system.utilization(service) >= 0.3 else When.TROUBLE

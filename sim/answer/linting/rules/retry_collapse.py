@@ -1,0 +1,88 @@
+"""A timeout with a retry turns a passing overload into one that stays.
+
+Once the queue is longer than the timeout, every call is sent again, while the server still works on the attempts that
+were given up. If that is more than it can do, the queue never gets shorter (Bronson et al., "Metastable Failures in
+Distributed Systems", HotOS 2021).
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+
+from sim.answer.linting.rule import Changes, Cure, Suspicion, Trial, When, rule
+from sim.answer.linting.system import Edge, System
+from sim.answer.linting.trials import NEAR, at_load, calm, fault, instances, its_story
+from sim.core.numbers import declared_time, write
+from sim.core.words import listed
+
+NEARLY_FULL, BUSY = 0.93, 0.8
+"""Utilizations at which chance alone may fill the queue, and at which a hiccup is tried."""
+MOST_PER_S = 20_000.0
+"""Higher loads are not tried."""
+LUCKY_RUNS = 8
+
+
+@rule
+def retry_collapse(system: System) -> Iterator[Suspicion]:
+    by_bottleneck: dict[str, list[Edge]] = defaultdict(list)
+    behind: dict[str, str] = {}
+    for edge in system.edges:
+        if edge.policy.timeout_s and edge.policy.retry and "timeout" in edge.policy.retry.on:
+            if edge.callee not in behind:
+                behind[edge.callee] = max(reversed(system.behind(edge.callee)), key=system.utilization)
+            by_bottleneck[behind[edge.callee]].append(edge)
+    for service, edges in by_bottleneck.items():
+        if system.utilization(service) > 0.0 and (trials := tuple(_trials(system, service, edges))):
+            yield _suspicion(system, service, edges, trials)
+
+
+def _suspicion(system: System, service: str, edges: list[Edge], trials: tuple[Trial, ...]) -> Suspicion:
+    edge = max(edges, key=lambda of: (of.callee == service, of.attempts))
+    others = sorted({of.caller for of in edges} - {edge.caller})
+    also = f" {listed(others) if len(others) <= 3 else f'{len(others)} more callers'} retry too." if others else ""
+    also = also.replace(" retry ", " retries ") if len(others) == 1 else also
+    limit = write(system.rate_per_s / system.utilization(service), "rate", 2)
+    waits = declared_time(edge.policy.timeout_s or 0.0)
+    no_retry = system.setting(edges, "retry", "none")
+    return Suspicion(
+        f"{edge.caller} → {edge.callee}",
+        f"The retry of {edge.caller} after its timeout of {waits} towards {edge.callee} can make the system collapse",
+        f"{service} is full when users send {limit}. Once its queue is longer than {waits}, {edge.caller} makes up to "
+        f"{edge.attempts} attempts for each call. That work keeps the queue long, also below this limit.{also}",
+        system.line_of(edge, "retry"),
+        trials,
+        (
+            Cure("no retry", no_retry),
+            Cure("no retry, and calls that are cancelled", no_retry | system.setting(edges, "on_timeout", "cancel")),
+        ),
+        system.share(service),
+    )
+
+
+def _trials(system: System, service: str, edges: list[Edge]) -> Iterator[Trial]:
+    """From what needs least to what needs most."""
+    yield from its_story(system, lasting=True)
+    used, busiest = system.utilization(service), max(of.utilization for of in system.busiest.values())
+    attempts = max(edge.attempts for edge in edges)
+    if busiest >= 1.0:
+        return
+    if used * attempts > 1.0:
+        yield _hiccup(system, service, edges, "", {}, When.BUSY)
+    for level in (NEARLY_FULL, BUSY):
+        factor = level / busiest
+        if factor <= 1.0 or factor * used * attempts <= 1.0 or factor * system.rate_per_s > MOST_PER_S:
+            continue
+        load, when = at_load(system, factor), When.BUSY if factor <= NEAR else When.FAR
+        users = f"users send {write(factor * system.rate_per_s, 'rate', 2)} ({write(factor, digits=2)} times the load)"
+        if level == NEARLY_FULL:
+            yield Trial(users, calm(system) | load, when, runs=LUCKY_RUNS, lasting=True)
+        else:
+            yield _hiccup(system, service, edges, f"{users} and ", load, when)
+
+
+def _hiccup(system: System, service: str, edges: list[Edge], users: str, load: Changes, when: When) -> Trial:
+    for_s = min(max(5.0, 3.0 * min(edge.policy.timeout_s or 0.0 for edge in edges)), 45.0)
+    pause = f"pause: {instances(of.name for of in system.services[service].all_instances)}"
+    text = f"{users}{service} stands still for {declared_time(for_s)}"
+    return Trial(text, {**fault(system, pause, for_s), **load}, when, lasting=True)

@@ -1,0 +1,65 @@
+"""A service or a store that runs once: when that process dies, all requests that need it fail."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import fields
+
+from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
+from sim.answer.linting.system import System
+from sim.answer.linting.trials import fault, instances, scaled_up
+from sim.core.numbers import declared_time
+from sim.model import Directory, Service
+
+SERVICE_DOWN_S, STORE_DOWN_S = 30.0, 90.0
+"""A store has to read its data again, and its failover takes half a minute."""
+TRY_ANOTHER = "{attempts: 2, on: [refused, reset], server: another}"
+REPLICATED = {"replicas": 1, "members": 3, "servers": 3}
+"""The keys by which stores are replicated, and the least that survives a crash."""
+
+
+@rule
+def single_replica(system: System) -> Iterator[Suspicion]:
+    growing = scaled_up(system, 1.0)
+    for service in system.own:
+        key = f"services.{service.name}.instances"
+        if len(service.instances) == 1 and key not in growing:
+            yield _suspicion(system, service, key, SERVICE_DOWN_S, (_second_instance(system, service),))
+    for store in system.model.directories:
+        if store.name in system.form.stores and len(store.members) == 1 and system.calls_to[store.name]:
+            cures = tuple(_replicas(system, store))
+            yield _suspicion(system, system.services[store.name], f"stores.{store.name}", STORE_DOWN_S, cures)
+
+
+def _suspicion(system: System, service: Service, key: str, down_s: float, cures: tuple[Cure, ...]) -> Suspicion:
+    name, crash = service.name, f"crash: {instances([service.instances[0].name])}"
+    return Suspicion(
+        name,
+        f"{name} has only one instance",
+        "While it restarts, nothing takes its place.",
+        system.line(key),
+        (Trial(f"{name} is down for {declared_time(down_s)}", fault(system, crash, down_s), When.ROUTINE),),
+        cures,
+        system.share(name),
+    )
+
+
+def _second_instance(system: System, service: Service) -> Cure:
+    """Without a registry, callers go on asking the dead one."""
+    key = f"services.{service.name}"
+    changes = {f"{key}.instances": "2"}
+    if system.form.services[service.name].autoscale is not None:
+        changes |= system.within(f"{key}.autoscale", min=2, max=max(service.most, 2))
+    is_registered = any(service.name in of.services for of in system.model.directories)
+    blind = [edge for edge in system.calls_to[service.name] if not (edge.policy.retry or edge.policy.health)]
+    blind = [edge for edge in blind if "hedge" not in edge.policy.filters]
+    if is_registered or not blind:
+        return Cure("two instances", changes)
+    return Cure("two instances, and callers that try the other", changes | system.setting(blind, "retry", TRY_ANOTHER))
+
+
+def _replicas(system: System, store: Directory) -> Iterator[Cure]:
+    settings = system.form.stores[store.name]
+    keys = {of.name for of in fields(settings) if of.metadata}
+    for key in (key for key in REPLICATED if key in keys):
+        yield Cure(f"{key}: {REPLICATED[key]}", system.within(f"stores.{store.name}", **{key: REPLICATED[key]}))

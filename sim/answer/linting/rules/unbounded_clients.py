@@ -1,0 +1,52 @@
+"""A server takes so many connections, and its clients have no pool that bounds theirs: a short stall uses all up."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+
+from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
+from sim.answer.linting.system import Edge, System
+from sim.answer.linting.trials import fault, instances
+from sim.core.numbers import declared_time
+from sim.model import Service, Tcp, Threads
+
+LONGEST_STALL_S, WAITING = 10.0, 10_000
+
+
+@rule
+def unbounded_clients(system: System) -> Iterator[Suspicion]:
+    for name, service in system.services.items():
+        served, rate_per_s = service.accepting.max_connections, system.rates_per_s[name]
+        edges = [edge for edge in system.calls_to[name] if _is_unbounded(system, edge)]
+        callers = [system.services[caller] for caller in dict.fromkeys(edge.caller for edge in edges)]
+        if served and rate_per_s > 0.0 and sum(map(_may_open, callers)) > served:
+            stall_s = math.ceil(6.0 * served / rate_per_s) / 2.0
+            if stall_s <= LONGEST_STALL_S:
+                yield _suspicion(system, service, edges, callers, stall_s)
+
+
+def _is_unbounded(system: System, edge: Edge) -> bool:
+    tcp, is_own = edge.policy.transport, not edge.is_source and edge.caller in system.form.services
+    return is_own and "limit" not in edge.policy.filters and not (isinstance(tcp, Tcp) and tcp.max_connections)
+
+
+def _may_open(caller: Service) -> float:
+    return caller.most * caller.concurrency.workers if isinstance(caller.concurrency, Threads) else math.inf
+
+
+def _suspicion(system: System, server: Service, edges: list[Edge], callers: list[Service], stall_s: float) -> Suspicion:
+    name, served, wanted = server.name, server.accepting.max_connections or 0, sum(map(_may_open, callers))
+    each = max(served // sum(caller.most for caller in callers), 1)
+    stall = fault(system, f"pause: {instances(of.name for of in server.instances)}", stall_s)
+    pools = system.setting(edges, "limit", f"{{fixed: {{concurrent: {each}, queue: {WAITING}}}}}")
+    return Suspicion(
+        name,
+        f"An instance of {name} serves {served:,} connections, and its clients may open "
+        + (f"{wanted:,}" if wanted < math.inf else "any number"),
+        "When it is slow for a moment, they open more and more, and it refuses them.",
+        system.line(f"{'stores' if name in system.form.stores else 'services'}.{name}"),
+        (Trial(f"{name} stands still for {declared_time(stall_s)}", stall, When.TROUBLE),),
+        (Cure(f"a pool of {each} in each client", pools),),
+        0.1 * system.share(name),
+    )

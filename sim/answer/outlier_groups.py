@@ -1,0 +1,42 @@
+"""Sentences about traffic classes and endpoints that fare much worse than the total."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from sim.core.numbers import write
+from sim.experiment.groups import Minority
+
+WORST_HIT = "Worst hit"
+MOST_NAMED = 2
+
+
+def minorities_sentence(minorities: Sequence[Minority]) -> str:
+    """Return a sentence for each of the worst groups, and count the others; empty if there is none."""
+    sentences = [
+        f"{subject(minority)}: {outcome(minority)}, {_others(minority)}" for minority in minorities[:MOST_NAMED]
+    ]
+    if more := len(minorities) - len(sentences):
+        sentences.append(f"Likewise {minorities[-1].name}" if more == 1 else f"Likewise {more} more")
+    return ". ".join(sentences)
+
+
+def subject(minority: Minority) -> str:
+    """Return `fans → web.buy (0.50 % of requests)`."""
+    return f"{minority.name} ({write(minority.traffic_share, 'share', 2)} of requests)"
+
+
+def outcome(minority: Minority) -> str:
+    """Return `3.1 % failed and 69 % were late`, or `p50 12.0 s` for a group that is only slow."""
+    if minority.slow_p50_s is not None:
+        return f"p50 {write(minority.slow_p50_s, 'time')}"
+    shares = {"failed": minority.failed_share, "were late": minority.late_share}
+    return " and ".join(f"{write(share, 'share', 2)} {verb}" for verb, share in shares.items() if share)
+
+
+def _others(minority: Minority) -> str:
+    if minority.other_p99_s is not None:
+        return f"against a p99 of {write(minority.other_p99_s, 'time')} for the other requests"
+    if not minority.other_bad_share:
+        return "against none of the others"
+    return f"while {write(minority.other_bad_share, 'share', 2)} of the others failed or were late"

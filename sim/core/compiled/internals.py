@@ -1,0 +1,360 @@
+"""All that the compiler takes from inside Numba. Each piece makes dsim faster, and dsim works without it.
+
+| piece | what it saves | without it |
+| --- | --- | --- |
+| `pipeline` | a tenth of a run, and passes that the kernel does not need | Numba's own pipeline |
+| `options` | counting references, and wrappers for Python | Numba's defaults |
+| `linking` | half of the time to compile | each function is optimized by itself, too |
+| `objects` | compiling at each start: code is kept in object files | `numba.cfunc` |
+| `exceptions` | nothing; it tells what compiled code raised | only that it raised |
+| `arrays` | a call for each array at an address | `numba.carray` |
+| `prefetch` | 15 % of a run with many servers | no prefetch |
+
+A piece is off where Numba lacks what it needs, and where `DSIM_NUMBA_WITHOUT` names it, or is `all`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from functools import cache, wraps
+from inspect import signature
+from typing import Any
+
+import llvmlite.binding as llvm
+import numba
+from llvmlite import ir as llvm_ir
+from numba import types
+
+from sim.core.compiled.declarations import WITHOUT, Declared
+from sim.core.compiled.target import target_machine
+
+TESTED = "0.68"
+"""The version of Numba that the pieces were written for."""
+PIECES: dict[str, Callable[[], Any]] = {}
+off = set(WITHOUT)
+
+
+def is_tested() -> bool:
+    return str(numba.__version__).startswith(f"{TESTED}.")
+
+
+def piece(make: Callable[[], Any]) -> Callable[[], Any]:
+    """Decorate what makes a piece. It then gives None where the piece is off."""
+
+    @cache
+    def made() -> Any:
+        try:
+            return make()
+        except Exception:
+            if is_tested():
+                raise
+            return None
+
+    @wraps(make)
+    def given() -> Any:
+        return None if off & {make.__name__, "all"} else made()
+
+    PIECES[make.__name__] = given
+    return given
+
+
+# Functions ----------------------------------------------------------------------------------------------------------
+
+
+@piece
+def options() -> Any:
+    """Of every function, and of those that Python never calls."""
+    from numba.core.cpu import CPUTargetOptions
+
+    every, inner = {"_nrt": False}, {"no_cpython_wrapper": True, "no_cfunc_wrapper": True}
+    assert all(hasattr(CPUTargetOptions, name) for name in every | inner)
+    return every, inner
+
+
+@piece
+def pipeline() -> Any:
+    """Numba's compiler with our lowering, and without the passes that kernel functions do not need."""
+    from numba.core import typed_passes, untyped_passes
+    from numba.core.compiler import CompilerBase
+    from numba.core.compiler_machinery import PassManager, register_pass
+
+    @register_pass(mutates_CFG=True, analysis_only=False)
+    class KernelLowering(typed_passes.BaseNativeLowering):  # type: ignore[misc]
+        _name = "kernel_lowering"
+        lowering_class = _lowering()
+
+    steps = (
+        untyped_passes.TranslateByteCode,
+        untyped_passes.FixupArgs,
+        untyped_passes.IRProcessing,
+        untyped_passes.GenericRewrites,
+        untyped_passes.InlineInlinables,
+        untyped_passes.ReconstructSSA,
+        typed_passes.NopythonTypeInference,
+        typed_passes.PreLowerStripPhis,
+        typed_passes.IRLegalization,
+        KernelLowering,
+        typed_passes.NoPythonBackend,
+    )
+
+    class KernelCompiler(CompilerBase):  # type: ignore[misc]
+        def define_pipelines(self) -> list[Any]:
+            passes = PassManager("kernel")
+            for step in steps:
+                passes.add_pass(step, step.__name__)
+            passes.finalize()
+            return [passes]
+
+    return KernelCompiler
+
+
+def _lowering() -> type:
+    from numba.core import cgutils
+    from numba.core.lowering import Lower
+
+    class KernelLower(Lower):  # type: ignore[misc]
+        """Finds an element of an array by its place in memory.
+
+        In Python a negative index counts from the end. The kernel never uses one, and to ask at every access whether
+        the index is negative took a tenth of the run.
+        """
+
+        def lower_expr(self, result: Any, access: Any) -> Any:
+            """A table of the state is a constant but for its place."""
+            owner: Any = self.typeof(access.value.name) if access.op == "getattr" else None
+            table = owner.typeof(access.attr) if isinstance(owner, types.Record) else None
+            if not isinstance(table, types.NestedArray):
+                return super().lower_expr(result, access)
+            record, kind = self.loadvar(access.value.name), self.context.get_data_type(table.dtype)
+            first = cgutils.get_record_member(self.builder, record, owner.offset(access.attr), kind)
+            return self.builder.insert_value(_array_nowhere(self.context.get_value_type(table), table), first, DATA)
+
+        def lower_getitem(self, result: Any, access: Any, array: Any, index: Any, signature: Any) -> Any:
+            kind, at = signature.args
+            if not _is_plain(kind, at):
+                return super().lower_getitem(result, access, array, index, signature)
+            if self.context.enable_boundscheck:
+                return super().lower_getitem(result, access, array, index, signature.replace(args=(kind, types.uint64)))
+            value = self.context.unpack_value(self.builder, kind.dtype, self._place(array, index))
+            return self.context.cast(self.builder, value, kind.dtype, result)
+
+        def lower_setitem(self, array: Any, index: Any, value: Any, signature: Any) -> None:
+            kind, at, given = signature.args
+            if not _is_plain(kind, at) or isinstance(kind.dtype, types.Record):
+                super().lower_setitem(array, index, value, signature)
+            elif self.context.enable_boundscheck:
+                super().lower_setitem(array, index, value, signature.replace(args=(kind, types.uint64, given)))
+            else:
+                place, new = self._place(array, index), self._cast_var(value, kind.dtype)
+                self.context.pack_value(self.builder, kind.dtype, new, place)
+
+        def _place(self, array: Any, index: Any) -> Any:
+            first = self.builder.extract_value(self.loadvar(array.name), DATA)
+            return self.builder.gep(first, [self._cast_var(index, types.int64)], inbounds=True)
+
+    return KernelLower
+
+
+def _is_plain(array: Any, index: Any) -> bool:
+    has_one_dimension = isinstance(array, types.Array) and array.ndim == 1 and array.layout == "C"
+    return has_one_dimension and isinstance(index, types.Integer)
+
+
+ARRAY = ("meminfo", "parent", "nitems", "itemsize", "data", "shape", "strides")
+"""The parts by which Numba describes an array."""
+DATA = ARRAY.index("data")
+
+
+@cache
+def _array_nowhere(description: Any, kind: Any) -> Any:
+    counts = {"nitems": kind.nitems, "itemsize": kind.size, "shape": kind.shape, "strides": kind.strides}
+    parts = [part(counts.get(name)) for name, part in zip(ARRAY, description.elements, strict=True)]
+    return description(parts)
+
+
+@piece
+def arrays() -> Any:
+    """Writes the description of an array of so many items at an address."""
+    from numba.np.arrayobj import populate_array
+
+    def write(kind, target, builder, address, length):
+        array = target.make_array(kind)(target, builder)
+        item = llvm_ir.Constant(llvm_ir.IntType(64), target.get_abi_sizeof(target.get_data_type(kind.dtype)))
+        populate_array(array, builder.inttoptr(address, array.data.type), [length], [item], item, meminfo=None)
+        return array._getvalue()
+
+    return write
+
+
+@piece
+def prefetch() -> Any:
+    """Writes the instruction that begins to load an element of an array."""
+    from numba.core.cgutils import get_or_insert_function
+
+    def generate(target, builder, signature, arguments):
+        view = target.make_array(signature.args[0])(target, builder, arguments[0])
+        int32 = llvm_ir.IntType(32)
+        place = builder.bitcast(builder.gep(view.data, [arguments[1]]), llvm_ir.IntType(8).as_pointer())
+        kind = llvm_ir.FunctionType(llvm_ir.VoidType(), [place.type, int32, int32, int32])
+        builder.call(get_or_insert_function(builder.module, kind, "llvm.prefetch.p0"), [place, *map(int32, (1, 3, 1))])
+
+    return generate
+
+
+# Linking ------------------------------------------------------------------------------------------------------------
+
+Methods = tuple[tuple[type, str, Callable[..., Any]], ...]
+"""Methods of Numba, and what is put in their place."""
+
+
+@piece
+def linking() -> Any:
+    """Methods that leave functions as they are before they are linked, and one that makes no machine code of a unit.
+
+    All functions of a unit are linked and optimized together, once. Numba would do it with each function by itself too,
+    and with all that it calls. At each step it would describe all arguments (the state has 400 fields), and find out
+    anew what `+` means for two integers.
+    """
+    from numba.core.codegen import JITCodeLibrary, JITCPUCodegen
+    from numba.core.types.functions import BaseFunction
+
+    find, found = BaseFunction.get_call_type, {}
+
+    def call_type(function: Any, context: Any, arguments: Any, names: Any) -> Any:
+        call = function, tuple(arguments)
+        if names:
+            return find(function, context, arguments, names)
+        if call not in found:
+            found[call] = find(function, context, arguments, names)
+        return found[call]
+
+    def leave_as_it_is(library: Any) -> None:
+        library._finalize_dynamic_globals()
+        library._finalized = True
+
+    only_lowered: Methods = (
+        (JITCodeLibrary, "finalize", leave_as_it_is),
+        (JITCodeLibrary, "get_pointer_to_function", lambda self, name: 0),
+        (JITCPUCodegen, "set_env", lambda self, name, environment: None),
+        (types.Record, "__repr__", lambda self: "Record"),
+        (BaseFunction, "get_call_type", call_type),
+    )
+    only_optimized: Methods = ((JITCodeLibrary, "_finalize_final_module", leave_as_it_is),)
+    assert is_known(only_lowered + only_optimized)
+    return only_lowered, only_optimized
+
+
+def is_known(methods: Methods) -> bool:
+    """Does this version of Numba have these methods, with the same arguments?"""
+    return all(
+        len(signature(getattr(owner, name, print)).parameters) == len(signature(change).parameters)
+        for owner, name, change in methods
+    )
+
+
+@contextmanager
+def replaced(methods: Methods) -> Iterator[None]:
+    own = [(owner, name, vars(owner).get(name)) for owner, name, _ in methods]
+    try:
+        for owner, name, change in methods:
+            setattr(owner, name, change)
+        yield
+    finally:
+        for owner, name, before in own:
+            if before is None:
+                delattr(owner, name)
+            else:
+                setattr(owner, name, before)
+
+
+# Object files -------------------------------------------------------------------------------------------------------
+
+Entries = Mapping[str, tuple[Callable[..., Any], Declared]]
+"""By name, functions that take and return plain C numbers."""
+
+
+@piece
+def objects() -> Any:
+    """Makes an object file of entry points. `native` compiles one of them."""
+    from numba.core.compiler_lock import global_compiler_lock
+    from numba.core.registry import cpu_target
+
+    def object_file(entries: Entries, native: Callable[..., Any]) -> bytes:
+        only_lowered, only_optimized = linking() or ((), ())
+        with global_compiler_lock:
+            unit = cpu_target.target_context.codegen().create_library("dsim")
+            with replaced(only_lowered):
+                compiled = {name: native(*entry) for name, entry in entries.items()}
+                for library in _all_of(of.library for of in compiled.values()):
+                    unit.add_linking_library(library)
+            texts = [_entry_text(name, compiled[name], types_of) for name, (_, types_of) in entries.items()]
+            machine = target_machine()
+            unit.add_llvm_module(llvm.parse_assembly("declare void @dsim_raise(ptr, i32)\n" + "".join(texts)))
+            with replaced(only_optimized):
+                unit.finalize()
+            return bytes(machine.emit_object(llvm.parse_assembly(unit.get_llvm_str())))
+
+    return object_file
+
+
+def _all_of(libraries: Iterable[Any]) -> list[Any]:
+    """These and all that they call."""
+    found, pending = {}, list(libraries)
+    while pending:
+        library = pending.pop()
+        if id(library) not in found:
+            found[id(library)] = library
+            pending += getattr(library, "_linking_libraries", ())
+    return list(found.values())
+
+
+@piece
+def exceptions() -> Any:
+    """In LLVM's language, how to find the pickle of an exception's class and arguments, and its length."""
+    from numba.core.callconv import excinfo_t
+
+    address, length, *_ = excinfo_t.elements
+    assert isinstance(address, llvm_ir.PointerType) and length == llvm_ir.IntType(32)
+    return """%description = load ptr, ptr %exception
+  %both = load {ptr, i32}, ptr %description
+  %pickle = extractvalue {ptr, i32} %both, 0
+  %length = extractvalue {ptr, i32} %both, 1
+  call void @dsim_raise(ptr %pickle, i32 %length)"""
+
+
+LLVM_TYPES = {"int64": "i64", "uint64": "i64", "float64": "double", "void": "ptr"}
+ENTRY = """
+declare i32 @{native}(ptr, ptr, {kinds})
+
+define {result} @{name}({parameters}) {{
+  %place = alloca {kind}
+  %exception = alloca ptr
+  %status = call i32 @{native}(ptr %place, ptr %exception, {parameters})
+  %failed = icmp sgt i32 %status, 0
+  br i1 %failed, label %tell, label %end
+tell:
+  {tell}
+  br label %end
+end:
+  {end}
+}}
+"""
+
+
+def _entry_text(name: str, compiled: Any, of: Declared) -> str:
+    """In LLVM's language, a function that C can call around one that follows Numba's conventions."""
+    kinds, kind = [LLVM_TYPES[argument] for argument in of.arguments], LLVM_TYPES[of.result]
+    native = compiled.fndesc.llvm_func_name
+    convention = str(compiled.library.get_function(native).global_value_type)
+    assert convention == f"i32 (ptr, ptr, {', '.join(kinds)})", f"Numba calls functions in another way: {convention}"
+    return ENTRY.format(
+        tell=exceptions() or "call void @dsim_raise(ptr null, i32 0)",
+        name=name,
+        native=native,
+        kind=kind,
+        kinds=", ".join(kinds),
+        parameters=", ".join(f"{kind} %{number}" for number, kind in enumerate(kinds)),
+        result="void" if of.result == "void" else kind,
+        end="ret void" if of.result == "void" else f"%result = load {kind}, ptr %place\n  ret {kind} %result",
+    )

@@ -1,0 +1,199 @@
+"""Kernel functions are plain Python that is compiled to machine code once, and then loaded without the compiler.
+
+`kernel` notes the types of a function. A `Unit` holds entry points. When the first is needed, the unit is loaded
+from an object file in the cache, or compiled by `sim.core.compiled.compiler` (which alone needs Numba) and kept there.
+The cache's folder is named by a hash of every source that ends up in compiled code.
+"""
+
+from __future__ import annotations
+
+import ast
+import ctypes
+import hashlib
+import shutil
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from functools import cache
+from importlib.metadata import version
+from pathlib import Path
+from typing import Any
+
+from sim.core.cache import keep, read_kept, writable_root
+from sim.core.compiled.declarations import CHECKED, INTERPRETED, WITHOUT, Declared, declared
+from sim.core.compiled.target import raised, target_machine  # noqa: F401 (re-exported)
+
+PACKAGE = Path(__file__).resolve().parent.parent
+KERNEL_FOLDERS = ("compiled", "kernel", "distributions", "traffic", "steps")
+KERNEL_LOOP = "engine/loop.py"
+KERNEL_FILES = (KERNEL_LOOP, "engine/arrivals.py", "engine/dispatch.py")
+"""The compiled modules outside these folders."""
+HOOK_FOLDERS = ("balancing", "filters", "limits", "stores")
+"""The kernel calls what stands there by its address, so an edit compiles the hooks anew, and not the kernel."""
+CACHES_KEPT = 32
+
+void, i8, f8, u8, b1 = "void", "int64", "float64", "uint64", "boolean"
+f8s, u4s = "float64[::1]", "uint32[::1]"
+"""Types of arguments and results, by Numba's names; a record's type is its NumPy dtype."""
+
+
+def kernel(result: Any = None, *arguments: Any, inline: bool = False) -> Callable[[Any], Any]:
+    """Decorate a kernel function. It stays the Python function that it is; compiled code calls its compiled form."""
+
+    def decorate(function: Any) -> Any:
+        declared[function] = Declared(result, arguments, inline)
+        return function
+
+    return decorate
+
+
+# Entry points -------------------------------------------------------------------------------------------------------
+
+C_TYPES: dict[str, Any] = {void: None, i8: ctypes.c_int64, f8: ctypes.c_double, u8: ctypes.c_uint64}
+
+
+class Unit:
+    """Entry points that are compiled together. Their arguments are numbers."""
+
+    before_compiling: Callable[[], None] = staticmethod(lambda: None)
+    """Called when there is something to compile: set it of one unit, or of the class for all."""
+
+    def __init__(self, name: str, source: bytes = b"") -> None:
+        """`source`: what is compiled, where it is none of the package's own files."""
+        self.name = name
+        self._source = source
+        self._entries: dict[Callable[..., Any], Declared] = {}
+        self._addresses: dict[Callable[..., Any], int] = {}
+        self._callables: dict[Callable[..., Any], Callable[..., Any]] = {}
+
+    def entry(self, result: Any, *arguments: Any) -> Callable[[Any], Any]:
+        """Decorate an entry point."""
+
+        def decorate(function: Any) -> Any:
+            self._entries[function] = Declared(result, arguments)
+            if not self._source:
+                declared[function] = self._entries[function]
+            return function
+
+        return decorate
+
+    @property
+    def path(self) -> Path:
+        """A file for each set of entry points: those of modules that are not imported yet are missing."""
+        names = ",".join(sorted(function.__name__ for function in self._entries))
+        hooks = hooks_key() if self._source else ""
+        key = hashlib.sha256(self._source + hooks.encode() + names.encode()).hexdigest()[:16]
+        return cache_folder() / f"{self.name}-{key}.o"
+
+    def address(self, function: Callable[..., Any]) -> int:
+        """Where compiled code finds an entry point."""
+        if function not in self._addresses:
+            self._addresses = self._load()
+        return self._addresses[function]
+
+    def callable(self, function: Callable[..., Any]) -> Callable[..., Any]:
+        """An entry point for Python to call."""
+        if INTERPRETED:
+            return function
+        if function not in self._callables:
+            types = self._entries[function]
+            kind = ctypes.CFUNCTYPE(C_TYPES[types.result], *(C_TYPES[of] for of in types.arguments))
+            self._callables[function] = kind(self.address(function))
+        return self._callables[function]
+
+    def _load(self) -> dict[Callable[..., Any], int]:
+        if INTERPRETED:
+            from sim.core.compiled.addresses import address_in_python
+
+            return {function: address_in_python(function) for function in self._entries}
+        names = {function: f"{self.name}_{function.__name__}" for function in self._entries}
+        code = read_kept(self.path)
+        if code is None:
+            from sim.core.compiled.compiler import compile_entries
+
+            self.before_compiling()
+            made = compile_entries({name: (function, self._entries[function]) for function, name in names.items()})
+            if not isinstance(made, bytes):
+                return dict(zip(names, made, strict=True))
+            _write(self.path, code := made)
+        return dict(zip(names, _load(code, names.values()), strict=True))
+
+
+KERNEL = Unit("kernel")
+"""What every simulation needs."""
+
+
+def _load(code: bytes, names: Any) -> list[int]:
+    """The addresses of functions of an object file, which stays loaded."""
+    import llvmlite.binding as llvm
+
+    machine = target_machine()
+    engine = llvm.create_mcjit_compiler(llvm.parse_assembly(""), machine)
+    engine.add_object_file(llvm.ObjectFileRef.from_data(code))
+    engine.finalize_object()
+    _engines.append(engine)
+    return [int(engine.get_function_address(name)) for name in names]
+
+
+_engines: list[Any] = []
+
+
+# The cache ----------------------------------------------------------------------------------------------------------
+
+
+def sources_in(folders: tuple[str, ...]) -> list[Path]:
+    return sorted(path for folder in folders for path in (PACKAGE / folder).rglob("*.py"))
+
+
+def kernel_sources() -> list[Path]:
+    return [*sources_in(KERNEL_FOLDERS), *(PACKAGE / name for name in KERNEL_FILES)]
+
+
+@cache
+def hooks_key() -> str:
+    """Hash of all hooks of the package: they may call each other's functions."""
+    return source_key(sources_in(HOOK_FOLDERS))
+
+
+def source_key(paths: list[Path] | None = None) -> str:
+    """Hash of the kernel's sources, or of others, and of what else compiled code depends on, such as the processor."""
+    import llvmlite.binding as llvm
+
+    digest = hashlib.sha256()
+    processor = llvm.get_host_cpu_name() + llvm.get_host_cpu_features().flatten()
+    for flag in (version("numba"), sys.version, str(CHECKED), str(WITHOUT), processor):
+        digest.update(flag.encode())
+    digest.update(_meaning([path.read_bytes() for path in (kernel_sources() if paths is None else paths)]))
+    return digest.hexdigest()[:20]
+
+
+def _meaning(sources: list[bytes]) -> bytes:
+    """A hash of Python sources without their comments, docstrings and layout. It is kept: parsing takes a second."""
+    digest = hashlib.sha256(b"\0".join([sys.version.encode(), *sources]))
+    path = writable_root() / "meanings" / digest.hexdigest()[:20]
+    if meaning := read_kept(path):
+        return meaning
+    digest = hashlib.sha256()
+    for source in sources:
+        tree = ast.parse(source)
+        for node in ast.walk(tree):
+            if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+                node.value.value = None
+        digest.update(ast.dump(tree).encode())
+    _write(path, digest.digest())
+    return digest.digest()
+
+
+@cache
+def cache_folder() -> Path:
+    """Where compiled code is kept."""
+    return writable_root() / f"kernel-{source_key()}"
+
+
+def _write(path: Path, code: bytes) -> None:
+    """Keep an object file; drops the oldest caches of other sources."""
+    keep(path, code)
+    with suppress(OSError):
+        others = sorted(path.parent.parent.glob("kernel-*"), key=lambda p: p.stat().st_mtime, reverse=True)
+        for stale in others[CACHES_KEPT:]:
+            shutil.rmtree(stale, ignore_errors=True)

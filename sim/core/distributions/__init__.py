@@ -1,0 +1,57 @@
+"""Distributions of durations and sizes. `sample` and `draw_many` are compiled; Numba is imported when they are used."""
+
+from __future__ import annotations
+
+from importlib import import_module
+from typing import TYPE_CHECKING, Any
+
+from sim.core.distributions.base import DISTRIBUTIONS, Distribution
+from sim.core.distributions.composed import Hyperexponential, Mixture, Scaled, Shifted
+from sim.core.distributions.files import load_column
+from sim.core.distributions.percentiles import Buckets, Percentiles
+from sim.core.distributions.plain import Bimodal, Constant, Exponential, Pareto, Uniform, Weibull
+from sim.core.distributions.recorded import Empirical, Replay
+from sim.core.distributions.rows import DISTRIBUTION, DistributionTable, lower_distributions
+from sim.core.distributions.shaped import Erlang, Gamma, Lognormal, Normal
+from sim.core.parameters import Declared, Form, Parameter
+
+if TYPE_CHECKING:
+    from sim.core.distributions.sampling import draw_many, sample
+
+__all__ = [
+    "DISTRIBUTION",
+    "DISTRIBUTIONS",
+    "Bimodal",
+    "Buckets",
+    "Constant",
+    "Declared",
+    "Distribution",
+    "DistributionTable",
+    "Empirical",
+    "Erlang",
+    "Exponential",
+    "Form",
+    "Gamma",
+    "Hyperexponential",
+    "Lognormal",
+    "Mixture",
+    "Normal",
+    "Parameter",
+    "Pareto",
+    "Percentiles",
+    "Replay",
+    "Scaled",
+    "Shifted",
+    "Uniform",
+    "Weibull",
+    "draw_many",
+    "load_column",
+    "lower_distributions",
+    "sample",
+]
+
+
+def __getattr__(name: str) -> Any:
+    if name in ("sample", "draw_many"):
+        return getattr(import_module("sim.core.distributions.sampling"), name)
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

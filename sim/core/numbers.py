@@ -1,0 +1,207 @@
+"""Numbers as people write them: `9.96 ms`, `1.2 s`, `99.49 %`, `160/s`, `89,000`; with an interval `313 ±9 ms`."""
+
+from __future__ import annotations
+
+import math
+from typing import Literal, NamedTuple, Protocol
+
+from sim.core.units import format_duration
+
+MISSING, MINUS, INFINITE = "–", "−", "∞"
+Kind = Literal["time", "share", "rate", "count"]
+"""What a number is: seconds, a share of 1, so many a second, or just so many."""
+UNITS = {"time": (("s", 1.0), ("ms", 1e-3), ("µs", 1e-6)), "share": (("%", 0.01),), "rate": (("/s", 1.0),)}
+DIGITS = 3
+"""Significant ones, of a number whose precision is not known."""
+MOST_DIGITS = 4
+CLOSE_DIGITS = 2
+"""Of how far a share above 99 % is from 100 %."""
+LEAST_SHARE = 1e-5
+"""Shares below this are written as `< 0.001 %`, and those as close to 1 as `> 99.999 %`."""
+LEAST_DECLARED_SHARE = 1e-6
+ROUNDING = 1e-9
+"""Of a share that was computed."""
+
+
+class Unit(NamedTuple):
+    """`symbol` as it stands beside a number; a number of it is so many of the base unit."""
+
+    symbol: str
+    scale: float
+
+
+class Measured(Protocol):
+    """A value with its interval, such as `sim.core.statistics.Estimate`."""
+
+    @property
+    def value(self) -> float: ...
+    @property
+    def low(self) -> float: ...
+    @property
+    def high(self) -> float: ...
+    @property
+    def has_interval(self) -> bool: ...
+    @property
+    def half_width(self) -> float: ...
+
+
+def write(value: float, kind: Kind = "count", digits: int = DIGITS) -> str:
+    """A number with its unit, to so many significant digits."""
+    if math.isnan(value):
+        return MISSING
+    if math.isinf(value):
+        return INFINITE if value > 0.0 else MINUS + INFINITE
+    if kind == "share" and 0.0 < value < LEAST_SHARE:
+        return f"< {100.0 * LEAST_SHARE:g} %"
+    if kind == "share" and 0.0 < 1.0 - value < LEAST_SHARE:
+        return f"> {100.0 - 100.0 * LEAST_SHARE:g} %" if 1.0 - value > ROUNDING else "100 %"
+    unit, scale = unit_of(kind, value)
+    apart = _apart(kind, value)
+    digits = min(digits, CLOSE_DIGITS) if apart != abs(value) else digits
+    return _joined(_fixed(value / scale, _decimals(apart / scale, digits)), unit)
+
+
+def declared_time(seconds: float) -> str:
+    """`15.2 ms`, `1 s`: no more digits than somebody wrote, and at most three."""
+    if math.isnan(seconds):
+        return "–"
+    if math.isinf(seconds):
+        return "∞"
+    text = format_duration(seconds, 3)
+    unit = text.lstrip("0123456789.-")
+    return f"{text.removesuffix(unit)} {unit}"
+
+
+def number(value: float, significant: int = DIGITS) -> str:
+    """Return a declared or computed number without trailing zeros: `2,667`, `12.5`, `4`."""
+    if not math.isfinite(value):
+        return INFINITE if value > 0.0 else MISSING
+    if abs(value) >= 10 ** (significant - 1):
+        return f"{value:,.0f}"
+    return f"{float(f'{value:.{significant}g}'):.{significant}g}"
+
+
+def rate(per_second: float) -> str:
+    """Return a declared or computed rate: `2,667/s`, `12.5/s`."""
+    return f"{number(per_second)}/s"
+
+
+def percentage(share: float) -> str:
+    """Return a declared or computed share: `15 %`, `0.42 %`."""
+    if 0.0 < share < LEAST_DECLARED_SHARE:
+        return f"< {100.0 * LEAST_DECLARED_SHARE:g} %"
+    return f"{number(100.0 * share, 2 if share < 0.0995 else 3)} %"
+
+
+def factor(value: float) -> str:
+    """Return a ratio: `6.67 times`."""
+    return f"{number(value)} times"
+
+
+def measured(estimate: Measured, kind: Kind = "count", *, spread: bool = True, least_digits: int = 1) -> str:
+    """Return an estimate with its unit, as precise as its interval allows.
+
+    With `spread`, the interval follows as `313 ±9 ms`. Where ± would reach below 0 or above 100 %, its ends are
+    written instead: `354 ms (120 ms to 1.5 s)`. Times, rates and counts keep `least_digits` significant digits.
+    """
+    value = estimate.value
+    if estimate.has_interval and math.isinf(estimate.high):
+        return f"> {write(estimate.low, kind)}"
+    if not estimate.has_interval or not math.isfinite(value) or estimate.half_width == 0.0:
+        return write(value, kind)
+    if kind == "share" and value in (0.0, 1.0):  # only the bound is known
+        return f"> {_bound(estimate.low)} %" if value else f"< {write(max(estimate.high, LEAST_SHARE), 'share', 1)}"
+    unit, scale = unit_of(kind, value)
+    least = _decimals(value / scale, least_digits) if least_digits > 1 and kind != "share" else 0
+    text = _fixed(value / scale, max(least, _known_decimals(estimate, kind)))
+    if spread and not fits_plus_minus(estimate, kind):
+        return f"{_joined(text, unit)} ({interval_ends(estimate, kind)})"
+    width = spread_of(estimate, kind)
+    return _joined(f"{text} ±{width}" if spread and width else text, unit)
+
+
+def fits_plus_minus(estimate: Measured, kind: Kind) -> bool:
+    """Return whether value ± half-width, as printed, stays in the possible range. Signed differences always do."""
+    width = spread_of(estimate, kind)
+    if not width or estimate.low < 0.0:
+        return True
+    scale = unit_of(kind, estimate.value).scale
+    value, reach = round(estimate.value / scale, _known_decimals(estimate, kind)), float(width.replace(",", ""))
+    exceeds_all = kind == "share" and estimate.high <= 1.0 and value + reach > 100.0 + ROUNDING
+    return reach <= value and not exceeds_all
+
+
+def interval_ends(estimate: Measured, kind: Kind) -> str:
+    """Return both ends of an interval: `120 ms to 1.5 s`, or `62 to 100 %` where they have the same unit."""
+    low, high = (write(end, kind, CLOSE_DIGITS) for end in (estimate.low, estimate.high))
+    if estimate.low == 0.0:
+        return f"0 to {high}"
+    symbol = unit_of(kind, estimate.high).symbol
+    if symbol == unit_of(kind, estimate.low).symbol:
+        low = low.removesuffix(symbol).rstrip()
+    return f"{low} to {high}"
+
+
+def spread_of(estimate: Measured, kind: Kind) -> str:
+    """Return the half-width of an interval as it is printed after ±; empty if it rounds to 0 or there is none."""
+    if not 0.0 < estimate.half_width < math.inf:
+        return ""
+    width = _fixed(estimate.half_width / unit_of(kind, estimate.value).scale, _known_decimals(estimate, kind))
+    return width if float(width.replace(",", "")) > 0.0 else ""
+
+
+def _known_decimals(estimate: Measured, kind: Kind) -> int:
+    scale = unit_of(kind, estimate.value).scale
+    half_width, size = estimate.half_width / scale, _apart(kind, estimate.value) / scale
+    least = _decimals(size, 1) if estimate.value > 0.0 else 0  # 99.6 % must not read 100 %, nor 0.3 % read 0 %
+    return max(least, min(-math.floor(math.log10(half_width)), _decimals(size, MOST_DIGITS)))
+
+
+def in_percent(share: Measured) -> str:
+    """`99.49 %`, as precise as its interval leaves it; `100 %` where nothing failed."""
+    return write(share.value, "share") if share.value in (0.0, 1.0) else measured(share, "share", spread=False)
+
+
+def span(low: float, high: float, kind: Kind, *, signed: bool = False) -> str:
+    """From one end of a difference to the other: `498–548 ms` by size; `−3 to 8 ms` where 0 is between them. Shares
+    are in percentage points, without a unit: so a verdict fits on a line. With `signed`, both ends keep their sign."""
+    unit, scale = unit_of(kind, max(abs(low), abs(high)))
+    decimals = _decimals(max(high - low, 0.1 * max(abs(low), abs(high))) / scale, 1 if low * high > 0.0 else 2)
+    if signed or low < 0.0 < high:
+        if kind == "share":  # an end at the edge of the possible range must not be rounded beyond it
+            decimals = max(decimals, min(_decimals(min(abs(low), abs(high)) / scale, 1), decimals + 1))
+        text = f"{_fixed(low / scale, decimals)} to {_fixed(high / scale, decimals)}"
+    else:
+        ends = [_fixed(end / scale, decimals) for end in sorted((abs(low), abs(high)))]
+        text = "–".join(dict.fromkeys(ends))
+    return _joined(text, "" if kind == "share" else unit)
+
+
+def unit_of(kind: Kind, size: float) -> Unit:
+    """The unit in which a number of this size is at least 1."""
+    units = UNITS.get(kind, (("", 1.0),))
+    return Unit(*next((unit for unit in units if abs(size) >= unit[1] * (1.0 - 1e-9)), units[-1] if size else units[0]))
+
+
+def _apart(kind: Kind, value: float) -> float:
+    """What the digits of a number have to show: of a share close to 1, how far it is from it."""
+    return 1.0 - value if kind == "share" and 0.99 < value < 1.0 else abs(value)
+
+
+def _decimals(size: float, digits: int) -> int:
+    return max(0, digits - 1 - math.floor(math.log10(size))) if size > 0.0 else 0
+
+
+def _fixed(value: float, decimals: int) -> str:
+    return f"{value:,.{decimals}f}".replace("-", MINUS)
+
+
+def _bound(low: float) -> str:
+    """Rounded down: a lower bound must not claim more than it has."""
+    decimals = _decimals(100.0 * (1.0 - low), 1)
+    text = f"{math.floor(100.0 * low * 10**decimals) / 10**decimals:.{decimals}f}"
+    return text.rstrip("0").rstrip(".") if decimals else text
+
+
+def _joined(text: str, unit: str) -> str:
+    return f"{text}{unit}" if unit in ("", "/s") else f"{text} {unit}"

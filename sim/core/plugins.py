@@ -1,0 +1,126 @@
+"""Plugins: a user's Python file, loaded when the command line names it.
+
+A plugin registers balancing policies through `sim.model.balancing.register` and holds the SimPy behaviours that a
+scenario names as `module:function`, where the module is the file's name without `.py`. Nothing is written beside the
+file.
+"""
+
+from __future__ import annotations
+
+import inspect
+import keyword
+import sys
+import traceback
+from importlib import import_module
+from importlib.machinery import PathFinder
+from importlib.util import module_from_spec, spec_from_file_location
+from pathlib import Path
+from pkgutil import iter_modules
+from types import CodeType, ModuleType
+from typing import NamedTuple
+
+from sim.core.errors import PluginError
+
+PLUGIN_OPTION = "--plugin"
+"""Stands in every sentence about a name that a plugin would bring, and in no other about a scenario."""
+
+
+class Plugin(NamedTuple):
+    """A file as it was when it was loaded."""
+
+    path: Path
+    source: bytes
+
+
+_loaded: dict[Path, ModuleType] = {}
+_sources: dict[Path, bytes] = {}
+
+
+def import_all(package: str) -> None:
+    """Import each file of a folder, so that what stands there is registered."""
+    for module in iter_modules(sys.modules[package].__path__):
+        import_module(f"{package}.{module.name}")
+
+
+def load_plugin(path: str | Path, source: bytes | None = None) -> ModuleType:
+    """Import the file as the module of its name; a file that is already loaded is not run again.
+
+    Args:
+        source: what stands in the file, where it lies on another machine.
+    Raises: PluginError, with the file and the line, for a file that is missing or that fails at import.
+    """
+    given = Path(path)
+    resolved = given.resolve()
+    if resolved in _loaded:
+        if source not in (None, _sources[resolved]):
+            raise PluginError(f"{given}: has changed since this process loaded it; start the process again")
+        return _loaded[resolved]
+    source = _read(given) if source is None else source
+    code = _compile(given, resolved, source)
+    module = _new_module(given, resolved)
+    sys.modules[module.__name__] = module
+    try:
+        exec(code, module.__dict__)
+    except (Exception, SystemExit) as error:
+        del sys.modules[module.__name__]
+        what = f"{type(error).__name__}: {error}".removesuffix(": ")
+        raise PluginError(f"{given}:{_line_of(error, resolved)}: the plugin failed at import with {what}") from error
+    _loaded[resolved], _sources[resolved] = module, source
+    return module
+
+
+def loaded_plugins() -> tuple[Plugin, ...]:
+    """Those loaded so far, in order; other processes must load them too."""
+    return tuple(Plugin(path, _sources[path]) for path in _loaded)
+
+
+def source_of(kind: type) -> bytes:
+    """The file in which a class is defined; a plugin's as it was loaded."""
+    path = Path(inspect.getfile(kind)).resolve()
+    return _sources[path] if path in _sources else path.read_bytes()
+
+
+def _read(given: Path) -> bytes:
+    if not given.exists():
+        raise PluginError(f"--plugin {given}: there is no such file; give the path of a Python file")
+    if given.is_dir():
+        raise PluginError(f"--plugin {given}: is a directory; give the path of a Python file in it")
+    if given.suffix != ".py":
+        raise PluginError(f"--plugin {given}: must be a Python file, with a name that ends in .py")
+    try:
+        return given.read_bytes()
+    except OSError as error:
+        raise PluginError(f"{given}: cannot be read as Python source: {error}") from error
+
+
+def _compile(given: Path, resolved: Path, source: bytes) -> CodeType:
+    try:
+        return compile(source, str(resolved), "exec")
+    except SyntaxError as error:
+        raise PluginError(f"{given}:{error.lineno or 1}: not valid Python: {error.msg}") from error
+    except ValueError as error:
+        raise PluginError(f"{given}: cannot be read as Python source: {error}") from error
+
+
+def _new_module(given: Path, resolved: Path) -> ModuleType:
+    name = given.stem
+    if not name.isidentifier() or keyword.iskeyword(name):
+        raise PluginError(f"--plugin {given}: {name!r} cannot name a module; rename the file to letters, digits and _")
+    if _is_taken(name, resolved):
+        raise PluginError(f"--plugin {given}: another module is already called {name!r}; rename the file")
+    spec = spec_from_file_location(name, resolved)
+    assert spec is not None
+    return module_from_spec(spec)
+
+
+def _is_taken(name: str, resolved: Path) -> bool:
+    if name in sys.modules or name in sys.stdlib_module_names:
+        return True
+    found = PathFinder.find_spec(name)
+    return found is not None and found.origin is not None and Path(found.origin).resolve() != resolved
+
+
+def _line_of(error: BaseException, resolved: Path) -> int:
+    """The last line of the plugin itself that the error went through."""
+    lines = [frame.lineno for frame in traceback.extract_tb(error.__traceback__) if frame.filename == str(resolved)]
+    return (lines or [1])[-1] or 1

@@ -1,0 +1,268 @@
+"""What people write for a number or a unit, and every meaning that it may have.
+
+Other tools write `1m30s`, `PT1M30S`, `900 rps`, `512Mi` or `0,5%`. Each function here returns the usual spellings that
+a text may stand for: one if it is clear, several if the reader of the text has to ask, none if it is something else.
+`sim.core.units` turns them into numbers.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping
+from decimal import Decimal
+from functools import cache
+from itertools import pairwise
+
+Readings = tuple[str, ...]
+"""Units, perhaps with a factor before them: `min`, `7d`."""
+
+_TIMES = {
+    "ns": "nsec nsecs nano nanos nanosecond nanoseconds",
+    "us": "μs µs usec usecs micro micros microsecond microseconds",
+    "ms": "msec msecs milli millis millisecond milliseconds",
+    "s": "sec secs second seconds",
+    "min": "m mins minute minutes",
+    "h": "hr hrs hour hours",
+    "d": "day days",
+    "7d": "w wk wks week weeks",
+    "365d": "y yr yrs year years",
+}
+"""Of Go (`time.ParseDuration`), Prometheus (which has `w` and `y`), Kubernetes and nginx, and in words."""
+_A_MONTH = ("30d", "31d")
+_WHAT = (
+    r"(?:r|q|quer(?:y|ies)|(?:req|request|call|message|msg|event|job|op|operation|transaction"
+    r"|user|visitor|order|hit)s?) ?"
+)
+_PREFIX = r"(?P<prefix>k|K|M|G|thousand|million|mio|billion)?"
+_PREFIXES = {"K": "k", "thousand": "k", "million": "M", "mio": "M", "billion": "G"}
+_PER = re.compile(rf"{_PREFIX} ?(?i:(?:{_WHAT})?(?:/|\bper |\ban? |\beach |\bevery )) ?(?P<time>[a-zµμA-Z]+)")
+_PER_SHORT = re.compile(rf"{_PREFIX} ?(?i:(?:[rqt]p(?P<time>[smh]))|hz)")
+_DATA = re.compile(
+    r"(?P<prefix>(?i:kilo|mega|giga|tera|kibi|mebi|gibi|tebi|[kmgt]i?))??(?P<unit>(?i:bits?|bytes?|b))?"
+    r"(?P<per>(?i:ps| ?/ ?s(?:ec(?:ond)?)?| per sec(?:ond)?))?"
+)
+_PERCENT = {
+    "100%": "x × times",
+    "%": "% percent percents pct per␣cent ％",
+    "0.1%": "‰ permille per␣mille",
+    "0.0001%": "ppm",
+}
+OTHER_NUMBERS = r"[0-9][0-9 .,_']*"
+OTHER_TIMES = (
+    rf"(?:{OTHER_NUMBERS}(?:[numµμ]?s|[mhdwy]|min|[a-z]*sec[a-z]*|mins|minutes?|hours?|hrs?|days?|weeks?) ?)+"
+    r"|P[0-9DTHMSW.,]+"
+)
+OTHER_RATES = rf"{OTHER_NUMBERS}[kKM]? ?(?:[rqRQ][pP][sSmM]|(?:[rR]eq?[a-z]* ?|r)?(?:/|per ) ?[smhdw][a-z]*)"
+OTHER_SHARES = "[0-9.,]+ ?(?:percent|‰)"
+OTHER_SIZES = rf"{OTHER_NUMBERS}(?:[KMGT]i|[kKmMgGtT]?[bB]|[a-z]*bytes?)"
+OTHER_DATA_RATES = rf"{OTHER_NUMBERS}[kKMGT]?i?(?:[bB]|[bB]it|[bB]ytes?)(?:/s|ps)?"
+"""What editors shall not mark as wrong. Rare spellings are left out: the schema repeats the patterns."""
+_SPACES = re.compile(r"\s+")
+_QUOTES = "“”„‟‘’‚«»\"'"
+
+
+def tidy(text: str) -> str:
+    """Without the quotes of a word processor, and with plain spaces and signs."""
+    text = _SPACES.sub(" ", text).strip()
+    if len(text) > 1 and text[0] in _QUOTES and text[-1] in _QUOTES:
+        text = text[1:-1].strip()
+    return text.replace("−", "-")
+
+
+def plain(name: str) -> str:
+    """A name without its case, `-`, `_` and spaces."""
+    return re.sub(r"[\s_-]+", "", tidy(name)).lower()
+
+
+def meant(given: str, known: Mapping[str, Collection[str]]) -> list[str]:
+    """The names that somebody may mean who writes them in another way; `known` has other names of each.
+
+    Another name counts as it is written before it counts without its separators: `least_conn` is nginx's, `leastconn`
+    HAProxy's, and `least-conn` may be either.
+    """
+    if exact := [name for name, others in known.items() if tidy(given) in others]:
+        return exact
+    bare = plain(given)
+    own = [name for name in known if bare in (plain(name), plain(name.partition("@")[0]))]
+    return own[:1] or [name for name, others in known.items() if bare in map(plain, others)]
+
+
+def numbers(digits: str) -> Readings:
+    """The numbers that digits with separators may be: `1,500` is 1500 or 1.5, `1 500` is 1500.
+
+    A comma before three zeros only makes sense in thousands. A point is the decimal point, but `1.000` may be a German
+    thousand.
+    """
+    digits = re.sub(r"(?<=[0-9])_(?=[0-9])", "", digits)
+    if grouped := re.fullmatch(r"([0-9]{1,3}(?:([ '’])[0-9]{3})(?:\2[0-9]{3})*)(?:[.,]([0-9]+))?", digits):
+        return (re.sub("[ '’]", "", grouped[1]) + (f".{grouped[3]}" if grouped[3] else ""),)
+    if re.fullmatch(r"[0-9]+|[0-9]*\.[0-9]*", digits) and not re.fullmatch(r"[1-9][0-9]{0,2}\.000", digits):
+        return (digits,)
+    for group, point in (",.", ".,"):
+        thousands = rf"[1-9][0-9]{{0,2}}(?:\{group}[0-9]{{2,3}})*\{group}[0-9]{{3}}"
+        if re.fullmatch(rf"{thousands}\{point}[0-9]+|{thousands}", digits) and (
+            digits.count(group) > 1 or point in digits
+        ):
+            return (digits.replace(group, "").replace(point, "."),)
+    whole, mark, part = digits.partition("," if "," in digits else ".")
+    if not (mark and re.fullmatch("[0-9]*", whole) and re.fullmatch("[0-9]+", part)):
+        return ()
+    if len(part) != 3 or not re.fullmatch("[1-9][0-9]{0,2}", whole):
+        return (f"{whole or 0}.{part}",)
+    thousand, other = whole + part, f"{whole}.{part}".rstrip("0").rstrip(".")
+    return (thousand,) if mark == "," and part == "000" else (thousand, other)
+
+
+@cache
+def _by_word(table: tuple[tuple[str, str], ...]) -> Mapping[str, str]:
+    return {word.replace("␣", " "): unit for unit, words in table for word in (unit, *words.split(" "))}
+
+
+def times(unit: str) -> Readings:
+    known = _by_word(tuple(_TIMES.items()))
+    if unit == "M":  # of nginx
+        return ("min", "30d")
+    if unit.lower() in ("mo", "month", "months"):
+        return _A_MONTH
+    found = known.get(unit) or known.get(unit.lower())
+    return (found,) if found else ()
+
+
+def rates(unit: str) -> Readings:
+    """`requests per second`, `k req/min`, `rps`."""
+    if match := _PER_SHORT.fullmatch(unit):
+        time = (match["time"] or "s").lower()
+    elif every := re.fullmatch(r"/ ?([1-9][0-9]*) ?([a-z]+)", unit):
+        return tuple(f"{1 / Decimal(every[1]):.20f}/{of}" for of in times(every[2]) if of in ("s", "min", "h", "d"))
+    elif match := _PER.fullmatch(unit):
+        time = match["time"]
+    else:
+        return ()
+    prefix = _PREFIXES.get(match["prefix"] or "", match["prefix"] or "")
+    return tuple(_per(prefix, of) for of in times(time))
+
+
+def _per(prefix: str, time: str) -> str:
+    """Slower than a day or faster than a second: in a unit that dsim has."""
+    faster = {"ms": "k", "us": "M", "ns": "G"}
+    if time in faster and not prefix:
+        return f"{faster[time]}/s"
+    count = Decimal(time[:-1] or 1) if time[-1] == "d" and time != "d" else Decimal(1)
+    return f"{prefix}/{time}" if count == 1 else f"{1 / count:.20f}{prefix}/d"
+
+
+def counts(unit: str) -> Readings:
+    """`K`, `million`."""
+    prefix = _PREFIXES.get(unit) or _PREFIXES.get(unit.lower())
+    return (prefix,) if prefix else ()
+
+
+def cores(unit: str) -> Readings:
+    """Thousandths, as in Kubernetes, and what people add in words."""
+    if unit.lower() in ("core", "cores", "cpu", "cpus", "vcpu", "vcpus"):
+        return ("",)
+    return ("0.001",) if unit in ("m", "millicores", "millicpu") else ()
+
+
+def shares(unit: str) -> Readings:
+    found = _by_word(tuple(_PERCENT.items())).get(unit.lower())
+    return (found,) if found else ()
+
+
+def sizes(unit: str) -> Readings:
+    """Bytes. `M` alone is 10⁶ in Kubernetes and 2²⁰ in Docker and Java."""
+    match = _DATA.fullmatch(unit)
+    if match is None or match["per"] or (match["unit"] or "b").lower().startswith("bit"):
+        return ()
+    prefix = _prefix_of(match["prefix"] or "")
+    if match["unit"] == "b" and (match["prefix"] or "").isupper():  # 2Mb: most people mean bytes, some bits
+        return (f"{prefix}B", f"0.125{prefix}B")
+    is_clear = match["unit"] or "i" in prefix
+    return (f"{prefix}B",) if is_clear else (f"{prefix}B", f"{prefix.upper()}iB")
+
+
+def bit_rates(unit: str) -> Readings:
+    """Bits per second; of bytes eight times as many. `mb/s` may be either."""
+    return tuple(
+        f"{prefix}bps" if not is_bytes else f"8{prefix}bps" if "i" not in prefix else f"{_bits(prefix)}bps"
+        for prefix, is_bytes in _data_rates(unit)
+    )
+
+
+def byte_rates(unit: str) -> Readings:
+    """Bytes per second; of bits an eighth."""
+    return tuple(f"{prefix}B/s" if is_bytes else f"0.125{prefix}B/s" for prefix, is_bytes in _data_rates(unit))
+
+
+def _data_rates(unit: str) -> Iterator[tuple[str, bool]]:
+    """The prefix, and is it in bytes?"""
+    match = _DATA.fullmatch(unit)
+    if match is None or not (match["unit"] or match["prefix"]):
+        return
+    prefix, letter, per = _prefix_of(match["prefix"] or ""), match["unit"] or "b", match["per"] or ""
+    if len(letter) > 1:
+        if per or letter.lower().startswith("bit"):
+            yield prefix, letter.lower().startswith("byte")
+        return
+    if not per and not (match["prefix"] or "").isupper():
+        return
+    is_careless = prefix and (not per if letter == "B" else "/" in per and unit == unit.lower())
+    is_careless = is_careless or (letter == "B" and per == "PS")
+    if letter == "b" or is_careless:
+        yield prefix, False
+    if letter == "B" or is_careless:
+        yield prefix, True
+
+
+def _bits(prefix: str) -> Decimal:
+    return Decimal(8) * Decimal(1024) ** ("KMGT".index(prefix[0].upper()) + 1)
+
+
+def _prefix_of(text: str) -> str:
+    """`k`, `M`, `Gi` of `K`, `mega`, `gibi`."""
+    short = text[:1].upper() + (
+        "i" if (text[1:2].lower() == "i" and len(text) == 2) or text[2:4].lower() == "bi" else ""
+    )
+    return "k" if short == "K" else short
+
+
+# Whole texts --------------------------------------------------------------------------------------------------------
+
+_PART = re.compile(r"([0-9]+(?:[.,][0-9]+)?) ?([A-Za-zµμ]+)(?: ?(?:,|and) | ?)")
+_ISO = re.compile(
+    r"P(?:(?P<w>[0-9.,]+)W)?(?:(?P<d>[0-9.,]+)D)?"
+    r"(?:T(?=[0-9])(?:(?P<h>[0-9.,]+)H)?(?:(?P<min>[0-9.,]+)M)?(?:(?P<s>[0-9.,]+)S)?)?",
+    re.IGNORECASE,
+)
+_CLOCK = re.compile(r"([0-9]{1,3}):([0-5][0-9])(?::([0-5][0-9](?:[.,][0-9]+)?)|([.,][0-9]+))?")
+_HOURS = re.compile(r"([0-9]{1,3}) ?[hH] ?([0-5][0-9])")
+_ORDER = tuple(_TIMES)
+_OF = re.compile(r"([0-9]+) ?(?:in|of|out of|/) ?([1-9][0-9 ,]*)")
+
+
+def long_times(text: str) -> tuple[tuple[str, ...], ...]:
+    """Times of several parts, as their parts: `1m30s`, `PT1M30S`, `1:30`."""
+    if iso := _ISO.fullmatch(text):
+        parts = [f"{number.replace(',', '.')}{unit}" for unit, number in iso.groupdict().items() if number]
+        return (tuple(parts),) if parts else ()
+    if clock := _CLOCK.fullmatch(text):
+        first, second, third, tenths = clock.groups()
+        if third or tenths:
+            units = ("h", "min", "s") if third else ("min", "s")
+            second += (tenths or "").replace(",", ".")
+            return (tuple(f"{n.replace(',', '.')}{u}" for n, u in zip((first, second, third), units, strict=False)),)
+        return ((f"{first}m", f"{second}s"), (f"{first}h", f"{second}m"))
+    if hours := _HOURS.fullmatch(text):
+        return ((f"{hours[1]}h", f"{hours[2]}m"),)
+    found = _PART.findall(text)
+    is_whole = "".join(match.group() for match in _PART.finditer(text)) == text
+    places = [_ORDER.index(of[0]) if (of := times(unit)) and of[0] in _ORDER else 0 for _, unit in found]
+    is_falling = places[1:] and all(later < earlier for earlier, later in pairwise(places))
+    return (tuple(f"{number.replace(',', '.')}{unit}" for number, unit in found),) if is_whole and is_falling else ()
+
+
+def parts_of(text: str) -> tuple[tuple[str, ...], ...]:
+    """Shares as parts of a whole: `1 in 1000`, `1/3`."""
+    match = _OF.fullmatch(text)
+    whole = numbers(match[2].strip()) if match else ()
+    return ((f"{Decimal(match[1]) * 100 / Decimal(whole[0])}%",),) if match and len(whole) == 1 else ()

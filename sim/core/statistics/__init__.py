@@ -1,0 +1,42 @@
+"""Estimates with honest intervals: pure functions over the numbers of independent replications."""
+
+from sim.core.statistics.availability import availability, burn_rate, nines, upper_bound_without_failures
+from sim.core.statistics.bimodal import two_groups
+from sim.core.statistics.contrast import Contrast
+from sim.core.statistics.estimate import Estimate
+from sim.core.statistics.means import mean_estimate
+from sim.core.statistics.mser import mser_cut
+from sim.core.statistics.paired import mean_contrast, quantile_contrast, share_contrast
+from sim.core.statistics.quantiles import pooled_quantile, slower_share
+from sim.core.statistics.ratios import exact_rate, ratio_estimate
+from sim.core.statistics.samples import Averages, Latencies, Samples, Shares
+from sim.core.statistics.verdict import Verdict, consistent, decide, holm, more_replications, simultaneous_confidence
+
+__all__ = [
+    "Averages",
+    "Contrast",
+    "Estimate",
+    "Latencies",
+    "Samples",
+    "Shares",
+    "Verdict",
+    "availability",
+    "burn_rate",
+    "consistent",
+    "decide",
+    "exact_rate",
+    "holm",
+    "mean_contrast",
+    "mean_estimate",
+    "more_replications",
+    "mser_cut",
+    "nines",
+    "pooled_quantile",
+    "quantile_contrast",
+    "ratio_estimate",
+    "share_contrast",
+    "simultaneous_confidence",
+    "slower_share",
+    "two_groups",
+    "upper_bound_without_failures",
+]

@@ -1,0 +1,32 @@
+"""Arrival processes. What the kernel does with them is in `sim.core.traffic.kernel`."""
+
+from __future__ import annotations
+
+from sim.core.traffic.base import ARRIVAL, ARRIVALS, Arrivals, lower_arrivals
+from sim.core.traffic.cron import Cron
+from sim.core.traffic.every import Every
+from sim.core.traffic.keys import KEYS, Keys
+from sim.core.traffic.simple import Closed, ConstantRate, Mmpp, Poisson, Renewal
+from sim.core.traffic.trace import Trace
+from sim.core.traffic.varying import Diurnal, Ramp, Spike, Steps
+
+__all__ = [
+    "ARRIVAL",
+    "ARRIVALS",
+    "KEYS",
+    "Arrivals",
+    "Closed",
+    "ConstantRate",
+    "Cron",
+    "Diurnal",
+    "Every",
+    "Keys",
+    "Mmpp",
+    "Poisson",
+    "Ramp",
+    "Renewal",
+    "Spike",
+    "Steps",
+    "Trace",
+    "lower_arrivals",
+]

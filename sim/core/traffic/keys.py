@@ -1,0 +1,104 @@
+"""What requests are about: the laws that a source draws their keys from, and the bits of their labels."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.core.parameters import NamedLaw, needed, setting
+
+SINGLE, STEP = 1000, 0.002
+"""Ranks of `zipf` that have a range of their own, and by how much the ends of later ranges differ."""
+MOST_LABELS = 62
+"""In a scenario: each takes a bit of an int64."""
+
+
+KEYS: dict[str, type[Keys]] = {}
+"""By the name that a scenario gives."""
+
+
+@dataclass(frozen=True)
+class Keys(NamedLaw, ABC):
+    """Keys are numbers from 0 on; equal numbers in two sources mean the same thing."""
+
+    registry = KEYS
+
+    keys: int = needed("integer", "how many keys there are", at_least=1, at_most=2**52, example="100000")
+
+    @abstractmethod
+    def ranges(self) -> np.ndarray:
+        """Rows of (probability, first key, how many keys); within one, all keys are equally likely."""
+
+    def moves(self) -> tuple[int, int, int]:
+        """Requests after which all keys move on (0: never), by how many, and of how many, round and round."""
+        return 0, 0, 0
+
+
+@dataclass(frozen=True)
+class UniformKeys(Keys):
+    """All keys are equally likely."""
+
+    name = "uniform"
+    single = "keys"
+
+    def ranges(self) -> np.ndarray:
+        return np.array([[1.0, 0.0, self.keys]])
+
+
+@dataclass(frozen=True)
+class HotKeys(Keys):
+    """A few keys get a large share of the requests; the others share the rest evenly."""
+
+    name = "hot"
+
+    few: int = needed("integer", "how many of them are hot: the first ones", at_least=1, example="100")
+    share: float = needed("ratio", "share of the requests that are about these", at_least=0, at_most=1, example="90%")
+    moves_after: int = setting("integer", "requests after which the next few are hot; 0: never", 0, at_least=0)
+
+    def validate(self) -> None:
+        if self.few >= self.keys:
+            raise DsimError(f"hot.few: got {self.few}; must be below the number of keys, {self.keys}")
+
+    def ranges(self) -> np.ndarray:
+        return np.array([[self.share, 0.0, self.few], [1.0 - self.share, self.few, self.keys - self.few]])
+
+    def moves(self) -> tuple[int, int, int]:
+        return self.moves_after, self.few, self.keys
+
+
+@dataclass(frozen=True)
+class ZipfKeys(Keys):
+    """The k-th most popular key is drawn in proportion to 1/k^exponent, as pages and objects on the web are (Breslau et
+    al., Web Caching and Zipf-like Distributions, INFOCOM 1999: exponents of 0.64 to 0.83).
+
+    Key 0 is the most popular. Beyond the first thousand, neighbours whose ranks differ by less than 0.2 % are equally
+    likely.
+    """
+
+    name = "zipf"
+    single = "keys"
+
+    exponent: float = setting("number", "how unequal they are; 0: not at all", 1.0, at_least=0, at_most=10)
+
+    def ranges(self) -> np.ndarray:
+        single = min(self.keys, SINGLE)
+        starts = [*range(1, single + 1)]
+        while starts[-1] + 1 <= self.keys:
+            width = 1 if starts[-1] < single else max(1, int(starts[-1] * STEP))
+            starts.append(starts[-1] + width)
+        first = np.array([start for start in starts if start <= self.keys], dtype=np.float64)
+        after = np.append(first[1:], self.keys + 1.0)
+        weight = first**-self.exponent
+        wide = after - first > 1.0
+        low, high, power = first[wide] - 0.5, after[wide] - 0.5, 1.0 - self.exponent
+        weight[wide] = np.log(high / low) if power == 0.0 else (high**power - low**power) / power
+        return np.column_stack([weight / weight.sum(), first - 1.0, after - first])
+
+
+def bits_of_labels(labels: Iterable[str]) -> dict[str, int]:
+    """Each different label's bit."""
+    return {label: 1 << place for place, label in enumerate(sorted(set(labels)))}

@@ -1,0 +1,149 @@
+"""Arrivals as they were recorded."""
+
+from __future__ import annotations
+
+import hashlib
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, ClassVar
+
+import numpy as np
+
+from sim.core.distributions import Parameter
+from sim.core.distributions.files import load_table, pick_column, place_of, quantities, refusal
+from sim.core.errors import DsimError
+from sim.core.parameters import Parameters, Signature
+from sim.core.traffic.base import TRACE, Arrivals, Process
+from sim.core.traffic.clocks import times_of
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+
+@dataclass(frozen=True)
+class Trace(Arrivals):
+    """One request for each row of a file, in the file's order.
+
+    The optional columns say more about each request: its endpoint (`service.endpoint`), its key (a number, or text that
+    is hashed) and its size in bytes. Compared by the contents' hash.
+    """
+
+    name = "trace"
+    code = TRACE
+    parameters: ClassVar[Parameters] = {
+        "file": Parameter("file", "CSV or Parquet file with one request a row"),
+        "column": Parameter("text", "column of the times; not needed where the file has one column"),
+        "unit": Parameter("unit", "unit of the times; without it, what the column says, or seconds", above=0.0),
+        "from_zero": Parameter("flag", "count times from the first request, which then arrives at 0", default=True),
+        "endpoint": Parameter("text", "column of the endpoints' names"),
+        "key": Parameter("text", "column of the requests' keys"),
+        "size": Parameter("text", "column of the requests' sizes in bytes"),
+    }
+    forms = (Signature(("file",), ("column", "unit", "from_zero", "endpoint", "key", "size")),)
+    single = "file"
+
+    times_s: np.ndarray = field(repr=False, compare=False)
+    """float64, ascending."""
+    endpoint_names: tuple[str, ...] = ()
+    endpoints: np.ndarray | None = field(default=None, repr=False, compare=False)
+    """int32: each request's place in `endpoint_names`."""
+    keys: np.ndarray | None = field(default=None, repr=False, compare=False)
+    """uint64."""
+    sizes_bytes: np.ndarray | None = field(default=None, repr=False, compare=False)
+    """float64."""
+    origin: str = field(default="times", compare=False)
+    speed: float = field(default=1.0, compare=False)
+    """How many times as fast as recorded the trace is played."""
+    digest: str = field(init=False, repr=False)
+
+    @classmethod
+    def from_parameters(cls, **values: Any) -> Trace:
+        path = values["file"]
+        frame = load_table(path)
+        names, endpoints = _endpoints(frame, path, values["endpoint"])
+        return cls(
+            times_s=times_of(
+                frame, path, pick_column(frame, path, values["column"]), values["unit"], values["from_zero"]
+            ),
+            endpoint_names=names,
+            endpoints=endpoints,
+            keys=_keys(frame, path, values["key"]),
+            sizes_bytes=_sizes(frame, path, values["size"]),
+            origin=str(path),
+        )
+
+    def __post_init__(self) -> None:
+        times_s = np.array(self.times_s, dtype=np.float64)
+        if times_s.ndim != 1 or times_s.size == 0 or not np.isfinite(times_s).all() or times_s[0] < 0.0:
+            raise DsimError("trace.times: must be a list of at least one time, each finite and at least 0")
+        backwards = np.flatnonzero(np.diff(times_s) < 0.0)
+        if backwards.size:
+            at = int(backwards[0])
+            raise DsimError(
+                f"trace {self.origin}: request number {at + 2} (at {times_s[at + 1]:.9g} s) is earlier than the one "
+                f"before it (at {times_s[at]:.9g} s); must be sorted by time"
+            )
+        object.__setattr__(self, "times_s", times_s)
+        digest = hashlib.blake2b(times_s.tobytes(), digest_size=16)
+        for column in (self.endpoints, self.keys, self.sizes_bytes):
+            digest.update(b"|" if column is None else column.tobytes())
+        object.__setattr__(self, "digest", digest.hexdigest())
+
+    def scaled(self, load: float) -> Trace:
+        """The same requests, sent in a shorter or a longer time."""
+        return replace(self, times_s=self.times_s / load, speed=self.speed * load)
+
+    def mean_rate(self, until_s: float) -> float:
+        return float(np.searchsorted(self.times_s, until_s, side="right")) / until_s
+
+    def playing_rate(self, until_s: float) -> float:
+        """Return the mean rate, without the idle time that playing the trace faster leaves at the end of a run."""
+        return self.mean_rate(min(until_s, max(float(self.times_s[-1]), until_s / self.speed)))
+
+    def lower(self) -> Process:
+        return Process(TRACE, data=self.times_s, length=self.times_s.size)
+
+
+def _sizes(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | None:
+    return None if column is None else quantities(frame, path, pick_column(frame, path, column), kind="size")
+
+
+def _endpoints(frame: pd.DataFrame, path: Path, column: str | None) -> tuple[tuple[str, ...], np.ndarray | None]:
+    import pandas as pd
+
+    if column is None:
+        return (), None
+    column = pick_column(frame, path, column)
+    codes, names = pd.factorize(_stripped(frame[column]))
+    if (codes < 0).any():
+        at = int(np.argmin(codes))
+        where = f"{path}: column {column!r}, row {at + 1}"
+        raise DsimError(f"{where}: got nothing; must be an endpoint's name{place_of(frame, path, at)}")
+    return tuple(map(str, names)), codes.astype(np.int32)
+
+
+def _keys(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | None:
+    """Whole numbers as they are, text by its hash. Requests without a key share one of their own."""
+    import pandas as pd
+
+    from sim.core.compiled.draws import name_hash
+
+    if column is None:
+        return None
+    column = pick_column(frame, path, column)
+    given = frame[column]
+    if pd.api.types.is_integer_dtype(given) and not given.hasnans:
+        return given.to_numpy().astype(np.uint64)
+    if given.dtype.kind == "f" and (given.dropna() % 1 == 0).all():  # some were missing, or written as 42.0
+        if given.abs().max() >= 2**53:  # no longer exact
+            at = int(np.argmax(given.isna()))
+            raise refusal(frame, path, column, at, "must be a whole number in each row, where keys are this large")
+        keys = given.fillna(0).to_numpy().astype(np.int64).astype(np.uint64)
+        keys[given.isna().to_numpy()] = name_hash("nan")
+        return keys
+    codes, names = pd.factorize(_stripped(given), use_na_sentinel=False)
+    return np.array([name_hash(str(name)) for name in names], dtype=np.uint64)[codes]
+
+
+def _stripped(given: pd.Series) -> pd.Series:
+    return given.str.strip() if given.dtype.kind == "O" and given.map(type).isin((str, float)).all() else given

@@ -1,0 +1,48 @@
+"""Amplification: how many requests reach services for each request of a user. Retries, hedges and copies add to it.
+
+Where several layers retry, their attempts multiply: three layers with four attempts each may send 64 requests to the
+database (Beyer and others, Site Reliability Engineering, 2016, chapter 22). A cache lowers it. Health probes do not
+count.
+"""
+
+from __future__ import annotations
+
+import math
+
+from sim.core.parameters import Parameter
+from sim.core.statistics import Estimate
+from sim.engine.measures.measure import Measure, Seen, register
+from sim.engine.observed.run import CALLS, Run
+
+RETRYING = 1.5
+"""Attempts for each call."""
+
+
+def amplification(run: Run) -> float:
+    """Requests that reached services, for each request of a user."""
+    sent, reached = (sum(of.cohort.offered for of in run.scopes if of.kind == kind) for kind in ("source", "service"))
+    return reached / sent if sent else math.nan
+
+
+def _has_layers_of_retries(run: Run) -> bool:
+    """Did calls to several services need many attempts?"""
+    calls = (
+        of for of in run.scopes if of.kind in CALLS and of.attempts.get("started", 0) > RETRYING * of.total.offered
+    )
+    return len({of.call.to.service for of in calls}) > 1
+
+
+@register
+class Amplification(Measure):
+    name = claim = label = "amplification"
+    unit, better, limit = "count", "less", Parameter("number", at_least=0.0)
+    shared, whole_run_only = "services do not tell whose requests they get", True
+
+    def of_run(self, run: Run, seen: Seen) -> float:
+        return amplification(run)
+
+    def matters(self, seen: Seen, *, claimed: bool) -> bool:
+        return claimed or any(map(_has_layers_of_retries, seen.runs))
+
+    def sentence(self, of: Estimate, seen: Seen) -> str:
+        return f"{self.text(of)} requests reach services for each request of a user"

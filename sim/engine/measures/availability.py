@@ -1,0 +1,89 @@
+"""Shares of the requests that were answered well, and of the windows in which nearly all were."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+
+from sim.core.statistics import Shares
+from sim.engine.measures.measure import MARGIN, WINDOW_TARGET, Better, Measure, Seen, Table, register
+from sim.engine.observed.run import Run, Scope
+from sim.engine.observed.windows import windows_of
+
+
+class Share(Measure):
+    """Of good ones. Its margin is relative to the share of bad ones in the baseline."""
+
+    unit = "share"
+    better: Better = "more"
+    table: Table = "traffic"
+    least_bad = 0.002
+    """The bad ones are taken to be so many at least: with a margin of 5 %, one request in 10,000 counts as equal."""
+
+    def good(self, scope: Scope) -> int:
+        return scope.wanted - scope.not_ok
+
+    def samples(self, seen: Seen) -> Shares:
+        return Shares([self.good(scope) for scope in seen.scopes], [scope.wanted for scope in seen.scopes])
+
+    def excess(self, run: Run, seen: Seen, limit: float) -> tuple[float, float]:
+        """`availability >= 99.9%` allows 0.1 % of the requests to be bad."""
+        scope = seen.scope(run)
+        return (scope.wanted - self.good(scope)) / (limit if self.is_rest else 1.0 - limit), float(scope.wanted)
+
+    def margin(self, base: float, share: float = MARGIN) -> float:
+        return share * max(1.0 - base, self.least_bad)
+
+
+@register
+class Availability(Share):
+    """Answered well, and within the class's latency objective."""
+
+    name = claim = label = "availability"
+    place, primary, phrase, limits_load = 30, True, "{} {answered}", True
+
+    def good(self, scope: Scope) -> int:
+        return scope.cohort.good
+
+
+@register
+class Answered(Share):
+    name, label, place = "answered_share", "answered, however late", 31
+
+
+@register
+class Errors(Share):
+    name = claim = label = "errors"
+    better, table, place = "less", "claims", 32
+    is_rest = limits_load = True
+
+
+@register
+class WindowAvailability(Share):
+    name, label = "window_availability", "windows that met the objective"
+    table, place, least_bad = "windows", 33, 0.2
+
+    def samples(self, seen: Seen) -> Shares:
+        (name,) = seen.names
+        windows = [windows_met(run, seen.kind, name, seen.window_target) for run in seen.runs]
+        return Shares([met for met, _ in windows], [of for _, of in windows], "windows")
+
+
+def windows_met(run: Run, kind: str, name: str, target: float = WINDOW_TARGET) -> tuple[int, int]:
+    """How many windows of the time series met the objective, and of how many.
+
+    Whole windows between warm-up and end count, if they had a request. A window has met the objective where at least
+    `target` of the requests that ended in it were good: ok, within the class's latency objective. Where requests came
+    and none ended, the next window in which some did decides; without one, it has not.
+    """
+    windows = windows_of(run, kind, name)
+    whole = windows.length_s >= windows.length_s.max(initial=0.0) - windows.slack_s
+    counted = whole & windows.measured & windows.had_requests
+    return int((windows.good_share[counted] >= target).sum()), int(counted.sum())
+
+
+def good_share(runs: Sequence[Run], source: str | None = None) -> float:
+    """The availability of one source, or of all, without an interval."""
+    scopes = [scope for run in runs for scope in run.scopes if scope.kind == "source" and source in (None, scope.name)]
+    offered = sum(scope.wanted for scope in scopes)
+    return sum(scope.cohort.good for scope in scopes) / offered if offered else math.nan

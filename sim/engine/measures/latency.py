@@ -1,0 +1,61 @@
+"""How long answers take. In `p99` what failed or was unfinished ranks as +∞; `p99_ok` and the mean leave it out."""
+
+from __future__ import annotations
+
+from sim.core.statistics import Latencies
+from sim.core.statistics.quantiles import count_below
+from sim.engine.measures.measure import Measure, Seen, Table, register
+from sim.engine.observed.run import Run
+
+QUANTILES = {"p50": 0.5, "p95": 0.95, "p99": 0.99, "p999": 0.999}
+
+
+@register
+class Mean(Measure):
+    name, claim, label = "latency_mean_s", "mean", "mean latency"
+    unit, better, table, place = "time", "less", "traffic", 20
+    limits_load = True
+
+    def of_run(self, run: Run, seen: Seen) -> float:
+        return seen.scope(run).latency.mean_s
+
+    def excess(self, run: Run, seen: Seen, limit: float) -> tuple[float, float]:
+        latency = seen.scope(run).latency
+        return (latency.mean_s / limit * latency.count if latency.count else 0.0), float(latency.count)
+
+
+class Quantile(Measure):
+    unit, better, place = "time", "less", 21
+    table: Table = "traffic"
+    limits_load = True
+    counts_failures = True
+
+    def __init__(self, p: str) -> None:
+        self.q = QUANTILES[p]
+        self.name, self.claim, self.label = f"latency_{p}_s", p, f"p{100.0 * self.q:g}"
+        self.infinite = f"infinite, since more than {100.0 * (1.0 - self.q):g} % of the requests failed"
+        if p == "p99" and self.counts_failures:
+            self.primary, self.phrase = True, "p99 {}"
+
+    def samples(self, seen: Seen) -> Latencies:
+        return Latencies(seen.histograms, [scope.not_ok * self.counts_failures for scope in seen.scopes], self.q)
+
+    def excess(self, run: Run, seen: Seen, limit: float) -> tuple[float, float]:
+        """`p99 < 300ms` allows 1 % of the requests to take longer or to fail."""
+        scope = seen.scope(run)
+        slow = scope.latency.count - count_below(scope.latency.histogram, limit)
+        failed = float(scope.not_ok * self.counts_failures)
+        return (slow + failed) / (1.0 - self.q), scope.latency.count + failed
+
+
+class QuantileOfAnswered(Quantile):
+    place, counts_failures = 22, False
+
+    def __init__(self, p: str) -> None:
+        super().__init__(p)
+        self.name, self.claim, self.label = f"latency_{p}_ok_s", f"{p}_ok", f"{self.label} of the answered"
+
+
+for _kind in (Quantile, QuantileOfAnswered):
+    for _p in QUANTILES:
+        register(_kind, _p)

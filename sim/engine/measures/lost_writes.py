@@ -1,0 +1,50 @@
+"""Writes that a database had acknowledged, and that its next primary did not have."""
+
+from __future__ import annotations
+
+import math
+
+from sim.core.numbers import write
+from sim.core.statistics import Estimate, Samples
+from sim.engine.measures.measure import Measure, Seen, register
+from sim.engine.observed.run import Run
+
+EVENT = "lost_writes"
+"""In the journal; its detail says how many."""
+
+
+@register
+class LostWrites(Measure):
+    name, claim, label, heading = "lost_writes", "lost", "lost writes", "Lost"
+    unit, better, place = "count", "less", 60
+    shared = "a database loses writes of all traffic"
+
+    def of_run(self, run: Run, seen: Seen) -> float:
+        return float(lost_writes(run, seen.span or (0.0, math.inf)))
+
+    def matters(self, seen: Seen, *, claimed: bool) -> bool:
+        return any(map(lost_writes, seen.runs))
+
+    def exact(self, value: float, digits: int | None) -> str:
+        return f"{value:,.0f}"
+
+    def sentence(self, of: Estimate, seen: Seen) -> str:
+        return f"{self.text(of)} acknowledged writes"
+
+    def alert(self, of: Estimate) -> str:
+        return f"{write(of.value)} acknowledged writes were lost"
+
+    def verdict(self, base: Samples, own: Samples) -> str:
+        before, now = base.estimate(), own.estimate()
+        if not (now.low > before.high or now.high < before.low):
+            return ""
+        return f"loses {write(now.value) if now.value else 'no'} acknowledged writes instead of {write(before.value)}"
+
+    def aside(self, base: Samples, own: Samples) -> str:
+        before, now = base.estimate().value, own.estimate().value
+        return f"{write(now)} acknowledged writes lost instead of {write(before)}" if bool(before) != bool(now) else ""
+
+
+def lost_writes(run: Run, span: tuple[float, float] = (0.0, math.inf)) -> int:
+    """Those that were found to be lost in a `span` of the run, in seconds."""
+    return sum(line.number for line in run.logged(EVENT) if span[0] <= line.time_s < span[1])

@@ -1,0 +1,167 @@
+"""The network in the kernel's tables: links, ways, transports; and what faults do to them while it runs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Any
+
+import numpy as np
+
+from sim.core.distributions import Constant, DistributionTable
+from sim.core.moved import keep_old_classes
+from sim.engine.devices import add_device, add_node, check_room
+from sim.kernel.state.codes import EVENT_LOOP, GOROUTINES, IDEAL, NONE, TCP, UDP
+from sim.kernel.state.tables import annex
+from sim.kernel.transport.packets import AT_ONCE, NO_WAY
+from sim.model import Ideal, Link, Model, Network, Tcp, Transport, Udp
+from sim.model.network.routes import next_hops
+
+UNBOUNDED = 2**31 - 1
+
+
+def is_plain(link: Link) -> bool:
+    """Does a link do nothing but take its latency?"""
+    return link.jitter is None and link.loss == 0.0 and link.bandwidth_bps is None
+
+
+def is_steady(network: Network) -> bool:
+    """Do only the two ends of a message decide how long it takes, while nothing is wrong?"""
+    laws = [network.same_node, *(link.latency for link in network.links.values())]
+    return all(map(is_plain, network.links.values())) and all(isinstance(law, Constant | None) for law in laws)
+
+
+def needs_wire(model: Model, transports: Iterable[Transport]) -> bool:
+    """Is there anything that latencies alone do not tell?"""
+    return (
+        model.network.routed
+        or any(not is_plain(link) for link in model.network.links.values())
+        or any(transport != Ideal() for transport in transports)
+        or any(fault.touches_network for fault in model.faults)
+    )
+
+
+def add_transport(S: Any, row: int, transport: Transport) -> None:
+    """Fill one row of the transports' table."""
+    to = S.transport[row]
+    to.streams, to.most_open, to.most_idle, to.rounds = 1, NONE, UNBOUNDED, 1
+    match transport:
+        case Ideal():
+            to.kind, to.segment = IDEAL, Tcp().segment_bytes
+            to.resend_least, to.resend_most = transport.resend_s, transport.resend_max_s
+        case Udp():
+            to.kind, to.segment = UDP, transport.datagram_bytes
+        case Tcp():
+            to.kind, to.segment = TCP, np.ceil(transport.segment_bytes)
+            to.streams = UNBOUNDED if transport.streams is None else transport.streams
+            to.rounds = 1 + transport.tls
+            to.most_open = NONE if transport.max_connections is None else transport.max_connections
+            to.most_idle = UNBOUNDED if transport.max_idle is None else transport.max_idle
+            to.idle_for = transport.idle_timeout_s
+            to.dial_for = np.inf if transport.connect_timeout_s is None else transport.connect_timeout_s
+            to.initial, to.window = transport.initial_window, np.floor(transport.receive_window_bytes)
+            to.resend_least, to.resend_first = transport.rto_min_s, transport.rto_initial_s
+            to.resend_most, to.tries, to.dials = transport.rto_max_s, transport.retries, transport.dial_retries
+            if transport.keep_alive_s is not None:
+                to.probes, to.probe_after = transport.keep_alive_probes, transport.keep_alive_s
+                to.probe_every = transport.keep_alive_every_s
+            to.least_open, to.most_requests = transport.min_connections, transport.max_requests_per_connection or 0
+            to.most_age, to.user_timeout = transport.max_connection_age_s or 0.0, transport.unacknowledged_s or 0.0
+            if transport.streams != 1:
+                to.ping_after, to.ping_for = transport.ping_s or 0.0, transport.ping_timeout_s
+
+
+def add_doors(S: Any, model: Model) -> None:
+    """Fill in how instances take connections."""
+    S.door["first"][: S.instance_rows] = NONE
+    for row, service in enumerate(model.services):
+        first, rules = int(S.service[row].first_instance), service.accepting
+        to = S.door[first : first + len(service.all_instances)]
+        to["most_accepted"], to["most_requests"] = rules.max_connections or 0, rules.max_requests or 0
+        to["idle_for"], to["most_age"] = rules.keep_alive_s or 0.0, rules.max_age_s or 0.0
+        to["most_sessions"], to["session_wait"] = rules.sessions or 0, rules.session_wait_s
+
+
+@dataclass
+class Change:
+    """What one fault does to one direction of a link."""
+
+    link: tuple[str, str]
+    down: bool
+    latency_factor: float
+    bandwidth_factor: float
+    loss: float
+
+
+@dataclass
+class Wires:
+    """The links of a model, in the tables, and what is wrong with them."""
+
+    state: Any
+    model: Model
+    sites: dict[str, int]
+    laws: DistributionTable
+    rows: dict[tuple[str, str], int] = field(default_factory=dict)
+    stations: dict[tuple[str, str], int] = field(default_factory=dict)
+    """Instance rows of the transmitters of links with a bandwidth."""
+    changes: list[Change] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        S = self.state
+        check_room("link", len(self.model.network.links))
+        check_room("route", len(self.sites) ** 2)
+        for (sender, receiver), link in self.model.network.links.items():
+            row = self.rows[sender, receiver] = len(self.rows)
+            to = S.link[row]
+            to.receiver, to.station = self.sites[receiver], NONE
+            to.latency, to.jitter = self.laws.add(link.latency), self.laws.add(link.jitter)
+            to.loss = to.kept_loss = link.loss
+            to.slowness = 1.0
+            if link.bandwidth_bps is not None:
+                to.station = self.stations[sender, receiver] = self._station(link.bandwidth_bps / 8.0, link.sharing)
+        add_doors(S, self.model)
+        S.sites = len(self.sites)
+        self.cuts = np.zeros((S.sites + 1, S.sites + 1), np.int32)
+        """By site and site, the change of the network that last cut the way between them; the last: at the door."""
+        self.find_ways()
+
+    def _station(self, bytes_per_s: float, sharing: str) -> int:
+        node = add_node(self.state, 1.0)
+        self.state.node[node].speed = bytes_per_s
+        return add_device(self.state, node, EVENT_LOOP if sharing == "first_come" else GOROUTINES, 1.0)
+
+    def find_ways(self) -> None:
+        """Fill in which link comes next, from where, to where."""
+        S, count = self.state, len(self.sites)
+        ways = np.full((count, count), NO_WAY if self.model.network.routed else AT_ONCE, np.int32)
+        if self.model.network.routed:
+            up = {
+                pair: link.latency.mean() * float(S.link[self.rows[pair]].slowness)
+                for pair, link in self.model.network.links.items()
+                if not S.link[self.rows[pair]].down
+            }
+            hops = next_hops(list(self.sites), up)
+            by_pair = np.full((count, count), NO_WAY, np.int32)
+            for (sender, receiver), row in self.rows.items():
+                by_pair[self.sites[sender], self.sites[receiver]] = row
+            ways = np.where(hops >= 0, np.take_along_axis(by_pair, np.maximum(hops, 0), axis=1), NO_WAY)
+            np.fill_diagonal(ways, AT_ONCE)
+        else:
+            for (sender, receiver), row in self.rows.items():
+                ways[self.sites[sender], self.sites[receiver]] = row
+        annex(S).route[: count * count] = ways.ravel()
+
+    def cut(self, link: int, change: int) -> None:
+        """A link goes down: note which ways have led over it up to now."""
+        count = len(self.sites)
+        ways, goals = annex(self.state).route[: count * count].reshape(count, count), np.arange(count)
+        at = np.repeat(goals[:, None], count, axis=1)
+        while True:
+            links = ways[at, goals]
+            self.cuts[:-1, :-1][links == link] = change
+            at = np.where(links < 0, goals, self.state.link["receiver"][links])
+            if (at == goals).all():
+                return
+
+
+keep_old_classes(__name__)

@@ -1,0 +1,112 @@
+"""Caches and retries of a model: the calls whose number per request depends on the load."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from sim.core.traffic.keys import KEYS
+from sim.engine.observed.run import CALLS, Run
+
+ClientCalls = Sequence[tuple[Any, str, int, Mapping[str, Any]]]
+"""The result of `sim.engine.observed.pools.clients_calls`."""
+
+
+@dataclass(frozen=True, slots=True)
+class Cache:
+    """A cache for the calls of a client to a service."""
+
+    client: str
+    service: str
+    ttl_s: float
+    """inf if entries never expire."""
+    entries: float = math.inf
+    """The limit of each copy; inf if it is not given as a number of entries."""
+    copies: int = 1
+    store: str = ""
+    """The server of a shared cache; empty for a local one."""
+
+    def can_stampede(self, run: Run) -> bool:
+        """Return whether entries expire and concurrent misses of one key each go to the service."""
+        own = (scope for scope in run.scopes if scope.cached and scope.call.to.service == self.service)
+        return math.isfinite(self.ttl_s) and not any(scope.cached.get("joined") for scope in own)
+
+    def lookups(self, run: Run) -> tuple[float, float]:
+        """Return the lookups and the misses a second."""
+        calls = [scope for scope in run.scopes if scope.kind in CALLS and scope.call.caller.client == self.client]
+        own = [scope for scope in calls if scope.call.to.service == self.service]
+        offered = sum(scope.cohort.offered for scope in own)
+        if self.store:
+            gets = (scope for scope in calls if str(scope.call.to) == f"{self.store}.get")
+            return sum(scope.cohort.offered for scope in gets) / run.measured_s, offered / run.measured_s
+        saved = sum(sum(scope.cached.values()) for scope in own)
+        return offered / run.measured_s, (offered - saved) / run.measured_s
+
+
+@dataclass(frozen=True, slots=True)
+class Retry:
+    """Calls of a client to a service that are retried."""
+
+    client: str
+    service: str
+    timeout_s: float
+    """The timeout of one attempt; inf if there is none."""
+
+
+def caches_of(model: Mapping[str, Any], calls: ClientCalls) -> tuple[Cache, ...]:
+    """Return the local and the shared caches of a machine model as plain data."""
+    found = [
+        Cache(client, call["service"], params.get("ttl") or math.inf, params.get("entries") or math.inf, clients)
+        for _, client, clients, call in calls
+        for params in (use["params"] for use in call["policy"]["filters"].get("cache", ()))
+    ]
+    stores = {call["service"] for _, _, _, call in calls if call["endpoint"] == "get"}
+    for service in model["services"] if stores else ():
+        for step in _shared_cache_steps(service["endpoints"]):
+            store, backend = (step[part].get("call", {}).get("service") for part in ("ask", "call"))
+            if store and backend:
+                found.append(Cache(service["name"], backend, step["ttl_s"] or math.inf, store=store))
+    return tuple(dict.fromkeys(found))
+
+
+def _shared_cache_steps(part: Any) -> Iterator[Mapping[str, Any]]:
+    if isinstance(part, dict) and "ask" in part and "ttl_s" in part:
+        yield part
+    elif isinstance(part, dict | list):
+        for below in part.values() if isinstance(part, dict) else part:
+            yield from _shared_cache_steps(below)
+
+
+def retries_of(calls: ClientCalls) -> tuple[Retry, ...]:
+    """Return the calls that have more than one attempt."""
+    found = (
+        Retry(client, call["service"], call["policy"]["timeout_s"] or math.inf)
+        for _, client, _, call in calls
+        if call["policy"]["retry"] and call["policy"]["retry"]["attempts"] > 1
+    )
+    return tuple(dict.fromkeys(found))
+
+
+def hottest_key_share(keys: Mapping[str, Any] | None) -> float:
+    """Return the share of requests with the most popular key; 0 if each has its own, or the distribution is unknown."""
+    for name, fields in (keys or {}).items():
+        if name in KEYS:
+            ranges = KEYS[name](**fields).ranges()
+            return float((ranges[:, 0] / ranges[:, 2]).max())
+    return 0.0
+
+
+def downstream(run: Run, service: str) -> set[str]:
+    """Return a service and all services that it calls, directly or not."""
+    callees: dict[str, set[str]] = {}
+    for scope in run.scopes:
+        if scope.kind == "call" and (call := scope.call).caller.handler:
+            callees.setdefault(call.caller.client, set()).add(call.to.service)
+    found, todo = {service}, [service]
+    while todo:
+        new = callees.get(todo.pop(), set()) - found
+        found |= new
+        todo += new
+    return found

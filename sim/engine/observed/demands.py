@@ -1,0 +1,51 @@
+"""The CPU time that a scenario declares for the requests of a service.
+
+An overloaded instance shares its cores among ever more unfinished requests, so its throughput falls below its capacity.
+The declared demand then gives the capacity that the measurement cannot.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from typing import Any
+
+from sim.core.distributions.base import DISTRIBUTIONS
+from sim.core.errors import DsimError
+from sim.engine.observed.run import Run
+
+
+def cpu_demands(service: Mapping[str, Any], speeds: Mapping[str, float]) -> dict[str, float]:
+    """Return the mean core seconds of each endpoint of a service as plain data; nan where that is not a plain sum."""
+    speed = {speeds[place["node"]] for place in service["instances"]}
+    if len(speed) != 1 or service.get("slowdown") or service.get("version"):
+        return {}
+    return {
+        f"{service['name']}.{endpoint['name']}": sum(map(_step_cpu_s, endpoint["steps"])) / min(speed)
+        for endpoint in service["endpoints"]
+    }
+
+
+def _step_cpu_s(step: Mapping[str, Any]) -> float:
+    ((kind, fields),) = step.items()
+    if kind != "cpu":
+        return 0.0 if kind in ("io", "call", "cached") else math.nan
+    try:
+        ((name, written),) = fields["work"].items()
+        distribution = DISTRIBUTIONS[name]
+        values = {
+            parameter.attribute or key: written[f"{key}_s"] if f"{key}_s" in written else written[key]
+            for key, parameter in distribution.parameters.items()
+        }
+        return float(distribution(**values).mean())
+    except (AttributeError, DsimError, KeyError, TypeError, ValueError):  # distributions with tables, or made of others
+        return math.nan
+
+
+def cpu_per_request_s(run: Run, demands: Mapping[str, float]) -> float:
+    """Return the mean demand of the requests that arrived in a run; nan if it is not known, or faults may change it."""
+    scopes = {name: run.scope_of.get(("endpoint", name)) for name in demands}
+    counts = {name: scope.cohort.offered for name, scope in scopes.items() if scope and scope.cohort.offered}
+    if not counts or run.faults:
+        return math.nan
+    return sum(demands[name] * count for name, count in counts.items()) / sum(counts.values())

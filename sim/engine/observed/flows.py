@@ -1,0 +1,43 @@
+"""Who called whom in a run, and how often."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+import numpy as np
+
+from sim.core.names import Call
+from sim.engine.observed.run import Run
+
+KINDS = ("request", "call")
+
+
+@dataclass(slots=True)
+class Flow:
+    """All calls of a service, or `by_source`, to a service. A source may have the name of a service."""
+
+    caller: str
+    callee: str
+    by_source: bool
+    calls: np.ndarray
+    """Those that began, a window each."""
+    failed: np.ndarray
+    tries: float = 0.0
+    """Attempts of all these calls. They are not counted by window, so each call has the mean of its kind."""
+
+
+def flows_of(run: Run) -> list[Flow]:
+    """Probes are left out."""
+    scopes = (scope for scope in run.scopes if scope.kind in KINDS)
+    each = {scope.name: scope.attempts.get("started", 0) / max(scope.total.offered, 1) for scope in scopes}
+    found: dict[tuple[str, str, bool], Flow] = {}
+    for kind in KINDS:
+        for name, columns in run.windows.of(kind):
+            call = Call.read(name)
+            if not call.caller.probe:
+                ends = call.caller.client, call.to.service, kind == "request"
+                flow = found.setdefault(ends, Flow(*ends, *np.zeros((2, len(run.windows)), int)))
+                flow.calls += columns["offered"].astype(int)
+                flow.failed += columns["failed"].astype(int)
+                flow.tries += each.get(name, 1.0) * float(columns["offered"].sum())
+    return list(found.values())

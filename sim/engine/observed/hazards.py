@@ -1,0 +1,126 @@
+"""What may go wrong with a model's connections, found without running it.
+
+`sim.scenario.analysis.connections.hazards` gives them of a model, and `sim.answer.connections` adds what the runs saw
+of them.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any, Literal
+
+from sim.core.numbers import declared_time
+from sim.engine.observed.pools import Steps, clients_calls
+from sim.model.balancing import POLICIES
+
+BY_COUNT = "fewest_connections"
+AT_THE_START = "For pools that open all at the start, write min_connections equal to max_connections"
+
+
+@dataclass(frozen=True, slots=True)
+class Hazard:
+    """`fact` and `cure` are sentences without their full stop.
+
+    | kind | is |
+    | --- | --- |
+    | `too_many` | the pools of a service's clients hold more connections than one of its instances serves |
+    | `closed_idle` | a server closes idle connections of HTTP/1.1 before its client does |
+    | `few` | all clients together have fewer connections than the service has instances |
+    | `uneven` | a few connections are dealt out without regard to the others |
+    | `dead_end` | nothing but TCP's retransmissions finds that a shared connection's host is dead |
+    """
+
+    kind: Literal["too_many", "closed_idle", "few", "uneven", "dead_end"]
+    service: str
+    fact: str
+    cure: str
+    clients: tuple[str, ...]
+    connections: int = 0
+    """That the clients may have together, where it matters."""
+    opens_on_demand: bool = False
+    """Of `too_many`: may the pools stay smaller than their bound?"""
+
+
+@dataclass(frozen=True, slots=True)
+class _Client:
+    name: str
+    count: int
+    tcp: Mapping[str, Any]
+    by_connection: bool
+    balance: str
+
+
+def hazards_of(model: Mapping[str, Any], steps: Steps) -> tuple[Hazard, ...]:
+    """Of a machine model as plain data. Results of older versions lack some keys."""
+    callers: dict[str, list[_Client]] = {}
+    for _, name, count, call in clients_calls(model, steps):
+        policy, known = call["policy"], callers.setdefault(call["service"], [])
+        client = _Client(name, count, policy["transport"], policy["by_connection"], policy["balance"]["policy"])
+        if client not in known:
+            known.append(client)
+    found: list[Hazard] = []
+    for service in model["services"]:
+        clients = callers.get(service["name"], [])
+        over_tcp = [client for client in clients if "streams" in client.tcp]
+        if over_tcp and "accepting" in service:
+            found += [*_too_many(service, over_tcp), *_pinned(service, clients)]
+            found += [hazard for client in over_tcp for hazard in _of_client(service, client)]
+    return tuple(dict.fromkeys(found))
+
+
+def _names(clients: list[_Client]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(client.name for client in clients))
+
+
+def _too_many(service: Mapping[str, Any], clients: list[_Client]) -> Iterator[Hazard]:
+    """Pools without a bound are left out: they have no size that could be wrong."""
+    rules, pools = service["accepting"], [client for client in clients if client.tcp["max_connections"]]
+    served = min(rules["max_connections"] or math.inf, rules["sessions"] or math.inf)
+    wanted, count = sum(of.count * of.tcp["max_connections"] for of in pools), sum(of.count for of in pools)
+    if wanted <= served:
+        return
+    who = f"{count:,} clients" if count > 1 else "one client"
+    who += f" ({', '.join(_names(pools))})" if len(_names(pools)) <= 3 else ""
+    fact = f"An instance of {service['name']} serves {served:,} connections, and {who} may open {wanted:,}"
+    cure = f"Pools with max_connections: {served // count} would fit" if served >= count else "Not even one each fits"
+    is_lazy = any(of.tcp["min_connections"] < of.tcp["max_connections"] for of in pools)
+    yield Hazard("too_many", service["name"], fact, cure, _names(pools), wanted, is_lazy)
+
+
+def _pinned(service: Mapping[str, Any], clients: list[_Client]) -> Iterator[Hazard]:
+    new = service["version"]["spare"] if service["version"] else ()
+    name, servers = service["name"], len(service["instances"]) + len(service["spare"]) - len(new)
+    servers -= service.get("standby") or 0
+    is_pinned = all(client.by_connection and client.tcp["max_connections"] for client in clients)
+    if servers < 2 or not is_pinned or service["log"]:
+        return
+    count = sum(client.count * client.tcp["max_connections"] for client in clients)
+    if count < servers:
+        fact = f"One connection sends all requests to one of the {servers:,} instances of {name}"
+        if count > 1:
+            fact = (
+                f"{count:,} connections send all requests to at most {count:,} of the {servers:,} instances of {name}"
+            )
+        yield Hazard("few", name, fact, "balance_by: request uses them all", _names(clients), count)
+    policies = [POLICIES.get(client.balance) for client in clients]
+    is_counted = all(of and BY_COUNT in (of.name, of.by_connection) for of in policies)
+    if count > 1 and not is_counted:
+        fact = f"Several of the {count:,} connections to {name} may meet at one instance"
+        yield Hazard("uneven", name, fact, f"balance: {BY_COUNT} spreads them evenly", _names(clients), count)
+
+
+def _of_client(service: Mapping[str, Any], client: _Client) -> Iterator[Hazard]:
+    name, tcp, idle_s = service["name"], client.tcp, service["accepting"]["keep_alive_s"]
+    if tcp["streams"] != 1:
+        if not (tcp["ping_s"] or tcp["user_timeout_s"]):
+            fact = f"{client.name} keeps using a connection to a dead host of {name} until TCP gives up"
+            if tcp["keep_alive_s"]:
+                fact += "; keep_alive does not help, as TCP sends no probes while data waits"
+            cure = "Write ping: 15s or user_timeout: 20s in its transport"
+            yield Hazard("dead_end", name, fact, cure, (client.name,))
+    elif idle_s is not None and idle_s <= tcp["idle_timeout_s"] and tcp["max_idle"] != 0:
+        fact = f"{name} closes idle connections after {declared_time(idle_s)}, before {client.name} does"
+        cure = f"Give {name} a keep_alive above {declared_time(tcp['idle_timeout_s'])}"
+        yield Hazard("closed_idle", name, f"{fact}: a request that is just on its way is reset", cure, (client.name,))

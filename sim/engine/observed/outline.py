@@ -1,0 +1,321 @@
+"""What results have to know of the models that were run: small enough to be stored beside the numbers."""
+
+from __future__ import annotations
+
+import math
+import sys
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+import numpy as np
+
+from sim.core.names import Backlog, Endpoint
+from sim.engine.observed.amplifiers import Cache, ClientCalls, Retry, caches_of, hottest_key_share, retries_of
+from sim.engine.observed.demands import cpu_demands
+from sim.engine.observed.hazards import Hazard, hazards_of
+from sim.engine.observed.pools import Pool, clients_calls, pools_of, reached_of
+from sim.model import RunPlan
+from sim.model.balancing import POLICIES
+from sim.model.limits import LIMITS
+
+STATIONARY = frozenset({"poisson", "constant", "renewal", "mmpp", "closed"})
+"""The arrival processes whose expected rate does not follow the clock."""
+DISK_STEP = "disk_operation"
+TOLD = ("registered", "services", "watches")
+"""What a component of the model has that tells clients of services: which services, or who probes whom."""
+
+
+@dataclass(frozen=True, slots=True)
+class Place:
+    """An instance, with the `node` that it runs on, or a node."""
+
+    name: str
+    node: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ServiceOutline:
+    name: str
+    instances: tuple[Place, ...]
+    spare: tuple[Place, ...] = ()
+    workers: int | None = None
+    """Threads of each instance, None where it has no pool of them."""
+    is_elastic: bool = False
+    """May its instances be started and stopped?"""
+    new: tuple[Place, ...] = ()
+    """Those of `spare` that run a new version."""
+    channel_workers: tuple[tuple[str, int], ...] = ()
+    """Those that range over channels: their name, and how many each instance has."""
+    rate_limit_per_s: float | None = None
+    """Requests that each instance takes for long; None: as many as it can serve."""
+    uses_disk: bool = False
+    """Do its handlers have disk steps, or does it write each message? Flushes of logs do not count: one commits all
+    that wait for it."""
+    reached: float = math.inf
+    """So many instances at most get requests at one time, since its clients have no more connections."""
+    standby: int | None = None
+    """Where its nodes are drained or added: so many of `spare` are only further places to start in."""
+    carries: bool = False
+    """Is it a broker whose requests include the waits of their messages at links and disks (`Enqueue.copies`)?"""
+    consumes: Mapping[str, int] = field(default_factory=dict, hash=False)
+    """The messages that each instance may have at once, by the name of the backlog."""
+    slowdown_ratio: float = 1.0
+    """How many times as long work takes with many requests present as with one."""
+    is_steered: bool = False
+    """Whether all its callers choose an instance for each request by its load."""
+    rate_limit_burst: float | None = None
+    """The size of the token bucket of each instance, if it has one."""
+    cpu_s: Mapping[str, float] = field(default_factory=dict, compare=False)
+    """The declared mean core seconds of a request, by endpoint (`api.main`); nan or missing where not known."""
+
+    @property
+    def places(self) -> tuple[Place, ...]:
+        """Return all instances that may ever run."""
+        return self.instances + self.spare
+
+    @property
+    def most(self) -> int:
+        """How many instances may run at one time, without those of a new version."""
+        return len(self.all_instances) - len(self.new) - (self.standby or 0)
+
+    @property
+    def all_instances(self) -> tuple[str, ...]:
+        """Names of those that may ever run."""
+        return tuple(place.name for place in self.instances + self.spare)
+
+    @property
+    def changes(self) -> bool:
+        """Does an autoscaler, a roll-out or a drain start and stop its instances?"""
+        return self.is_elastic or bool(self.new) or self.standby is not None
+
+
+@dataclass(frozen=True, slots=True)
+class SourceOutline:
+    """`slo_latency_s` is up to when an answer is good, None where every answer is; `slo_availability` is the share of
+    requests that has to be good, None where no such objective is declared."""
+
+    name: str
+    slo_latency_s: float | None
+    slo_availability: float | None = None
+    is_closed: bool = False
+    """Do its users wait for an answer before they ask again?"""
+    varies: bool = False
+    """Whether its rate follows the clock, as that of a ramp, a spike or a trace does."""
+    burst_s: float | None = None
+    """The time within which each round of `every` or `cron` is sent; None for other arrivals."""
+    rounds: tuple[float, float] | None = None
+    """The time of the first round of `every`, and its period."""
+    hottest_key_share: float = 0.0
+
+    def bursts_from(self, time_s: float) -> Iterator[float]:
+        """Yield the start of the first round of `every` at or after a time; nothing for other arrivals."""
+        if self.rounds:
+            first_s, period_s = self.rounds
+            yield first_s + max(math.ceil((time_s - first_s) / period_s), 0) * period_s
+
+
+@dataclass(frozen=True, slots=True)
+class FaultOutline:
+    """`name` is that of its episodes, `cause` the entry of `failures`, `condition` what its target then is;
+    `takes_down` are the nodes and instances that serve nobody, as (kind, name); `at_random` is false of one on a
+    schedule."""
+
+    name: str
+    cause: str
+    condition: str
+    target: tuple[str, str]
+    """(kind, name)"""
+    takes_down: tuple[tuple[str, str], ...]
+    at_random: bool
+    kind: str = ""
+    """`crash`, `slow` …; empty in results of older versions."""
+
+
+@dataclass(frozen=True, slots=True)
+class Outline:
+    """Of the machine model of one variant: what was measured, and by which plan."""
+
+    scenario: str
+    run: RunPlan
+    sources: tuple[SourceOutline, ...]
+    services: tuple[ServiceOutline, ...]
+    nodes: tuple[Place, ...]
+    faults: tuple[FaultOutline, ...] = ()
+    patience_s: float = 0.0
+    """After so long a request's callers have given up; failures of a fault may end this much after it."""
+    tells_clients: bool = False
+    """Does anything tell clients where services are: a registry other than a static list, or health checks?"""
+    pools: tuple[Pool, ...] = ()
+    dispensable: frozenset[tuple[str, str]] = frozenset()
+    """Callers and services whose calls may all fail without failing a request, as those to a cache do."""
+    hazards: tuple[Hazard, ...] = ()
+    caches: tuple[Cache, ...] = ()
+    retries: tuple[Retry, ...] = ()
+
+    def service(self, name: str) -> ServiceOutline:
+        return next(service for service in self.services if service.name == name)
+
+    def consumers_of(self, backlog: str) -> list[ServiceOutline]:
+        """Return the services that consume a backlog such as `jobs.mail` or `log.orders/billing`."""
+        return [service for service in self.services if backlog in service.consumes]
+
+    @property
+    def instances(self) -> dict[str, tuple[str, ...]]:
+        """Names of instances by service."""
+        return {service.name: tuple(instance.name for instance in service.instances) for service in self.services}
+
+
+def outline(model: Mapping[str, Any]) -> Outline:
+    """Of a model as plain data (`sim.scenario.resolved.plain`). Raises: KeyError, TypeError for anything else."""
+    calls = list(calls_of(model))  # looking for them takes longer than all the rest
+    reached, client_calls = reached_of(model, calls), clients_calls(model, calls)
+    steered = _steered(client_calls)
+    speeds = {node["name"]: node.get("speed", 1.0) for node in model["nodes"]}
+    services = (_service(service, reached.get(service["name"], math.inf), speeds) for service in model["services"])
+    return Outline(
+        model["scenario"],
+        RunPlan(**model["run"] | {"spans": tuple(map(tuple, model["run"]["spans"]))}),
+        tuple(map(_source, model["sources"])),
+        tuple(replace(service, is_steered=True) if service.name in steered else service for service in services),
+        _places(model["nodes"]),
+        tuple(_fault(kind, fields) for fault in model["faults"] for kind, fields in fault.items()),
+        patience_s(model),
+        any(fields.get(told) for component in model["components"] for fields in component.values() for told in TOLD),
+        pools_of(model, calls),
+        _dispensable(calls),
+        hazards_of(model, calls),
+        caches_of(model, client_calls),
+        retries_of(client_calls),
+    )
+
+
+def _dispensable(steps: Iterable[tuple[str, Mapping[str, Any]]]) -> frozenset[tuple[str, str]]:
+    calls = [((caller, call["service"]), call.get("optional")) for caller, call in steps]
+    return frozenset({pair for pair, _ in calls} - {pair for pair, is_optional in calls if not is_optional})
+
+
+def _steered(calls: ClientCalls) -> set[str]:
+    """Return the services for which every caller compares the load of several instances at each request."""
+    steers: dict[str, bool] = {}
+    for _, _, _, call in calls:
+        balance = call["policy"]["balance"]
+        compares = POLICIES[balance["policy"]].compares if balance["policy"] in POLICIES else None
+        choices = balance["params"].get(compares) if isinstance(compares, str) else compares
+        is_steered = choices not in (None, 1) and not call["policy"]["by_connection"]
+        steers[call["service"]] = steers.get(call["service"], True) and is_steered
+    return {service for service, is_steered in steers.items() if is_steered}
+
+
+def _source(fields: Mapping[str, Any]) -> SourceOutline:
+    ((kind, arrivals),) = fields["arrivals"].items()
+    rounds = None
+    if kind == "every":
+        rounds = (arrivals["period_s"] if arrivals.get("at_s") is None else arrivals["at_s"], arrivals["period_s"])
+    return SourceOutline(
+        fields["name"],
+        fields["slo_latency_s"],
+        fields["slo_availability"],
+        kind == "closed",
+        kind not in STATIONARY,
+        arrivals.get("within_s") if kind in ("every", "cron") else None,
+        rounds,
+        hottest_key_share(fields.get("keys")),
+    )
+
+
+def _consumes(fields: Mapping[str, Any]) -> dict[str, int]:
+    found = {}
+    for entry in fields.get("consumes", ()):
+        how, queue = entry.get("how", entry), Endpoint(entry["broker"], entry["queue"])
+        group = (how["group"] or fields["name"]) if "group" in how else ""
+        found[str(Backlog(queue, group))] = how.get("consumers") or how.get("prefetch") or sys.maxsize
+    return found
+
+
+def _slowdown_ratio(points: Sequence[Sequence[float]]) -> float:
+    """Return the largest factor over that for one request. Factors are interpolated from 1 at no requests."""
+    if not points:
+        return 1.0
+    requests, times = zip((0, 1.0), *points, strict=True)
+    return float(max(times[1:]) / np.interp(1.0, requests, times))
+
+
+def _service(fields: Mapping[str, Any], reached: float, speeds: Mapping[str, float]) -> ServiceOutline:
+    workers = next(iter(fields["concurrency"].values())).get("workers")
+    new = _places(fields["version"]["spare"]) if fields["version"] else ()
+    standby = fields.get("standby")
+    is_elastic = len(fields["spare"]) > len(new) + (standby or 0) or bool(fields["stoppable"] and not new)
+    places = _places(fields["instances"]), _places(fields["spare"])
+    of_channels = tuple((kind["name"], kind["count"]) for kind in fields["workers"])
+    rates = [LIMITS[of["name"]].rate_per_s(of["params"]) for of in fields.get("limits", ()) if of["name"] in LIMITS]
+    buckets = [limit for limit in fields.get("limits", ()) if limit["name"] == "token_bucket"]
+    carries = any(step.get("enqueue", {}).get("copies") for of in fields["endpoints"] for step in of["steps"])
+    return ServiceOutline(
+        fields["name"],
+        *places,
+        workers,
+        is_elastic,
+        new,
+        of_channels,
+        min((rate for rate in rates if rate is not None), default=None),
+        carries or any(map(_has_disk_step, (*fields["endpoints"], *fields["workers"]))),
+        reached,
+        standby,
+        carries,
+        _consumes(fields),
+        _slowdown_ratio(fields.get("slowdown", ())),
+        rate_limit_burst=min((limit["params"]["burst"] for limit in buckets), default=None),
+        cpu_s=cpu_demands(fields, speeds),
+    )
+
+
+def _has_disk_step(fields: Any) -> bool:
+    if isinstance(fields, Mapping):
+        return DISK_STEP in fields or any(map(_has_disk_step, fields.values()))
+    return isinstance(fields, list | tuple) and any(map(_has_disk_step, fields))
+
+
+def _places(found: Iterable[Mapping[str, Any]]) -> tuple[Place, ...]:
+    return tuple(Place(place["name"], place.get("node", "")) for place in found)
+
+
+def _fault(kind: str, fields: Mapping[str, Any]) -> FaultOutline:
+    takes_down = tuple((kind, name) for kind, name in fields["takes_down"])
+    at_random = "renewal" in fields["when"]
+    target = fields["target_kind"], fields["target"]
+    return FaultOutline(fields["name"], fields["cause"], fields["condition"], target, takes_down, at_random, kind)
+
+
+def patience_s(model: Mapping[str, Any]) -> float:
+    """Of a machine model as plain data: the longest of its clients' patience, all tries and back-offs together. A
+    client without a timeout waits as long as the most patient caller within the system that has one."""
+    clients = [_of_policy(source["policy"]) for source in model["sources"]]
+    inner = [s for _, call in calls_of(model) if math.isfinite(s := _of_policy(call["policy"]))]
+    waiting = max(inner, default=0.0)
+    return max((s if math.isfinite(s) else waiting for s in clients), default=0.0)
+
+
+def _of_policy(policy: Mapping[str, Any]) -> float:
+    timeout_s, retry = policy["timeout_s"], policy["retry"]
+    deadline_s = math.inf if policy["deadline_s"] is None else float(policy["deadline_s"])
+    if timeout_s is None:
+        return deadline_s
+    if retry is None:
+        return min(deadline_s, float(timeout_s))
+    waits = (min(retry["max_s"], retry["initial_s"] * retry["factor"] ** n) for n in range(retry["attempts"] - 1))
+    return min(deadline_s, float(retry["attempts"] * timeout_s + sum(waits)))
+
+
+def calls_of(model: Mapping[str, Any]) -> Iterator[tuple[str, Mapping[str, Any]]]:
+    """The call steps of a machine model as plain data, each after the name of its service."""
+    return ((service["name"], call) for service in model["services"] for call in _calls(service))
+
+
+def _calls(part: Any) -> Iterator[Mapping[str, Any]]:
+    if isinstance(part, dict) and "policy" in part and "service" in part and "endpoint" in part:
+        yield part
+    else:
+        for below in part.values() if isinstance(part, dict) else part:
+            if below and isinstance(below, dict | list):
+                yield from _calls(below)

@@ -1,0 +1,107 @@
+"""The peak of a varying load, and what a run measured during that peak."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+import numpy as np
+
+from sim.core.numbers import write
+from sim.engine.observed.outline import Outline
+from sim.engine.observed.run import Counts, Gauge, Run, Scope
+
+CLEARLY_ABOVE = 1.15
+"""A peak exceeds the mean rate by this factor, beyond what chance explains."""
+AS_HIGH = 0.98
+"""A longer period is preferred if its rate is at least this share of the highest one."""
+SIGMAS = 3.0
+"""Poisson standard deviations that are subtracted from the count of a period before periods are compared."""
+
+
+@dataclass(frozen=True, slots=True)
+class Peak:
+    """The period [from_s, to_s) with the highest arrival rate, averaged over the runs."""
+
+    from_s: float
+    to_s: float
+    rate_per_s: float
+
+    @property
+    def length_s(self) -> float:
+        return self.to_s - self.from_s
+
+    @property
+    def text(self) -> str:
+        """Return `240/s from 20 s to 25 s`."""
+        start, end = (f"{time_s:,g} s" for time_s in (self.from_s, self.to_s))
+        return f"{write(self.rate_per_s, digits=2)}/s from {start} to {end}"
+
+
+def arrivals(run: Run, kind: str, names: Sequence[str]) -> np.ndarray:
+    """Return the requests that arrived at these scopes together in each window, shape (windows,)."""
+    counts = [columns["offered"] for _, columns in run.windows.some(kind, names)]
+    return np.asarray(np.sum(counts, axis=0), dtype=float) if counts else np.zeros(len(run.windows))
+
+
+def find_peak(runs: Sequence[Run], counts: Sequence[np.ndarray]) -> Peak | None:
+    """Return the peak of the arrivals per window (one array a run) after the warm-up, or None if the load is level.
+
+    The period with the highest lower confidence bound of its rate wins, so a plateau beats a lucky window within it.
+    """
+    shortest = min(runs, key=lambda run: len(run.windows))
+    edges_s = np.append(shortest.windows.start_s, shortest.end_s)
+    first = int(np.searchsorted(edges_s, shortest.warmup_s - 1e-9))
+    edges_s, total = edges_s[first:], np.sum([each[first : len(shortest.windows)] for each in counts], axis=0)
+    if len(edges_s) < 3 or not total.sum():
+        return None
+    cumulative = np.append(0.0, np.cumsum(total))
+    best, highest, least = None, 0.0, CLEARLY_ABOVE * cumulative[-1] / (edges_s[-1] - edges_s[0])
+    for width in np.unique(np.geomspace(1, len(total), 64).round().astype(int)):
+        count, length_s = cumulative[width:] - cumulative[:-width], edges_s[width:] - edges_s[:-width]
+        bounds = (count - SIGMAS * np.sqrt(count)) / np.maximum(length_s, 1e-12)
+        at = int(np.argmax(bounds))
+        if bounds[at] > max(least, AS_HIGH * highest):
+            rate = float(count[at] / length_s[at]) / len(runs)
+            best, highest = Peak(float(edges_s[at]), float(edges_s[at + width]), rate), max(highest, bounds[at])
+    return best
+
+
+def as_declared(outline: Outline, peak: Peak) -> Peak:
+    """Shorten a peak to the declared length of a burst: the windows of the time series may be longer than that."""
+    lengths_s = {source.burst_s for source in outline.sources if source.varies}
+    if len(lengths_s) != 1 or not (length_s := lengths_s.pop()) or length_s >= peak.length_s:
+        return peak
+    starts_s = (start_s for source in outline.sources for start_s in source.bursts_from(peak.from_s))
+    start_s = min((start_s for start_s in starts_s if start_s < peak.to_s), default=peak.from_s)
+    return Peak(start_s, start_s + length_s, peak.rate_per_s * peak.length_s / length_s)
+
+
+def during(run: Run, peak: Peak) -> Run:
+    """Return the run as if the peak had lasted all the time. Rates and gauges without a time series are unchanged."""
+    windows = slice(*np.searchsorted(run.windows.start_s, (peak.from_s - 1e-9, peak.to_s - 1e-9)))
+
+    def scope_during(scope: Scope) -> Scope:
+        for _, columns in run.windows.some(scope.kind, [scope.name]):
+            if "offered" in columns:
+                offered, ok = (float(columns[name][windows].sum()) / peak.length_s for name in ("offered", "ok"))
+                return replace(scope, throughput_per_s=ok, cohort=_scaled(scope.cohort, offered * run.measured_s))
+        return scope
+
+    def gauge_during(gauge: Gauge) -> Gauge:
+        for _, columns in run.windows.some(gauge.kind, [gauge.name]):
+            if "utilization" in columns and gauge.utilization > 0.0:
+                present, waiting, used = (
+                    float(columns[name][windows].mean()) for name in ("in_system", "queue", "utilization")
+                )
+                cores = gauge.busy_cores_mean * used / gauge.utilization
+                return Gauge(gauge.kind, gauge.name, present, waiting, cores, used, gauge.throttled_share)
+        return gauge
+
+    return replace(run, scopes=list(map(scope_during, run.scopes)), gauges=list(map(gauge_during, run.gauges)))
+
+
+def _scaled(counts: Counts, offered: float) -> Counts:
+    factor = offered / max(counts.offered, 1)
+    outcomes = {outcome: round(count * factor) for outcome, count in counts.outcomes.items()}
+    return Counts(round(offered), outcomes, round(counts.unfinished * factor), round(counts.good * factor))

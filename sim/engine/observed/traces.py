@@ -1,0 +1,266 @@
+"""Traced requests: all that a few requests caused, attempt by attempt, made from the kernel's notes."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from sim.core.compiled.draws import GOLDEN, MASK
+from sim.kernel.state import traces
+from sim.kernel.state.codes import CANCELLED, LOST, NONE, OK, OUTCOMES, REFUSED, SHED
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+MOST_SHOWN = 8000
+OUTCOME = np.array([*OUTCOMES, ""], dtype=object)
+"""Names by code; of -1, which is none yet, nothing."""
+
+
+@dataclass(frozen=True, slots=True)
+class Tracing:
+    """Which requests of a run are traced: those that begin from `from_s` up to `to_s`; a tenth of them with
+    `one_in` 10. `until_s`: when the run ends, if nothing of it is wanted but the trace. With `thins` the sample is
+    halved whenever it has made many notes."""
+
+    from_s: float = 0.0
+    to_s: float = np.inf
+    one_in: int = 1
+    until_s: float = np.inf
+    thins: bool = False
+
+
+def in_sample(index: np.ndarray, one_in: int) -> np.ndarray:
+    """Which requests, by their numbers, are chosen by `one_in`. A smaller sample is a part of a larger one."""
+    chosen: np.ndarray = index.astype(np.uint64) * GOLDEN <= MASK // one_in
+    return chosen
+
+
+class Sample(NamedTuple):
+    """The attempts of one in so many requests, as in `Traced.spans`."""
+
+    one_in: int
+    sent_s: np.ndarray
+    caller: np.ndarray
+    instance: np.ndarray
+    outcome: np.ndarray
+    is_late: np.ndarray
+    """Its request was answered, but too late."""
+
+
+@dataclass
+class Traced:
+    """The traced requests of a run, and all that they caused."""
+
+    tracing: Tracing
+    end_s: float
+    """When the run ended."""
+    notes: np.ndarray = field(repr=False)
+    instances: list[str] = field(repr=False)
+    sources: list[str] = field(repr=False)
+    endpoints: list[str] = field(repr=False)
+    """Of each edge, the one that is called."""
+    slo_s: np.ndarray = field(repr=False)
+    faults: list[tuple[str, float, float]] = field(default_factory=list)
+    """(name, start_s, end_s) of each fault episode."""
+    halved_s: list[float] = field(default_factory=list)
+    """When the sample was halved."""
+
+    @property
+    def weights(self) -> np.ndarray:
+        """For how many requests each one stands."""
+        halvings = np.searchsorted(self.halved_s, self.request_columns["intended_s"])
+        return np.asarray(self.tracing.one_in * 2.0**halvings)
+
+    @property
+    def call_columns(self) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
+        """By the number of a call: when it began, when it was over, and whether it was ok."""
+        return self._calls.begun["time"], self._calls.over_s, self._calls.outcome == OK
+
+    @cached_property
+    def requests(self) -> pd.DataFrame:
+        """A row a request, in the order in which they began: source, index, endpoint, intended_s, latency_s, outcome,
+        good (ok within the latency of its SLO), attempts. Without latency and outcome: it was still under way when the
+        run ended."""
+        import pandas as pd
+
+        return pd.DataFrame(self.request_columns)
+
+    @cached_property
+    def spans(self) -> pd.DataFrame:
+        """A row an attempt, in the order in which they left.
+
+        request, parent: rows of `requests` and of this table (-1: the source made the call); call: a number that
+        attempts of the same call share; caller: an instance or a source; endpoint; instance; attempt: 1 is the first.
+        sent_s, arrived_s, begun_s (a worker took it), ended_s (at the instance), back_s (its caller knows the outcome,
+        or has given up): empty for what did not happen. outcome: as its caller saw it. at_server: how it ended there;
+        waited_s: how long it waited there, for a worker or the event loop.
+        Calls that were answered without an attempt, by a cache, have a row too: attempt 0, and no instance.
+        """
+        import pandas as pd
+
+        return pd.DataFrame(self.span_columns)
+
+    @cached_property
+    def request_columns(self) -> dict[str, np.ndarray]:
+        calls = self._calls
+        roots = calls.made_by == NONE
+        spans = self.span_columns
+        tries = (spans["parent"] == NONE) & (spans["attempt"] > 0)
+        latency_s = (calls.over_s - calls.begun["time"])[roots]
+        return {
+            "source": _named(self.sources, calls.begun["where"][roots]),
+            "index": calls.begun["index"][roots],
+            "endpoint": _named(self.endpoints, calls.begun["what"][roots]),
+            "intended_s": calls.begun["time"][roots],
+            "latency_s": latency_s,
+            "outcome": OUTCOME[calls.outcome[roots]],
+            "good": (calls.outcome[roots] == OK) & (latency_s <= self.slo_s[calls.begun["what"][roots]]),
+            "attempts": np.bincount(spans["request"][tries], minlength=int(roots.sum())),
+        }
+
+    @cached_property
+    def span_columns(self) -> dict[str, np.ndarray]:
+        calls, tasks = self._calls, _Tasks(self._notes, self.end_s)
+        sent, unsent = self._notes.of(traces.SENT), self._notes.of(traces.UNSENT)
+        moved, where = self._notes.of(traces.MOVED), sent["where"].copy()
+        where[moved["mark"] - 1] = moved["what"]
+        silent = np.flatnonzero(calls.attempts == 0)  # calls without any attempt
+        more = len(unsent) + len(silent)
+        call = np.concatenate([sent["mark"] - 1, unsent["mark"] - 1, silent])
+        sent_s = np.concatenate([sent["time"], unsent["time"], calls.begun["time"][silent]])
+        order = np.argsort(sent_s, kind="stable")
+        place = np.append(np.argsort(order), NONE)  # of each attempt in the table
+        parent = calls.made_by[call]
+        caller = np.where(
+            parent == NONE,
+            _named(self.sources, calls.begun["where"][call]),
+            _named(self.instances, np.append(where, NONE)[parent]),
+        )
+        never = np.full(more, np.nan)
+        columns = {
+            "request": calls.request[call],
+            "parent": place[parent],
+            "call": call,
+            "caller": caller,
+            "endpoint": _named(self.endpoints, calls.begun["what"][call]),
+            "instance": _named(self.instances, np.concatenate([where, np.full(more, NONE)])),
+            "attempt": np.concatenate([sent["what"], unsent["what"], np.zeros(len(silent), np.int32)]),
+            "sent_s": sent_s,
+            "arrived_s": np.concatenate([tasks.arrived_s, never]),
+            "begun_s": np.concatenate([tasks.begun_s, never]),
+            "ended_s": np.concatenate([tasks.ended_s, never]),
+            "back_s": np.concatenate([tasks.back_s, unsent["time"], calls.over_s[silent]]),
+            "outcome": OUTCOME[np.concatenate([tasks.outcome, unsent["where"], calls.outcome[silent]])],
+            "at_server": OUTCOME[np.concatenate([tasks.at_server, np.full(more, NONE)])],
+            "waited_s": np.concatenate([tasks.waited_s, np.zeros(more)]),
+        }
+        return {name: values[order] for name, values in columns.items()}
+
+    def fewer(self, most: int = MOST_SHOWN) -> Sample:
+        """Requests with about so many attempts at most, equally many in all parts of the run."""
+        requests, spans, one_in = self.request_columns, self.span_columns, self.tracing.one_in
+        attempts = float(self.weights[spans["request"]].sum())
+        one_in *= max(math.ceil(attempts / one_in / most), 2 ** len(self.halved_s))
+        kept = np.flatnonzero(in_sample(requests["index"], one_in)[spans["request"]])
+        is_late = ((requests["outcome"] == "ok") & ~requests["good"])[spans["request"][kept]]
+        return Sample(one_in, is_late=is_late, **{key: spans[key][kept] for key in Sample._fields[1:-1]})
+
+    @cached_property
+    def _calls(self) -> _Calls:
+        return _Calls(self._notes)
+
+    @cached_property
+    def _notes(self) -> _Notes:
+        return _Notes(self.notes)
+
+
+class _Notes:
+    def __init__(self, notes: np.ndarray) -> None:
+        self._all, self._kinds = notes, notes["kind"].astype(np.int8)
+
+    def of(self, kind: int, other: int = NONE) -> np.ndarray:
+        """Those of one kind or two, in their order."""
+        return self._all.take(np.flatnonzero((self._kinds == kind) | (self._kinds == other)))
+
+
+def _named(names: list[str], rows: np.ndarray) -> np.ndarray:
+    """Names of rows; of -1, nothing."""
+    named: np.ndarray = np.array([*names, ""], dtype=object)[rows]
+    return named
+
+
+class _Calls:
+    """The traced calls, in the order in which they began."""
+
+    def __init__(self, notes: _Notes) -> None:
+        self.begun = notes.of(traces.CALLED)
+        n = len(self.begun)
+        self.made_by = self.begun["mark"] - 1
+        """The attempt that made it, by number; -1: a source did, so it is a request."""
+        over = notes.of(traces.OVER)
+        self.over_s, self.outcome, self.attempts = np.full(n, np.nan), np.full(n, NONE), np.full(n, NONE)
+        self.over_s[over["mark"] - 1] = over["time"]
+        self.outcome[over["mark"] - 1] = over["what"]
+        self.attempts[over["mark"] - 1] = over["where"]
+        self.request = self._requests(notes.of(traces.SENT)["mark"] - 1)
+        """The number of the request that caused it."""
+
+    def _requests(self, call_of: np.ndarray) -> np.ndarray:
+        """Follow all calls up to those that sources made, two generations at a time."""
+        top = np.where(self.made_by == NONE, np.arange(len(self.begun)), np.append(call_of, NONE)[self.made_by])
+        while not np.array_equal(above := top[top], top):
+            top = above
+        return np.searchsorted(np.flatnonzero(self.made_by == NONE), top)
+
+
+class _Tasks:
+    """What became of the attempts that left, in their order."""
+
+    def __init__(self, notes: _Notes, end_s: float) -> None:
+        self.notes = notes
+        self.count = len(notes.of(traces.SENT))
+        self.arrived_s, _ = self._noted(traces.ARRIVED)
+        self.ended_s, self.at_server = self._noted(traces.ENDED)
+        self.back_s, self.outcome = self._noted(traces.BACK)
+        stalled_s, _ = self._noted(traces.STALLED)
+        self.begun_s, self.waited_s = self._waits(np.where(np.isnan(self.ended_s), end_s, self.ended_s))
+        self.waited_s += np.nan_to_num(self.arrived_s - stalled_s)
+        self.arrived_s = np.fmin(stalled_s, self.arrived_s)
+        never = (self.at_server == CANCELLED) & (self.begun_s == self.ended_s)
+        self.begun_s[never | np.isin(self.at_server, [REFUSED, SHED, LOST])] = np.nan
+        for times_s in (self.arrived_s, self.ended_s):
+            times_s[self.at_server == LOST] = np.nan
+
+    def _noted(self, kind: int) -> tuple[np.ndarray, np.ndarray]:
+        """Of each attempt, when this was first noted, and what."""
+        notes = self.notes.of(kind)[::-1]
+        task = notes["mark"] - 1
+        time_s, what = np.full(self.count, np.nan), np.full(self.count, NONE)
+        time_s[task], what[task] = notes["time"], notes["what"]
+        return time_s, what
+
+    def _waits(self, until_s: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        """When each attempt's work began, and how long it waited in all. Its branches may wait at the same time."""
+        notes = self.notes.of(traces.WAITS, traces.GOES_ON)
+        begun_s, waited_s = self.arrived_s.copy(), np.zeros(self.count)
+        if not len(notes):
+            return begun_s, waited_s
+        notes = notes[np.argsort(notes["mark"], kind="stable")]
+        task, time_s, by = notes["mark"] - 1, notes["time"], np.where(notes["kind"] == traces.WAITS, 1, -1)
+        is_first = np.append(True, task[1:] != task[:-1])
+        first = np.flatnonzero(is_first)
+        waiting = np.cumsum(by)
+        waiting -= (waiting - by)[first][np.cumsum(is_first) - 1]
+        next_s = np.where(np.append(is_first[1:], True), until_s[task], np.append(time_s[1:], 0.0))
+        waited_s += np.bincount(task, np.maximum(next_s - time_s, 0.0) * (waiting > 0), self.count)
+        went_on_s = np.full(self.count, np.nan)
+        over = np.flatnonzero(waiting == 0)[::-1]
+        went_on_s[task[over]] = time_s[over]
+        at_once = task[first][time_s[first] == self.arrived_s[task[first]]]
+        begun_s[at_once] = went_on_s[at_once]
+        return begun_s, waited_s

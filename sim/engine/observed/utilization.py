@@ -1,0 +1,36 @@
+"""The utilization of cores and workers, read from the gauges of runs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from statistics import fmean
+
+from sim.engine.observed.run import Gauge, Run
+
+Use = Callable[[Gauge], float]
+Uses = Mapping[str, Sequence[float]]
+"""The utilization in each run, by the name of the instance, node or disk."""
+
+
+def workers_busy(workers: int) -> Use:
+    """Return the utilization of a pool. A worker is busy while it holds a request, whether it computes or waits."""
+    return lambda gauge: (gauge.in_system_mean - gauge.queue_mean) / workers
+
+
+def cores_busy(gauge: Gauge) -> float:
+    return gauge.utilization
+
+
+def mean_use(runs: Sequence[Run], kind: str, names: Sequence[str], use: Use = cores_busy) -> dict[str, float]:
+    """Return the mean utilization over the runs for each name that was measured."""
+    return {name: fmean(uses) for name, uses in uses_of(runs, kind, names, use).items()}
+
+
+def uses_of(runs: Sequence[Run], kind: str, names: Sequence[str], use: Use = cores_busy) -> Uses:
+    """Return the utilization in each run for each name that was measured."""
+    found: dict[str, list[float]] = {}
+    for run in runs:
+        for name in names:
+            if (kind, name) in run.gauge_of:
+                found.setdefault(name, []).append(use(run.gauge_of[kind, name]))
+    return found

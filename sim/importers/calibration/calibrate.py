@@ -1,0 +1,188 @@
+"""Calibrate a scenario against the stages of load tests."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.core.numbers import write
+from sim.importers.calibration.candidates import Candidates, combined
+from sim.importers.calibration.evaluation import Evaluator, Point
+from sim.importers.calibration.evidence import MEAN, Evidence, Figures, Observation, measured_figures, typical_latency_s
+from sim.importers.calibration.narrowing import narrow
+from sim.importers.calibration.parameters import Parameter, position_of
+from sim.importers.calibration.result import Calibration, ChangedValue, StageResult
+from sim.importers.calibration.search import Solution, search, undetermined
+from sim.importers.calibration.writing import rewrite
+from sim.importers.loadtests.stage import Stage
+from sim.scenario import load_text
+from sim.scenario.analysis.ranges import saturation_range
+
+MOST_STAGES = 16
+MOST_MISSES = 3
+CLEARLY_BETTER = 2.0
+"""More parameters are only used if they lower the cost by this much."""
+
+
+def calibrate(
+    text: str,
+    name: str,
+    stages: Sequence[Stage],
+    *,
+    folder: Path | None = None,
+    progress: Callable[[str, float], None] = lambda doing, share: None,
+) -> Calibration:
+    """Fit the baseline of a scenario to the stages. The same input always gives the same result.
+
+    The scenario's unknowns are varied first. If it has none, or they cannot explain the stages, so are `cpu_scale`
+    and `io_scale` of the services that matter, and as a last resort `cpu_share` of the bottleneck.
+
+    Args:
+        text: the scenario file.
+        name: its file name, for messages.
+        folder: the folder to which the files that it names are relative.
+        progress: called with what is being done, and the share of the work that is done.
+    Raises: DsimError for an invalid scenario, or if there are no stages.
+    """
+    if not stages:
+        raise DsimError(f"{name}: there is no stage of a load test to calibrate it against")
+    scenario = load_text(text, name, folder=folder, tries_play=False)
+    saturation_before = saturation_range(scenario)
+    evidence = Evidence(_representative(stages))
+    evaluator = Evaluator(scenario, evidence, progress)
+    candidates = Candidates(scenario, evaluator)
+    solution = _best_solution(evaluator, candidates)
+    best = _with_wide_scales(candidates, solution.point) if evidence.is_near_saturation else solution.point
+    ends = narrow(evaluator, best, _spare(evaluator, candidates, best))
+    calibrated, warnings = rewrite(scenario, best, ends, evaluator.load_per_s, evidence.is_near_saturation)
+    results = tuple(
+        StageResult(entry.stage, measured_figures(entry.stage), before, after, _miss(evaluator, entry, after, 1.0))
+        for entry, before, after in zip(
+            evidence.observations, evaluator.figures({}) or (), evaluator.figures(best) or (), strict=True
+        )
+    )
+    notes = [note for stage in stages for note in stage.notes]
+    if len(results) < len(stages):
+        notes.append(f"Of {len(stages)} stages, {len(results)} typical ones across the loads were used.")
+    return Calibration(
+        text=calibrated.text,
+        scenario=calibrated,
+        changed=tuple(
+            ChangedValue(parameter.key, parameter.written, None if value == "null" else value)
+            for parameter, position in best.items()
+            if (value := parameter.values[position]) is not None
+        ),
+        undetermined=undetermined(solution),
+        stages=results,
+        saturation=saturation_range(calibrated),
+        saturation_before=saturation_before,
+        is_near_saturation=evidence.is_near_saturation,
+        warnings=(*_warnings(evaluator, best, results), *warnings),
+        notes=tuple(dict.fromkeys(notes)),
+    )
+
+
+def _representative(stages: Sequence[Stage]) -> list[Stage]:
+    """Return all stages, or of very many the one with the median latency in each of several ranges of load."""
+    if len(stages) <= MOST_STAGES:
+        return list(stages)
+    ordered = sorted(stages, key=lambda stage: (stage.is_open, stage.rate_per_s or stage.users))
+    groups = np.array_split(np.arange(1, len(ordered) - 1), MOST_STAGES - 2)
+    middles = [sorted(group, key=lambda n: typical_latency_s(ordered[n]) or 0.0)[len(group) // 2] for group in groups]
+    return [ordered[n] for n in (0, *middles, -1)]
+
+
+def _best_solution(evaluator: Evaluator, candidates: Candidates) -> Solution:
+    """Search with more and more kinds of parameters, until the stages are explained."""
+    parameters = candidates.declared()
+    best = search(evaluator, parameters, reserve=0.45)
+    for more, reserve in ((candidates.scales, 0.2), (candidates.shares, 0.05)):
+        figures = evaluator.figures(best.point) or ()
+        pairs = zip(evaluator.evidence.observations, figures, strict=True)
+        if parameters and not any(_miss(evaluator, entry, simulated, 0.6) for entry, simulated in pairs):
+            break
+        if added := more(_bottleneck(evaluator, best.point)):
+            is_first, parameters = not parameters, combined(parameters, added)
+            solution = search(evaluator, parameters, reserve)
+            if is_first or solution.cost < best.cost - CLEARLY_BETTER:
+                best = solution
+    return best
+
+
+def _bottleneck(evaluator: Evaluator, point: Point) -> tuple[str, ...]:
+    bounds = evaluator.bounds(point)
+    return bounds.bottleneck if bounds else ()
+
+
+def _with_wide_scales(candidates: Candidates, best: Point) -> Point:
+    """Let a declared scale that was fitted to one of its ends go beyond it, so that the new range has both sides."""
+    wide = {scale.key: scale for scale in candidates.scales(_bottleneck(candidates.evaluator, best))}
+    point = {}
+    for parameter, position in best.items():
+        is_at_end = position != parameter.start and min(position, parameter.last - position) < parameter.stride
+        if is_at_end and not parameter.is_open_ended and (scale := wide.get(parameter.key)):
+            point[scale] = position_of(scale, parameter.text(position))
+        else:
+            point[parameter] = position
+    return point
+
+
+def _spare(evaluator: Evaluator, candidates: Candidates, best: Point) -> list[Parameter]:
+    """Return the parameters that can give the capacity a range: those that it depends on most, of the scales."""
+    in_use = {parameter.key: parameter for parameter in best}
+    capacity_per_s, effects = evaluator.capacity_per_s(best), {}
+    for scale in candidates.scales(_bottleneck(evaluator, best)) if math.isfinite(capacity_per_s) else ():
+        parameter = in_use.get(scale.key, scale)
+        slower = max(best.get(parameter, parameter.start) - parameter.stride, 0)
+        effects[parameter] = 1.0 - evaluator.capacity_per_s({**best, parameter: slower}) / capacity_per_s
+    return [parameter for parameter, effect in effects.items() if effect > 0.02]
+
+
+def _miss(evaluator: Evaluator, entry: Observation, figures: Figures, tolerance: float) -> str:
+    """Return how a simulated stage differs from the measured one by more than noise times `tolerance`, or ""."""
+    evidence, measured = evaluator.evidence, measured_figures(entry.stage)
+    ratio = evidence.throughput_ratio(entry, figures, evaluator.background_errors)
+    if ratio and abs(math.log(ratio)) > tolerance * (0.7 if entry.is_collapsed else 0.1):
+        served = measured.throughput_per_s if measured.throughput_per_s is not None else entry.served_per_s
+        return (
+            f"throughput is {write(figures.throughput_per_s or 0.0, 'rate')} instead of {write(served or 0.0, 'rate')}"
+        )
+    limit = max(0.26, 2.0 * evidence.latency_error(entry))
+    for label, statistic, allowed in (("p50", 0.5, limit), ("the mean", MEAN, limit), ("p99", 0.99, limit + 0.45)):
+        real_s, simulated_s = measured.latency_s(statistic), figures.latency_s(statistic)
+        # Scales do not change the shape of the tail, so only a warning looks at it.
+        is_compared = statistic != 0.99 or tolerance >= 1.0
+        if is_compared and real_s and simulated_s and abs(math.log(simulated_s / real_s)) > tolerance * allowed:
+            return f"{label} is {write(simulated_s, 'time')} instead of {write(real_s, 'time')}"
+    return ""
+
+
+def _warnings(evaluator: Evaluator, best: Point, results: Sequence[StageResult]) -> Iterator[str]:
+    evidence, misses = evaluator.evidence, [result for result in results if result.miss]
+    for result in misses[:MOST_MISSES]:
+        yield f"The scenario still misses the stage at {result.stage.load} ({result.stage.source}): {result.miss}."
+    if len(misses) > MOST_MISSES:
+        yield f"It misses {len(misses)} of {len(results)} stages in all."
+    if misses:
+        yield (
+            "Check that the scenario has the limits of the real system (cores, workers, pools, timeouts), and that "
+            "the test used the same mix of endpoints and the same configuration in every stage."
+        )
+    if evidence.is_near_saturation and math.isinf(evaluator.capacity_per_s(best)):
+        yield "The system saturated in the test, but nothing in the scenario limits it; add its cores, workers or pool."
+    elif evidence.capacity_per_s and not 0.85 < evaluator.capacity_per_s(best) / evidence.capacity_per_s < 1.15:
+        yield (
+            f"The test saturated at {write(evidence.capacity_per_s, 'rate')}, but the saturation load calculated for "
+            f"the scenario is {write(evaluator.capacity_per_s(best), 'rate')}; dsim capacity finds it by simulation."
+        )
+    measured = evidence.background_errors
+    if measured is not None and abs(measured - evaluator.background_errors) > 0.02:
+        real, simulated = (write(share, "share", 2) for share in (measured, evaluator.background_errors))
+        yield f"At low load {real} of the requests failed in the test, and {simulated} in the scenario; see its fail:."
+    for parameter, position in best.items():
+        if parameter.is_open_ended and abs(parameter.deviations[position]) > 2.9:
+            yield f"{parameter.key} became {parameter.text(position)}. Is this the right load test, in the right units?"

@@ -1,0 +1,163 @@
+"""Analyse and simulate a scenario with other values, within a budget of work."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+
+import numpy as np
+
+from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.traffic import Poisson
+from sim.importers.calibration.evidence import Evidence, Figures, Observation
+from sim.importers.calibration.parameters import Parameter
+from sim.importers.calibration.replay import Workload
+from sim.importers.loadtests.stage import Stage
+from sim.model import Model
+from sim.scenario import Scenario
+from sim.scenario.analysis.operational import analyse
+from sim.scenario.analysis.ranges import saturation_point
+
+BUDGET = 12_000_000
+"""The simulated requests of a calibration, counted at every service that they visit."""
+EVALUATIONS = 120
+"""The budget is meant to last for about so many simulations of all stages."""
+FEWEST_REQUESTS, MOST_REQUESTS = 800, 12_000
+"""The limits of the user requests in one simulation of a stage."""
+SETUP_REQUESTS = 600
+"""Setting up a run costs about as much as so many requests for each service."""
+NOT_REPLAYED = ("failures", "chaos", "rollouts", "unknowns")
+
+Point = Mapping[Parameter, int]
+"""The position of each parameter. One that is left out keeps the file's value."""
+
+
+@dataclass(frozen=True)
+class Bounds:
+    """What operational analysis says about a model under the highest load of the test."""
+
+    capacity_per_s: float
+    idle_latency_s: float
+    loaded_latency_s: float
+    """A rough estimate, which only serves to rank parameters."""
+    bottleneck: tuple[str, ...]
+    """The services that decide the capacity."""
+
+
+class Evaluator:
+    """Evaluates points. Every simulation of a stage uses the same random numbers, and nothing is computed twice."""
+
+    def __init__(self, scenario: Scenario, evidence: Evidence, progress: Callable[[str, float], None]) -> None:
+        assert scenario.file is not None
+        self.evidence, self.progress, self.variant = evidence, progress, scenario.baseline
+        given = {*scenario.file.document.tree, *(scenario.forms[self.variant].given or ())}
+        self.scenario = scenario.changed([f"{key}=null" for key in NOT_REPLAYED if key in given], [self.variant])
+        self.model = self.scenario.resolve(self.variant)
+        self.workload = Workload(self.model)
+        rates = [entry.stage.rate_per_s or 0.0 for entry in evidence.observations]
+        self.load_per_s = evidence.carried_per_s or max(rates) or 1.0
+        self.spent = 0.0
+        self._models: dict[frozenset[tuple[str, str]], Model | None] = {frozenset(): self.model}
+        self._bounds: dict[frozenset[tuple[str, str]], Bounds | None] = {}
+        self._figures: dict[frozenset[tuple[str, str]], list[Figures]] = {}
+        endpoints = analyse(self._at_highest_load(self.model)).loads().endpoints
+        self.visits = {endpoint.name: endpoint.rate_per_s / self.load_per_s for endpoint in endpoints}
+        """The mean number of visits to each endpoint for one user request."""
+        start = self.bounds({})
+        if start is None:
+            raise DsimError(f"{scenario.name}: cannot be calibrated, because its requests never end; see dsim explain")
+        self._visits_each = max(sum(self.visits.values()), 1.0)
+        requests = BUDGET / EVALUATIONS / len(rates) / self._visits_each
+        self.requests = int(np.clip(requests, FEWEST_REQUESTS, MOST_REQUESTS))
+        self.background_errors = self._background_errors(start)
+        """The share of simulated requests that fails at a low load."""
+
+    @property
+    def budget_left(self) -> float:
+        """The share of the budget that has not been spent."""
+        return 1.0 - self.spent / BUDGET
+
+    @property
+    def share_of_one_evaluation(self) -> float:
+        """The share of the budget that one simulation of all stages takes."""
+        work = self.requests * self._visits_each + SETUP_REQUESTS * len(self.model.services)
+        return len(self.evidence.observations) * work / BUDGET
+
+    def _at_highest_load(self, model: Model) -> Model:
+        return self.workload.loaded(model, Poisson(self.load_per_s))
+
+    def _background_errors(self, bounds: Bounds) -> float:
+        stage = Stage(source="a low load", rate_per_s=0.1 * min(bounds.capacity_per_s, self.load_per_s))
+        entry = Observation(stage, None, 1.0, is_overloaded=False, is_collapsed=False)
+        figures = self.workload.replay(self.model, entry, self.requests, bounds.capacity_per_s, bounds.idle_latency_s)
+        return min(figures.error_share or 0.0, 0.9)
+
+    def resolve(self, point: Point) -> Model | None:
+        """Return the model with these values, or None if the scenario cannot have them."""
+        changes = _changes(point)
+        if changes not in self._models:
+            try:
+                self._models[changes] = self.scenario.resolve(self.variant, dict(sorted(changes)))
+            except ScenarioErrors:
+                self._models[changes] = None
+        return self._models[changes]
+
+    def bounds(self, point: Point) -> Bounds | None:
+        """Return the analytic figures of a point, or None if it is not valid."""
+        changes = _changes(point)
+        if changes not in self._bounds:
+            self.progress("calibrating", min(1.0 - self.budget_left, 1.0))
+            model = self.resolve(point)
+            self._bounds[changes] = self._analyse(self._at_highest_load(model)) if model else None
+        return self._bounds[changes]
+
+    def capacity_per_s(self, point: Point) -> float:
+        """Return the analytic capacity of a point, or NaN if it is not valid."""
+        bounds = self.bounds(point)
+        return bounds.capacity_per_s if bounds else math.nan
+
+    def _analyse(self, model: Model) -> Bounds | None:
+        saturation = saturation_point(model)
+        if not saturation.rate_per_s > 0.0:
+            return None
+        with np.errstate(invalid="ignore", over="ignore"):
+            analysis = analyse(model)
+            stations = analysis.loads().stations
+        shares = [self.workload.shares.get(source.name, 0.0) for source in model.sources]
+        idle_s = sum(share * latency_s for share, latency_s in zip(shares, analysis.latencies, strict=True) if share)
+        idle_s = float(np.clip(np.nan_to_num(idle_s), 1e-6, 1e4))
+        waiting_s = 0.0
+        for station in stations:
+            utilization = min(station.utilization, 0.95)
+            if utilization > 0.0:  # Sakasegawa's approximation of the queue length of M/M/c, and Little's law
+                waiting_s += (
+                    utilization ** math.sqrt(2.0 * station.capacity + 2.0) / (1.0 - utilization) / self.load_per_s
+                )
+        capacity_per_s = saturation.rate_per_s * self.load_per_s / float(analysis.wanted.sum())
+        return Bounds(float(capacity_per_s), idle_s, idle_s + waiting_s, saturation.services)
+
+    def figures(self, point: Point) -> list[Figures] | None:
+        """Simulate all stages, or return None if the point is not valid."""
+        changes, model, bounds = _changes(point), self.resolve(point), self.bounds(point)
+        if model is None or bounds is None:
+            return None
+        if changes not in self._figures:
+            self.progress("calibrating", min(1.0 - self.budget_left, 1.0))
+            self.spent += self.share_of_one_evaluation * BUDGET
+            model = replace(model, faults=(), chaos=None)
+            self._figures[changes] = [
+                self.workload.replay(model, entry, self.requests, bounds.capacity_per_s, bounds.idle_latency_s)
+                for entry in self.evidence.observations
+            ]
+        return self._figures[changes]
+
+    def residuals(self, point: Point) -> np.ndarray | None:
+        """Return how far the simulated stages are from the measured ones, or None if the point is not valid."""
+        figures = self.figures(point)
+        return None if figures is None else self.evidence.residuals(figures, self.background_errors)
+
+
+def _changes(point: Point) -> frozenset[tuple[str, str]]:
+    values = ((parameter.key, parameter.values[position]) for parameter, position in point.items())
+    return frozenset((key, value) for key, value in values if value is not None)

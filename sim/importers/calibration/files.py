@@ -1,0 +1,50 @@
+"""Calibrate from files: a scenario and the results of load tests, or the results alone."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from sim.core.errors import DsimError
+from sim.importers.calibration.calibrate import calibrate
+from sim.importers.calibration.result import Calibration
+from sim.importers.calibration.single_service import NOTE, single_service
+from sim.importers.loadtests.reading import NEEDED, read_load_tests
+from sim.importers.loadtests.stage import Stage
+from sim.scenario import Scenario, scenario_of
+
+Progress = Callable[[str, float], None]
+
+
+def calibrate_file(
+    scenario: Scenario | str | Path,
+    *load_tests: str | Path | Stage | Iterable[str | Path | Stage],
+    progress: Progress = lambda doing, share: None,
+) -> Calibration:
+    """Fit the uncertain values of a scenario to load tests. `save` of the result writes the calibrated file.
+
+    Args:
+        scenario: a loaded scenario, the path of its file, or a name of the gallery.
+        load_tests: files of k6, Locust, JMeter, wrk or vegeta, plain CSV files, or `Stage` objects.
+        progress: called with what is being done, and the share of the work that is done.
+    Raises: DsimError for a file that cannot be read.
+    """
+    loaded = scenario_of(scenario)
+    if loaded.file is None or loaded.overrides:
+        raise DsimError(f"{loaded.name}: was changed after it was loaded; calibration edits the file, so change that")
+    given = [
+        item for entry in load_tests for item in ([entry] if isinstance(entry, str | os.PathLike | Stage) else entry)
+    ]
+    stages = read_load_tests(item for item in given if not isinstance(item, Stage))
+    stages += [item for item in given if isinstance(item, Stage)]
+    if not stages:
+        raise DsimError(f"{loaded.file.name}: is a scenario already, and no load test was given; a load test {NEEDED}")
+    return calibrate(loaded.text, loaded.file.name, stages, folder=loaded.file.folder, progress=progress)
+
+
+def calibrate_alone(name: str, stages: Sequence[Stage], progress: Progress = lambda doing, share: None) -> Calibration:
+    """Return a scenario of one service that reproduces the stages, for a load test without any other source."""
+    result = calibrate(single_service(name, stages), f"{name}.yaml", stages, progress=progress)
+    return replace(result, warnings=(NOTE, *result.warnings))

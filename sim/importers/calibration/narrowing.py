@@ -1,0 +1,145 @@
+"""Narrow the unknowns of a scenario to what the stages still allow.
+
+Commands answer at two corners: all unknowns pessimistic, and all optimistic. Values that trade off against each other
+would overstate the range if each kept its own plausible ends. So the range of the capacity is decided first, and the
+ends are then placed such that the two corners have those capacities.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from sim.importers.calibration.evaluation import Evaluator, Point
+from sim.importers.calibration.parameters import Parameter
+
+DRIFT = 0.08
+"""Even a measured capacity is only known to this share, because the speed of a machine drifts."""
+QUEUEING_ERROR = 2.5
+"""Latency tells utilization / (1 - utilization) only to this factor, since it also depends on variability and cores."""
+COMPATIBLE = 4.0
+"""A point is compatible with the stages if its squared residuals exceed the best ones by less than this."""
+UNTESTED_FACTOR = 4.0
+"""Without a stage near saturation, a hand-written CPU time may overstate the demand by this factor."""
+MOST_WIDENED = 30
+
+
+class Ends(NamedTuple):
+    """The two corners after calibration."""
+
+    pessimistic: Point
+    optimistic: Point
+
+
+def narrow(evaluator: Evaluator, best: Point, spare: Sequence[Parameter]) -> Ends:
+    """Return the new corners. The `spare` parameters join in where the declared unknowns cannot span the range."""
+    declared = [parameter for parameter in best if parameter.unknown and not parameter.is_open_ended]
+    low_per_s, high_per_s = _capacity_range(evaluator, best)
+    extra = [parameter for parameter in spare if parameter not in declared]
+    best = {**{parameter: parameter.start for parameter in extra}, **best}
+
+    if declared and not any(parameter.is_open_ended and best[parameter] != parameter.start for parameter in best):
+        # The declared unknowns explain the stages, so the range does not grow beyond theirs, but for the drift.
+        drift = DRIFT if evaluator.evidence.is_near_saturation else 0.0
+        lowest, highest = (evaluator.capacity_per_s(_at_end(best, declared, direction)) for direction in (-1, 1))
+        lowest_per_s = min((1.0 - drift) * evaluator.capacity_per_s(best), lowest)
+        high_per_s = min(high_per_s, max((1.0 + drift) * evaluator.capacity_per_s(best), highest))
+        if lowest >= 0.97 * evaluator.capacity_per_s(best) < evaluator.capacity_per_s({}) * 0.9:
+            lowest_per_s = min(lowest_per_s, low_per_s)  # the fit ran into that end, so the truth may lie beyond it
+    else:
+        lowest_per_s = 0.0
+
+    def corner(target_per_s: float, direction: int) -> Point:
+        target_per_s = max(target_per_s, lowest_per_s)
+        point = _corner(evaluator, best, declared, target_per_s, direction)
+        if direction * (math.log(target_per_s) - math.log(evaluator.capacity_per_s(point))) > 0.03:
+            point = _corner(evaluator, point, extra, target_per_s, direction, widens=False)
+        return point
+
+    if evaluator.evidence.is_near_saturation:
+        return Ends(corner(low_per_s, -1), corner(high_per_s, 1))
+    optimistic = _at_end(best, declared, 1)
+    if not evaluator.bounds(optimistic):
+        optimistic = _corner(evaluator, best, declared, math.inf, 1)
+    if not lowest_per_s and evaluator.capacity_per_s(best) > 1.15 * evaluator.evidence.carried_per_s:
+        high_per_s = max(high_per_s, UNTESTED_FACTOR * evaluator.capacity_per_s(best))
+    if evaluator.capacity_per_s(optimistic) < high_per_s < math.inf:
+        optimistic = _corner(evaluator, optimistic, extra, high_per_s, 1, widens=False)
+    return Ends(_lowest_compatible(evaluator, best, low_per_s, lambda target: corner(target, -1)), optimistic)
+
+
+def _at_end(point: Point, parameters: Sequence[Parameter], direction: int) -> Point:
+    return {**point, **{parameter: 0 if direction < 0 else parameter.last for parameter in parameters}}
+
+
+def _capacity_range(evaluator: Evaluator, best: Point) -> tuple[float, float]:
+    evidence, capacity = evaluator.evidence, evaluator.capacity_per_s(best)
+    if math.isinf(capacity):
+        return 3.0 * evaluator.load_per_s, math.inf
+    low, high = capacity * (1.0 - DRIFT), capacity * (1.0 + DRIFT)
+    if evidence.capacity_per_s:
+        measured = [entry.served_per_s for entry in evidence.observations if entry.is_saturated and entry.served_per_s]
+        return min(low, *measured), max(high, *measured)
+    carried = min(evidence.carried_per_s or evaluator.load_per_s, capacity)
+    headroom = capacity - carried
+    return min(low, carried + headroom / QUEUEING_ERROR), max(high, carried + headroom * QUEUEING_ERROR)
+
+
+def _lowest_compatible(evaluator: Evaluator, best: Point, low_per_s: float, corner: Callable[[float], Point]) -> Point:
+    """Return the most pessimistic corner whose latency rises with the load no more than it did in the test.
+
+    The level of the latency counts little here, because it does not tell computing from waiting.
+    """
+
+    def misfit(point: Point) -> float:
+        figures = evaluator.figures(point)
+        if figures is None:
+            return math.inf
+        residuals = evaluator.evidence.residuals(figures, evaluator.background_errors, level_error=0.2)
+        return float(residuals @ residuals)
+
+    if evaluator.evidence.may_be_saturated:
+        return corner(min(low_per_s, (1.0 - DRIFT) * evaluator.evidence.carried_per_s))
+    floor_per_s = 1.1 * evaluator.evidence.carried_per_s
+    for factor in (1.0, 1.2, 1.6, 2.5):
+        if 0.0 < factor * floor_per_s < low_per_s:
+            point = corner(factor * floor_per_s)
+            if misfit(point) < misfit(best) + COMPATIBLE:
+                return point
+    return corner(low_per_s)
+
+
+def _corner(
+    evaluator: Evaluator,
+    best: Point,
+    parameters: Sequence[Parameter],
+    target_per_s: float,
+    direction: int,
+    *,
+    widens: bool = True,
+) -> Point:
+    """Move parameters toward one end (-1 is pessimistic) as far as the capacity stays within the target.
+
+    All move together first. With `widens`, each then goes on alone, so those away from the bottleneck keep their ends.
+    """
+
+    def is_within(point: Point) -> bool:
+        capacity = evaluator.capacity_per_s(point)
+        return capacity >= target_per_s if direction < 0 else capacity <= target_per_s
+
+    def furthest(start: Point, moving: Sequence[Parameter], bisections: int) -> Point:
+        def moved(share: float) -> Point:
+            ends = _at_end({}, moving, direction)
+            return {**start, **{p: start[p] + int(share * (end - start[p])) for p, end in ends.items()}}
+
+        near, far = (1.0, 1.0) if is_within(moved(1.0)) else (0.0, 1.0)
+        for _ in range(bisections if near < far else 0):
+            middle = (near + far) / 2.0
+            near, far = (middle, far) if is_within(moved(middle)) else (near, middle)
+        return moved(near)
+
+    point = furthest(best, parameters, 10)
+    for parameter in parameters[:MOST_WIDENED] if widens else ():
+        point = furthest(point, [parameter], 4)
+    return point

@@ -1,0 +1,163 @@
+"""Simulate a model under the load of one stage, open or closed as the tester ran."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from dataclasses import replace
+
+from sim.core.distributions.plain import Constant, Uniform
+from sim.core.errors import DsimError
+from sim.core.traffic import Arrivals, Closed, ConstantRate, Cron, Every, Poisson
+from sim.engine import simulate
+from sim.engine.observed.run import Run, Scope, taken_together
+from sim.importers.calibration.evidence import Figures, Observation
+from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s
+from sim.model import Model, Source, Target
+from sim.model.forms import unknown
+from sim.scenario.analysis.operational import analyse
+from sim.scenario.analysis.rates import mix_of
+
+USUAL_DURATION_S = 60.0
+"""The assumed length of a stage that does not report one."""
+CONGESTED_SLOWDOWN = 3.0
+"""An open stage that is this much slower than the fastest may have a backlog that depends on its length."""
+MOST_REPLICATIONS = 4
+LEAST_PAUSE = 0.01
+"""Closed users pause for this share of their cycle at least. Otherwise one that is rejected at once would spin."""
+
+
+class Workload:
+    """The mix of a scenario's user traffic. Scheduled jobs go on beside a load test as they are declared."""
+
+    def __init__(self, model: Model) -> None:
+        rates = dict(zip((source.name for source in model.sources), analyse(model).wanted.tolist(), strict=True))
+        users = [source for source in model.sources if not isinstance(source.arrivals, Cron | Every)] or model.sources
+        weights = {source.name: rates[source.name] for source in users}
+        if not 0.0 < sum(weights.values()) < math.inf:
+            weights = dict.fromkeys(weights, 1.0)
+        self.shares = {name: weight / sum(weights.values()) for name, weight in weights.items()}
+        self.mixes = {source.name: mix_of(source, model.run.duration_s) for source in users}
+
+    def loaded(self, model: Model, arrivals: Arrivals) -> Model:
+        """Return the model with these arrivals for all its users together."""
+        jobs = [source for source in model.sources if source.name not in self.shares]
+        users = [source for source in model.sources if self.shares.get(source.name)]
+        if isinstance(arrivals, Poisson):
+            users = [self._merged([source], arrivals.scaled(self.shares[source.name])) for source in users]
+        else:  # one tester's users, or its evenly spaced requests, cannot be split
+            users = [self._merged(users, arrivals)]
+        return replace(model, sources=(*users, *jobs))
+
+    def _merged(self, sources: list[Source], arrivals: Arrivals) -> Source:
+        weights: dict[tuple[str, str], float] = Counter()  # type: ignore[assignment]
+        for source in sources:
+            for endpoint, weight in self.mixes[source.name].items():
+                weights[endpoint] += weight * self.shares[source.name]
+        total = sum(weights.values())
+        targets = tuple(Target(*endpoint, weight / total) for endpoint, weight in weights.items() if weight)
+        largest = max(sources, key=lambda source: self.shares[source.name])
+        return replace(largest, arrivals=arrivals, targets=targets)
+
+    def replay(
+        self, model: Model, entry: Observation, requests: int, capacity_per_s: float, latency_s: float
+    ) -> Figures:
+        """Simulate about so many requests of a stage. The analytic capacity and idle latency set the run's length."""
+        stage, arrivals = entry.stage, _arrivals(entry.stage)
+        real_s, replications = stage.duration_s or USUAL_DURATION_S, 1
+        is_congested = not isinstance(arrivals, Closed) and (entry.is_overloaded or entry.slowdown > CONGESTED_SLOWDOWN)
+        if isinstance(arrivals, Closed):
+            per_s = min(arrivals.users / (arrivals.think.mean() + max(latency_s, 1e-5)), capacity_per_s)
+            cycle_s = arrivals.users / per_s
+            if not arrivals.think.mean():
+                arrivals = replace(arrivals, think=Constant(LEAST_PAUSE * cycle_s))
+            measured_s = max(requests / per_s, 4.0 * cycle_s)
+            warmup_s = max(0.1 * measured_s, 2.0 * cycle_s, min(model.run.warmup_s, 0.3 * measured_s))
+        else:
+            measured_s = max(requests / (stage.rate_per_s or 1.0), min(20.0 * latency_s, real_s))
+            warmup_s = max(0.05 * measured_s, min(model.run.warmup_s, 0.3 * measured_s))
+        if is_congested:
+            replications = max(min(round(measured_s / real_s), MOST_REPLICATIONS), 1)
+            measured_s, warmup_s = min(max(measured_s, 5.0 * (stage.timeout_s or 0.0)), real_s), 0.0
+        model = _for_tester(self.loaded(model, arrivals), stage, self.shares, warmup_s, measured_s)
+        runs = [simulate(model, replication) for replication in range(replications)]
+        figures = self._figures(runs, stage)
+        if isinstance(arrivals, Closed):
+            return _with_dropped(figures, stage)
+        return _with_backlog(figures, real_s - measured_s) if is_congested else figures
+
+    def _figures(self, runs: list[Run], stage: Stage) -> Figures:
+        sources = [
+            scope for run in runs for scope in run.scopes if scope.kind == "source" and scope.name in self.shares
+        ]
+        clients = taken_together(sources)
+        latency = (taken_together(_endpoint_scopes(runs, stage)) if stage.endpoints else clients).latency
+        quantiles = sorted({*QUANTILES, *stage.quantiles_s}) if latency.count else []
+        return Figures(
+            throughput_per_s=clients.throughput_per_s / len(runs),
+            mean_s=latency.mean_s if latency.count else None,
+            quantiles_s={q: latency.quantile_s(q) for q in quantiles},
+            error_share=clients.not_ok / clients.wanted if clients.wanted else 1.0,
+            offered_per_s=clients.wanted / max(sum(run.measured_s for run in runs), 1e-9),
+        )
+
+
+def _endpoint_scopes(runs: list[Run], stage: Stage) -> list[Scope]:
+    names = [scope.name for scope in runs[0].scopes if scope.kind == "endpoint"]
+    if wrong := next((name for name in stage.endpoints if name not in names), None):
+        raise DsimError(f"{stage.source}: {unknown('endpoint', wrong, names)}")
+    return [run.scope("endpoint", name) for run in runs for name in stage.endpoints]
+
+
+def _arrivals(stage: Stage) -> Arrivals:
+    """Return the arrivals of a stage. A tester that ran out of workers behaves like that many closed users."""
+    users, think_s = stage.users, stage.think_s
+    if stage.max_in_flight and (stage.error_share or 0.0) > 0.05 and stage.mean_s and stage.throughput_per_s:
+        users = stage.max_in_flight
+        think_s = 0.0 if stage.timeout_s else think_time_s(users, stage.throughput_per_s, stage.mean_s)
+    if users:
+        # Testers pause for a fixed or a uniform time, and their output does not say which.
+        return Closed(users, Uniform(0.5 * think_s, 1.5 * think_s) if think_s else Constant(0.0))
+    assert stage.rate_per_s is not None
+    return ConstantRate(stage.rate_per_s) if stage.paced else Poisson(stage.rate_per_s)
+
+
+def _for_tester(model: Model, stage: Stage, users: dict[str, float], warmup_s: float, measured_s: float) -> Model:
+    """Return the model with the tester as its client, which does not retry and has its own timeout."""
+
+    def as_tester(source: Source) -> Source:
+        if stage.endpoints or source.name not in users:  # these were the real clients
+            return source
+        timeout_s = stage.timeout_s or (source.policy.timeout_s if (stage.error_share or 0.0) > 0.02 else None)
+        return replace(source, policy=replace(source.policy, timeout_s=timeout_s, retry=None, deadline_s=None))
+
+    duration_s = warmup_s + measured_s
+    plan = replace(
+        model.run,
+        duration_s=duration_s,
+        warmup_s=warmup_s,
+        warmup_auto=False,
+        drain_s=max(duration_s, 10.0),
+        window_s=duration_s / 4.0,
+        record="none",
+        spans=(),
+    )
+    return replace(model, run=plan, sources=tuple(map(as_tester, model.sources)), checks=())
+
+
+def _with_dropped(figures: Figures, stage: Stage) -> Figures:
+    """Count what closed users could not send of an open stage's rate as errors."""
+    if stage.rate_per_s is None:
+        return replace(figures, offered_per_s=None)
+    error_share = max(1.0 - (figures.throughput_per_s or 0.0) / stage.rate_per_s, 0.0)
+    return replace(figures, offered_per_s=stage.rate_per_s, error_share=error_share)
+
+
+def _with_backlog(figures: Figures, missing_s: float) -> Figures:
+    """Add the waits of the part of a stage that was not simulated, as a fluid queue would have them."""
+    accepted_per_s = (figures.offered_per_s or 0.0) * (1.0 - (figures.error_share or 0.0))
+    if missing_s <= 0.0 or figures.mean_s is None or not figures.throughput_per_s or (figures.error_share or 0.0) > 0.1:
+        return figures
+    growth_s = missing_s * max(accepted_per_s / figures.throughput_per_s - 1.02, 0.0)
+    quantiles_s = {q: value + q * growth_s for q, value in figures.quantiles_s.items()}
+    return replace(figures, mean_s=figures.mean_s + growth_s / 2.0, quantiles_s=quantiles_s)

@@ -1,0 +1,89 @@
+"""The result of a calibration."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from sim.core.errors import DsimError, ScenarioErrors
+from sim.experiment.folder import write_whole
+from sim.importers.calibration.evidence import Figures
+from sim.importers.loadtests.stage import Stage
+from sim.scenario import Scenario, load_text
+from sim.scenario.analysis.ranges import SaturationRange
+from sim.scenario.editing import relocated
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+
+@dataclass(frozen=True)
+class ChangedValue:
+    """A key as `--set` takes it, with its values. None means that the key is not set."""
+
+    key: str
+    old: str | None
+    new: str | None
+
+
+@dataclass(frozen=True)
+class StageResult:
+    """A stage as it was measured, and as the scenario simulates it before and after calibration."""
+
+    stage: Stage
+    measured: Figures
+    before: Figures
+    after: Figures
+    miss: str = ""
+    """How the calibrated scenario still differs from the stage by more than its noise; empty if it does not."""
+
+
+@dataclass(frozen=True)
+class Calibration:
+    """A scenario fitted to load tests. `text` is its file, and `scenario` is what `sim.run` and the others take."""
+
+    text: str
+    scenario: Scenario
+    changed: tuple[ChangedValue, ...]
+    undetermined: tuple[tuple[str, ...], ...]
+    """Groups of keys that the stages could not tell apart. A key alone has too little effect on the stages."""
+    stages: tuple[StageResult, ...]
+    saturation: SaturationRange
+    saturation_before: SaturationRange
+    is_near_saturation: bool
+    """Whether a stage came near saturation. If none did, the capacity is extrapolated."""
+    warnings: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+    """What the readers had to assume or leave out."""
+
+    def save(self, file: str | Path) -> None:
+        """Write the scenario, such that the files which it names are found from there. Raises: DsimError."""
+        path = Path(file)
+        text = relocated(self.scenario, path.parent)
+        try:
+            if text != self.text:
+                load_text(text, str(path), folder=path.parent, tries_play=False)
+        except ScenarioErrors as errors:
+            advice = "write it into the folder of the original"
+            raise DsimError(
+                f"{path}: would not find the files that it names; {advice} ({errors.messages[0]})"
+            ) from None
+        write_whole(path, text.encode())
+
+    def summary(self) -> pd.DataFrame:
+        """Return one row for each stage, with its figures as measured, before calibration and after it."""
+        import pandas as pd
+
+        rows = []
+        for result in self.stages:
+            row: dict[str, object] = {"source": result.stage.source, "load": result.stage.load}
+            for side in ("measured", "before", "after"):
+                figures: Figures = getattr(result, side)
+                row[f"{side}_throughput_per_s"] = figures.throughput_per_s
+                row[f"{side}_mean_s"] = figures.mean_s
+                row[f"{side}_p50_s"] = figures.quantiles_s.get(0.5)
+                row[f"{side}_p99_s"] = figures.quantiles_s.get(0.99)
+                row[f"{side}_error_share"] = figures.error_share
+            rows.append(row)
+        return pd.DataFrame(rows)

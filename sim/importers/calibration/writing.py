@@ -1,0 +1,119 @@
+"""Write calibrated values, narrowed unknowns, origins and the tested load into the text of a scenario."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any
+
+from sim.core.errors import DsimError, ScenarioErrors
+from sim.core.units import format_rate
+from sim.importers.calibration.evaluation import Point
+from sim.importers.calibration.narrowing import Ends
+from sim.importers.calibration.parameters import Parameter
+from sim.model import Model
+from sim.scenario import Scenario, load_text
+from sim.scenario.editing import with_value, without_layout
+from sim.scenario.pasted import cleaned
+from sim.scenario.patch import read_variants, value_of
+from sim.scenario.reader import parse
+from sim.scenario.resolved import plain
+from sim.scenario.syntax import NOT_YAML
+from sim.scenario.unknowns import CORNERS, key_path
+
+NARROW = "a load test that reaches saturation"
+_ABOUT = {
+    "cpu_scale": "the CPU time of {}",
+    "io_scale": "the waiting time of {}",
+    "cpu_share": "how much of the time of {} needs a core",
+}
+
+Edit = tuple[Sequence[str], Any]
+"""A path of keys and its new value; None removes the entry."""
+
+
+def rewrite(
+    scenario: Scenario, best: Point, ends: Ends, load_per_s: float, is_saturated: bool
+) -> tuple[Scenario, list[str]]:
+    """Return the scenario read from its new text, and a warning if its layout could not be kept.
+
+    The text is checked: its baseline must be the model that was simulated. Raises: DsimError if it cannot be.
+    """
+    assert scenario.file is not None
+    changes = {p.key: value for p, position in best.items() if (value := p.values[position]) is not None}
+    edits = [(_path(scenario, key), _data(value)) for key, value in changes.items()]
+    edits += _unknowns(best, ends, is_saturated)
+    edits += [(("origins", key), {"basis": "inferred", "source": "load test"}) for key in changes]
+    edits += _recorded(scenario, load_per_s)
+    wanted = _content(scenario.resolve(scenario.baseline, changes))
+    for keeps_layout in (True, False):
+        with suppress(ScenarioErrors, *NOT_YAML):
+            text = cleaned(scenario.text, scenario.file.name) if keeps_layout else without_layout(scenario.text)
+            for path, value in edits:
+                text = with_value(text, path, value)
+            result = load_text(text, scenario.file.name, folder=scenario.file.folder, tries_play=False)
+            if _content(result.resolve(result.baseline)) == wanted:
+                lost = "The file could not be edited in place (it may use YAML anchors), so its comments are lost."
+                return result, [] if keeps_layout else [lost]
+    options = " ".join(f"--set '{key}={value}'" for key, value in changes.items())
+    raise DsimError(f"{scenario.file.name}: the calibrated values cannot be written into this file; use {options}")
+
+
+def _content(model: Model) -> dict[str, Any]:
+    """Return the model as plain data, without the spans that only claims add."""
+    return plain(replace(model, run=replace(model.run, spans=())))
+
+
+def _data(text: str) -> Any:
+    return parse(text, "")[0]
+
+
+def _path(scenario: Scenario, key: str) -> Sequence[str]:
+    """Return the place of a key: in the baseline variant if that sets it or brings the service, else at the top."""
+    assert scenario.file is not None
+    tree, path = scenario.file.document.tree, key_path(key)
+    patch = read_variants(tree)[0][scenario.baseline]
+    is_replaced = path[0] in patch and (
+        path[0] in str(patch.get("replace")) or value_of(tree, ".".join(path[:2])) is None
+    )
+    return ("variants", scenario.baseline, *path) if is_replaced or value_of(patch, key) is not None else path
+
+
+def _unknowns(best: Point, ends: Ends, is_saturated: bool) -> Iterator[Edit]:
+    removed: list[Edit] = []
+    for parameter in {**ends.pessimistic, **ends.optimistic}:
+        own = best.get(parameter, parameter.start)
+        positions = {corner: point.get(parameter, own) for corner, point in zip(CORNERS, ends, strict=True)}
+        is_as_declared = (positions["pessimistic"], own, positions["optimistic"]) == (
+            0,
+            parameter.start,
+            parameter.last,
+        )
+        if is_as_declared and parameter.unknown and "load test" not in parameter.unknown.narrow:
+            continue
+        entry = {corner: _data(parameter.text(position)) for corner, position in positions.items() if position != own}
+        if entry:
+            yield ("unknowns", parameter.key), entry | _phrases(parameter, is_saturated)
+        elif parameter.unknown:
+            removed.append((("unknowns", parameter.key), None))
+    yield from removed  # last, so that the section keeps its place and its comment
+
+
+def _phrases(parameter: Parameter, is_saturated: bool) -> dict[str, str]:
+    """Return `about` and `narrow` of an unknown. Advice to add a load test is out of date now."""
+    path, declared = key_path(parameter.key), parameter.unknown
+    about = declared.about if declared else _ABOUT[path[-1]].format(path[1])
+    narrow = declared.narrow if declared else ""
+    if is_saturated:
+        narrow = " or ".join(advice for advice in narrow.split(" or ") if "load test" not in advice)
+    elif not narrow or "load test" in narrow:
+        narrow = NARROW
+    return {name: phrase for name, phrase in (("about", about), ("narrow", narrow)) if phrase}
+
+
+def _recorded(scenario: Scenario, load_per_s: float) -> list[Edit]:
+    rate = format_rate(load_per_s, 3)
+    if scenario.recorded is None:
+        return [(("recorded",), {"rate": rate})]
+    return [(("recorded", "peak"), rate)] if load_per_s > 1.01 * scenario.recorded.highest_per_s else []

@@ -1,0 +1,168 @@
+"""Check a fitted scenario: simulate it at the recorded load, and say where it differs from the recording."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+
+import numpy as np
+
+from sim.core.numbers import write
+from sim.engine import simulate
+from sim.engine.observed.run import Run
+from sim.importers.known import Handler, Known
+from sim.importers.monitoring.latency import Draws
+from sim.scenario import Scenario
+
+APART = 0.2
+"""Share by which recorded and simulated may differ without a word."""
+VISITS = 400_000
+"""About so many are simulated."""
+MOST_RUNS = 8
+LONGER = 9.0
+"""Simulating so many times the recording is enough: then nearly all chance is the recording's."""
+
+
+@dataclass(frozen=True)
+class Figures:
+    """The figures of an endpoint, as its own spans or metrics see it. Latencies are those of successful requests."""
+
+    p50_s: float
+    p99_s: float
+    errors: float
+    count: int
+
+
+@dataclass(frozen=True)
+class Agreement:
+    """The recorded and simulated figures of one class of traffic."""
+
+    source: str
+    shown: str
+    per_s: float
+    recorded: Figures
+    simulated: Figures
+    difference: str
+    """Where they differ, and what may be the reason; empty where they agree."""
+
+
+def at_recorded_speed(system: Known) -> dict[str, str]:
+    """Return the changes that undo what the scenario assumes of the CPU time under a higher load than the recorded."""
+    return {f"services.{name}.cpu_scale": "100%" for name, part in system.parts.items() if "cpu_scale" in part.keys}
+
+
+def agreements(system: Known, scenario: Scenario) -> list[Agreement]:
+    """Return a row for each endpoint that has a label."""
+    handlers = {
+        f"{part.name}.{name}": handler for part in system.parts.values() for name, handler in part.handlers.items()
+    }
+    rows = [
+        (name, handler, handler.recorded) for name, handler in handlers.items() if handler.label and handler.recorded
+    ]
+    if not rows:
+        return []
+    order = {name: place for place, name in enumerate(system.traffic)}
+    rows.sort(key=lambda row: order.get(row[1].label, len(order)))
+    model, per_s = (
+        scenario.resolve(scenario.baseline, at_recorded_speed(system)),
+        sum(load.per_s or 0.0 for *_, load in rows),
+    )
+    visits_per_s = max(float(np.nansum([part.per_s for part in system.parts.values()])), per_s)
+    count = min(VISITS / (visits_per_s * model.run.duration_s), MOST_RUNS)
+    if any(part.observed for part in system.parts.values()):
+        count = min(count, 1.0 + LONGER * sum(load.count for *_, load in rows) / (per_s * model.run.duration_s))
+    check = _Check(handlers, [simulate(model, number) for number in range(max(int(count), 1))])
+    return [
+        Agreement(
+            handler.label, handler.route, load.per_s or 0.0, _recorded(handler), check.simulated(name), check.why(name)
+        )
+        for name, handler, load in rows
+    ]
+
+
+def simulated_figures(runs: list[Run], endpoints: list[str]) -> Figures:
+    """Return the figures of these endpoints together."""
+    scopes = [run.scope("endpoint", endpoint) for run in runs for endpoint in endpoints]
+    counts = np.sum([scope.latency.histogram for scope in scopes], axis=0)
+    together = replace(scopes[0].latency, bins=np.flatnonzero(counts), bin_counts=counts[counts > 0])
+    ended = sum(sum(scope.cohort.outcomes.values()) for scope in scopes)
+    p50_s, p99_s = (together.quantile_s(q) if counts.any() else np.nan for q in (0.5, 0.99))
+    return Figures(p50_s, p99_s, 1.0 - int(counts.sum()) / ended if ended else np.nan, ended)
+
+
+def _sample_s(handler: Handler) -> np.ndarray:
+    load = handler.recorded
+    return load.latency.sample_s if load and load.latency and load.errors != 1.0 else np.zeros(0)
+
+
+def _recorded(handler: Handler) -> Figures:
+    load, sample_s = handler.recorded, _sample_s(handler)
+    assert load
+    quantiles_s = np.quantile(sample_s, [0.5, 0.99]).tolist() if len(sample_s) else (np.nan, np.nan)
+    low, high = load.latency.seen_s if load.latency else (0.0, 0.0)
+    p50_s, p99_s = (time_s if low <= time_s <= high else np.nan for time_s in quantiles_s)
+    return Figures(p50_s, p99_s, np.nan if load.errors is None else load.errors, round(load.count))
+
+
+def visible_shares(handler: Handler) -> tuple[float, float]:
+    """Return the shares of p50 and p99 at the service that its spans show."""
+    sample_s = _sample_s(handler)
+    if handler.unseen_s is None or not len(sample_s):
+        return 1.0, 1.0
+    repeated_s = np.tile(sample_s, len(handler.unseen_s) // len(sample_s) + 1)
+    whole_s = repeated_s + np.resize(Draws().shuffled(handler.unseen_s), len(repeated_s))
+    p50, p99 = np.quantile(sample_s, [0.5, 0.99]) / np.quantile(whole_s, [0.5, 0.99])
+    return float(p50), float(p99)
+
+
+def entry_visibility(handlers: Iterable[Handler]) -> tuple[float, float]:
+    """Return `visible_shares` for the requests of all entry points together."""
+    rows = [(*visible_shares(h), h.recorded.per_s or 0.0) for h in handlers if h.label and h.recorded]
+    p50, p99 = np.average(np.array(rows)[:, :2], axis=0, weights=[row[2] for row in rows]) if rows else (1.0, 1.0)
+    return float(p50), float(p99)
+
+
+class _Check:
+    def __init__(self, handlers: dict[str, Handler], runs: list[Run]) -> None:
+        self.handlers, self.runs = handlers, runs
+
+    def simulated(self, name: str) -> Figures:
+        """Return the figures as spans would show them: without the time before a span starts and after it ends."""
+        found, (p50, p99) = simulated_figures(self.runs, [name]), visible_shares(self.handlers[name])
+        return replace(found, p50_s=p50 * found.p50_s, p99_s=p99 * found.p99_s)
+
+    def difference(self, name: str) -> str:
+        handler = self.handlers[name]
+        if handler.recorded is None:
+            return ""
+        return next(_differences(_sample_s(handler), _recorded(handler), self.simulated(name)), "")
+
+    def why(self, entry: str) -> str:
+        """Return how an endpoint differs. The difference begins in the deepest endpoint that differs too."""
+        if not (first := self.difference(entry)):
+            return ""
+        path = [entry]
+        while below := next(
+            (name for name in self.handlers[path[-1]].callees if name not in path and self.difference(name)), ""
+        ):
+            path.append(below)
+        where = f" It begins in {path[-1]}, where {self.difference(path[-1])}." if path[1:] else ""
+        return f"{first}.{where} {self.handlers[path[-1]].suspicion}"
+
+
+def _differences(length_s: np.ndarray, recorded: Figures, simulated: Figures) -> Iterator[str]:
+    """Those beyond 20 %, and beyond what so many requests leave open. `length_s`: the recorded latencies."""
+    for name, q, was, now in (
+        ("p50", 0.5, recorded.p50_s, simulated.p50_s),
+        ("p99", 0.99, recorded.p99_s, simulated.p99_s),
+    ):
+        chance = 2.5 * np.sqrt(q * (1.0 - q) / max(min(len(length_s), recorded.count, simulated.count), 1))
+        if q + chance < 1.0 and len(length_s) and abs(now / max(was, 1e-9) - 1.0) > APART and abs(now - was) > 1e-4:
+            low, high = np.quantile(length_s, [max(q - chance, 0.0), q + chance])
+            if not 0.98 * low <= now <= 1.02 * high:  # numbers in the scenario are rounded
+                yield f"{name} is {write(now, 'time')} instead of {write(was, 'time')}"
+    most = max(recorded.errors, simulated.errors)
+    if abs(simulated.errors - recorded.errors) > APART * most + 3.0 * np.sqrt(
+        most / max(min(recorded.count, simulated.count), 1)
+    ):
+        yield f"{write(simulated.errors, 'share', 2)} fail instead of {write(recorded.errors, 'share', 2)}"

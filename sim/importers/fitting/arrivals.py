@@ -1,0 +1,143 @@
+"""The traffic of a scenario without traces: as a log has it, as metrics went over time, or at one rate."""
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+import numpy as np
+
+from sim.core.numbers import write
+from sim.importers.fitting.counts import percentages
+from sim.importers.fitting.distributions import time_text
+from sim.importers.fitting.measured import Measured
+from sim.importers.fitting.traffic import duration_for, length_text, rate_text
+from sim.importers.fitting.yaml_text import Said
+from sim.importers.known import Basis, Fact, Load
+from sim.importers.monitoring.loads import Course, size_of
+
+MOST_VISITS = 2_000_000
+"""Of one run that follows a recording."""
+MOST_STEPS = 48
+PROFILE_S = 1800.0
+LENGTHS_S = (96, 240, 480, 720, 1440, 2880, 7200, 14400, 43200)
+"""In which a course may be played: a day in 24 min is an hour a minute."""
+
+
+def swing(course: Course | None) -> Course | None:
+    """In fewer steps; None where the rate changes no more than by chance."""
+    if course is None or len(course[1]) < 3:
+        return None
+    at, rates = course
+    edges = np.linspace(at[0], at[-1], min(len(rates), MOST_STEPS) + 1)
+    counts = np.diff(np.interp(edges, at, np.concatenate([[0.0], np.cumsum(rates * np.diff(at))])))
+    is_steady = np.ptp(counts) <= max(0.3 * counts.mean(), 7.0 * math.sqrt(counts.mean()))
+    return None if is_steady else (edges, counts / np.diff(edges))
+
+
+def profile(course: Course | None) -> Course | None:
+    """Return the rate over time if the scenario should follow it. Changes within a short recording are incidental:
+    the scenario then has the mean rate, as it does from traces, and `run.load` scales that."""
+    return swing(course) if course is not None and np.ptp(course[0]) >= PROFILE_S else None
+
+
+class Arrivals:
+    """`sources` is the traffic, `run` its section, `files` what it needs beside the scenario."""
+
+    def __init__(self, name: str, measured: Measured, is_given: bool) -> None:
+        self.name, self.measured, self.flows, self.is_given = name, measured, measured.flows, is_given
+        self.files: dict[str, bytes] = {}
+        self.peak = 1.0
+        """The highest rate, as a factor on the mean."""
+        basis, self.visits_per_s = self.flows.basis, sum(self.flows.rates.values())
+        self.courses = {entry: course for entry, load in basis.items() if (course := profile(load.course))}
+        self.logged_s = max((self._times_s(entry).max() for entry in basis if self._is_logged(entry)), default=0.0)
+        self.begin_s = min((at[0] for at, _ in self.courses.values()), default=0.0)
+        self.length_s = max((at[-1] - self.begin_s for at, _ in self.courses.values()), default=0.0)
+        self.faster = 1.0
+        self.run = self._run()
+        is_one = len(self.flows.users) == 1
+        self.sources = {"users" if is_one else entry: self._source(entry) for entry in self.flows.users}
+
+    def _is_logged(self, entry: str) -> bool:
+        return self.flows.basis[entry].times_s is not None and self.flows.basis[entry] is self.flows.served.get(entry)
+
+    def _times_s(self, entry: str, load: Load | None = None) -> np.ndarray:
+        times_s = (load or self.flows.basis[entry]).times_s
+        assert times_s is not None
+        return np.asarray(times_s / self.flows.scale)
+
+    def _run(self) -> Any:
+        most_s, notes = MOST_VISITS / self.visits_per_s, self.flows.graph.known.notes
+        if self.logged_s:
+            whole_s = math.floor(self.logged_s) + 1.0
+            if whole_s < 2.0 * most_s:
+                return Said({"duration": f"{whole_s:.0f}s", "warmup": "0s"}, "as long as the log")
+            notes.append(
+                f"A run plays the first {length_text(most_s)} of the log; all: --set run.duration={whole_s:.0f}s."
+            )
+            return Said({"duration": f"{math.ceil(most_s)}s", "warmup": "0s"}, f"the log has {whole_s:.0f}s")
+        if self.courses:
+            short_s = max((of for of in LENGTHS_S if of <= most_s), default=LENGTHS_S[0])
+            self.faster = max(self.length_s / short_s, 1.0) if self.length_s > most_s else 1.0
+            why = f"the {length_text(self.length_s)} of the metrics"
+            if self.faster > 1.0:
+                why += f" pass in {length_text(short_s)}, at their true rates"
+                notes.append(
+                    f"To keep runs short, {why}. What takes minutes, such as an autoscaler, then seems slower."
+                )
+            return Said({"duration": _at(self.length_s / self.faster), "warmup": "0s"}, why)
+        if self.flows.basis:
+            return {"duration": time_text(duration_for(sum(self.flows.users.values()), self.visits_per_s))}
+        return {"duration": "5min" if len(self.flows.rates) < 50 else "1min"}
+
+    def _source(self, entry: str) -> Fact:
+        routes = [(f"{entry}.{name}", load) for name, load in self.measured.endpoints[entry].values()]
+        shares = percentages([size_of(load) if load else 1.0 for _, load in routes])
+        names = [name for name, _ in routes]
+        to: Any = names[0].removesuffix(".main") if len(names) == 1 else dict(zip(names, shares, strict=True))
+        basis, per_s = self.flows.basis.get(entry), self.flows.users[entry]
+        arrivals: Any = f"poisson({rate_text(per_s)})"
+        why = "--rate" if self.is_given else basis.why if basis and self.flows.has_rates else "assumed"
+        if basis and self._is_logged(entry):
+            arrivals, why = self._logged(entry, routes), f"{basis.why}: as they came" + ", at --rate" * self.is_given
+        elif entry in self.courses:
+            arrivals, why = self._steps(entry), f"{why}, over time; {write(per_s, 'rate')} on average"
+        elif basis and (course := swing(basis.course)):
+            self.peak = max(self.peak, peak := float(course[1].max() / course[1].mean()))
+            self.flows.graph.known.notes.append(peak_note(peak))
+        elif not basis and not self.flows.graph.parts[entry].is_entry:
+            why += "; nobody is known to call it"
+        to = Said(to, is_block=True) if len(routes) > 3 else to
+        known = (
+            Basis.CONFIGURED if self.is_given else Basis.OBSERVED if basis and self.flows.has_rates else Basis.ASSUMED
+        )
+        return Fact({"to": to, "arrivals": arrivals}, why, known, len(routes) > 1 or not isinstance(arrivals, str))
+
+    def _logged(self, entry: str, routes: list[tuple[str, Load | None]]) -> Any:
+        each = [self._times_s(entry, load) for _, load in routes]
+        times_s, names = np.concatenate(each), np.repeat(np.arange(len(each)), [len(of) for of in each])
+        order = np.argsort(times_s)
+        rows = (
+            f"{at:.6f},{routes[of][0]}\n" for at, of in zip(times_s[order].tolist(), names[order].tolist(), strict=True)
+        )
+        file = f"{self.name}-arrivals{f'-{entry}' * bool(self.files)}.csv"
+        self.files[file] = ("time_s,endpoint\n" + "".join(rows)).encode()
+        self.peak = max(
+            self.peak, float(np.bincount((times_s // 10.0).astype(int)).max()) / 10.0 / self.flows.users[entry]
+        )
+        return {"trace": {"file": file, "column": "time_s", "endpoint": "endpoint", "from_zero": False}}
+
+    def _steps(self, entry: str) -> Any:
+        at, rates = self.courses[entry]
+        self.peak = max(self.peak, float(rates.max() / rates.mean()))
+        starts_s, rates = (at[:-1] - self.begin_s) / self.faster, rates * self.flows.users[entry] / rates.mean()
+        return {"steps": [{"at": _at(of), "rate": rate_text(rate)} for of, rate in zip(starts_s, rates, strict=True)]}
+
+
+def peak_note(peak: float) -> str:
+    return f"The scenario has one rate. For the peak of the metrics: --set run.load={100 * peak:.0f}%."
+
+
+def _at(time_s: float) -> str:
+    return f"{time_s / 60.0:.0f}min" if time_s and round(time_s, 1) % 60.0 == 0.0 else f"{round(time_s, 1):.10g}s"

@@ -1,0 +1,53 @@
+"""Caches that never missed while they were recorded. The traces then show nothing of what a miss costs."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import replace
+
+import numpy as np
+
+from sim.importers.fitting.assumptions import Assumption
+from sim.importers.fitting.cpu_range import percentage
+from sim.importers.fitting.recording import Recording
+from sim.importers.known import Known, Part
+from sim.systems.stores.store import is_cache
+
+READS = ("get", "mget", "hget", "hmget", "hgetall", "getex", "gets", "get_multi")
+MOST_WIDENED = 0.02
+"""A short recording does not widen the range by more than this; the question names the rest."""
+MISS_COST = 10.0
+"""The pessimistic CPU time of a request that misses, as a multiple of that of one that hits."""
+
+
+def warm_caches(recording: Recording, described: Known) -> Iterator[Assumption]:
+    """Yield a question for each cache that was only read, and widen the CPU range of its callers by rare misses."""
+    for cache in (name for name, kind in recording.stores.items() if is_cache(kind) and name in described.parts):
+        numbers = [number for number, endpoint in enumerate(recording.endpoints) if endpoint.service == cache]
+        if any(recording.endpoints[number].shown.partition(" ")[0] not in READS for number in numbers):
+            continue
+        reads = np.isin(recording.attempts.callee, numbers)
+        callers = [part for part in described.parts.values() if cache in part.calls]
+        for part in callers:
+            _allow_misses(part, cache, len(np.unique(recording.attempts.visit[reads])))
+        if callers:
+            assumed = (
+                f"None of {int(reads.sum()):,} reads was followed by a write, so the scenario holds for a warm cache "
+                "only. Record while it is cold, or scale the work."
+            )
+            path = "services", callers[0].name
+            yield Assumption(math.inf, f"What does a miss of {cache} cost?", assumed, "cpu_scale: 250%", path)
+
+
+def _allow_misses(part: Part, cache: str, requests: int) -> None:
+    """Up to 3 / n of all requests may miss although none of n did (95 % confidence)."""
+    key = next((key for key in ("cpu_scale", "io_scale") if key in part.unknowns), None)
+    if key and (unknown := part.unknowns[key]).pessimistic:
+        scale = (
+            float(unknown.pessimistic.removesuffix("%"))
+            / 100.0
+            * (1.0 + min(3.0 / requests * (MISS_COST - 1.0), MOST_WIDENED))
+        )
+        about = f"{unknown.about} (with rare misses of {cache})"
+        part.unknowns[key] = replace(unknown, pessimistic=percentage(scale), about=about)

@@ -1,0 +1,373 @@
+"""Measure CPU demand in complete traces, by how much requests slow each other, and remove that slowdown from the times.
+
+1. Self time shows which share of it needs a core, on how many cores, and which services share them.
+2. A request that gets its response while the CPU is busy waits inside its client span. That wait is removed.
+3. What remains of calls to a server without spans is analysed like self time, for that server's cores.
+4. Client libraries and the server's own parsing use CPU outside of self time. The slowdown of whole requests has it.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Container, Mapping
+from dataclasses import dataclass, replace
+from itertools import combinations
+
+import numpy as np
+
+from sim.importers.fitting.limits import at_once
+from sim.importers.fitting.recording import Recording, parts_of
+from sim.importers.fitting.segments import Segments
+from sim.importers.fitting.slowdown import (
+    CORES,
+    MIN_OVERLAPS,
+    SIGNIFICANT,
+    Evidence,
+    Intervals,
+    Slowdown,
+    Timeline,
+    exclusive_share,
+    explained_shares,
+    rivals_at_start,
+    speeds,
+)
+from sim.importers.known import Part, Server
+
+MIN_INTERVALS, MAX_INTERVALS, MAX_PAIRED_INTERVALS = 50, 30_000, 8000
+SHARED_BY_PROCESSES, SHARED_BY_SERVICES, SHARED_WITH_STORE = 0.08, 0.4, 0.6
+"""How much of the slowdown that a single shared core would cause must be observed for two to count as sharing cores.
+A database needs most, because its client spans also contain CPU time of the caller."""
+MISFIT = 25.0
+"""By this much chi-square, shared cores may explain two services worse than separate ones."""
+EXCLUSIVE = 0.5
+"""A smaller exclusive share of self time may be the effect of a pool of workers."""
+BRIEF_S = 0.003
+"""Shorter calls consist largely of the caller's own CPU time, in the client library and the kernel."""
+MAX_PAIRED = 6
+"""Only the services with the most self time are tested for sharing a machine."""
+OUTSIDE_SHARE, CPU_PER_CALL_S, PRIOR_ERROR = 0.08, 3e-4, 0.25
+"""Prior for the CPU time outside of self time: in an interpreted server's own code, in a database client for each
+call, and the relative error of their sum."""
+
+
+@dataclass(frozen=True)
+class Contention:
+    """What complete traces show of one service's CPU. Times are means for one request."""
+
+    cpu_s: float
+    error_s: float
+    """The standard error of `cpu_s`."""
+    is_observed: bool
+    """Whether requests did slow each other. Otherwise `evidence` only bounds the CPU share."""
+    candidates: tuple[Slowdown, ...]
+    """The estimates for the numbers of cores that fit, the most plausible first."""
+    evidence: Evidence | None
+    """None for a database whose slowdown cannot be told from that of its busier caller."""
+    is_per_process: bool = False
+    """The cores are those of each process, because the processes did not slow each other."""
+    machine: tuple[str, ...] = ()
+    """The services that share these cores, if several services or replicas do."""
+
+
+def cross_slowdown(one: Intervals, other: Intervals) -> tuple[float, float]:
+    """Return how much `other` slows `one`, beyond what `one` slows itself, and the standard error.
+
+    It is 1 if both only compute and share one core, and 0 if they share nothing.
+    """
+    until_s = min(_early(part, MAX_PAIRED_INTERVALS).start_s.max(initial=0.0) for part in (one, other))
+    one, other = (part.take(part.start_s <= until_s).pooled() for part in (one, other))
+    if min(len(one), len(other)) < MIN_INTERVALS:
+        return 0.0, math.inf
+    alone_s = Timeline(one).integrate(one, speeds(1.0, 1))
+    together_s = Timeline(Intervals.join([one, other])).integrate(one, speeds(1.0, 1))
+    rivals = rivals_at_start(one, one), rivals_at_start(one, other)
+    if np.count_nonzero(rivals[1]) < MIN_OVERLAPS:
+        return 0.0, math.inf
+    shares, errors = explained_shares(one, (one.length_s - alone_s, alone_s - together_s), rivals)
+    return float(shares[1]), float(errors[1])
+
+
+def shares_cores(one: Intervals, other: Intervals, least: float = SHARED_BY_PROCESSES) -> bool:
+    """Return whether two sets of intervals slow each other by at least this much."""
+    estimates = np.array([cross_slowdown(one, other), cross_slowdown(other, one)])
+    shares, errors = estimates.T
+    if not np.isfinite(errors).any() or (shares + 2.0 * errors < least / 2.0).any():
+        return False
+    share, error = float(np.average(shares, weights=errors**-2.0)), float(np.sum(errors**-2.0)) ** -0.5
+    return share >= max(least, SIGNIFICANT * error)
+
+
+def _are_brief(calls: Intervals) -> bool:
+    """Return whether most of the calls' time is in kinds of calls that are brief when nothing delays them."""
+    usual_s = np.array([(np.quantile(calls.length_s[rows], 0.25), len(rows)) for rows in parts_of(calls.kind)])
+    return bool(np.average(usual_s[:, 0], weights=usual_s[:, 0] * usual_s[:, 1] + 1e-12) < BRIEF_S)
+
+
+def _early(intervals: Intervals, most: int = MAX_INTERVALS) -> Intervals:
+    """Return at most so many intervals, from one period."""
+    if len(intervals) <= most:
+        return intervals
+    return intervals.take(intervals.start_s < np.partition(intervals.start_s, most)[most])
+
+
+class Analysis:
+    """`found` has the result for each service. `lost_s` is the time that each visit lost to contention.
+
+    Args:
+        process: the process of each visit that a service traced itself.
+        hosts: the machine of each service, where the traces name one.
+        servers: the runtime of each traced service.
+        skipped: services whose spans do not show which of them ran together.
+        parts: what manifests say of the services' cores.
+    """
+
+    def __init__(
+        self,
+        recording: Recording,
+        segments: Segments,
+        process: np.ndarray,
+        slacks_s: Mapping[str, float],
+        hosts: Mapping[str, str],
+        servers: Mapping[str, Server],
+        skipped: Container[str],
+        parts: Mapping[str, Part],
+    ) -> None:
+        self.recording, self.segments, self.process = recording, segments, process
+        self.slacks_s, self.hosts, self.servers = slacks_s, hosts, servers
+        self.limits = {name: limit.value for name, part in parts.items() if (limit := part.cpu_limit)}
+        self.event_loops = {name for name, server in servers.items() if server.is_event_loop}
+        self.interpreted = {name for name, server in servers.items() if server.is_interpreted}
+        self.pinned = {name: part.host for name, part in parts.items() if part.host and part.host.cores}
+        self.limited = {name for name, part in parts.items() if "cores" in part.keys or name in self.pinned}
+        self.found: dict[str, Contention] = {}
+        self.lost_s = np.zeros(len(recording.visits))
+        self.roles = {endpoint.service: endpoint.role for endpoint in recording.endpoints}
+        self.caller = np.full(len(recording.visits), -1)
+        is_served = recording.attempts.served >= 0
+        self.caller[recording.attempts.served[is_served]] = recording.attempts.visit[is_served]
+        names = [name for name, rows in segments.rows.items() if len(rows) >= MIN_INTERVALS and name not in skipped]
+        self.intervals = {name: segments.of_service(name) for name in names if self.roles[name] != "pool"}
+        self.visits = {name: len(np.unique(segments.visit[segments.rows[name]])) for name in self.intervals}
+        self.confounded: set[str] = set()
+        machines = self._machines()
+        traced = [machine for machine in machines if any(self.roles[name] != "untraced" for name in machine)]
+        recorded = dict(self.intervals)
+        for machine in traced:
+            self._estimate(machine)
+            self._shorten_calls(machine)
+        for machine in (machine for machine in machines if machine not in traced):
+            self._estimate(machine)
+        for machine in traced:
+            self._add_outside(machine, recorded)
+
+    def _machines(self) -> list[tuple[str, ...]]:
+        """Group the services that share cores."""
+        busy_s = {name: float(intervals.length_s.sum()) for name, intervals in self.intervals.items()}
+        stores = [name for name in busy_s if name in self.recording.stores and not _are_brief(self.intervals[name])]
+        names = [name for name in busy_s if self.roles[name] != "untraced" or name in stores]
+        names = [name for name in names if self.hosts.get(name) or not np.ptp(self.intervals[name].machine)]
+        names = sorted(names, key=busy_s.__getitem__, reverse=True)[:MAX_PAIRED]
+        machine: dict[str, tuple[str, ...]] = {name: (name,) for name in self.intervals}
+        for host in set(self.pinned.values()):
+            members = tuple(name for name in self.intervals if self.pinned.get(name) == host)
+            machine |= dict.fromkeys(members, members)
+        for pair in (pair for pair in combinations(names, 2) if not self.pinned.keys() >= set(pair)):
+            hosts = {self.hosts.get(name, "") for name in pair} - {""}
+            is_elsewhere = len(hosts) > 1 and not all(self._is_container(name) for name in pair)
+            if not is_elsewhere and machine[pair[0]] != machine[pair[1]] and self._are_neighbours(*pair):
+                joined = machine[pair[0]] + machine[pair[1]]
+                machine |= dict.fromkeys(joined, joined)
+        return list(dict.fromkeys(machine.values()))
+
+    def _is_container(self, name: str) -> bool:
+        """Return whether the service's host name is that of a container, which says nothing about the machine."""
+        return len(self.hosts[name]) in (12, 64) and all(letter in "0123456789abcdef" for letter in self.hosts[name])
+
+    def _are_neighbours(self, *pair: str) -> bool:
+        untraced = [name for name in pair if self.roles[name] == "untraced"]
+        if len(untraced) == 2 or (untraced and self.limited.issuperset(pair)):
+            return False
+        parts = [self.intervals[name].pooled() for name in pair]
+        if not shares_cores(parts[0], parts[1], SHARED_WITH_STORE if untraced else SHARED_BY_SERVICES):
+            return False
+        # Self time can also hide short waits for the other one, such as an untraced ROLLBACK. Then one queue for both
+        # explains the times much worse than two.
+        together, *apart = (Evidence(_early(part)).candidates(CORES[-1])[0] for part in (Intervals.join(parts), *parts))
+        return together.misfit <= sum(estimate.misfit for estimate in apart) + MISFIT
+
+    def _placed(self, machine: tuple[str, ...]) -> tuple[Intervals, bool, bool]:
+        """Return the machine's intervals, numbered by what they compete in; whether that is a process; and whether
+        several services or replicas compete."""
+        if len(machine) > 1:
+            return Intervals.join([self.intervals[name].pooled() for name in machine]), False, True
+        name, intervals = machine[0], self.intervals[machine[0]]
+        if self.roles[name] == "untraced":
+            return intervals, False, False
+        process = self.process[self.segments.visit[self.segments.rows[name]]]
+        numbers, replicas = np.unique(process, return_inverse=True)[1], len(np.unique(intervals.machine))
+        if not numbers.any():
+            return intervals, False, False
+        if replicas > 1 and not self.hosts.get(name) and replicas > numbers.max():
+            return intervals, False, False
+        if replicas == 1 or self.hosts.get(name):
+            if shares_cores(intervals.take(numbers % 2 == 0), intervals.take(numbers % 2 == 1)):
+                return intervals.pooled(), False, replicas > 1
+            return replace(intervals, machine=process), replicas <= numbers.max(), False
+        return intervals, False, False
+
+    def _estimate(self, machine: tuple[str, ...]) -> None:
+        intervals, is_per_process, is_shared = self._placed(machine)
+        if machine[0] in self.confounded:
+            self.found[machine[0]] = Contention(0.0, 0.0, False, (), None)
+            return
+        evidence = Evidence(_early(intervals))
+        configured, most = self._cores(machine, is_per_process, is_shared)
+        candidates = evidence.candidates(most)
+        candidates = [estimate for estimate in candidates if estimate.cores == configured] or candidates
+        best, work_s = candidates[0], intervals.length_s
+        if best.is_observed:
+            work_s = Timeline(intervals).integrate(intervals, speeds(best.share, best.cores))
+        edges = np.cumsum([len(self.intervals[name]) for name in machine])[:-1]
+        for name, rows in zip(machine, np.split(np.arange(len(intervals)), edges), strict=True):
+            visit = self.segments.visit[self.segments.rows[name]]
+            self.lost_s += np.bincount(visit, intervals.length_s[rows] - work_s[rows], len(self.lost_s))
+            share, error = best.share, (best.bound(1.0) - best.bound(-1.0)) / 2.0
+            exclusive = self._exclusive(name, _early(intervals.take(rows)), best)
+            if exclusive:
+                share = exclusive[0] + (1.0 - exclusive[0]) * share
+                error = math.hypot(exclusive[1] * (1.0 - best.share), (1.0 - exclusive[0]) * error)
+            mean_s = float(work_s[rows].sum()) / self.visits[name]
+            self.found[name] = Contention(
+                share * mean_s,
+                error * mean_s,
+                best.is_observed or exclusive is not None,
+                tuple(candidates),
+                evidence,
+                is_per_process,
+                machine if is_shared else (),
+            )
+
+    def _cores(self, machine: tuple[str, ...], is_per_process: bool, is_shared: bool) -> tuple[int | None, int]:
+        """Return the cores that a manifest gives the machine, and the most that it can have."""
+        name = machine[0]
+        server, limit = self.servers.get(name, Server()), None if is_shared else self.limits.get(name)
+        counts = [math.ceil(limit)] if limit else []
+        counts += [self.pinned[name].cores or 1] if name in self.pinned else []
+        configured = min(counts, default=None)
+        if server.is_interpreted and server.processes and not is_shared:
+            counts.append(1 if is_per_process else server.processes.value)
+        return configured, min(counts, default=CORES[-1])
+
+    def _exclusive(self, name: str, intervals: Intervals, best: Slowdown) -> tuple[float, float] | None:
+        """Return the share of self time that runs alone, unless a limit on concurrent requests may be the reason."""
+        if self.roles[name] == "untraced" or best.cores > 1:
+            return None
+        found = exclusive_share(intervals, self.slacks_s[name])
+        if found is None or name in self.event_loops:
+            return found
+        visits, rows = self.recording.visits, np.unique(self.segments.visit[self.segments.rows[name]])
+        overlaps = (
+            at_once(visits.start_s[rows], visits.end_s[rows], parts_of(visits.instance[rows]), self.slacks_s[name])[0]
+            > 1
+        )
+        return found if overlaps.mean() > 0.05 and (best.is_observed or found[0] >= EXCLUSIVE) else None
+
+    def _untraced_calls(self, machine: tuple[str, ...]) -> dict[str, np.ndarray]:
+        """Return the rows of the intervals, by server without spans, that are calls made by these services."""
+        is_member = np.array([endpoint.service in machine for endpoint in self.recording.endpoints])
+        is_mine = np.append(is_member[self.recording.visits.endpoint], False)[self.caller]
+        servers = (name for name in self.intervals if self.roles[name] == "untraced" and name not in machine)
+        rows = {name: np.flatnonzero(is_mine[self.segments.visit[self.segments.rows[name]]]) for name in servers}
+        return {name: part for name, part in rows.items() if len(part)}
+
+    def _shorten_calls(self, machine: tuple[str, ...]) -> None:
+        """End each call when its response arrived, and not when its caller got the CPU again."""
+        if not any(self.found[name].is_observed for name in machine):
+            return
+        busy, cores = self._placed(machine)[0], self.found[machine[0]].candidates[0].cores
+        for name, rows in self._untraced_calls(machine).items():
+            calls, visit = self.intervals[name].take(rows), self.segments.visit[self.segments.rows[name]][rows]
+            caller = np.full(len(self.lost_s), -1)
+            caller[self.segments.visit[np.concatenate([self.segments.rows[member] for member in machine])]] = (
+                busy.machine
+            )
+            at_callers = replace(calls, machine=caller[self.caller[visit]])
+            wait_s, crowded_s = _waits(calls, at_callers, busy, cores)
+            if _are_brief(calls) and (calls.length_s - wait_s).sum() < busy.length_s.sum():
+                wait_s = crowded_s
+                self.confounded.add(name)
+            self.lost_s[visit] += wait_s
+            end_s = self.intervals[name].end_s.copy()
+            end_s[rows] -= wait_s
+            self.intervals[name] = replace(self.intervals[name], end_s=end_s)
+
+    def _add_outside(self, machine: tuple[str, ...], recorded: Mapping[str, Intervals]) -> None:
+        """Add the CPU time outside of self time: a prior, corrected by the slowdown of whole requests."""
+        members = [name for name in machine if self.found[name].is_observed]
+        if not members:
+            return
+        stores = {name: rows for name, rows in self._untraced_calls(machine).items() if name in self.recording.stores}
+        inside_s = sum(self.found[name].cpu_s * self.visits[name] for name in members)
+        error_s = sum(self.found[name].error_s * self.visits[name] for name in members)
+        calls_s = sum(
+            min(0.3 * float(self.intervals[name].length_s[rows].sum()), CPU_PER_CALL_S * len(rows))
+            for name, rows in stores.items()
+        )
+        total_s = (1.0 + (OUTSIDE_SHARE if self.interpreted.intersection(members) else 0.0)) * inside_s + min(
+            calls_s, 0.5 * inside_s
+        )
+        is_exclusive = len(machine) == 1 and machine[0] in self.event_loops
+        error_s = math.hypot(error_s, (0.05 if is_exclusive or not stores else PRIOR_ERROR) * total_s)
+        if stores and not is_exclusive and (whole := self._whole(machine, stores, recorded)):
+            variance = (2.0 * total_s * error_s) ** 2
+            weight = variance / (variance + whole[1] ** 2)
+            total_s = math.sqrt(max(total_s**2 + weight * (whole[0] - total_s**2), (0.8 * inside_s) ** 2))
+            error_s = math.sqrt(variance * (1.0 - weight)) / (2.0 * total_s)
+        for name in members:
+            part = self.found[name].cpu_s / max(inside_s, 1e-12)
+            self.found[name] = replace(self.found[name], cpu_s=part * total_s, error_s=part * error_s)
+
+    def _whole(
+        self, machine: tuple[str, ...], stores: Mapping[str, np.ndarray], recorded: Mapping[str, Intervals]
+    ) -> tuple[float, float] | None:
+        """Return the square of the machine's CPU time by the slowdown of whole requests, and its standard error.
+
+        On single cores, each rival slows a request by the sum of the squared shares of all stations.
+        """
+        own = self._placed(machine)[0]
+        if np.ptp(own.machine) or self.found[machine[0]].candidates[0].cores > 1:
+            return None
+        local = Intervals.join([own, *(recorded[name].take(rows) for name, rows in stores.items())]).pooled()
+        local = local.take(np.lexsort((local.start_s, local.request)))
+        estimate = Evidence(_early(local), by_request=True).fit(1)
+        if not estimate.is_observed:
+            return None
+        work_s = float(Timeline(local).integrate(local, speeds(estimate.share, 1)).sum())
+        square, error = estimate.share**2 * work_s**2, 0.6 * estimate.error * work_s**2
+        for name, rows in stores.items():
+            store = self.found[name]
+            unknown_s = 0.5 * float(self.intervals[name].length_s[rows].sum()) if name in self.confounded else 0.0
+            square -= (store.cpu_s * len(rows) if store.is_observed else unknown_s) ** 2
+            error = math.hypot(error, 2.0 * max(store.cpu_s, store.error_s) * store.error_s * len(rows) ** 2)
+        return square, error
+
+
+def _waits(calls: Intervals, at_callers: Intervals, busy: Intervals, cores: int) -> tuple[np.ndarray, np.ndarray]:
+    """Return how long each call waited for its caller's CPU, and the same plus its delay by other calls.
+
+    The wait is a share of the call's overlap with the caller's busy periods. The share comes from a regression that
+    also has the overlap with other calls, with the rivals at the call's start as instruments.
+    """
+    is_full = (np.arange(cores + 1) >= cores).astype(float)
+    overlap_s = Timeline(busy).integrate(at_callers, is_full)
+    crowded_s = calls.length_s - Timeline(calls).integrate(calls, speeds(1.0, 1))
+    rivals = rivals_at_start(at_callers, busy, 3e-4) >= cores, rivals_at_start(calls, calls)
+    shares, kind = (
+        explained_shares(calls, (overlap_s, crowded_s), rivals)[0],
+        np.unique(calls.kind, return_inverse=True)[1],
+    )
+    shortest_s = np.full(kind.max() + 1, np.inf)
+    np.minimum.at(shortest_s, kind, calls.length_s)
+    waits_s = np.cumsum(np.clip(shares, 0.0, 1.0)[:, None] * np.array([overlap_s, crowded_s]), axis=0)
+    for_cpu_s, in_all_s = np.minimum(waits_s, calls.length_s - shortest_s[kind])
+    return for_cpu_s, in_all_s

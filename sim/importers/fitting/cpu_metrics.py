@@ -1,0 +1,107 @@
+"""Derive the CPU demand of requests from CPU counters: all measured CPU time, less what an idle service uses."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import TypeVar
+
+import numpy as np
+
+from sim.core.words import bare
+from sim.importers.known import Known, Load, Part
+from sim.importers.monitoring.loads import Course, together
+
+MIN_WINDOWS = 6
+PRECISE = 0.2
+"""A regression by route is used if it gives every main route's demand with at most this relative standard error."""
+T = TypeVar("T")
+
+
+@dataclass(frozen=True)
+class MeasuredCpu:
+    cpu_s: float
+    """Core-seconds for each request, without the idle baseline."""
+    why: str
+    idle_cores: float = 0.0
+    """What all replicas together use without any request."""
+    by_route: Mapping[str, float] = field(default_factory=dict)
+    """Each route's demand as a factor on `cpu_s`, where the mix of routes varied enough to tell."""
+
+
+def for_part(values: Mapping[str, T], part: Part) -> T | None:
+    """Return the entry of a mapping by workload name that belongs to this part."""
+    names = {bare(name) for name in (part.name, *part.also)}
+    return next((value for name, value in values.items() if bare(name) in names), None)
+
+
+def measured_cpu(known: Known, part: Part, per_s: float | None, users: Load | None = None) -> MeasuredCpu | None:
+    """Return the CPU demand of a part, if its CPU usage was measured.
+
+    Args:
+        per_s: its requests a second while the metrics were recorded, for a part that does not count them itself.
+        users: the requests that cause its work, likewise.
+    """
+    busy = for_part(known.busy_cores, part)
+    if part.cpu_s:
+        cpu_s, why = part.cpu_s.value, part.cpu_s.why
+    elif busy and per_s:
+        cpu_s, why = busy.value / per_s, busy.why
+    else:
+        return None
+    series = for_part(known.cpu_series, part)
+    served = together(list(part.routes.values())) if part.routes else users
+    if series is None or len(series[1]) < MIN_WINDOWS or served is None or served.course is None or not busy:
+        return MeasuredCpu(cpu_s, why)
+    rates = {route: on_grid(load.course, series[0]) for route, load in part.routes.items() if load.course}
+    total = on_grid(served.course, series[0])
+    if len(rates) > 1 and len(rates) == len(part.routes) and (found := _by_route(series[1], rates)):
+        idle, factors = found
+    else:
+        idle, factors = _idle_cores(series[1], total), {}
+    return MeasuredCpu(cpu_s * (1.0 - idle / busy.value), why, idle, factors)
+
+
+def on_grid(course: Course, edges_s: np.ndarray) -> np.ndarray:
+    """Return the mean of a rate series between each two of these times."""
+    totals = np.concatenate([[0.0], np.cumsum(course[1] * np.diff(course[0]))])
+    return np.asarray(np.diff(np.interp(edges_s, course[0], totals)) / np.diff(edges_s))
+
+
+def _regress(busy: np.ndarray, columns: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """Return least-squares coefficients and their standard errors."""
+    coefficients, _, rank, _ = np.linalg.lstsq(columns, busy, rcond=None)
+    if rank < columns.shape[1] or len(busy) < columns.shape[1] + 3:
+        return coefficients, np.full(len(coefficients), np.inf)
+    variance = float(np.sum((busy - columns @ coefficients) ** 2)) / (len(busy) - rank)
+    return coefficients, np.sqrt(variance * np.diag(np.linalg.inv(columns.T @ columns)))
+
+
+def _idle_cores(busy: np.ndarray, per_s: np.ndarray) -> float:
+    """Return the intercept of CPU usage over the request rate.
+
+    Where the rate varies only by chance, errors in the windows' counts flatten the line and invent an intercept.
+    """
+    if per_s.min() > 0.5 * per_s.max():
+        return 0.0
+    (idle, slope), (error, _) = _regress(busy, np.c_[np.ones(len(busy)), per_s])
+    return float(min(idle, busy.min())) if idle > 2.0 * error and slope > 0.0 else 0.0
+
+
+def _by_route(busy: np.ndarray, rates: Mapping[str, np.ndarray]) -> tuple[float, dict[str, float]] | None:
+    """Return the idle cores and each route's relative demand; None if the mix does not vary enough."""
+    total = np.sum(list(rates.values()), axis=0)
+    main = [route for route, rate in rates.items() if rate.mean() >= 0.05 * total.mean()]
+    rest = total - np.sum([rates[route] for route in main], axis=0)
+    columns = [rates[route] + rest / len(main) for route in main]
+    if len(main) < 2:
+        return None
+    has_idle = _idle_cores(busy, total) > 0.0
+    demands, errors = _regress(busy, np.column_stack([*columns, *([np.ones(len(busy))] if has_idle else [])]))
+    if not (errors[: len(main)] < PRECISE * demands[: len(main)]).all():
+        return None
+    idle = min(max(float(demands[-1]), 0.0), float(busy.min())) if has_idle else 0.0
+    mean_s = sum(demand * column.mean() for demand, column in zip(demands, columns, strict=False)) / total.mean()
+    factors = {route: float(demand / mean_s) for route, demand in zip(main, demands, strict=False)}
+    return (idle, factors) if all(map(math.isfinite, factors.values())) else None

@@ -1,0 +1,233 @@
+"""Decide how much CPU each service's requests need and how many cores serve them, with the range that is plausible.
+
+Demand comes from the most direct source: a CPU counter; else the slowdown in complete traces; else it is assumed,
+cautiously, that self time is CPU time. Cores come from the slowdown, the manifests and the runtime, or are assumed.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from collections.abc import Sequence
+
+from sim.importers.fitting.contention import Contention
+from sim.importers.fitting.cpu_plan import Cores, Plan, Workload
+from sim.importers.fitting.cpu_range import add_range
+from sim.importers.fitting.names import identifier, unique
+from sim.importers.fitting.slowdown import Evidence
+from sim.importers.known import Basis, Fact, Host, Known, Uncertain
+
+UNDECIDED = 0.92
+"""Complete traces that allow this CPU share, or more, have not refuted that self time is all CPU time."""
+ROUND_TRIP_S = 5e-4
+"""Assumed of each call to a database for the network and the client library."""
+MANY_CORES = 8
+
+
+def plan_cpu(known: Known, workloads: Sequence[Workload], result: Known) -> dict[str, Plan]:
+    """Return the plan for each service. Shared machines and their unknowns are added to `result`."""
+    plans = {workload.part.name: _demand(workload) for workload in workloads}
+    for host, members in _machines(known, workloads, plans):
+        group = [(workload, plans[workload.part.name]) for workload in members]
+        cores = _cores(known, host, group)
+        _remove_queueing(group, cores, is_shared=host is not None)
+        if host is not None:
+            _add_machine(result, host, cores, group)
+        for workload, plan in group:
+            if host is None:
+                _add_cores(known, workload, plan)
+    highest = max((plan.utilization for plan in plans.values()), default=0.0)
+    for workload in workloads:
+        plan = plans[workload.part.name]
+        add_range(workload, plan, is_bottleneck=plan.utilization > 0.7 * highest)
+    return plans
+
+
+def _demand(workload: Workload) -> Plan:
+    measured, contention = workload.measured, workload.contention
+    if measured:
+        return Plan(measured.cpu_s, Basis.OBSERVED, measured.why)
+    if contention and contention.is_observed:
+        return Plan(contention.cpu_s, Basis.GUESSED, "how much requests slowed each other")
+    share = min(max(1.0 - ROUND_TRIP_S / workload.self_s, 0.2), 0.95) if workload.is_store else 1.0
+    if contention and contention.evidence:
+        share = min(share, _unproven_share(workload, contention.evidence))
+    if workload.is_external or not share:
+        return Plan()
+    return Plan(share * workload.self_s, share=share)
+
+
+def _unproven_share(workload: Workload, evidence: Evidence) -> float:
+    """Return the CPU share to assume where complete traces show no significant slowdown.
+
+    It is 1 unless requests overlapped often enough to refute that. A CPU limit does not slow a container on a large
+    machine until the limit is nearly used up.
+    """
+    limit, estimate = workload.part.cpu_limit, evidence.fit(1)
+    if limit and workload.process_bound != 1:
+        return float(workload.self_s * workload.per_s / workload.replicas <= 0.6 * limit.value)
+    if estimate.bound(2.5) >= UNDECIDED:
+        return 1.0
+    return estimate.share if estimate.bound(-2.5) > 0.0 else 0.0
+
+
+def _machines(
+    known: Known, workloads: Sequence[Workload], plans: dict[str, Plan]
+) -> list[tuple[Host | None, list[Workload]]]:
+    """Group the services that compute on the same cores. The host is None for a service with cores of its own."""
+    has_nodes = any(path[0] == "nodes" for path in known.sections)
+    by_host: dict[Host | str, list[Workload]] = defaultdict(list)
+    for workload in workloads:
+        host = None if has_nodes or not plans[workload.part.name].cpu_s else _host(known, workload)
+        by_host[host or workload.part.name].append(workload)
+    return [
+        (host if isinstance(host, Host) and (len(members) > 1 or members[0].replicas > 1) else None, members)
+        for host, members in by_host.items()
+    ]
+
+
+def _host(known: Known, workload: Workload) -> Host | None:
+    part, contention = workload.part, workload.contention
+    if part.host and part.host.cores:
+        return part.host
+    if contention and contention.machine:
+        return Host("host", f"{' and '.join(contention.machine)} slowed each other")
+    if "autoscale" in part.keys or (contention and contention.is_observed and not known.machine_cores):
+        return None
+    host = part.host or (Host("host", f"the spans name {workload.host}") if workload.host else None)
+    if host and known.machine_cores:
+        return Host("host", known.machine_cores.why, known.machine_cores.value)
+    return None if part.cpu_limit or contention else host
+
+
+def _cores(known: Known, host: Host | None, group: list[tuple[Workload, Plan]]) -> Cores:
+    workload = group[0][0]
+    limit, bound = (None, None) if host else (workload.part.cpu_limit, workload.process_bound)
+    pinned = host or workload.part.host
+    if pinned and pinned.cores and (limit is None or pinned.cores < limit.value):
+        limit = Fact(pinned.cores, pinned.why)
+    most = min(limit.value if limit else math.inf, bound or math.inf)
+    contention = workload.contention
+    if contention and contention.is_observed and not contention.is_per_process and most > 1.0:
+        counts = _plausible_cores(workload, contention, most)
+        if counts and not (limit and most in counts):
+            why = f"requests slowed each other whenever more than {counts[0]} computed"
+            return Cores(counts[0], Basis.GUESSED, why, *((min(counts), max(counts)) if workload.measured else ()))
+    if limit and limit.value == most:
+        return Cores(most, Basis.CONFIGURED, limit.why)
+    if bound and (bound == 1 or limit or (contention and contention.is_per_process and contention.is_observed)):
+        return Cores(bound, Basis.GUESSED, f"each {workload.server.language or 'event loop'} process uses one core")
+    most = min(most, known.machine_cores.value) if known.machine_cores else most
+    return _assumed_cores(group, most, is_shared=host is not None)
+
+
+def _plausible_cores(workload: Workload, contention: Contention, most: float) -> list[int]:
+    """Return the numbers of cores that explain the slowdown, also with the measured CPU share if there is one."""
+    candidates = [estimate for estimate in contention.candidates if estimate.cores <= most]
+    if workload.measured and len(candidates) > 1:
+        share = min(workload.measured.cpu_s / workload.self_s, 1.0)
+        candidates = [c for c in candidates if c.bound(-3.0) <= share <= c.bound(3.0)] or candidates[:1]
+    return [estimate.cores for estimate in candidates]
+
+
+def _assumed_cores(group: list[tuple[Workload, Plan]], most: float, *, is_shared: bool) -> Cores:
+    """Assume the smallest usual machine that carries the recorded load with ease."""
+    busy = sum(plan.cpu_s * load.per_s * load.peak / (1 if is_shared else load.replicas) for load, plan in group)
+    workload, plan = group[0]
+    low = max(math.ceil(busy / 0.9), 1)
+    if (contention := workload.contention) and contention.evidence and not contention.is_per_process and plan.cpu_s:
+        low = max(low, contention.evidence.fewest_cores(min(plan.cpu_s / workload.self_s, 1.0)))
+    count = max(1 if busy <= 0.7 else 2 ** math.ceil(math.log2(busy / 0.4)), low)
+    high = min(max(MANY_CORES, 4 * count), most)
+    return Cores(min(count, high), Basis.ASSUMED, "assumed: write yours", min(low, high), high)
+
+
+def queueing_factor(utilization: float, cores: float) -> float:
+    """Return the mean wait for a shared core as a multiple of the CPU time: Erlang's C formula, which holds for any
+    distribution under processor sharing."""
+    count, blocking = max(round(cores), 1), 1.0
+    for servers in range(1, count + 1):
+        blocking = utilization * count * blocking / (servers + utilization * count * blocking)
+    return blocking / (1.0 - utilization * (1.0 - blocking)) / (count * (1.0 - utilization))
+
+
+def _remove_queueing(group: list[tuple[Workload, Plan]], cores: Cores, *, is_shared: bool) -> None:
+    """Find the utilization at which the demands, with their queueing, give the recorded times."""
+    low, high = 0.0, 0.95
+    for _ in range(14):
+        utilization = (low + high) / 2.0
+        for workload, plan in group:
+            _deflate(workload, plan, queueing_factor(utilization, cores.count), cores.count)
+        busy = sum(plan.cpu_s * load.per_s / (1 if is_shared else load.replicas) for load, plan in group)
+        low, high = (utilization, high) if busy > utilization * cores.count else (low, utilization)
+    for workload, plan in group:
+        plan.cores, plan.utilization = cores, busy / cores.count
+        if workload.measured and workload.measured.idle_cores:  # the baseline leaves less of the cores to requests
+            idle = workload.measured.idle_cores / (1 if is_shared else workload.replicas)
+            plan.cpu_s /= max(1.0 - idle / cores.count, 0.5)
+
+
+def _deflate(workload: Workload, plan: Plan, factor: float, cores: float) -> None:
+    if workload.contention or not plan.cpu_s:
+        return
+    threads = workload.part.keys.get("concurrency")
+    if threads and isinstance(threads.value, dict):  # who waits for a worker is not in the recorded time
+        factor = min(factor, max(threads.value["threads"]["workers"] / cores - 1.0, 0.0))
+    calls_s = min(workload.store_calls_s, workload.self_s)
+    in_self = workload.self_s / (workload.self_s + calls_s)
+    if workload.server.is_event_loop:  # half of the wait precedes the span; the rest is in its calls, if it has any
+        factor, in_self = 0.4 * factor, 0.0 if calls_s or plan.share else 0.5
+    if plan.share:
+        plan.cpu_s = plan.share * workload.self_s / (1.0 + plan.share * factor * in_self)
+    wait_s = factor * plan.cpu_s
+    least = min(max(0.7 * plan.cpu_s / workload.self_s, 0.02), 1.0)
+    plan.self_scale = max(1.0 - in_self * wait_s / workload.self_s, least)
+    if calls_s:
+        plan.calls_scale = max(1.0 - (1.0 - in_self) * wait_s / workload.store_calls_s, 0.3)
+
+
+def _whole(cores: float) -> float:
+    return int(cores) if float(cores).is_integer() else cores
+
+
+def _uncertain_cores(cores: Cores, owner: str) -> Uncertain | None:
+    low, high = (_whole(end) if end and end != cores.count else None for end in (cores.low, cores.high))
+    if low is None and high is None:
+        return None
+    return Uncertain(low, high, f"how many cores {owner} has", "its manifest or one load test")
+
+
+def _add_machine(result: Known, host: Host, cores: Cores, group: list[tuple[Workload, Plan]]) -> None:
+    name = unique(identifier(host.name), [path[1] for path in result.sections if path[0] == "nodes"])
+    largest = max((limit.value for load, _ in group if (limit := load.part.cpu_limit)), default=0.0)
+    result.sections["nodes", name] = Fact({"cores": _whole(max(cores.count, largest))}, cores.why, cores.basis)
+    if uncertain := _uncertain_cores(cores, f"the machine of {group[0][0].part.name}"):
+        result.unknowns["nodes", name, "cores"] = uncertain
+    for workload, plan in group:
+        plan.keys["nodes"] = Fact(name, host.why, Basis.CONFIGURED if workload.part.host == host else Basis.GUESSED)
+        _add_scheduler(workload, plan, max(cores.count, cores.high))
+
+
+def _add_scheduler(workload: Workload, plan: Plan, available: float) -> None:
+    """Keep a runtime that computes on one core in each process from using more."""
+    bound, server = workload.process_bound, workload.server
+    has_one_lock = bound == 1 and server.language == "python"
+    if bound and (bound < available or has_one_lock) and not (server.is_event_loop and bound == 1):
+        value = {"cpython": {"at_once": bound}} if server.language == "python" else {"at_once": bound}
+        plan.keys["scheduler"] = Fact(value, f"each {server.language} process uses one core", Basis.GUESSED)
+
+
+def _add_cores(known: Known, workload: Workload, plan: Plan) -> None:
+    cores, limit = plan.cores, workload.part.cpu_limit
+    if not plan.cpu_s:
+        return
+    has_nodes = any(path[0] == "nodes" for path in known.sections)
+    is_by_runtime = cores.count == workload.process_bound
+    if has_nodes or (limit and (limit.value == cores.count or is_by_runtime)):
+        _add_scheduler(workload, plan, limit.value if limit else math.inf)
+    elif "cores" in workload.part.keys and not limit:  # a request without a limit: the node decides
+        _add_scheduler(workload, plan, math.inf)
+    else:
+        plan.keys["cores"] = Fact(_whole(cores.count), cores.why, cores.basis)
+        if uncertain := _uncertain_cores(cores, workload.part.name):
+            plan.unknowns["cores"] = uncertain

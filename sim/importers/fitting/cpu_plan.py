@@ -1,0 +1,80 @@
+"""The input and the result of the CPU model, for one service."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from sim.importers.fitting.contention import Contention
+from sim.importers.fitting.cpu_metrics import MeasuredCpu
+from sim.importers.known import Basis, Keys, Part, Server, Uncertain
+
+
+@dataclass
+class Workload:
+    """A service's requests, as they were recorded. Times are means for one request, with their queueing."""
+
+    part: Part
+    server: Server
+    per_s: float
+    replicas: int
+    self_s: float
+    store_calls_s: float = 0.0
+    """Time in calls to databases that write no spans. Part of the wait for the service's own CPU is in it."""
+    is_store: bool = False
+    is_external: bool = False
+    """It belongs to someone else, so no CPU is assumed of it."""
+    host: str = ""
+    """The machine that its spans name."""
+    peak: float = 1.0
+    """The highest recorded rate, as a factor on `per_s`."""
+    measured: MeasuredCpu | None = None
+    contention: Contention | None = None
+
+    @property
+    def process_bound(self) -> int | None:
+        """The most cores that the runtime of one replica can use, if that is known and the usage agrees."""
+        server = self.server
+        if not server.is_interpreted and not server.is_event_loop:
+            return None
+        bound = server.processes.value if server.processes else 1 if server.is_event_loop else None
+        busy = self.measured.cpu_s * self.per_s * self.peak / self.replicas if self.measured else 0.0
+        return bound if bound and busy < bound else None
+
+
+@dataclass(frozen=True)
+class Cores:
+    """The cores of one replica or of a shared machine."""
+
+    count: float
+    basis: Basis
+    why: str
+    low: float = 0.0
+    high: float = 0.0
+    """`low` and `high` are 0 where the count is certain."""
+
+
+@dataclass
+class Plan:
+    """The CPU model of one service."""
+
+    cpu_s: float = 0.0
+    """Core-seconds for each request; 0 if it only waits."""
+    basis: Basis = Basis.ASSUMED
+    why: str = ""
+    share: float = 0.0
+    """The assumed CPU share of self time; 0 if `cpu_s` was measured or estimated."""
+    self_scale: float = 1.0
+    """The share of self time that is not queueing, unless complete traces showed that request by request."""
+    calls_scale: float = 1.0
+    """The same for the time in calls to databases."""
+    cores: Cores = Cores(1.0, Basis.ASSUMED, "")
+    utilization: float = 0.0
+    worst_utilization: float = 0.0
+    """The highest utilization that is plausible at the recorded load."""
+    keys: Keys = field(default_factory=dict)
+    unknowns: dict[str, Uncertain] = field(default_factory=dict)
+
+    @property
+    def is_known(self) -> bool:
+        """Whether the demand was measured or estimated, so that steps can be written as `cpu`."""
+        return self.basis > Basis.ASSUMED and self.cpu_s > 0.0

@@ -1,0 +1,99 @@
+"""Give a service's CPU demand the range that its evidence leaves open."""
+
+from __future__ import annotations
+
+import math
+
+from sim.importers.fitting.contention import Contention
+from sim.importers.fitting.cpu_plan import Plan, Workload
+from sim.importers.fitting.slowdown import Evidence
+from sim.importers.known import Basis, Fact, Uncertain
+
+DRIFT = 1.10, 0.82
+"""How much more, and less, CPU a request may need at saturation than it was measured to need at a low load."""
+LOADED_EVENT_LOOP = 0.9
+"""An event loop needs less CPU for a request when it is busy than at a low load (docs/reference/accuracy.md)."""
+EVENT_LOOP_DRIFT = 1.05, 0.74
+SYSTEMATIC = 0.07
+"""Relative error of a demand that is estimated from traces, beyond its statistical error."""
+OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
+"""The most CPU time that is assumed of a request, as a factor on self time, and on a database's call time."""
+LEAST_SHARE = 0.05
+"""The optimistic CPU share of self time about which nothing is known."""
+HIGHEST_UTILIZATION = 0.95
+"""The pessimistic values must still carry the recorded load."""
+BY_METRIC = "its CPU metric or one load test"
+
+
+def percentage(share: float) -> str:
+    """Return a share as a scenario writes it."""
+    return f"{float(f'{100.0 * share:.3g}' if share >= 1.0 else f'{100.0 * share:.2g}'):g}%"
+
+
+def add_range(workload: Workload, plan: Plan, *, is_bottleneck: bool) -> None:
+    """Add the unknowns of the demand to the plan, and set its worst utilization."""
+    contention, scale = workload.contention, 1.0
+    utilization = plan.utilization * plan.cores.count / (plan.cores.low or plan.cores.count)
+    headroom = max(HIGHEST_UTILIZATION / max(utilization, 1e-9), 1.0)
+    if plan.is_known and workload.server.is_event_loop and not workload.is_store and plan.utilization < 0.6:
+        scale, why = LOADED_EVENT_LOOP, "assumed: a busy event loop needs less CPU for a request than the recorded one"
+        plan.keys["cpu_scale"] = Fact(percentage(scale), why, Basis.ASSUMED)
+    if workload.measured:
+        high, low = DRIFT if scale == 1.0 else EVENT_LOOP_DRIFT
+        about = f"how the CPU time of a request in {workload.part.name} changes with the load"
+        plan.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(low), about, "one load test")
+        plan.worst_utilization = utilization * high
+    elif contention and contention.is_observed:
+        plan.worst_utilization = utilization * _estimated(workload, plan, contention, scale, headroom)
+    elif plan.share:
+        plan.worst_utilization = utilization * _assumed(workload, plan, headroom, is_bottleneck)
+    elif contention and contention.evidence and not workload.is_external:
+        plan.worst_utilization = _waiting(workload, plan, contention.evidence)
+
+
+def _estimated(workload: Workload, plan: Plan, contention: Contention, scale: float, headroom: float) -> float:
+    """Add the range of a demand that the slowdown shows, and return its pessimistic factor.
+
+    On several cores, a part of the wait for a time slice precedes the span, so all of the self time may be CPU time.
+    """
+    error = 2.0 * math.hypot(contention.error_s / plan.cpu_s, SYSTEMATIC)
+    reach = [estimate.cores / max(estimate.share, 0.05) for estimate in contention.candidates]
+    all_cpu = [reach[0] / estimate.cores for estimate in contention.candidates if estimate.cores > 1]
+    high = min(max([(1.0 + error) * reach[0] / min(reach), *all_cpu]), max(headroom, 1.0 + SYSTEMATIC))
+    low = scale * reach[0] / max(reach) / (1.0 + 1.3 * error)
+    about = f"the CPU time of a request in {workload.part.name}"
+    plan.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(low), about, BY_METRIC)
+    return high
+
+
+def _assumed(workload: Workload, plan: Plan, headroom: float, is_bottleneck: bool) -> float:
+    """Add an assumed CPU share with its range, and return the pessimistic factor on the demand."""
+    name, evidence = workload.part.name, workload.contention and workload.contention.evidence
+    worst = evidence.fit(1).bound(2.5) if evidence and not workload.is_store and plan.share < 1.0 else 1.0
+    why = "assumed: nothing shows how much of it is CPU"
+    plan.keys["cpu_share"] = Fact(percentage(plan.share), why, Basis.ASSUMED)
+    pessimistic = percentage(worst) if plan.share < worst else None
+    plan.unknowns["cpu_share"] = Uncertain(
+        pessimistic, percentage(LEAST_SHARE), f"whether {name} is CPU-bound", BY_METRIC
+    )
+    if plan.self_scale < 0.97:
+        why = "assumed: the rest of the recorded time was waiting for the CPU"
+        plan.keys["io_scale"] = Fact(percentage(plan.self_scale), why, Basis.ASSUMED)
+    outside = min(OUTSIDE_CALLS if workload.is_store else OUTSIDE_SPANS, max(headroom * plan.share / worst, 1.0))
+    if is_bottleneck or not workload.is_store:
+        about = f"how much CPU {name} uses outside of its recorded time"
+        plan.unknowns["io_scale"] = Uncertain(percentage(outside * plan.self_scale), None, about, BY_METRIC)
+    return outside * worst / plan.share
+
+
+def _waiting(workload: Workload, plan: Plan, evidence: Evidence) -> float:
+    """Bound the CPU share of a service whose requests did not slow each other, and return its worst utilization."""
+    name, limit = workload.part.name, workload.part.cpu_limit
+    cores, busy = limit.value if limit else 1.0, workload.self_s * workload.per_s / workload.replicas
+    has_known_cores = limit or workload.process_bound == 1
+    share = evidence.fit(math.ceil(cores)).bound(2.5) if has_known_cores else 1.0 / evidence.least_parallelism()
+    share = max(min(share, 0.8 * cores / busy), 0.001)
+    plan.unknowns["cpu_share"] = Uncertain(percentage(share), None, f"how much CPU {name} uses", BY_METRIC)
+    if "cores" not in workload.part.keys:
+        plan.unknowns["cores"] = Uncertain(1, None, f"how many cores {name} has", "its manifest or one load test")
+    return float(share * busy / cores)

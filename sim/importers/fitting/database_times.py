@@ -1,0 +1,95 @@
+"""Without traces, find the part of a service's latency that it spends in a database which counts no requests."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from sim.core.words import bare
+from sim.importers.fitting.cpu_metrics import for_part, measured_cpu
+from sim.importers.fitting.cpu_model import queueing_factor
+from sim.importers.fitting.graph import Graph
+from sim.importers.fitting.names import identifier
+from sim.importers.known import Known, Latency, Link, Load, Part
+from sim.importers.manifests.containers import OWN_STORE
+from sim.importers.monitoring.loads import together
+from sim.systems.stores.store import is_cache
+
+BUSY_CORES = 0.03
+"""A database that uses less stays a ready-made store with its usual times."""
+UNEXPLAINED = 0.85
+"""The share of a caller's waiting that is assumed to be for its only database, if nothing else says."""
+LEAST_S = 0.002
+
+
+def add_measured_databases(known: Known) -> None:
+    """Add databases of which only the CPU usage is known, as callees of the only service that counts requests."""
+    callers = [part for part in known.parts.values() if part.role == "service" and part.routes]
+    named = {bare(name) for part in known.parts.values() for name in (part.name, *part.also)}
+    for name, busy in known.busy_cores.items():
+        if bare(name) not in named and len(callers) == 1 and OWN_STORE.fullmatch(name) and busy.value >= BUSY_CORES:
+            database = Part(identifier(name), busy.why, "database", [name])
+            known.parts[database.name] = database
+            known.links.append(Link(callers[0].name, database.name, f"{name} is busy, and no other service is known"))
+
+
+def infer_database_times(graph: Graph) -> set[str]:
+    """Give such databases the routes of their caller, with a share of its latency.
+
+    Returns: the databases that have measured or inferred times, and so become services instead of ready-made stores.
+    """
+    into = {
+        name: [link for caller in graph.order for link in graph.calls[caller] if link.callee == name]
+        for name in graph.order
+    }
+    found = set()
+    for name in graph.order:
+        part = graph.parts[name]
+        if part.role != "database" or part.routes or not into[name]:
+            continue
+        busy = for_part(graph.known.busy_cores, part)
+        if busy and busy.value >= BUSY_CORES:
+            found.add(name)
+        link, caller = into[name][0], graph.parts[into[name][0].caller]
+        served = together(list(caller.routes.values())) if caller.routes else None
+        if len(into[name]) > 1 or link.load or not served or not served.latency or not served.per_s:
+            continue
+        if busy:
+            time_s = _with_queueing(part, busy.value / served.per_s, served.per_s) if name in found else 0.0
+        else:
+            time_s = _unexplained_s(graph, link, served.latency.mean_s, served.per_s)
+        if time_s:
+            is_routed = all(other.routes and other.routes.keys() <= caller.routes.keys() for other in into[caller.name])
+            share = min(time_s / served.latency.mean_s, 0.95)
+            part.routes = {
+                route: _scaled(load, share) for route, load in (caller.routes if is_routed else {"": served}).items()
+            }
+            link.routes = dict.fromkeys(part.routes, 1.0)
+            found.add(name)
+    return found
+
+
+def _with_queueing(part: Part, cpu_s: float, per_s: float) -> float:
+    replicas = part.keys["instances"].value if "instances" in part.keys else 1
+    limit, busy = part.cpu_limit, cpu_s * per_s / replicas
+    cores = limit.value if limit else max(1.0, 2.0 * busy)
+    return cpu_s * (1.0 + queueing_factor(min(busy / cores, 0.95), cores))
+
+
+def _is_cache(part: Part) -> bool:
+    return bool(part.store and is_cache(next(iter(part.store.value))))
+
+
+def _unexplained_s(graph: Graph, link: Link, latency_s: float, per_s: float) -> float:
+    """Return the time that the caller is assumed to spend in this database; 0 if it may be waiting for others."""
+    caller = graph.parts[link.caller]
+    cpu = measured_cpu(graph.known, caller, per_s)
+    others = [other.callee for other in graph.calls[link.caller] if not _is_cache(graph.parts[other.callee])]
+    if cpu is None or others != [link.callee]:
+        return 0.0
+    time_s = UNEXPLAINED * (latency_s - _with_queueing(caller, cpu.cpu_s, per_s))
+    return time_s if time_s > LEAST_S else 0.0
+
+
+def _scaled(load: Load, share: float) -> Load:
+    latency = load.latency and Latency(share * load.latency.sample_s)
+    return replace(load, why="a share of its caller's latency", latency=latency, errors=None, own=None, times_s=None)

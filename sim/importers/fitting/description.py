@@ -1,0 +1,188 @@
+"""Describe a system from traces or from metrics, and merge what its manifests configure."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Container, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from sim.core.numbers import write
+from sim.core.words import listed
+from sim.importers.fitting import clocks
+from sim.importers.fitting.agreement import entry_visibility
+from sim.importers.fitting.arrivals import peak_note, swing
+from sim.importers.fitting.assumptions import Assumption
+from sim.importers.fitting.database_times import add_measured_databases
+from sim.importers.fitting.gathering import gather
+from sim.importers.fitting.instances import part_slow_ones
+from sim.importers.fitting.joining import joined
+from sim.importers.fitting.merging import Merge
+from sim.importers.fitting.periods import CHANGE, Period, periods_of
+from sim.importers.fitting.proxies import add_proxies
+from sim.importers.fitting.recording import Recording
+from sim.importers.fitting.replicas import group_processes
+from sim.importers.fitting.scenario import Draft
+from sim.importers.fitting.sketch import Sketch
+from sim.importers.fitting.trace_supplements import counted_requests, disagreements, is_better, with_counted_mix
+from sim.importers.fitting.traffic import Traffic, length_text, rate_text, traffic_of
+from sim.importers.fitting.waiting import waiting_of
+from sim.importers.fitting.writer import Service, Writer, Written
+from sim.importers.fitting.yaml_text import so_many
+from sim.importers.known import Basis, Fact, Known
+from sim.importers.loadtests.stage import Stage
+from sim.importers.telemetry.spans import Spans
+
+
+@dataclass(frozen=True)
+class Options:
+    """What the user said, as `fit_traces` documents it."""
+
+    name: str
+    sampled: float | None = None
+    per_s: float | None = None
+    same: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass
+class Description:
+    """Everything that a scenario is written from."""
+
+    name: str
+    system: Known
+    """The services and the traffic. Creating a description merges the settings of `known` into it."""
+    known: Known
+    """The joined manifests, metrics and logs."""
+    assumptions: list[Assumption]
+    files: dict[str, bytes] = field(default_factory=dict)
+    periods: list[Period] = field(default_factory=list)
+    """The periods of steady load in the traces."""
+    is_sampled: bool = False
+    """Whether the traces are a sample. Complete ones show the effect of the load request by request."""
+    rows: dict[str, Service | None] = field(default_factory=dict)
+    """The order of the table of services, with the rows of those that are ready-made stores."""
+
+    def __post_init__(self) -> None:
+        self.writer = Writer(self.name, self.system, Merge(self.system, self.known).settings)
+
+    @property
+    def recorded(self) -> str:
+        return listed([*self.system.read, *self.known.read])
+
+    @property
+    def warnings(self) -> list[str]:
+        return [*self.system.warnings, *self.known.warnings, *self.writer.warnings]
+
+    @property
+    def notes(self) -> list[str]:
+        return [*self.system.notes, *self.known.notes]
+
+    def write(self, file: str, folder: Path | None = None) -> Written:
+        above = [
+            f"Written by dsim fit from {self.recorded}.",
+            "Change what you know better; comments give the evidence.",
+        ]
+        return self.writer.write(above, file, folder)
+
+    def stages(self, load_tests: Sequence[Stage]) -> list[Stage]:
+        """Return the stages to calibrate against.
+
+        The periods of the traces count as stages beside load tests, which need a low load to be compared with. Without
+        load tests they count if they have several loads, and are a sample that leaves the CPU demand open.
+        """
+        handlers = [handler for part in self.system.parts.values() for handler in part.handlers.values()]
+        rates = [period.per_s for period in self.periods]
+        is_open = self.is_sampled and any("cpu_share" in part.keys for part in self.system.parts.values())
+        is_informative = is_open and max(rates) >= CHANGE * min(rates) and all(h.unseen_s is None for h in handlers)
+        if not rates or not (load_tests or is_informative):
+            return list(load_tests)
+        visible = entry_visibility(handlers)[0]
+        return [*load_tests, *(period.as_stage(visible) for period in self.periods if len(period.latencies_s))]
+
+    def services(self) -> tuple[Service, ...]:
+        rows = self.rows or dict.fromkeys(self.system.parts)
+        return tuple(row or self.writer.summary(self.system.parts[name]) for name, row in rows.items())
+
+
+def describe_metrics(sources: Sequence[Known], options: Options) -> Description:
+    """Describe a system of which no traces exist."""
+    known = joined(sources, (), options.same)
+    add_measured_databases(known)
+    sketch = Sketch(options.name, known, options.per_s)
+    if sketch.flows.has_rates and sketch.flows.basis:
+        per_s = sum(sketch.flows.users.values()) / sketch.flows.scale
+        _add_recorded_load(sketch.described, per_s, per_s * sketch.arrivals.peak)
+    rows = {
+        name: Service(name, 1, sketch.rate(name), "", ()) if name in sketch.stores else None for name in sketch.parts
+    }
+    return Description(options.name, sketch.described, known, sketch.assumptions, sketch.arrivals.files, rows=rows)
+
+
+def describe_traces(spans: Spans, sources: Sequence[Known], options: Options, named: Container[str]) -> Description:
+    """Describe a traced system. `named` are the services that the other sources have."""
+    written = {label.service for label in spans.labels}
+    recording = gather(spans, {one: other for one, other in options.same.items() if one in written or one not in named})
+    is_tail = any(label.is_tail_sampled for label in spans.labels)
+    traffic = traffic_of(recording, options.sampled, options.per_s, is_tail)
+    entries = [recording.endpoints[entry.endpoint].service for entry in traffic.entries]
+    services = dict.fromkeys([*entries, *recording.services()[0]])
+    known = joined(sources, services, options.same, recording.stores)
+    counted = counted_requests(known, recording, traffic)
+    rate: tuple[float | None, str] = options.per_s, "--rate"
+    if counted and options.per_s is None and is_better(counted[0], traffic):
+        rate = counted[0], counted[1].why
+        traffic = traffic_of(recording, None, rate[0], is_tail, rate[1])
+    replicas, process = group_processes(recording, known, traffic.is_sampled)
+    part_slow_ones(recording)
+    traffic = traffic_of(recording, None if rate[0] else options.sampled, rate[0], is_tail, rate[1])
+    traffic = with_counted_mix(known, recording, traffic) if traffic.is_sampled else traffic
+    periods = periods_of(recording, traffic)
+    recording.notes += clocks.differences(recording)
+    event_loops = {name for name, service in replicas.items() if service.server.is_event_loop}
+    waiting = waiting_of(recording, traffic.length_s, traffic.is_sampled, event_loops)
+    draft = Draft(recording, traffic, waiting, known, replicas, process)
+    system, per_s = draft.described, sum(entry.per_s for entry in traffic.entries)
+    requests = f"{so_many(len(spans), 'span')} of {so_many(len(recording.entries), 'request')}"
+    system.read.append(f"{requests} in {length_text(traffic.length_s)}")
+    system.warnings += [*_warnings(recording, traffic), *disagreements(known, system)]
+    system.notes += [*_notes(traffic, bool(counted)), *dict.fromkeys(recording.notes)]
+    if draft.cpu.unseen_s:
+        system.notes.append(
+            "Simulated latencies leave out what the spans cannot show: CPU and queueing before they start."
+        )
+    peak = max(period.per_s for period in periods)
+    if counted and (course := swing(counted[1].course)) and counted[1].per_s:
+        peak = max(peak, float(course[1].max()) * counted[0] / counted[1].per_s)
+        system.notes.append(peak_note(peak / per_s))
+    _add_recorded_load(system, per_s, peak)
+    add_proxies(system, known)
+    return Description(options.name, system, known, draft.assumptions, periods=periods, is_sampled=traffic.is_sampled)
+
+
+def _add_recorded_load(system: Known, per_s: float, peak_per_s: float) -> None:
+    rates = {"rate": rate_text(per_s)}
+    if math.isfinite(peak_per_s) and peak_per_s > 1.2 * per_s:
+        rates["peak"] = rate_text(peak_per_s)
+    system.sections[("recorded",)] = Fact(rates, "answers say how far they extrapolate from this", Basis.OBSERVED)
+
+
+def _warnings(recording: Recording, traffic: Traffic) -> list[str]:
+    found = []
+    if traffic.tail:
+        found.append(
+            f"These traces look tail-sampled: {traffic.tail}. Then slow requests are too many, and the scenario is too "
+            "slow. Record before the sampler."
+        )
+    if len(recording.entries) < 200:
+        found.append("Few requests were recorded, so times and shares are rough, and limits cannot be seen.")
+    return found
+
+
+def _notes(traffic: Traffic, is_counted: bool) -> list[str]:
+    found = []
+    if traffic.how:
+        kept = write(min(1.0 / traffic.scale, 1.0), "share", 2)
+        found.append(f"{kept} of all traces were kept, {traffic.how}. Rates are those of all requests.")
+    elif not is_counted:
+        found.append("All traces are taken to be there. If they were sampled, say so: --sampled 10%, or --rate 400/s.")
+    return [*found, *([f"During the recording {traffic.swing}."] if traffic.swing else [])]

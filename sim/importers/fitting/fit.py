@@ -1,0 +1,224 @@
+"""Fit a scenario to the traces, manifests, metrics, logs and load tests of a real system.
+
+All sources take one path: readers → `joined` → a description of the services (`Draft` from traces, else `Sketch`) →
+`Merge` with the configured settings → `Writer` → calibration against load tests → `agreements`.
+"""
+
+from __future__ import annotations
+
+import atexit
+import os
+import shutil
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+from tempfile import mkdtemp
+from typing import TYPE_CHECKING
+
+from sim.core.errors import DsimError
+from sim.core.units import UnitError, parse_duration, parse_rate, parse_share
+from sim.experiment.display import NotebookDisplay
+from sim.experiment.folder import write_whole
+from sim.importers.calibration.calibrate import calibrate
+from sim.importers.calibration.files import calibrate_alone
+from sim.importers.calibration.result import Calibration
+from sim.importers.fitting.agreement import Agreement, agreements
+from sim.importers.fitting.assumptions import Assumption, after_changes, still_open
+from sim.importers.fitting.backtest import Backtest, backtest_metrics, backtest_traces
+from sim.importers.fitting.description import Description, Options, describe_metrics, describe_traces
+from sim.importers.fitting.names import identifier
+from sim.importers.fitting.sources import NEEDED, Sources, read_sources
+from sim.importers.fitting.writer import Service
+from sim.importers.monitoring.server import ADDRESS
+from sim.importers.telemetry.reading import NoSpansError, read_spans
+from sim.importers.telemetry.spans import Spans
+from sim.model.forms.base import unknown
+from sim.scenario import Scenario, load_text
+from sim.scenario.analysis.ranges import SaturationRange, saturation_range
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+READING = 0.7
+"""Of the whole time, about."""
+
+
+@dataclass(frozen=True)
+class Fit(NotebookDisplay):
+    """`text` is the scenario as a file has it, `scenario` what `sim.run` and the others take."""
+
+    text: str
+    scenario: Scenario
+    recorded: str
+    """`33,003 spans of 4,863 requests in 4 min`"""
+    services: tuple[Service, ...]
+    agreements: tuple[Agreement, ...]
+    assumptions: tuple[Assumption, ...]
+    """What the answer depends on soonest comes first."""
+    warnings: tuple[str, ...]
+    notes: tuple[str, ...]
+    """What was left out, joined or corrected."""
+    files: Mapping[str, bytes] = field(default_factory=dict)
+    """What the scenario needs beside it, by name."""
+    backtest: Backtest | None = None
+    """How well the quiet periods of the recording predict its busiest one, if it has both."""
+    calibration: Calibration | None = None
+    """What load tests, or traces of several loads, changed."""
+
+    @cached_property
+    def saturation(self) -> SaturationRange:
+        """The load at which the scenario saturates, across its unknowns."""
+        return saturation_range(self.scenario)
+
+    def save(self, file: str | Path) -> None:
+        for name, content in self.files.items():
+            write_whole(Path(file).with_name(name), content)
+        write_whole(Path(file), self.text.encode())
+
+    def changed(self, changes: Mapping[str, object] | Iterable[str]) -> Scenario:
+        """The scenario with other values, by keys as for `--set`."""
+        folder = self.scenario.file.folder if self.scenario.file else None
+        return load_text(self.text, f"{self.scenario.name}.yaml", changes, folder=folder)
+
+    def summary(self) -> pd.DataFrame:
+        """A row a class of traffic: recorded beside simulated."""
+        import pandas as pd
+
+        rows = {
+            of.source: {"rate_per_s": of.per_s}
+            | {
+                f"{side}_{key}": getattr(getattr(of, side), key)
+                for key in ("p50_s", "p99_s", "errors")
+                for side in ("recorded", "simulated")
+            }
+            for of in self.agreements
+        }
+        return pd.DataFrame.from_dict(rows, orient="index").rename_axis("source")
+
+
+def fit_traces(
+    *traces: str | Path | Iterable[str | Path],
+    name: str = "fitted",
+    sampled: str | float | None = None,
+    rate: str | float | None = None,
+    same: Mapping[str, str] | None = None,
+    since: str | float | None = None,
+    progress: Callable[[str, float], None] = lambda doing, share: None,
+) -> Fit:
+    """Make a scenario of what is known of a system, and hold it against what was recorded.
+
+    Args:
+        traces: files or folders, in any mix: traces (OTLP/JSON, Jaeger, Zipkin, Tempo), Compose files, manifests of
+            Kubernetes, metrics of Prometheus, access logs, load tests; `-` is standard input, `http://host:9090` a
+            Prometheus.
+        sampled: the share of all traces that these are, such as `10%`, where they do not say it themselves.
+        rate: instead, the real number of all requests, such as `400/s`.
+        same: services that are to have another one's name: `{"cart-v2": "cart"}`.
+        since: of how much time a Prometheus is asked, such as `1d`; by default an hour.
+        progress: called with what is being done, and the share of all that is done.
+    Raises: DsimError where there is nothing to make a scenario of.
+    """
+    share, per_s = _read("sampled", sampled, parse_share, 1.0), _read("rate", rate, parse_rate, 1e7)
+    if share is not None and per_s is not None:
+        raise DsimError("--sampled and --rate: both say how many requests there were; give one of them")
+    places = [place for of in traces for place in ([of] if isinstance(of, str | os.PathLike) else of)]
+    sources = read_sources(places, _since_s(since, places), same)
+    if not sources.traces and not sources.known:
+        alone = calibrate_alone(identifier(name), sources.stages, progress)
+        notes = (*alone.notes, *sources.notes)
+        return Fit(alone.text, alone.scenario, "a load test", (), (), (), alone.warnings, notes, calibration=alone)
+    options = Options(identifier(name), share, per_s, same or {})
+    description, backtest = _describe(sources, options, progress)
+    progress("writing the scenario", 0.8)
+    folder = _beside(description.files)
+    written, calibration = description.write(f"{name}.yaml", folder), None
+    assumptions = list(still_open(description.assumptions, description.writer.settings, written.lines))
+    if stages := description.stages(sources.stages):
+        calibration = calibrate(
+            written.text,
+            f"{name}.yaml",
+            stages,
+            folder=folder,
+            progress=lambda doing, done: progress(doing, 0.8 + 0.1 * done),
+        )
+        assumptions = after_changes(
+            assumptions, [change.key for change in calibration.changed], written.text, calibration.text
+        )
+    final = calibration or written
+    progress("simulating it", 0.9)
+    return Fit(
+        final.text,
+        final.scenario,
+        description.recorded,
+        description.services(),
+        tuple(agreements(description.system, final.scenario)),
+        tuple(assumptions),
+        (*description.warnings, *(calibration.warnings if calibration else ())),
+        (*description.notes, *sources.notes, *(calibration.notes if calibration else ())),
+        description.files,
+        backtest,
+        calibration,
+    )
+
+
+def _describe(
+    sources: Sources, options: Options, progress: Callable[[str, float], None]
+) -> tuple[Description, Backtest | None]:
+    named = {name for known in sources.known for name in (*known.parts, *known.busy_cores)} | sources.merged
+    spans = _read_spans(sources, progress) if sources.traces else None
+    if spans is None:
+        if wrong := next((name for name in options.same if name not in named), None):
+            raise DsimError(f"--same: {unknown('service', wrong, named)}")
+        description = describe_metrics(sources.known, options)
+        return description, backtest_metrics(description.known)
+    progress("following requests", READING)
+    description = describe_traces(spans, sources.known, options, named)
+    return description, backtest_traces(spans, sources.known, options, named, description.periods)
+
+
+def _read_spans(sources: Sources, progress: Callable[[str, float], None]) -> Spans | None:
+    """Return the spans; None if the files have none, and other sources know something."""
+    try:
+        spans = read_spans(sources.traces, lambda done: progress("reading", READING * done))
+    except NoSpansError as error:
+        if not sources.known:
+            raise DsimError(f"{error.files}; {NEEDED}") from None
+        sources.notes.append(f"Left out: {error.files}.")
+        return None
+    if not len(spans):
+        raise DsimError(f"{' '.join(spans.notes)} No span is left; must be spans that have ended")
+    return spans
+
+
+def _beside(files: Mapping[str, bytes]) -> Path | None:
+    """Return a folder with these files. It lasts until the process ends, since a scenario rereads them when changed."""
+    if not files:
+        return None
+    folder = Path(mkdtemp(prefix="dsim-"))
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    for name, content in files.items():
+        (folder / name).write_bytes(content)
+    return folder
+
+
+def _since_s(since: str | float | None, places: Iterable[str | Path]) -> float | None:
+    if since is not None and not any(ADDRESS.match(str(place)) for place in places):
+        raise DsimError("--since: is for the address of a Prometheus, and none was given; files are read whole")
+    try:
+        since_s = parse_duration(since) if isinstance(since, str) else since
+    except UnitError as error:
+        raise DsimError(f"--since: {error}") from None
+    if since_s is not None and not 10.0 <= since_s <= 366 * 86400.0:
+        raise DsimError(f"--since: got {since}; must be from 10s to 366d")
+    return since_s
+
+
+def _read(key: str, value: str | float | None, parse: Callable[[str], float], most: float) -> float | None:
+    try:
+        number = parse(value) if isinstance(value, str) else value
+    except UnitError as error:
+        raise DsimError(f"--{key}: {error}") from None
+    if number is not None and not 0.0 < number <= most:
+        raise DsimError(f"--{key}: got {value}; must be above 0, and at most {'100%' if most == 1.0 else '10M/s'}")
+    return number

@@ -1,0 +1,146 @@
+"""The instances of services: how many ran, which of them are of another kind, and how callers share them out."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+import numpy as np
+from scipy import special
+
+from sim.importers.fitting.capacities import Waiting
+from sim.importers.fitting.limits import LEAST_WAITS, SURE
+from sim.importers.fitting.names import unique
+from sim.importers.fitting.recording import Attempts, Recording, groups
+
+SEEN = 20
+"""Visits from which on the first and the last tell when an instance lived."""
+SLOWER, UNEVEN = 1.3, 1.2
+MOST_COMPARED = 32
+
+
+def count_of(recording: Recording, parts: list[np.ndarray]) -> int:
+    """The most that ran at one time: one that replaced another is not a second one. `parts`: the visits of each."""
+    if len(parts) < 2 or np.median([len(rows) for rows in parts]) < SEEN:
+        return max(len(parts), 1)
+    start_s = recording.visits.start_s
+    lives = np.array([(start_s[rows].min(), start_s[rows].max()) for rows in parts])
+    moments = np.quantile(start_s[np.concatenate(parts)], np.linspace(0.05, 0.95, 19))
+    return max(int(np.median(((lives[:, :1] <= moments) & (moments <= lives[:, 1:])).sum(axis=0))), 1)
+
+
+def part_slow_ones(recording: Recording) -> None:
+    """Instances that take much longer for the same requests become a service of their own, as a large shard does."""
+    names, service_of = recording.services()
+    visits, attempts = recording.visits, recording.attempts
+    length_s, is_usable = visits.length_s, (visits.instance >= 0) & ~visits.failed
+    usual_s = np.bincount(visits.endpoint, length_s) / np.maximum(np.bincount(visits.endpoint), 1)
+    for (service,), rows in groups(service_of[visits.endpoint], among=is_usable):
+        parts = [rows[part] for _, part in groups(visits.instance[rows])]
+        is_called = recording.endpoints[visits.endpoint[rows[0]]].role in ("serves", "untraced")
+        if not (is_called and 1 < len(parts) <= MOST_COMPARED and count_of(recording, parts) == len(parts)):
+            continue
+        logs = [np.log((length_s[part] + 1e-6) / (usual_s[visits.endpoint[part]] + 1e-6)) for part in parts]
+        order = np.argsort([of.mean() for of in logs])
+        cut = int(np.argmax(np.diff([logs[at].mean() for at in order]))) + 1
+        quick, slow = (np.concatenate([logs[at] for at in side]) for side in (order[:cut], order[cut:]))
+        chance = np.sqrt(quick.var() / len(quick) + slow.var() / len(slow))
+        if min(len(quick), len(slow)) < SEEN or slow.mean() - quick.mean() < max(np.log(SLOWER), SURE * chance):
+            continue
+        name, slow_ones = unique(f"{names[service]}-slow", names), [visits.instance[parts[at][0]] for at in order[cut:]]
+        is_mine = service_of[visits.endpoint] == service
+        moved, times = is_mine & np.isin(visits.instance, slow_ones), np.exp(slow.mean() - quick.mean())
+        said = f"{len(slow_ones)} of {len(parts)} instances of {names[service]} took {times:.1f} times as long"
+        if _tries_across(recording, moved, is_mine):
+            recording.notes.append(f"{said}. The scenario has their mean, since retries go from one to another.")
+            continue
+        for (endpoint,), part in groups(visits.endpoint, among=moved):
+            visits.endpoint[part] = len(recording.endpoints)
+            recording.endpoints.append(recording.endpoints[endpoint]._replace(service=name))
+        service_of = np.append(service_of, np.full(len(recording.endpoints) - len(service_of), -1))
+        attempts.callee[attempts.served >= 0] = visits.endpoint[attempts.served[attempts.served >= 0]]
+        recording.notes.append(f"{said}: {name}.")
+
+
+def _tries_across(recording: Recording, is_slow: np.ndarray, is_mine: np.ndarray) -> bool:
+    """Do calls that failed at one kind of instance go on to the other kind? Then both must stay one service. The
+    arguments are masks of visits."""
+    attempts = recording.attempts
+    rows = np.flatnonzero((attempts.served >= 0) & is_mine[attempts.served])
+    rows = rows[np.lexsort((attempts.start_s[rows], attempts.visit[rows]))]
+    one, other = rows[:-1], rows[1:]
+    again = attempts.failed[one] & (attempts.visit[one] == attempts.visit[other])
+    again &= attempts.start_s[other] >= attempts.end_s[one]
+    across = np.sum(again & (is_slow[attempts.served[one]] != is_slow[attempts.served[other]]))
+    return bool(across >= max(LEAST_WAITS, 0.2 * attempts.failed[rows].sum()))
+
+
+class Balance(NamedTuple):
+    policy: Any
+    """As it stands in a scenario."""
+    why: str
+    is_by_key: bool = False
+
+
+def balances_of(
+    recording: Recording, waiting: Waiting, first: np.ndarray, is_sampled: bool
+) -> dict[tuple[str, str], Balance]:
+    """By caller and callee, unless instances take turns; the caller of an entry is empty. `first`: of each attempt
+    the first one of its call."""
+    visits, attempts = recording.visits, recording.attempts
+    names, service_of = recording.services()
+    made = np.flatnonzero((attempts.visit >= 0) & (attempts.served >= 0))
+    made = made[np.argsort(attempts.start_s[made], kind="stable")]
+    served, nobody = np.append(attempts.served[made], recording.entries), np.full(len(recording.entries), -1)
+    owner, is_first = np.append(attempts.visit[made], nobody), np.append(first[made] == made, nobody < 0)
+    caller, server, found = np.where(owner >= 0, service_of[visits.endpoint[owner]], -1), visits.instance[served], {}
+    for (one, other), rows in groups(caller, service_of[visits.endpoint[served]], among=server >= 0):
+        count, role = waiting.instances(names[other]), recording.endpoints[visits.endpoint[served[rows[0]]]].role
+        if count < 2 or len(rows) < SEEN * count or len(np.unique(server[rows])) > count or role in ("job", "consumes"):
+            continue
+        firsts = rows[is_first[rows]]
+        at = visits.instance[owner[firsts]] * (one >= 0 and role != "pool")  # the pools of all callers are one service
+        takes_turns = is_sampled or _repeats(at, server[firsts]) < 0.6 / count
+        takes_turns = takes_turns or (one >= 0 and _asks_each_at_once(attempts, made[firsts], server[firsts], count))
+        if balance := _balance(owner[rows], server[rows], is_first[rows], count, takes_turns):
+            found[names[one] if one >= 0 else "", names[other]] = balance
+    return found
+
+
+def _balance(
+    owner: np.ndarray, server: np.ndarray, is_first: np.ndarray, count: int, takes_turns: bool
+) -> Balance | None:
+    """Of attempts in their order: the visit that makes each, the instance that it asks, and whether it is no retry."""
+    has_several = owner[0] >= 0 and len(owner) - len(np.unique(owner)) >= SEEN
+    if has_several and _repeats(owner, server) > 0.95:
+        weights = _weights(server[np.unique(owner, return_index=True)[1]], count)
+        why = "shards: all calls of a request went to one instance"
+        return Balance({"maglev": {"weights": weights}} if weights else "maglev", why, True)
+    if weights := _weights(server[is_first], count):
+        return Balance({"random": {"weights": weights}}, f"one instance got {weights[0]} % of the calls")
+    return None if takes_turns else Balance("random", "its instances did not take turns")
+
+
+def _asks_each_at_once(attempts: Attempts, rows: np.ndarray, server: np.ndarray, count: int) -> bool:
+    """As a request asks all shards. In a simulation, calls of one moment that take turns do that."""
+    order = np.argsort(attempts.visit[rows], kind="stable")
+    one, other = rows[order[:-1]], rows[order[1:]]
+    overlaps = (attempts.visit[one] == attempts.visit[other]) & (attempts.start_s[other] < attempts.end_s[one])
+    pairs = np.unique(attempts.visit[rows] * (server.max(initial=0) + 1) + server)
+    sizes = np.unique(attempts.visit[rows], return_counts=True)[1]
+    return bool(overlaps.sum() > 0.3 * len(rows) and len(pairs) > 0.98 * np.minimum(sizes, count).sum())
+
+
+def _repeats(caller: np.ndarray, server: np.ndarray) -> float:
+    """The share of calls that went where the one before of the same caller did."""
+    order = np.argsort(caller, kind="stable")
+    follows = np.diff(caller[order]) == 0
+    return float(np.mean(np.diff(server[order])[follows] == 0)) if follows.any() else 0.0
+
+
+def _weights(server: np.ndarray, count: int) -> list[int]:
+    """Percentages, the largest first; nothing where the shares are even."""
+    calls = np.unique(server, return_counts=True)[1]
+    calls = np.sort(np.append(calls, np.zeros(count - len(calls), np.int64)))[::-1]
+    spread = float(((calls - calls.mean()) ** 2).sum() / max(calls.mean(), 1e-9))
+    is_uneven = calls[0] > UNEVEN * calls[-1] and special.chdtrc(count - 1, spread) < 1e-5
+    return [max(round(100.0 * of / len(server)), 1) for of in calls] if is_uneven else []

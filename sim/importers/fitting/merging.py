@@ -1,0 +1,236 @@
+"""Merge the settings of manifests into the system that was observed. Where they disagree, the observation holds."""
+
+from __future__ import annotations
+
+import math
+import shlex
+from dataclasses import replace
+from typing import Any
+
+from sim.core.names import Endpoint
+from sim.core.numbers import declared_time
+from sim.core.words import bare as plain_name
+from sim.core.words import first_few, listed
+from sim.importers.fitting.database_times import BUSY_CORES
+from sim.importers.fitting.joining import best
+from sim.importers.fitting.yaml_text import Path, Said, bare, so_many
+from sim.importers.known import Basis, Fact, Handler, Keys, Known, Part
+from sim.importers.manifests.calls import duration_of
+from sim.model.forms.scalar import written
+
+NEAR = 0.15
+"""Share by which a time that was seen may differ from the one that is set."""
+MOST_ROLLED = 20
+"""Services that are rolled out although their manifests have no strategy."""
+PROBES = ("readiness_probe", "liveness_probe", "startup_probe")
+SIZES = ("instances", "autoscale")
+
+
+class Merge:
+    """Adds to `described` what `known` configures. `settings` has the facts that were added, by scenario path.
+
+    Args:
+        described: the services and the traffic, as traces, metrics or logs show them.
+        known: the joined manifests, metrics and logs. Disagreements are added to its warnings.
+    """
+
+    def __init__(self, described: Known, known: Known) -> None:
+        self.described, self.known = described, known
+        self.settings: dict[Path, Fact] = {}
+        self.links = {(link.caller, link.callee): link.keys for link in known.links}
+        for name, service in described.parts.items():
+            configured = known.parts.get(name, Part(name, ""))
+            service.origin, service.remarks = configured.origin, [*configured.remarks, *service.remarks]
+            self._keys(service, configured)
+            self._calls(service, configured)
+        self._traffic()
+        self._sections()
+        self._note_left_out()
+
+    def _set(self, keys: Keys, path: Path, fact: Fact, is_confirmed: bool = False) -> None:
+        why = f"guessed: {fact.why}" if fact.basis == Basis.GUESSED else fact.why
+        keys[str(path[-1])] = replace(fact, why=f"{why}; and seen in traces" if is_confirmed else why)
+        self.settings[path] = fact
+
+    def _disagree(self, name: str, seen: str, configured: str, fact: Fact) -> None:
+        self.known.warnings.append(
+            f"{name}: {seen} seen, {configured} configured ({fact.why}). The scenario has what was seen."
+        )
+
+    def _keys(self, service: Part, configured: Part) -> None:
+        keys = configured.keys
+        if service.observed and configured.role in ("database", "broker"):
+            keys = {key: fact for key, fact in keys.items() if key == "cores"}
+        for key, fact in sorted(keys.items(), key=lambda item: item[0] != "instances"):
+            seen = service.keys.get(key)
+            seen = None if seen and seen.basis == Basis.ASSUMED else seen
+            if service.observed and key == "instances":
+                is_open = fact.basis > Basis.GUESSED and self._instances(service, configured, fact)
+            elif service.observed and key == "concurrency":
+                is_open = self._threads(service, seen, fact)
+            else:
+                is_open = seen is None or _agree(seen.value, _value(configured, key))
+                if seen and not is_open:
+                    self._disagree(service.name, f"{key}: {written(seen.value)}", written(fact.value), fact)
+            if is_open and (key, fact.value) != ("instances", 1):
+                self._set(service.keys, ("services", service.name, key), fact, seen is not None)
+                service.unknowns.pop(key, None)
+        probes = [bare(service.keys[key].value) for key in PROBES if key in service.keys]
+        if any(probe != "none" and probe.get("endpoint") != "none" for probe in probes):
+            health = Handler([{"cpu": "100us"}], Basis.ASSUMED, "assumed: what probes ask", is_block=False)
+            service.handlers.setdefault("health", health)  # Else probes would ask a real endpoint, with all its calls.
+
+    def _instances(self, service: Part, configured: Part, fact: Fact) -> bool:
+        """Return whether the configured number holds. Spans that name no instance show the threads of all together."""
+        assert service.observed
+        seen = _instances(service)
+        if seen == 1 and not service.observed.has_instances and fact.value > 1:
+            threads = service.keys.get("concurrency")
+            if threads and isinstance(threads.value, dict) and threads.basis > Basis.ASSUMED:
+                workers = threads.value["threads"]["workers"]
+                why = f"{workers} were seen in all {fact.value} instances together"
+                each = {"threads": {"workers": math.ceil(workers / fact.value)}}
+                service.keys["concurrency"] = Fact(each, why, threads.basis)
+            return True
+        if seen != fact.value and "autoscale" not in configured.keys:
+            self._disagree(service.name, so_many(seen, "instance"), str(fact.value), fact)
+        return bool(seen == fact.value)
+
+    def _threads(self, service: Part, seen: Fact | None, fact: Fact) -> bool:
+        assert service.observed
+        observed, workers = _workers(seen), _workers(fact)
+        most = math.ceil(service.observed.most_at_once / _instances(service))
+        if observed is not None and observed != workers:
+            self._disagree(service.name, f"{observed} threads", str(workers or "an event loop"), fact)
+        elif observed is None and workers is not None and most > workers + 1:
+            self._disagree(service.name, f"{most} requests at once", so_many(workers, "thread"), fact)
+        else:
+            return True
+        return False
+
+    def _policy(self, caller: Part, callee: str) -> Keys:
+        called = self.known.parts[callee].called if callee in self.known.parts else {}
+        return best(called, caller.calling, self.links.get((caller.name, callee), {}))
+
+    def _call_settings(self, service: Part, configured: Part, callee: str) -> Keys:
+        """A proxy's balancer is left out where it has one server and never retries. It has no effect there, except that
+        nginx's would silently forbid any retry that the user adds."""
+        settings, target = (
+            self._policy(configured, callee) if "." not in callee else {},
+            self.described.parts.get(callee),
+        )
+        if target and target.observed and not service.observed and "retry" not in settings:
+            counts = (
+                part.keys[key].value for part in (target, self.known.parts[callee]) for key in SIZES if key in part.keys
+            )
+            return (
+                {key: fact for key, fact in settings.items() if key != "balance"}
+                if all(n == 1 for n in counts)
+                else settings
+            )
+        return settings
+
+    def _calls(self, service: Part, configured: Part) -> None:
+        for callee, policy in service.calls.items():
+            for key, fact in self._call_settings(service, configured, callee).items():
+                seen = policy[key].value if key in policy else "none"
+                if joint := self._reconciled(service, callee, key, seen, fact):
+                    self._set(policy, ("services", service.name, "calls", callee, key), joint, seen != "none")
+
+    def _reconciled(self, caller: Part, callee: str, key: str, seen: Any, fact: Fact) -> Fact | None:
+        """Return the setting to use; None if the traces contradict it. They show only the attempts that were needed."""
+        observed = caller.observed
+        if seen == "none" or observed is None:
+            slowest_s = observed.slowest_s[callee] if observed and key == "timeout" else 0.0
+            if not slowest_s or slowest_s <= (1.0 + NEAR) * (duration_of(fact.value) or math.inf):
+                return fact
+            told = f"an answer after {declared_time(slowest_s)}", f"a timeout of {fact.value}"
+        elif key == "retry" and _attempts(fact.value) >= observed.attempts[callee] and fact.basis > Basis.ASSUMED:
+            return replace(fact, value=seen | fact.value) if "attempts" in fact.value else fact
+        elif _agree(seen, fact.value):
+            return fact
+        else:
+            told = f"{key}: {written(seen)}", written(fact.value)
+        if fact.basis >= Basis.CONFIGURED:
+            self._disagree(f"{caller.name} → {callee}", *told, fact)
+        return None
+
+    def _traffic(self) -> None:
+        """Users call as a load generator does, if one calls that service."""
+        loads = [part for part in self.known.parts.values() if part.role == "load"]
+        for name, source in self.described.traffic.items():
+            to = bare(source.value["to"])
+            callee = Endpoint.read(to if isinstance(to, str) else next(iter(to))).service
+            caller = next((part for part in loads if (part.name, callee) in self.links), Part("", ""))
+            for key, fact in self._policy(caller, callee).items():
+                if key not in source.value:
+                    source.value[key] = Said(fact.value, fact.why, basis=fact.basis)
+                    self.settings["traffic", name, key] = fact
+
+    def _sections(self) -> None:
+        """Roll-outs are a variant, so that the system as it is stays undisturbed."""
+        sections = dict(self.known.sections)
+        for number, (name, service) in enumerate(self.described.parts.items()):
+            by, stop = self.known.parts.get(name, Part(name, "")).rollout, service.keys.get("stop")
+            if by and by.value == "kubernetes" and number >= MOST_ROLLED:
+                if stop and not stop.value:
+                    del service.keys["stop"], self.settings["services", name, "stop"]
+            elif by:
+                rollout = {"at": "20s", "service": name} | ({} if by.value == "kubernetes" else {"by": by.value})
+                sections["variants", "deploy", "rollouts", name] = replace(by, value=rollout)
+        for path, fact in sections.items():
+            if path not in self.described.sections:
+                why = f"guessed: {fact.why}" if fact.basis == Basis.GUESSED else fact.why
+                self.described.sections[path], self.settings[path] = replace(fact, why=why), fact
+
+    def _note_left_out(self) -> None:
+        unused = {name: part.role for name, part in self.known.parts.items() if name not in self.described.parts}
+        if tools := [name for name, role in unused.items() if role == "tool"]:
+            self.known.notes.append(f"Left out as tools, or as not running: {listed(first_few(tools, 8))}.")
+        self._note_unused_cpu()
+        unseen = [name for name, role in unused.items() if role not in ("tool", "load")]
+        if unseen and any(part.observed for part in self.described.parts.values()):
+            text = f"No trace has {listed(first_few(unseen, 6))}; left out. If one has another name there, say so:"
+            self.known.notes.append(f"{text} --same {unseen[0]}=NAME.")
+
+    def _note_unused_cpu(self) -> None:
+        """Name workloads that use much CPU and belong to no service: one of them may be the real bottleneck."""
+        parts = (*self.known.parts.values(), *self.described.parts.values())
+        named = {plain_name(name) for part in parts for name in (part.name, *part.also)}
+        busy = {name: fact.value for name, fact in self.known.busy_cores.items() if plain_name(name) not in named}
+        names = sorted((name for name in busy if name and busy[name] >= BUSY_CORES), key=lambda name: -busy[name])
+        if names:
+            usage = listed(first_few([f"{name} ({busy[name]:.2g} cores)" for name in names], 4))
+            hint = f"If one is a service under another name, say so: --same {shlex.quote(names[0])}=NAME."
+            self.known.notes.append(f"The CPU usage of {usage} is not in the scenario. {hint}")
+
+
+def _instances(service: Part) -> int:
+    return int(service.keys["instances"].value) if "instances" in service.keys else 1
+
+
+def _workers(concurrency: Fact | None) -> int | None:
+    return concurrency.value["threads"]["workers"] if concurrency and isinstance(concurrency.value, dict) else None
+
+
+def _attempts(retry: Any) -> int:
+    """Return the attempts of a retry policy, also of `{istio: {attempts: 4}}`; -1 where it does not say."""
+    if not isinstance(retry, dict) or not retry:
+        return -1
+    return int(retry["attempts"]) if "attempts" in retry else _attempts(next(iter(retry.values())))
+
+
+def _value(part: Part, key: str) -> Any:
+    """Return a configured value in the form in which traces show it."""
+    return part.cpu_limit.value if key == "cores" and part.cpu_limit else part.keys[key].value
+
+
+def _agree(seen: Any, configured: Any) -> bool:
+    """Return whether two values are the same in all that both say."""
+    if isinstance(seen, dict) and isinstance(configured, dict):
+        shared = seen.keys() & configured.keys()
+        return bool(shared) and all(_agree(seen[key], configured[key]) for key in shared)
+    times_s = [duration_of(value) if isinstance(value, str) else None for value in (seen, configured)]
+    if times_s[0] and times_s[1]:
+        return math.isclose(times_s[0], times_s[1], rel_tol=NEAR)
+    return bool(seen == configured)

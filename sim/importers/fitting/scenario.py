@@ -1,0 +1,342 @@
+"""Describe the system that traces show: its services, steps, limits, call policies and traffic."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter, defaultdict
+from collections.abc import Mapping
+from typing import Any
+
+import numpy as np
+
+from sim.core.numbers import write
+from sim.importers.fitting.assumptions import ASKED, assumptions, cpu_question, full_at, most_at_once, unseen_pool
+from sim.importers.fitting.caches import warm_caches
+from sim.importers.fitting.capacities import Capacity, Pool, Waiting
+from sim.importers.fitting.cpu_plan import Plan
+from sim.importers.fitting.distributions import time_text
+from sim.importers.fitting.handlers import Handlers
+from sim.importers.fitting.instances import balances_of
+from sim.importers.fitting.names import unique
+from sim.importers.fitting.policies import Policy, policies_of
+from sim.importers.fitting.recording import Recording
+from sim.importers.fitting.replicas import Replicas
+from sim.importers.fitting.suspicions import suspicion
+from sim.importers.fitting.trace_cpu import TraceCpu
+from sim.importers.fitting.traffic import Traffic, duration_for
+from sim.importers.fitting.writer import Service
+from sim.importers.fitting.yaml_text import so_many
+from sim.importers.known import Basis, Fact, Handler, Keys, Known, Latency, Load, Observed, Part, Server
+from sim.systems.stores import BrokerStore, usual
+
+__all__ = ["ASKED", "Draft", "Service", "duration_for"]
+
+ELSEWHERE = {"untraced": "untraced", "pool": "inside"}
+"""Zones, by role, of services whose times include the way there. No link leads to them, so messages take no time."""
+PLACES = {"untraced": "connections", "pool": "connections"}
+"""What workers stand for, by role."""
+UNBOUNDED = 100_000
+KEYS = "uniform(100000)"
+
+
+class Draft:
+    """`described` is what the traces show, and `assumptions` what they leave open.
+
+    Args:
+        known: the other sources, for the CPU usage and the cores.
+        replicas, process: what `group_processes` returned.
+    """
+
+    def __init__(
+        self,
+        recording: Recording,
+        traffic: Traffic,
+        waiting: Waiting,
+        known: Known,
+        replicas: Mapping[str, Replicas],
+        process: np.ndarray,
+    ) -> None:
+        self.recording, self.traffic, self.waiting, self.replicas = recording, traffic, waiting, replicas
+        self.described = Known()
+        self.broker = unique("broker", {endpoint.service for endpoint in recording.endpoints})
+        self.policies = policies_of(recording)
+        self.handlers = Handlers(recording, waiting, self.policies, self.broker)
+        self.cpu = TraceCpu(known, self.handlers, traffic, replicas, process, self.described)
+        self.steps = self._reached()
+        """By endpoint; callers stand before those that they call."""
+        self.endpoints: dict[str, list[int]] = defaultdict(list)
+        for number in self.steps:
+            self.endpoints[recording.endpoints[number].service].append(number)
+        self.roles = {service: recording.endpoints[of[0]].role for service, of in self.endpoints.items()}
+        self.calls = self._calls()
+        """By caller and callee: the policy for each endpoint."""
+        self.balances = balances_of(recording, waiting, self.policies.first, traffic.is_sampled)
+        joined = {pair: _joined(list(of.values())) for pair, of in self.calls.items()}
+        unpooled = {name for name in self.endpoints if self._server(name).is_event_loop}
+        found = assumptions(self.roles, waiting, joined, traffic, unpooled)
+        self.unseen_pools = {question.path[1] for question in found if len(question.path) == 2}
+        undecided = [name for name in self.endpoints if self._plan(name).share or not self._capacity(name).workers]
+        found += [question for name in undecided for question in cpu_question(name, self._plan(name))]
+        self.assumptions = sorted(found, key=lambda question: (question.from_load, question.path))
+        self.asked = {question.path: question for question in self.assumptions[:ASKED]}
+        self._describe()
+        self.assumptions[ASKED - 1 : ASKED - 1] = warm_caches(recording, self.described)
+
+    def _reached(self) -> dict[int, list[Any]]:
+        found, left = dict[int, list[Any]](), [entry.endpoint for entry in self.traffic.entries]
+        for number in left:
+            if number not in found:
+                is_seen = number in self.handlers.visits_of
+                found[number] = self.handlers.steps(number) if is_seen else [{"io": "1us"}]
+                left += sorted(self.handlers.called.get(number, ()), key=self.recording.endpoints.__getitem__)
+        return found
+
+    def _calls(self) -> dict[tuple[str, str], dict[int, Policy]]:
+        found: dict[tuple[str, str], dict[int, Policy]] = defaultdict(dict)
+        endpoints = self.recording.endpoints
+        for number in self.steps:
+            for callee in sorted(self.handlers.called.get(number, ()), key=endpoints.__getitem__):
+                caller = endpoints[number].service
+                found[caller, endpoints[callee].service][callee] = self.policies.of[caller, callee]
+        return found
+
+    def _capacity(self, service: str) -> Capacity:
+        return self.waiting.capacities.get(service) or Capacity(1, 1, 0.0)
+
+    def per_s(self, service: str) -> float:
+        visits = sum(len(self.handlers.visits_of.get(number, ())) for number in self.endpoints[service])
+        return visits * self.traffic.scale / self.traffic.length_s
+
+    def _plan(self, service: str) -> Plan:
+        return self.cpu.plans.get(service) or Plan()
+
+    def _server(self, service: str) -> Server:
+        return self.replicas[service].server if service in self.replicas else Server()
+
+    def _pool(self, pool: Pool) -> str:
+        busy = write(1.0 / pool.full_at(self.traffic.scale), "share", 2)
+        return f"{'pools' if pool.is_per_server else 'pool'} of {pool.size}, {busy} busy"
+
+    def _limit(self, service: str) -> tuple[str, bool]:
+        """Return the service's limit in words, and whether it has one."""
+        capacity, plan = self._capacity(service), self._plan(service)
+        places = PLACES.get(self.roles[service], "threads").removesuffix("s")
+        sizes = [so_many(capacity.workers, places)] if capacity.workers else []
+        if plan.is_known:
+            sizes.append(f"{plan.cores.count:g} core{'' if plan.cores.count == 1 else 's'}")
+        if sizes:
+            busy = write(1.0 / full_at(capacity, self.traffic.scale), "share", 2)
+            return f"{' and '.join(sizes)}, {busy} busy", True
+        if capacity.is_always_full:
+            return f"always {capacity.most} at once: so many users of a load test, or threads", False
+        is_hidden = self.traffic.is_sampled or self.traffic.tail
+        return "not visible in sampled traces" if is_hidden else f"none seen up to {capacity.most} at once", False
+
+    def _describe(self) -> None:
+        sections, per_s = self.described.sections, sum(entry.per_s for entry in self.traffic.entries)
+        duration = time_text(duration_for(per_s, sum(map(self.per_s, self.endpoints))))
+        sections[("run",)] = Fact({"duration": duration}, "", Basis.ASSUMED)
+        if way_s := self.handlers.round_trip_s / 2.0:
+            why = "half of what the quickest calls spent outside their servers"
+            sections["network", "same_zone"] = Fact({"latency": time_text(way_s, 2)}, why, Basis.GUESSED)
+        if queues := [service for service, role in self.roles.items() if role == "consumes" and self._is_fed(service)]:
+            broker = usual(BrokerStore).stand_in(queues, sum(map(self.per_s, queues)) > 500.0)
+            why = "stands for your broker: a queue for each consumer"
+            sections["stores", self.broker] = Fact(broker, why, Basis.ASSUMED)
+        self.described.parts = {service: self._part(service) for service in self.endpoints}
+        self._add_traffic()
+        sections[("play",)] = Fact(self._play(), "the sliders of dsim play", Basis.ASSUMED, is_block=True)
+
+    def _is_fed(self, service: str) -> bool:
+        return any(callee == service for _, callee in self.calls)
+
+    def _part(self, service: str) -> Part:
+        capacity, role, endpoints = self._capacity(service), self.roles[service], self.recording.endpoints
+        part = Part(service, "", keys=self._keys(service), calls=self._policies(service), per_s=self.per_s(service))
+        part.handlers = {endpoints[number].name: self._handler(number) for number in self.endpoints[service]}
+        part.unknowns = dict(self._plan(service).unknowns)
+        if service in self.unseen_pools and "concurrency" not in part.keys and self._server(service).language != "go":
+            part.unknowns["concurrency"] = unseen_pool(
+                service, most_at_once(capacity, self.traffic), is_store=service in self.recording.stores
+            )
+        calls = {
+            callee: list(policies.values()) for (caller, callee), policies in self.calls.items() if caller == service
+        }
+        pools = {callee: self.waiting.pools.get((service, callee)) for callee in calls}
+        part.observed = Observed(
+            capacity.most * capacity.instances,
+            {callee: max(policy.slowest_s for policy in policies) for callee, policies in calls.items()},
+            {callee: max(policy.observed_attempts for policy in policies) for callee, policies in calls.items()},
+            service not in self.recording.nameless,
+            *self._limit(service),
+            {callee: self._pool(pool) for callee, pool in pools.items() if pool},
+        )
+        shown = endpoints[self.endpoints[service][0]].shown
+        if role == "pool":
+            part.remarks.append("a pool: what its caller does with a connection" + (f" to {shown}" if shown else ""))
+        elif role == "untraced":
+            part.remarks.append("writes no spans")
+        return part
+
+    def _keys(self, service: str) -> Keys:
+        capacity, role, found = self._capacity(service), self.roles[service], Keys()
+        if capacity.instances > 1:
+            seen = {"untraced": "so many addresses were called", "pool": "so many pools"}
+            found["instances"] = Fact(capacity.instances, seen.get(role, "so many ran at once"), Basis.OBSERVED)
+        found |= self._plan(service).keys
+        if role in ELSEWHERE and self.handlers.round_trip_s and "nodes" not in found:
+            why = "no network" if role == "pool" else "no network: its times include the way there"
+            found["zone"] = Fact(ELSEWHERE[role], why, Basis.GUESSED)
+        if concurrency := self._concurrency(service):
+            found["concurrency"] = concurrency
+        if role == "consumes" and self._is_fed(service):
+            fails = self.recording.visits.failed[self.handlers.visits_of[self.endpoints[service][0]]].any()
+            how = {"prefetch": capacity.workers} if capacity.workers and capacity.instances > 1 else {}
+            queue = {f"{self.broker}.{service}": how | ({"failed": "discard"} if fails else {})}
+            found["consume"] = Fact(queue, "", Basis.OBSERVED)
+        return found
+
+    def _concurrency(self, service: str) -> Fact | None:
+        capacity, server = self._capacity(service), self._server(service)
+        processes = server.processes.value if server.processes else 1
+        if capacity.workers:
+            why = f"{capacity.waits:,} requests waited while {capacity.workers} were at work"
+            why += ", by the lengths of their spans" if capacity.is_inside else ""
+            return Fact({"threads": {"workers": capacity.workers}}, why, Basis.GUESSED)
+        if server.is_event_loop:
+            plan = self._plan(service)
+            is_single = processes == 1 and (plan.cores.count <= 1 or "nodes" in plan.keys)
+            return (
+                Fact("event_loop", f"{server.language} serves from an event loop", Basis.GUESSED) if is_single else None
+            )
+        if service in self.replicas and self.replicas[service].is_synchronous and not server.threads:
+            why = f"{processes} processes, none of which served two requests at once"
+            return Fact({"threads": {"workers": processes}}, why, Basis.GUESSED)
+        if server.threads and capacity.most <= (workers := processes * server.threads.value):
+            return Fact({"threads": {"workers": workers}}, server.threads.why, Basis.ASSUMED)
+        return None
+
+    def _handler(self, number: int) -> Handler:
+        endpoint, steps = self.recording.endpoints[number], self.steps[number]
+        is_told = endpoint.role == "pool" or endpoint.shown.replace(" ", "_") == endpoint.name
+        comment = ("messages of " if endpoint.role == "consumes" else "") + endpoint.shown[:60]
+        callees = tuple(
+            str(self.recording.endpoints[called]) for called in sorted(self.handlers.called.get(number, ()))
+        )
+        plan = self._plan(endpoint.service)
+        handler = Handler(
+            steps,
+            plan.basis if plan.is_known else Basis.OBSERVED,
+            "" if is_told else comment,
+            len(steps) > 1,
+            endpoint.shown,
+        )
+        handler.callees, handler.unseen_s = callees, self.cpu.unseen_s.get(number)
+        if number in self.handlers.visits_of and endpoint.role != "untraced":
+            visits, rows = self.recording.visits, self.handlers.visits_of[number]
+            good = rows[~visits.failed[rows]]
+            length_s = np.sort(self.handlers.length_s[good] + visits.waited_s[good] + self.handlers.lag_s[number])
+            latency = Latency(length_s, (-math.inf, math.inf)) if len(good) else None
+            handler.recorded = Load("the traces", len(rows), None, latency, 1.0 - len(good) / len(rows))
+            handler.suspicion = suspicion(self.handlers, self.traffic, plan, number)
+        return handler
+
+    def _policies(self, caller: str) -> dict[str, Keys]:
+        found: dict[str, Keys] = {}
+        for (source, callee), policies in self.calls.items():
+            if source != caller or self.roles[callee] == "consumes":
+                continue
+            is_shared = len({repr((policy.timeout_s, policy.retry)) for policy in policies.values()}) == 1
+            balance = self.balances.get((caller, callee))
+            keys = _keys(next(iter(policies.values())), bool(balance)) if is_shared else {}
+            if ("services", caller, "calls", callee) in self.asked:
+                unseen = [key for key in ("timeout", "retry") if key not in keys]
+                keys |= dict.fromkeys(unseen, Fact("none", "not seen: write yours", Basis.ASSUMED))
+            if pool := self.waiting.pools.get((caller, callee)):
+                keys |= _pool_keys(pool)
+            if balance:
+                keys["balance"] = Fact(balance.policy, balance.why, Basis.GUESSED)
+            found[callee] = keys
+            for number, policy in policies.items() if not is_shared else ():
+                found[str(self.recording.endpoints[number])] = _keys(policy, bool(balance))
+        return found
+
+    def _add_traffic(self) -> None:
+        found, endpoints = self.described.traffic, self.recording.endpoints
+        names = Counter(endpoints[entry.endpoint].name for entry in self.traffic.entries)
+        for entry in self.traffic.entries:
+            endpoint = endpoints[entry.endpoint]
+            name = endpoint.name if names[endpoint.name] == 1 else f"{endpoint.service}_{endpoint.name}"[:60]
+            name = unique(endpoint.service if endpoint.name == "main" else name, found)
+            source: dict[str, Any] = {"to": str(endpoint), "arrivals": entry.arrivals}
+            source |= {"from": {"zone": "default"}} if self.handlers.round_trip_s and endpoint.role == "serves" else {}
+            source |= {"balance": balance.policy} if (balance := self.balances.get(("", endpoint.service))) else {}
+            source |= {"key": KEYS} if self._needs_key(entry.endpoint) else {}
+            sampled = f", which are {write(1.0 / self.traffic.scale, 'share', 2)} of all"
+            why = entry.counted_by or entry.why + (sampled if self.traffic.is_sampled else "")
+            is_estimated = self.traffic.is_sampled and not entry.counted_by
+            found[name] = Fact(source, why, Basis.GUESSED if is_estimated else Basis.OBSERVED)
+            handler = self.described.parts[endpoint.service].handlers[endpoint.name]
+            if handler.recorded:
+                handler.label, handler.recorded.per_s = name, entry.per_s
+
+    def _needs_key(self, entry: int) -> bool:
+        endpoints, reached = self.recording.endpoints, [entry]
+        for number in reached:
+            for callee in self.handlers.called.get(number, ()):
+                balance = self.balances.get((endpoints[number].service, endpoints[callee].service))
+                if balance and balance.is_by_key:
+                    return True
+                reached += [callee] * (callee not in reached)
+        return False
+
+    def _limits(self) -> list[tuple[float, str, int]]:
+        """Threads and pools: the factor on the load at which each is full, its key, and its size. The fullest first."""
+        found, scale = [], self.traffic.scale
+        for name in self.endpoints:
+            if (of := self._capacity(name)).workers:
+                found.append((full_at(of, scale), f"services.{name}.concurrency.threads.workers", of.workers))
+        for (caller, callee), pool in self.waiting.pools.items():
+            key = "transport.tcp.max_connections" if pool.is_per_server else "limit.fixed.concurrent"
+            if (caller, callee) in self.calls:
+                found.append((pool.full_at(scale), f"services.{caller}.calls.{callee}.{key}", pool.size))
+        return sorted(found)
+
+    def _play(self) -> dict[str, Any]:
+        loads = {name: full_at(self._capacity(name), self.traffic.scale) for name in self.endpoints}
+        first, limits = min(loads, key=lambda name: (loads[name], -self._capacity(name).mean)), self._limits()
+        most = min(loads[first], 10.0, *(load for load, *_ in limits))
+        found: dict[str, Any] = {"run.load": f"50%..{100 * min(max(math.ceil(most * 1.2), 2), 10)}%"}
+        found |= {key: f"1..{4 * size}" for _, key, size in limits[:2]}
+        weighted = (isinstance(of.policy, dict) for (_, callee), of in self.balances.items() if callee == first)
+        if self.roles[first] != "pool" and (math.isfinite(loads[first]) or not limits) and not any(weighted):
+            found[f"services.{first}.instances"] = f"1..{max(4, 2 * self._capacity(first).instances)}"
+        for path in [path for path in self.asked if "calls" in path][:1]:
+            policy, key = _joined([*self.calls[str(path[1]), str(path[3])].values()]), ".".join(map(str, path))
+            times = [time_text(float(f"{factor * policy.slowest_s:.1g}")) for factor in (0.5, 1.5, 4.0)]
+            found |= {} if policy.timeout_s else {f"{key}.timeout": ["none", *dict.fromkeys(times)]}
+            found |= {} if policy.retry else {f"{key}.retry": ["none", {"attempts": 2}, {"attempts": 3}]}
+        return found
+
+
+def _joined(policies: list[Policy]) -> Policy:
+    """What is known of any of them."""
+    timeout_s = next((of.timeout_s for of in policies if of.timeout_s), None)
+    return Policy(
+        max(of.slowest_s for of in policies), timeout_s, next((of.retry for of in policies if of.retry), None)
+    )
+
+
+def _pool_keys(pool: Pool) -> Keys:
+    why = f"{pool.waits:,} calls waited while {pool.size} were under way"
+    if pool.is_per_server:
+        value = {"tcp": {"max_connections": pool.size}}
+        return {"transport": Fact(value, f"a pool for each server: {why}", Basis.GUESSED)}
+    return {"limit": Fact({"fixed": {"concurrent": pool.size, "queue": UNBOUNDED}}, f"a pool: {why}", Basis.GUESSED)}
+
+
+def _keys(policy: Policy, is_random: bool) -> Keys:
+    """Where instances take turns, a retry goes to another one by itself."""
+    retry = policy.retry and policy.retry | ({"server": "another"} if is_random and policy.goes_elsewhere else {})
+    keys = {"timeout": policy.timeout_s and time_text(policy.timeout_s), "retry": retry}
+    return {key: Fact(value, policy.why[key], Basis.GUESSED) for key, value in keys.items() if value}

@@ -1,0 +1,54 @@
+"""Cut visits into segments of self time: the periods in which a request waits for none of its calls."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.importers.fitting.recording import SHIFT, Recording, groups
+from sim.importers.fitting.slowdown import Intervals
+
+
+def request_numbers(recording: Recording) -> np.ndarray:
+    """Return a number for the user request of each visit. The numbers rise with the requests' start times."""
+    visits, attempts = recording.visits, recording.attempts
+    root, is_linked = np.arange(len(visits)), (attempts.served >= 0) & (attempts.visit >= 0)
+    root[attempts.served[is_linked]] = attempts.visit[is_linked]
+    for _ in range(10):
+        if ((higher := root[root]) == root).all():
+            break
+        root = higher
+    roots = np.flatnonzero(root == np.arange(len(root)))
+    numbers = np.zeros(len(root), np.int64)
+    numbers[roots[np.argsort(visits.start_s[roots], kind="stable")]] = np.arange(len(roots))
+    return np.asarray(numbers[root])
+
+
+class Segments:
+    """The self time of all visits. The machine of an interval is its visit's instance.
+
+    `visit` is the visit of each interval, and `rows` are the intervals of each service.
+    """
+
+    def __init__(self, recording: Recording) -> None:
+        visits, attempts = recording.visits, recording.attempts
+        made, every = np.flatnonzero((attempts.visit >= 0) & (attempts.length_s > 0.0)), np.arange(len(visits))
+        visit = np.concatenate([attempts.visit[made], every])
+        next_s = np.append((attempts.start_s - attempts.waited_s)[made], visits.end_s)
+        until = visits.key(visit, np.minimum(next_s, visits.end_s[visit]))
+        order = np.argsort(until, kind="stable")
+        ended = np.maximum.accumulate(visits.key(visit, np.append(attempts.end_s[made], visits.end_s))[order])
+        visit, until = visit[order], until[order]
+        since = np.maximum(np.append(0, ended[:-1]), visit << SHIFT)
+        start_s, end_s = (visits.start_s[visit] + (key - (visit << SHIFT)) / 1e6 for key in (since, until))
+        next_callee = np.append(attempts.callee[made] + 1, np.zeros_like(every))[order]
+        kept = (end_s > start_s + 5e-6) & (visits.instance[visit] >= 0)
+        kind = visits.endpoint[visit] * (len(recording.endpoints) + 1) + next_callee
+        self.visit = visit[kept]
+        self.intervals = Intervals(
+            start_s[kept], end_s[kept], visits.instance[self.visit], kind[kept], request_numbers(recording)[self.visit]
+        )
+        names, service_of = recording.services()
+        self.rows = {names[number]: rows for (number,), rows in groups(service_of[visits.endpoint[self.visit]])}
+
+    def of_service(self, name: str) -> Intervals:
+        return self.intervals.take(self.rows[name])

@@ -1,0 +1,115 @@
+"""A service's own time, where only its whole latency was measured; and how much of that is work for a CPU."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from typing import Any
+
+import numpy as np
+from scipy import special
+
+from sim.importers.fitting.distributions import law_of, time_text
+from sim.importers.fitting.yaml_text import Said
+from sim.importers.known import Basis, Fact, Keys, Known, Part
+from sim.importers.monitoring.latency import SHARES, SIZE, Draws
+from sim.model.forms.declared import DISTRIBUTION, read_declared
+
+LEAST_OWN = 0.02
+"""Of a latency, whatever its calls take."""
+ALL_CPU, NO_CPU = 0.95, 0.001
+MAX_OUTSIDE = 0.6
+"""The most CPU time outside of self time that delays the response, as a share of the self time."""
+HELD_AT = np.array([0.1, 0.3, 0.5, 0.5, 0.7, 0.9, 0.97, 0.99, 0.99])
+
+
+def evenly(sample_s: np.ndarray) -> np.ndarray:
+    """`SIZE` rising values of a rising sample."""
+    return np.asarray(sample_s[(SHARES * len(sample_s)).astype(int)])
+
+
+def rest_of(whole_s: np.ndarray, part_s: np.ndarray) -> np.ndarray:
+    """What must be added to `part_s`, drawn by itself, to give `whole_s`: the difference of the means, in the shape
+    that meets the quantiles best. All have `SIZE` values; those of `whole_s` and of the result rise."""
+    if not part_s.any():
+        return whole_s
+    mean_s = max(float(whole_s.mean() - part_s.mean()), LEAST_OWN * float(whole_s.mean()))
+    z, at = special.ndtri(SHARES), (HELD_AT * SIZE).astype(int)
+    apart_s = np.sort(np.maximum(whole_s - np.sort(part_s), 1e-3 * mean_s))
+    shapes = [np.exp(sigma * z) for sigma in (0.0, 0.15, 0.3, 0.5, 0.75, 1.0, 1.25, 1.5)]
+    shapes += [-np.log1p(-SHARES), *(of**power for of in (whole_s, apart_s) for power in (1.0, 1.15, 1.4))]
+    mixed_s = Draws().shuffled(np.sort(part_s))
+
+    def miss(rest_s: np.ndarray) -> float:
+        return float(np.sum(np.log(np.sort(rest_s + mixed_s)[at] / whole_s[at]) ** 2))
+
+    return np.asarray(min((shape * mean_s / shape.mean() for shape in shapes), key=miss))
+
+
+def without_queueing(self_s: np.ndarray, scale: float) -> np.ndarray:
+    """Return times whose mean is `scale` times as large. Long times shrink most, since they are those that queued."""
+    if scale >= 1.0 or not self_s.any():
+        return self_s
+    shaped_s = np.maximum(self_s, 1e-9) ** max(scale**0.6, 0.5)
+    return np.asarray(shaped_s * scale * self_s.mean() / shaped_s.mean())
+
+
+@dataclass(frozen=True)
+class Work:
+    """How the self time of an endpoint divides into CPU time and waiting."""
+
+    cpu_share: float = 0.0
+    why: str = ""
+    """The evidence for the CPU share."""
+    scale: float = 1.0
+    """The factor on the self time that adds the CPU time outside of it."""
+    background_s: float = 0.0
+    """CPU time for each request that does not delay the response."""
+
+    @staticmethod
+    def of_demand(cpu_s: float, self_s: float, why: str) -> Work:
+        """Place all of a CPU demand. What exceeds the self time is spent in client libraries and in the server's own
+        code; beyond `MAX_OUTSIDE`, it is background work such as garbage collection."""
+        if cpu_s <= ALL_CPU * self_s:
+            return Work(cpu_s / self_s, why)
+        foreground_s = min(cpu_s, (1.0 + MAX_OUTSIDE) * self_s)
+        return Work(1.0, why, foreground_s / max(self_s, 1e-9), cpu_s - foreground_s)
+
+    def steps(self, self_s: np.ndarray, comment: str, scale_s: float = 0.0) -> list[Said]:
+        """Return the steps for a sample of self times. `scale_s` is as for `law_of`."""
+        if self.cpu_share < NO_CPU:
+            return [Said({"io": law_of(self_s, scale_s)}, comment)]
+        if self.cpu_share > ALL_CPU:
+            return [Said({"cpu": law_of(self.scale * self_s, scale_s)}, f"{comment}; all of it CPU, by {self.why}")]
+        mean_s, self_s = float(self_s.mean()), evenly(np.sort(np.maximum(self_s, 1e-6)))
+        self_s, scale_s = self_s * mean_s / self_s.mean() + 1e-9, max(scale_s, mean_s)
+        cpu_s = self.cpu_share * self_s
+        if cpu_s.mean() < self_s[SIZE // 10]:  # Nearly all had time for it, so the long ones have waited.
+            cpu_s = np.full(SIZE, cpu_s.mean())
+        waiting = Said({"io": law_of(rest_of(self_s, cpu_s), scale_s)}, f"{comment}, less the CPU")
+        return [Said({"cpu": law_of(cpu_s, scale_s)}, f"by {self.why}"), waiting]
+
+    def background(self) -> list[Said]:
+        """Return the step for the background work, if there is any."""
+        if self.background_s < 1e-6:
+            return []
+        branches = [{"io": "1us"}, {"cpu": f"exponential({time_text(self.background_s)})"}]
+        return [Said({"parallel": {"need": 1, "of": branches}}, f"more CPU than the requests took, by {self.why}")]
+
+
+def sample_of(law: Any) -> np.ndarray:
+    """Of a law as it stands in a scenario."""
+    from sim.core.distributions import draw_many
+
+    declared = read_declared(DISTRIBUTION, law, None)
+    drawn = np.sort(draw_many(declared, np.uint64(1), SIZE))
+    return np.asarray(drawn * declared.mean() / drawn.mean())
+
+
+def cores_for(known: Known, part: Part, busy: float) -> Keys:
+    """So many that hardly a request waits for one: such waits are in the recorded times already. `busy`: cores of one
+    instance, at the peak. Nothing where manifests say it."""
+    if {"cores", "concurrency"} & part.keys.keys() or any(path[0] == "nodes" for path in known.sections):
+        return {}
+    cores = math.ceil(busy + 2.5 * math.sqrt(busy) + 0.3)
+    return {"cores": Fact(cores, f"assumed: enough for the {busy:.2g} that are busy; write yours", Basis.ASSUMED)}

@@ -1,0 +1,285 @@
+"""Describe a system without traces: the parts, calls and measurements that are known, and assumptions for the rest."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import fields, replace
+from typing import Any
+
+from sim.core.errors import DsimError
+from sim.core.numbers import write
+from sim.core.units import format_rate
+from sim.core.words import first_few, listed
+from sim.importers.fitting.arrivals import Arrivals
+from sim.importers.fitting.assumptions import Assumption, cpu_question, likely_most, unseen_pool
+from sim.importers.fitting.cpu_metrics import measured_cpu
+from sim.importers.fitting.cpu_model import plan_cpu
+from sim.importers.fitting.cpu_plan import Plan, Workload
+from sim.importers.fitting.cpu_range import percentage
+from sim.importers.fitting.database_times import infer_database_times
+from sim.importers.fitting.distributions import time_text
+from sim.importers.fitting.flows import USUAL_PER_S, Flows
+from sim.importers.fitting.graph import Graph
+from sim.importers.fitting.measured import Measured
+from sim.importers.fitting.self_time import cores_for, sample_of
+from sim.importers.fitting.suspicions import FEW
+from sim.importers.fitting.yaml_text import Said
+from sim.importers.known import Basis, Fact, Handler, Known, Link, Load, Part, Uncertain
+from sim.importers.monitoring.loads import size_of
+from sim.systems.stores import STORES, BrokerStore, Store, usual
+
+WORK = {
+    "service": {"cpu": "exponential(1ms)"},
+    "proxy": {"cpu": "100us"},
+    "split": {"io": "1us"},
+    "database": {"io": "exponential(1ms)"},
+    "broker": {"io": "exponential(1ms)"},
+}
+"""What a request is assumed to take, by role."""
+WORK_RANGE = 30.0, 0.2
+"""Factors on the assumed CPU time of a service whose requests were not timed."""
+
+
+class Sketch:
+    """`described` is the system, before the settings of its parts are merged into it.
+
+    Args:
+        per_s: the rate of all requests, if the user knows it.
+    """
+
+    def __init__(self, name: str, known: Known, per_s: float | None) -> None:
+        self.known, self.graph = known, Graph(known)
+        if not self.graph.parts:
+            found = f"only tools, and services that do not start: {listed(first_few(list(known.parts), 6))}"
+            raise DsimError(
+                f"{listed(known.read)}: {found if known.parts else 'no workload'}; must have one that serves requests"
+            )
+        self.per_s = per_s
+        self.parts = {of: self.graph.parts[of] for of in self.graph.order}
+        self.queues = {
+            broker: [of for of, at in self.graph.consumes.items() if at == broker]
+            for broker in self.graph.consumes.values()
+        }
+        """By broker: one for each consumer."""
+        self.described, self.inferred = Known(), infer_database_times(self.graph)
+        self.stores = {name: store for name, part in self.parts.items() if (store := self._store(part))}
+        self.flows = Flows(self.graph, per_s)
+        self.measured = Measured(self.flows, self._call, _work)
+        self.arrivals = Arrivals(name, self.measured, per_s is not None)
+        workloads = (self._workload(part) for part in self.parts.values() if part.name not in self.stores)
+        self.workloads = {workload.part.name: workload for workload in workloads if workload}
+        self.plans = plan_cpu(known, list(self.workloads.values()), self.described)
+        self._describe()
+        self.assumptions = list(self._assumptions())
+        unrelated = [name for name in self.graph.entries if name in self.workloads and self.workloads[name].measured]
+        if len(unrelated) > 1 and not known.links:
+            known.warnings.append(
+                f"Nothing says whether {listed(first_few(unrelated, 4))} call each other or share a machine. Each got "
+                "users and cores of its own, so the capacity may be several times too high; add manifests or traces."
+            )
+        if unused := [of for of in self.graph.parts if of not in self.parts]:
+            known.notes.append(f"Nobody is known to call {listed(first_few(unused, 6))}; left out.")
+
+    def _store(self, part: Part) -> Fact | None:
+        """A broker without consumers, and a store that users call, are plain services."""
+        if part.name in self.queues:
+            kind = self._kind(part) or usual(BrokerStore)
+            assert issubclass(kind, BrokerStore)
+            why = f"{part.origin}: a queue for each consumer" + ", in a broker that dsim has" * (part.store is None)
+            return self._sized(part, kind.stand_in(self.queues[part.name], is_busy=False), why)
+        if (
+            part.store is None
+            or part.name in self.inferred
+            or part.role == "broker"
+            or part.name in self.graph.entries
+            or self.graph.calls[part.name]
+        ):
+            return None
+        return self._sized(part, part.store.value, part.origin)
+
+    def _sized(self, part: Part, store: dict[str, Any], why: str) -> Fact:
+        """With as many brokers as run. Of other servers, their number alone does not say how they work together."""
+        ((kind, keys),) = store.items()
+        has_brokers = any(of.name == "brokers" for of in fields(STORES[kind]))
+        if has_brokers and part.store and "instances" in part.keys:
+            keys = {"brokers": _count(part)} | keys
+        elif _count(part) > 1 and "replicas" not in keys:
+            text = f"{part.name} has {_count(part)} servers ({part.keys['instances'].why}), and the scenario has one."
+            self.known.warnings.append(f"{text} Write under stores how they work together.")
+        if (cores := part.cpu_limit) and any(field.name == "nodes" for field in fields(STORES[kind])):
+            self.described.sections["nodes", part.name] = replace(
+                cores, value={"count": _count(part), "cores": cores.value}
+            )
+            keys = keys | {"nodes": part.name}
+        return Fact({kind: keys}, why, Basis.CONFIGURED if part.store else Basis.ASSUMED)
+
+    def _kind(self, part: Part) -> type[Store] | None:
+        kind = part.store and STORES[next(iter(part.store.value))]
+        return kind if kind and issubclass(kind, Store) else None
+
+    def _workload(self, part: Part) -> Workload | None:
+        """Return the recorded requests of a part; None if neither their latency nor their CPU time was measured."""
+        flows, self_s = self.flows, self.measured.own_s.get(part.name)
+        per_s = flows.rates[part.name] / (flows.scale if flows.has_rates else 1.0)
+        measured = measured_cpu(self.known, part, per_s)
+        if not measured and (self_s is None or part.role in ("proxy", "split")):
+            return None
+        peak = self.arrivals.peak * flows.rates[part.name] / per_s if per_s else 1.0
+        self_s = max(self_s or (measured.cpu_s if measured else 0.0), 1e-6)
+        is_store = part.role == "database"
+        return Workload(part, part.server, per_s, _count(part), self_s, is_store=is_store, peak=peak, measured=measured)
+
+    def _describe(self) -> None:
+        run, sections = self.arrivals.run, self.described.sections
+        sections[("run",)] = Fact(run, "", Basis.ASSUMED)
+        sections |= {("stores", name): store for name, store in self.stores.items()}
+        sections[("play",)] = Fact({"run.load": "50%..1000%"}, "the sliders of dsim play", Basis.ASSUMED, is_block=True)
+        self.described.parts = {
+            name: self._service(part) for name, part in self.parts.items() if name not in self.stores
+        }
+        self.described.traffic = self.arrivals.sources
+
+    def _service(self, part: Part) -> Part:
+        plan, workload = self.plans.get(part.name, Plan()), self.workloads.get(part.name)
+        service = Part(part.name, "", keys=dict(plan.keys), unknowns=dict(plan.unknowns), per_s=self.rate(part.name))
+        service.calls = {link.callee: {} for link in self.graph.calls[part.name]}
+        by_route = workload.measured.by_route if workload and workload.measured else {}
+        for route, (name, load) in self.measured.endpoints[part.name].items():
+            steps = self.measured.steps(part, route, plan, by_route.get(route))
+            basis = Basis.ASSUMED if not workload else Basis.GUESSED if part.name in self.inferred else Basis.OBSERVED
+            service.handlers[name] = handler = Handler(steps, basis, route[:60], route=route)
+            if load and self.flows.rates[part.name] and not any(link.routes for link in self.flows.into[part.name]):
+                whole = sum(size_of(other) for _, other in self.measured.endpoints[part.name].values() if other)
+                handler.recorded = replace(load, per_s=self.flows.rates[part.name] * size_of(load) / whole)
+                handler.label, handler.suspicion = (
+                    f"{part.name}.{name}".removesuffix(".main"),
+                    self._suspicion(part, load),
+                )
+        if part.name in self.measured.own_s and self._may_have_pool(part):
+            latency = self.flows.served[part.name].latency
+            mean = self.flows.rates[part.name] * self.arrivals.peak * (latency.mean_s if latency else 0.0)
+            service.unknowns["concurrency"] = unseen_pool(
+                part.name, likely_most(mean / _count(part)), is_store=part.role == "database"
+            )
+        elif not workload and part.name not in self.measured.own_s:
+            self._assume_work(part, service)
+        if broker := self.graph.consumes.get(part.name):
+            why = "guessed: it knows the broker, and nobody calls it"
+            service.keys["consume"] = Fact({f"{broker}.{part.name}": {}}, why, Basis.GUESSED)
+        return service
+
+    def rate(self, name: str) -> float:
+        """Return a part's requests a second; nan if no rate is known."""
+        return self.flows.rates[name] if self.per_s or self.flows.has_rates else math.nan
+
+    def _may_have_pool(self, part: Part) -> bool:
+        return part.role != "proxy" and not part.server.is_event_loop and part.server.language != "go"
+
+    def _assume_work(self, part: Part, service: Part) -> None:
+        """Give the assumed CPU time its range, and enough cores for the load that the service was seen to carry."""
+        busy = self._assumed_busy(part)
+        if busy > 0.3:
+            service.keys |= cores_for(self.known, part, busy)
+        if part.role == "service":
+            cores = limit.value if (limit := part.cpu_limit) else service.keys["cores"].value if service.keys else 1
+            high = max(min(WORK_RANGE[0], 0.9 * cores / busy if busy else math.inf), 1.0)
+            about, narrow = f"how long a request takes in {part.name}", "its traces, metrics or one load test"
+            service.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(WORK_RANGE[1]), about, narrow)
+
+    def _suspicion(self, part: Part, load: Load) -> str:
+        if (plan := self.plans.get(part.name)) and plan.utilization > 0.15:
+            return f"The recorded times of {part.name} include queueing, which metrics only allow to estimate."
+        if {"cores", "concurrency"} & part.keys.keys():
+            return f"The recorded times of {part.name} include its waits, and its limits make requests wait again."
+        if self.graph.calls[part.name] and not load.own:
+            return "Metrics do not say which requests make which calls, or in which order; traces do."
+        return (
+            "Few requests were recorded; record for longer."
+            if load.count < FEW
+            else "Its times fit no simple distribution."
+        )
+
+    def _assumed_busy(self, part: Part) -> float:
+        """Cores of an instance. Work that is only assumed must not overload what was seen to carry its load."""
+        work_s = sample_of(WORK[part.role]["cpu"]).mean() if self.flows.has_rates and "cpu" in WORK[part.role] else 0.0
+        return float(work_s * self.flows.rates[part.name] * self.arrivals.peak / _count(part))
+
+    def _call(self, link: Link) -> list[Said]:
+        why = f"guessed: {link.why}" if link.basis < Basis.CONFIGURED else link.why
+        if link.callee in self.queues:
+            return [Said({"publish": f"{link.callee}.{queue}"}, why) for queue in self.queues[link.callee]]
+        kind = self._kind(self.parts[link.callee]) if link.callee in self.stores else None
+        return [Said({"call": f"{link.callee}.{kind.usual_call}" if kind else link.callee}, why)]
+
+    def _assumptions(self) -> Iterator[Assumption]:
+        first = self.graph.entries[0]
+        yield from self._of_rates()
+        if untimed := [of for of in self.parts if of not in self.measured.own_s and of not in self.stores]:
+            if not self.measured.own_s:
+                assumed = "1 ms of CPU was assumed for all; give traces, metrics, or a log with times."
+                yield Assumption(
+                    0.0, "How long does each service work?", assumed, "steps: [{cpu: 5ms}]", ("services", untimed[0])
+                )
+            elif working := [of for of in untimed if self.parts[of].role not in ("proxy", "split")]:
+                question, assumed = f"How long is the work of {listed(first_few(working, 4))}?", "1 ms was assumed."
+                yield Assumption(0.0, question, assumed, "steps: [{cpu: 5ms}]", ("services", working[0]))
+        links = [link for name in self.parts for link in self.graph.calls[name]]
+        if guessed := [link for link in links if link.basis < Basis.CONFIGURED]:
+            how = "one of them" if self.graph.is_wide else "each once, one after the other"
+            assumed = (
+                f"{len(guessed)} calls were guessed from variables and the order of starts; a service makes {how}."
+            )
+            path = "services", guessed[0].caller
+            yield Assumption(0.0, "Who calls whom?", assumed, "steps: [{call: stock}]", path)
+        yield from self._of_measured()
+        if alone := [name for name in self.graph.entries if not self.parts[name].is_entry and name != first]:
+            question, assumed = f"Who calls {listed(first_few(alone, 4))}?", "Each got users of its own."
+            yield Assumption(0.0, question, assumed, f"steps: [{{call: {alone[0]}}}]", ("services", first))
+
+    def _of_rates(self) -> Iterator[Assumption]:
+        sources = dict(zip(self.flows.users, self.arrivals.sources, strict=True))
+        unknown = [name for name in sources if name not in self.flows.basis]
+        if not self.per_s and not self.flows.has_rates:
+            hint = "one scrape has no rate, nor has a log of one moment: give --rate, or two scrapes"
+            hint = hint if self.flows.served else "give --rate, metrics or an access log"
+            path = "traffic", next(iter(sources.values()))
+            assumed = f"{format_rate(USUAL_PER_S)} were assumed; {hint}."
+            yield Assumption(0.0, "How many requests come?", assumed, "arrivals: poisson(200/s)", path)
+        elif self.flows.basis and unknown:
+            question = f"How many requests come to {listed(first_few(unknown, 4))}?"
+            assumed, path = "No rate was measured there; few were assumed.", ("traffic", sources[unknown[0]])
+            yield Assumption(0.0, question, assumed, "arrivals: poisson(200/s)", path)
+
+    def _of_measured(self) -> Iterator[Assumption]:
+        """The busiest first."""
+        timed = [name for name in self.measured.own_s if name not in self.stores]
+        for name in sorted(timed, key=lambda of: -self.flows.rates[of] * self.measured.own_s[of]):
+            latency, path = self.flows.served[name].latency, ("services", name)
+            if latency and latency.sample_s[len(latency.sample_s) // 2] < latency.seen_s[0] < math.inf:
+                assumed = (
+                    f"Most took less than {write(latency.seen_s[0], 'time', 1)}, and nothing shorter was measured."
+                )
+                yield Assumption(
+                    0.0,
+                    f"How long do the quick requests of {name} take?",
+                    assumed,
+                    f"io: {time_text(latency.seen_s[0] / 4, 1)}",
+                    path,
+                )
+            if self.parts[name].role != "proxy" and not self.parts[name].server.is_event_loop:
+                question, example = (
+                    f"How many requests can {name} work on at once?",
+                    "concurrency: {threads: {workers: 16}}",
+                )
+                yield Assumption(0.0, question, "No limit was assumed.", example, path)
+            for cpu in cpu_question(name, self.plans.get(name, Plan())):
+                yield replace(cpu, from_load=0.0)
+
+
+def _work(part: Part) -> Said:
+    return Said(WORK[part.role], "only a name" if part.role == "split" else "assumed")
+
+
+def _count(part: Part) -> int:
+    return int(part.keys["instances"].value) if "instances" in part.keys else 1

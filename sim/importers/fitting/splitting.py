@@ -1,0 +1,52 @@
+"""Split an endpoint whose requests have shapes with clearly different latencies.
+
+A shape is a normalized SQL statement, or the depth of a path under a catch-all route. Shapes with similar latencies
+stay one endpoint, which keeps the scenario short and its distributions well sampled.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+
+import numpy as np
+
+from sim.importers.telemetry.labels import Label
+
+MOST_SPLITS = 6
+"""Endpoints that may be split from one."""
+LEAST_SAMPLES = 5
+LEAST_LOG_RATIO = 0.2
+"""Median latencies must differ by this logarithm, about 22 %, plus three standard errors."""
+
+
+def split_by_shape(parts: Sequence[tuple[Label, np.ndarray]], length_s: np.ndarray) -> dict[str, list[np.ndarray]]:
+    """Return the rows of each new endpoint by the suffix of its operation; the rest has an empty suffix.
+
+    `parts` are the rows of one endpoint by their labels, and index `length_s`.
+    """
+    shapes: dict[tuple[str, int], list[np.ndarray]] = defaultdict(list)
+    for label, rows in parts:
+        shapes[label.shape_name, label.shape].append(rows)
+    if len(shapes) == 1:
+        return {"": [rows for _, rows in parts]}
+    logs = {shape: np.log(length_s[np.concatenate(rows)] + 1e-5) for shape, rows in shapes.items()}
+    found: dict[str, list[np.ndarray]] = {}
+    outliers = _outliers(logs)
+    for shape in outliers:
+        name = shape[0] or "variant"
+        suffixes = (f" {name}" if number == 1 else f" {name} {number}" for number in range(1, MOST_SPLITS + 1))
+        found[next(suffix for suffix in suffixes if suffix not in found)] = shapes.pop(shape)
+    return {"": [rows for remaining in shapes.values() for rows in remaining], **found}
+
+
+def _outliers(logs: Mapping[tuple[str, int], np.ndarray]) -> list[tuple[str, int]]:
+    """Return the shapes that differ from the most frequent one, those with the most total time first."""
+    usual = logs[max(sorted(logs), key=lambda shape: len(logs[shape]))]
+
+    def differs(sample: np.ndarray) -> bool:
+        error = np.sqrt(sample.var() / len(sample) + usual.var() / len(usual))
+        return bool(abs(np.median(sample) - np.median(usual)) > LEAST_LOG_RATIO + 3.0 * error)
+
+    different = [shape for shape in sorted(logs) if len(logs[shape]) >= LEAST_SAMPLES and differs(logs[shape])]
+    return sorted(different, key=lambda shape: -np.exp(logs[shape]).sum())[:MOST_SPLITS]

@@ -1,0 +1,50 @@
+"""The likeliest reason why a traced endpoint may differ from its simulation."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.importers.fitting.cpu_plan import Plan
+from sim.importers.fitting.handlers import Handlers
+from sim.importers.fitting.traffic import Traffic
+
+FEW = 100
+"""Requests below which an endpoint's figures are rough."""
+
+
+def suspicion(handlers: Handlers, traffic: Traffic, plan: Plan, number: int) -> str:
+    """Return the reason for this endpoint as a sentence. `plan` is the CPU model of its service."""
+    service, rows = handlers.recording.endpoints[number].service, handlers.visits_of[number]
+    capacity = handlers.waiting.capacities.get(service)
+    if traffic.tail:
+        return "Tail sampling has kept too many slow traces."
+    if capacity and capacity.workers and not handlers.recording.visits.waited_s[rows].any():
+        return f"The simulation counts the wait for a thread of {service}, which no span shows."
+    if failing := _failing_instance(handlers, number):
+        return f"One instance of {failing} failed much more often than the others; in the scenario all fail alike."
+    if traffic.swing:
+        return f"Perhaps because {traffic.swing}."
+    if len(rows) < FEW:
+        return "Few requests were recorded; record for longer."
+    if plan.utilization > 0.15 and plan.share:
+        return f"The CPU demand of {service} is only assumed, and so is the wait for its CPU."
+    if plan.utilization > 0.15:
+        return f"Requests compete for the CPU of {service}, and the real scheduler shares it less evenly than this one."
+    if handlers.called.get(number):
+        return (
+            "Its calls may be slow together, as for large requests or during a stall, or depend on who asks; the "
+            "simulation draws each by itself."
+        )
+    return "Its requests may come in bursts, or have been slow for a part of the recording only."
+
+
+def _failing_instance(handlers: Handlers, number: int) -> str:
+    """Return the service of this endpoint, or of one that it calls, if one instance had most of its failures."""
+    visits = handlers.recording.visits
+    for endpoint in (number, *sorted(handlers.called.get(number, ()))):
+        rows = handlers.visits_of.get(endpoint, np.zeros(0, np.int64))
+        at, failures = np.unique(visits.instance[rows[visits.failed[rows]]], return_counts=True)
+        is_one = failures.sum() >= 20 and failures.max() > 0.85 * failures.sum() and at[failures.argmax()] >= 0
+        if is_one and np.mean(visits.instance[rows] == at[failures.argmax()]) < 0.6:
+            return handlers.recording.endpoints[endpoint].service
+    return ""

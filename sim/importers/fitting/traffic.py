@@ -1,0 +1,185 @@
+"""How many requests there were: the length of the recording, the share of traces that was kept, the gaps."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from typing import Any
+
+import numpy as np
+from scipy import special
+
+from sim.core.errors import DsimError
+from sim.core.numbers import declared_time, write
+from sim.core.units import format_rate
+from sim.importers.fitting.distributions import time_text
+from sim.importers.fitting.recording import Recording, groups
+from sim.importers.fitting.sampling import sampled_share
+from sim.importers.fitting.yaml_text import so_many
+
+LEAST_REQUESTS = 20
+PAUSE = 50.0
+"""A gap of so many usual ones, and of `LEAST_PAUSE_S`, lies between two recordings."""
+LEAST_PAUSE_S = 30.0
+EVEN, BURSTY = 0.3, 1.5
+"""Coefficients of variation of the gaps between requests."""
+ROUND_S = np.outer(10.0 ** np.arange(-3, 2), [1, 1.5, 2, 2.5, 3, 4, 5, 6, 7, 7.5, 8, 9]).ravel()
+"""Thresholds that people give a tail sampler."""
+PARTS = 10
+RUN_VISITS, RUN_REQUESTS = 400_000, 3000
+"""The most visits and the fewest requests of one run."""
+DURATIONS_S = (10, 30, 60, 120, 300, 600, 1800, 3600, 4 * 3600, 86400)
+NEIGHBOURS = 50
+"""Consecutive requests within which the rate counts as constant."""
+
+
+@dataclass(frozen=True)
+class Entry:
+    """An endpoint at which requests begin."""
+
+    endpoint: int
+    count: int
+    per_s: float
+    arrivals: Any
+    """As it stands in a scenario."""
+    why: str
+    counted_by: str = ""
+    """The metric or log that gave its rate, if the traces did not."""
+
+
+@dataclass(frozen=True)
+class Traffic:
+    entries: list[Entry]
+    """The most frequent first."""
+    length_s: float
+    scale: float
+    """Real requests for each recorded one."""
+    how: str
+    """From where that is known; empty where all traces are taken to be there."""
+    tail: str
+    """Why slow traces seem to have been preferred; or empty."""
+    swing: str
+    """How the load changed during the recording; empty where it did not."""
+
+    @property
+    def is_sampled(self) -> bool:
+        return self.scale > 1.25
+
+
+def traffic_of(
+    recording: Recording, sampled: float | None, rate_per_s: float | None, is_tail: bool, by: str = "--rate"
+) -> Traffic:
+    """`sampled`, `rate_per_s`: what is known otherwise, and goes first. Raises: DsimError for too few requests."""
+    visits, rows = recording.visits, recording.entries
+    start_s, endpoint = visits.start_s[rows], visits.endpoint[rows]
+    length_s = _length_s(np.sort(start_s))
+    if not len(rows) or (rate_per_s is None and (len(rows) < LEAST_REQUESTS or length_s <= 0.0)):
+        raise DsimError(
+            f"got {so_many(len(rows), 'request')}, with {so_many(len(recording.attempts), 'call')}; must be at least "
+            f"{LEAST_REQUESTS}, better thousands; record some minutes, or give --rate 10/s for a sketch from so few"
+        )
+    weight, how = _weights(recording, sampled)
+    weight *= 1.0 + recording.headless / len(rows)
+    if rate_per_s is not None:
+        length_s = length_s if length_s and len(rows) >= LEAST_REQUESTS else len(rows) / rate_per_s
+        weight, how = weight * rate_per_s * length_s / weight.sum(), f"by {by}"
+    tail = "they name a policy of tail sampling" if is_tail else _tail(visits.length_s[rows])
+    entries = []
+    for (number,), part in groups(endpoint):
+        if len(part) < 3 and len(rows) >= LEAST_REQUESTS and recording.endpoints[number].role == "job":
+            recording.notes.append(
+                f"The job {recording.endpoints[number]} ran too seldom for a rate, and was left out."
+            )
+            continue
+        is_all = rate_per_s is None and weight[part].mean() < 1.25 and not tail
+        entries.append(_entry(number, np.sort(start_s[part]), float(weight[part].sum()) / length_s, length_s, is_all))
+    entries.sort(key=lambda entry: (-entry.count, recording.endpoints[entry.endpoint]))
+    return Traffic(entries, length_s, float(weight.mean()), how, tail, _swing(start_s, weight, length_s))
+
+
+def duration_for(per_s: float, visits_per_s: float) -> float:
+    """Return the duration of a run with these rates of user requests and of visits."""
+    wanted_s = max(RUN_REQUESTS / per_s, min(RUN_VISITS / visits_per_s, 300))
+    return min(DURATIONS_S, key=lambda duration_s: abs(math.log(duration_s / wanted_s)))
+
+
+def length_text(length_s: float) -> str:
+    """`40 s`, `4 min`."""
+    return declared_time(60.0 * round(length_s / 60.0) if length_s > 170.0 else float(f"{length_s:.2g}"))
+
+
+def _length_s(start_s: np.ndarray) -> float:
+    """Without pauses; n requests have n − 1 gaps."""
+    gaps_s = np.diff(start_s)
+    if not len(gaps_s):
+        return 0.0
+    usual_s = float(np.sort(gaps_s)[: max(int(0.95 * len(gaps_s)), 1)].mean())
+    return float(gaps_s[gaps_s < max(PAUSE * usual_s, LEAST_PAUSE_S)].mean()) * len(start_s)
+
+
+def _weights(recording: Recording, sampled: float | None) -> tuple[np.ndarray, str]:
+    """How many requests each recorded one stands for."""
+    kept = recording.kept
+    if sampled is not None:
+        return np.full(len(kept), 1.0 / sampled), "by --sampled"
+    if kept.any():
+        usual = float(np.median(kept[kept > 0.0])) if np.mean(kept > 0.0) > 0.5 else 1.0
+        return 1.0 / np.where(kept > 0.0, kept, usual), "as they say themselves"
+    share = sampled_share(recording.trace, recording.trace_upper)
+    return np.full(len(kept), 1.0 / share), "as their ids show" * (share < 1.0)
+
+
+def _tail(length_s: np.ndarray) -> str:
+    """A tail sampler keeps all traces above a round time, and few below: their number jumps there."""
+    ordered = np.sort(length_s)
+    for limit_s in ROUND_S:
+        edges = np.searchsorted(ordered, limit_s * np.array([0.85, 0.98, 1.0, 1.02, 1.15]))
+        (before, behind), (just_before, just_behind) = np.diff(edges[::2]).tolist(), np.diff(edges[1:4]).tolist()
+        is_sharp = just_behind > 2.5 * just_before and 0.1 * behind < just_behind < 0.4 * behind
+        is_large = behind > max(2.5 * before, 0.03 * len(ordered))
+        if is_sharp and is_large and float(special.bdtrc(behind - 1, before + behind, 0.6)) < 1e-5:
+            return f"{behind:,} took just over {declared_time(limit_s)}, and only {before:,} just under it"
+    return ""
+
+
+def _entry(endpoint: int, start_s: np.ndarray, per_s: float, length_s: float, is_all: bool) -> Entry:
+    """Gaps say how requests come only if none is missing."""
+    gaps_s, seen = np.diff(start_s), f"{len(start_s):,} in {length_text(length_s)}"
+    gaps_s = gaps_s[gaps_s < max(PAUSE * length_s / len(start_s), LEAST_PAUSE_S)]
+    cv = float(gaps_s.std() / gaps_s.mean()) if is_all and len(gaps_s) >= 2 and gaps_s.any() else 1.0
+    arrivals: Any = f"poisson({rate_text(per_s)})"
+    if cv < (EVEN if len(gaps_s) >= 10 else 0.02):
+        per_s = 1.0 / float(gaps_s.mean()) if len(gaps_s) < 100 else per_s
+        arrivals, seen = f"constant({rate_text(per_s)})", f"{seen}, at even times"
+    elif cv > BURSTY and len(gaps_s) >= 200 and (cv := _local_cv(gaps_s)) > BURSTY:
+        arrivals = {"renewal": {"gap": {"gamma": {"mean": time_text(1.0 / per_s), "cv": float(f"{min(cv, 5.0):.2g}")}}}}
+        seen += ", in bursts"
+    return Entry(endpoint, len(start_s), per_s, arrivals, seen)
+
+
+def _local_cv(gaps_s: np.ndarray) -> float:
+    """Return the gaps' coefficient of variation within short periods. A rate or mix that changes is not a burst."""
+    periods = gaps_s[: len(gaps_s) // NEIGHBOURS * NEIGHBOURS].reshape(-1, NEIGHBOURS)
+    return float(np.sqrt(np.median(periods.var(axis=1, ddof=1) / np.maximum(periods.mean(axis=1) ** 2, 1e-18))))
+
+
+def rate_text(per_s: float) -> str:
+    return (
+        format_rate(per_s, 3)
+        if per_s >= 0.1 or not per_s
+        else f"{per_s * 3600:.3g}/h"
+        if per_s < 1 / 60
+        else f"{per_s * 60:.3g}/min"
+    )
+
+
+def _swing(start_s: np.ndarray, weight: np.ndarray, length_s: float) -> str:
+    if len(start_s) < 20 * PARTS or np.ptp(start_s) > 1.1 * length_s:
+        return ""
+    counts = np.histogram(start_s, PARTS)[0]
+    if np.ptp(counts) < max(0.4 * counts.mean(), 7.0 * np.sqrt(counts.mean())):
+        return ""
+    low, high = (
+        write(count * PARTS / length_s * float(weight.mean()), "rate", 2) for count in (min(counts), max(counts))
+    )
+    return f"the load moved between {low} and {high}, and the scenario has its mean"

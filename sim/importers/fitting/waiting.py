@@ -1,0 +1,195 @@
+"""Where requests waited, and for what: threads of a service, or a pool of its callers.
+
+Waits that a limit explains are taken out of the recording, since the simulation makes them anew.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Container
+from functools import cached_property
+from typing import NamedTuple
+
+import numpy as np
+
+from sim.importers.fitting import clocks, limits
+from sim.importers.fitting.capacities import OFTEN, Capacity, Waiting
+from sim.importers.fitting.instances import count_of
+from sim.importers.fitting.limits import Limit, Parts
+from sim.importers.fitting.pools import find_pools, gaps_of
+from sim.importers.fitting.recording import Recording, groups, parts_of
+
+BETTER = 1.15
+"""Pools of callers are taken instead of the server's threads if they explain so many times as much."""
+
+
+def waiting_of(recording: Recording, length_s: float, is_sampled: bool, event_loops: Container[str] = ()) -> Waiting:
+    """Find limits and take their waits out of the recording. Sampled traces do not show how many were at work.
+
+    `event_loops` are services without threads: their requests wait for the loop, which looks like a single worker.
+    """
+    return _Search(recording, length_s).waiting(is_sampled, event_loops)
+
+
+def outside_s(recording: Recording) -> np.ndarray:
+    """Of each attempt: how much longer it took than its visit. Lengths are right even where clocks differ. nan where
+    there is no visit, or where the caller gave up before its end."""
+    attempts, visits = recording.attempts, recording.visits
+    more_s = attempts.length_s - visits.length_s[attempts.served]
+    is_known = (attempts.served >= 0) & ~(attempts.failed & ~visits.failed[attempts.served]) & (more_s > -1e-3)
+    return np.where(is_known & (visits.instance[attempts.served] >= 0), np.maximum(more_s, 0.0), np.nan)
+
+
+class _Connections(NamedTuple):
+    """A pool that a caller waits for within its spans."""
+
+    caller: int
+    calls: np.ndarray
+    limit: Limit
+    is_per_server: bool
+
+
+class _Search:
+    def __init__(self, recording: Recording, length_s: float) -> None:
+        self.recording, self.length_s, self.found = recording, length_s, Waiting(length_s)
+        self.names, self.service_of = recording.services()
+        visits, attempts = recording.visits, recording.attempts
+        self.excess_s = outside_s(recording)
+        """Of each attempt: how much longer it was outside its server than the quickest of its kind."""
+        for _, rows in groups(visits.endpoint[attempts.visit], attempts.callee, among=~np.isnan(self.excess_s)):
+            self.excess_s[rows] -= np.quantile(self.excess_s[rows], 0.1) if self.excess_s[rows].any() else np.nan
+        self.made_by = np.full(len(visits) + 1, -1)
+        self.made_by[attempts.served] = np.arange(len(attempts))
+        self.into: dict[int, list[tuple[int, np.ndarray]]] = {}
+        """By service: each of its callers, with the attempts."""
+        is_call = np.array([of.role != "consumes" for of in recording.endpoints])[attempts.callee] & (
+            attempts.visit >= 0
+        )
+        ends = self.service_of[visits.endpoint[attempts.visit]], self.service_of[attempts.callee]
+        for (caller, callee), rows in groups(*ends, among=is_call):
+            self.into.setdefault(callee, []).append((caller, rows))
+        self.slacks_s = dict.fromkeys(self.names, clocks.FINE_S)
+        """By service: of the clocks that gave the times of its visits."""
+        for (service,), rows in groups(self.service_of[visits.endpoint], among=visits.instance >= 0):
+            self.slacks_s[self.names[service]] = clocks.slack_s(visits.start_s[rows])
+        for service, callers in self.into.items():
+            if self._is_untraced(callers[0][1]):
+                self.slacks_s[self.names[service]] = max(self.slacks_s[self.names[of]] for of, _ in callers)
+        self.slack_s = clocks.FINE_S
+        """Of the service that is being searched."""
+
+    def waiting(self, is_sampled: bool, event_loops: Container[str]) -> Waiting:
+        recording, visits = self.recording, self.recording.visits
+        served = dict(groups(self.service_of[visits.endpoint], among=visits.instance >= 0))
+        for (service,), rows in served.items():
+            count = count_of(recording, [rows[part] for part in parts_of(visits.instance[rows])])
+            self.found.capacities[self.names[service]] = Capacity(count, 0, 0.0)
+        callers = {caller for of in self.into.values() for caller, _ in of}
+        for (service,), rows in served.items():
+            parts, capacity = parts_of(visits.instance[rows]), self.found.capacities[self.names[service]]
+            role = recording.endpoints[visits.endpoint[rows[0]]].role
+            self.slack_s = self.slacks_s[self.names[service]]
+            if not is_sampled and role != "job" and self.names[service] not in event_loops:
+                is_found = role != "untraced" and self._threads(service, rows, parts, capacity)
+                if not is_found and role != "consumes" and service not in callers:
+                    self._inside(service, rows, parts, capacity)
+            capacity.most = int(limits.at_once(visits.start_s[rows], visits.end_s[rows], parts, self.slack_s)[0].max())
+            capacity.mean = float((visits.length_s[rows] + capacity.lag_s).sum()) / self.length_s / capacity.instances
+        if not is_sampled:
+            find_pools(recording, self.found, self.slacks_s)
+        self.found.slacks_s = self.slacks_s
+        return self.found
+
+    def _threads(self, service: int, rows: np.ndarray, parts: Parts, capacity: Capacity) -> bool:
+        """A wait before the server's span: for its threads, or within the client's span for a connection."""
+        visits, excess_s = self.recording.visits, np.append(self.excess_s, np.nan)[self.made_by[rows]]
+        times, gap_s = (visits.start_s[rows], visits.end_s[rows]), np.maximum(np.nan_to_num(excess_s), 0.0)
+        is_unknown = np.isnan(excess_s)
+        limit = _if_longer(limits.held_back(*times, gap_s, 1 * is_unknown, parts, self.slack_s), gap_s)
+        if pools := self._pools(service, self._connections, limit):
+            for pool in pools:
+                visits.waited_s[self.recording.attempts.served[pool.calls]] = pool.limit.waited_s
+                self._keep(service, pool)
+            return True
+        if limit is None and np.mean(is_unknown & (self.made_by[rows] >= 0)) > 0.5:
+            limit = self._without_clients(rows, parts)
+        if limit is None and is_unknown.mean() > 0.2 and (limit := limits.handed_over(*times, parts, self.slack_s)):
+            is_served = self.recording.endpoints[visits.endpoint[rows[0]]].role == "serves"
+            capacity.is_always_full = is_served and limit.waits > 0.9 * len(rows)
+        if limit is not None and not capacity.is_always_full:
+            capacity.workers, capacity.waits, capacity.lag_s = limit.size, limit.waits, limit.lag_s
+            visits.waited_s[rows] = limit.waited_s
+        return limit is not None
+
+    @cached_property
+    def _gaps(self) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
+        return gaps_of(self.recording)
+
+    def _without_clients(self, rows: np.ndarray, parts: Parts) -> Limit | None:
+        """Where no client writes a span, the wait for a thread looks like its own time. It becomes part of the call."""
+        visits, calls = self.recording.visits, self.made_by[rows]
+        gap_s, kind = (np.where(calls >= 0, of[calls], 0) for of in self._gaps[:2])
+        if limit := limits.held_back(visits.start_s[rows], visits.end_s[rows], gap_s, kind, parts, self.slack_s):
+            self.recording.attempts.start_s[calls[calls >= 0]] -= limit.waited_s[calls >= 0]
+        return limit
+
+    def _connections(self, calls: np.ndarray, parts: Parts) -> Limit | None:
+        attempts, excess_s = self.recording.attempts, self.excess_s[calls]
+        gap_s = np.maximum(excess_s, 0.0)
+        slack_s = max(
+            clocks.slack_s(attempts.start_s[calls]), 2.0 * float(np.abs(np.quantile(excess_s, [0.01, 0.3])).max())
+        )
+        times = attempts.start_s[calls] + gap_s, attempts.end_s[calls]
+        return _if_longer(limits.held_back(*times, gap_s, 0 * calls, parts, slack_s), gap_s)
+
+    def _inside(self, service: int, rows: np.ndarray, parts: Parts, capacity: Capacity) -> None:
+        """A wait within the spans of a service that calls nobody. If only its clients write spans, it may be theirs."""
+        visits, served = self.recording.visits, self.recording.attempts.served
+
+        def search(rows: np.ndarray, parts: Parts) -> Limit | None:
+            times = visits.start_s[rows], visits.end_s[rows]
+            return limits.queued_inside(*times, visits.endpoint[rows], parts, self.slack_s)
+
+        def take_out(rows: np.ndarray, limit: Limit) -> None:
+            visits.waited_s[rows] = limit.waited_s
+            visits.start_s[rows] += limit.waited_s
+
+        limit, pools = search(rows, parts), []
+        if self.recording.endpoints[visits.endpoint[rows[0]]].role == "untraced":
+            pools = self._pools(service, lambda calls, parts: search(served[calls], parts), limit)
+        for pool in pools:
+            take_out(served[pool.calls], pool.limit)
+            self._keep(service, pool)
+        if limit is not None and not pools:
+            take_out(rows, limit)
+            capacity.workers, capacity.waits, capacity.is_inside = limit.size, limit.waits, True
+            capacity.lag_s = limit.lag_s if service in self.into else 0.0
+
+    def _pools(
+        self, service: int, search: Callable[[np.ndarray, Parts], Limit | None], threads: Limit | None
+    ) -> list[_Connections]:
+        """Of each caller one pool, or one for each server; nothing if the threads explain as much."""
+        visits, attempts, found = self.recording.visits, self.recording.attempts, []
+        for caller, calls in self.into.get(service, ()):
+            calls = calls[~np.isnan(self.excess_s[calls]) | self._is_untraced(calls)]
+            ends, best = (visits.instance[attempts.visit[calls]], visits.instance[attempts.served[calls]]), None
+            for count in range(1, 2 + bool(np.ptp(ends[1]))) if len(calls) >= OFTEN else ():
+                limit = search(calls, parts_of(*ends[:count]))
+                if limit and limit.explains > (BETTER * best.limit.explains if best else 0.0):
+                    best = _Connections(caller, calls, limit, count == 2)
+            found += [best] if best else []
+        return found if sum(of.limit.explains for of in found) > (BETTER * threads.explains if threads else 0.0) else []
+
+    def _is_untraced(self, calls: np.ndarray) -> bool:
+        return self.recording.endpoints[int(self.recording.attempts.callee[calls[0]])].role == "untraced"
+
+    def _keep(self, service: int, pool: _Connections) -> None:
+        held_s = float(self.recording.visits.length_s[self.recording.attempts.served[pool.calls]].sum())
+        self.found.add_pool(self.names[pool.caller], self.names[service], pool.limit, held_s, pool.is_per_server)
+
+
+def _if_longer(limit: Limit | None, gap_s: np.ndarray) -> Limit | None:
+    """A slow way back looks like a wait too. Real waits are longer than nearly all other ways."""
+    if limit is None or not (waited := limit.waited_s > 0.0).any():
+        return None
+    is_longer = np.median(gap_s[waited]) > np.quantile(gap_s[~waited], 0.9) if not waited.all() else True
+    return limit if is_longer else None

@@ -1,0 +1,168 @@
+"""Write what is known of a system as a scenario, with the origin of each value and the unknowns."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import asdict, dataclass
+from itertools import islice
+from pathlib import Path as FilePath
+from typing import Any
+
+from sim.core.errors import ScenarioErrors
+from sim.importers.fitting.yaml_text import Path, Said, inside, so_many, text_of
+from sim.importers.known import Fact, Known, Part, Uncertain
+from sim.scenario import Scenario, load_text
+
+FIRST = ("scenario", "run", "recorded")
+LAST = ("stores", "services", "traffic", "variants", "play")
+"""The order of the sections. All others stand between these two groups."""
+UNLABELLED = ("run", "recorded", "play")
+"""Sections that say nothing about the system, and so have no origin."""
+
+
+@dataclass(frozen=True)
+class Service:
+    """A row in the table of services."""
+
+    name: str
+    instances: int
+    per_s: float
+    limit: str
+    calls: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class Written:
+    text: str
+    scenario: Scenario
+    lines: dict[Path, int]
+    """The line of each key that has one of its own."""
+
+
+class Writer:
+    """Builds the document of a scenario.
+
+    Args:
+        settings: the values that come from manifests, by path. One that the scenario cannot have is left out, and
+            `warnings` says why.
+    """
+
+    def __init__(self, name: str, system: Known, settings: Mapping[Path, Fact]) -> None:
+        self.system, self.settings, self.warnings = system, dict(settings), list[str]()
+        tree: dict[str, Any] = {"scenario": name}
+        if any(path[0] == "variants" for path in system.sections):
+            tree["variants"] = Said({"as_it_is": {}}, is_block=True)
+        if any(path[0] == "stores" for path in system.sections):
+            tree["stores"] = Said({}, is_block=True)
+        for path, fact in system.sections.items():
+            parent = tree
+            for key in path[:-1]:
+                parent = inside(parent.setdefault(key, {}))
+            parent[path[-1]] = _said(fact)
+        tree["services"] = Said({name: self._service(part) for name, part in system.parts.items()}, is_block=True)
+        tree["traffic"] = Said({name: _said(fact) for name, fact in system.traffic.items()}, is_block=True)
+        order = [*FIRST, *(key for key in tree if key not in FIRST + LAST), *LAST]
+        self.tree = {key: tree[key] for key in order if key in tree}
+
+    def _service(self, part: Part) -> Said:
+        keys = {key: _said(part.keys[key]) for key in sorted(part.keys, key=_rank)}
+        calls = {callee: {key: _said(fact) for key, fact in policy.items()} for callee, policy in part.calls.items()}
+        if calls := {callee: policy for callee, policy in calls.items() if policy}:
+            keys["calls"] = Said(calls, is_block=True)
+        endpoints = {
+            name: Said(handler.steps, handler.comment, handler.is_block, handler.basis)
+            for name, handler in part.handlers.items()
+        }
+        keys |= (
+            {"steps": endpoints["main"]} if list(endpoints) == ["main"] else {"endpoints": Said(endpoints, "", True)}
+        )
+        source, remarks = "; ".join(filter(None, (part.origin, *part.remarks))), list[str]()
+        if part.observed and (part.observed.has_limit or "concurrency" not in part.keys):
+            remarks.append(f"limit: {part.observed.limit}")
+        basis = max(handler.basis for handler in part.handlers.values())
+        return Said(keys, "; ".join(filter(None, (source, *remarks))), True, basis, source if part.origin else "")
+
+    def write(self, above: list[str], file: str, folder: FilePath | None) -> Written:
+        """Return the text below these comment lines, and the scenario that it reads as. Raises: ScenarioErrors."""
+        while True:
+            text, lines = text_of(self.tree | self._appendix(), above)
+            try:
+                return Written(text, load_text(text, file, folder=folder, tries_play=not self.settings), lines)
+            except ScenarioErrors as errors:
+                blamed = {path: message for message in errors.messages for path in islice(self._blamed(message), 1)}
+                if not blamed:
+                    raise
+                for path, message in blamed.items():
+                    self._drop(path, message.split(": ", 2)[-1].partition("; ")[0])
+
+    def _appendix(self) -> dict[str, Said]:
+        unknowns = dict(self.system.unknowns)
+        for name, part in self.system.parts.items():
+            unknowns |= {("services", name, key): unknown for key, unknown in part.unknowns.items()}
+        ranges = {_key(path): Said(_given(unknown), is_line=True) for path, unknown in unknowns.items()}
+        sections = (
+            origin for key, value in self.tree.items() if key not in UNLABELLED for origin in _origins(value, (key,))
+        )
+        found = {"unknowns": Said(ranges, "what the data cannot decide; delete a line once you know", is_block=True)}
+        return (found if ranges else {}) | {"origins": Said(dict(sections), "how each value is known", is_block=True)}
+
+    def _blamed(self, message: str) -> Iterator[Path]:
+        """Yield the settings that an error of the scenario may be about, the nearest first."""
+        place = next((word for word in message.split(": ") if word.split(".")[0] in self.tree), "")
+        for path in self.settings:
+            if f"{place}.".startswith(f"{_key(path)}.") or place.startswith(f"{_key(path)}["):
+                yield path
+        yield from (path for path in reversed(self.settings) if _key(path[:-1]) == place)
+
+    def _drop(self, path: Path, reason: str) -> None:
+        what = f"{path[-1]} of {path[1]}" if len(path) > 2 else path[-1]
+        self.warnings.append(f"Left out: {what} ({self.settings.pop(path).why}): {reason}.")
+        parent = self.tree
+        for key in path[:-1]:
+            parent = inside(parent[str(key)])
+        del parent[str(path[-1])]
+
+    def summary(self, part: Part) -> Service:
+        """Return a service's row, with the configured limits where none was observed."""
+        cores, serving, scaler = (
+            self.settings.get(("services", part.name, key)) for key in ("cores", "concurrency", "autoscale")
+        )
+        limits = [f"{cores.value['limit']} CPU"] if cores and "limit" in cores.value else []
+        if serving and isinstance(serving.value, dict):
+            limits.append(so_many(serving.value["threads"]["workers"], "thread"))
+        limit, pools = ", ".join([*limits, *(["autoscaled"] if scaler else [])]), dict[str, str]()
+        callees = [callee for callee in part.calls if "." not in callee]
+        if observed := part.observed:
+            limit, pools = observed.limit if observed.has_limit else limit or observed.limit, observed.pools
+            callees = list(observed.slowest_s)
+        calls = tuple(f"{callee} ({pools[callee]})" if callee in pools else callee for callee in callees)
+        instances = part.keys["instances"].value if "instances" in part.keys else 1
+        return Service(part.name, instances, part.per_s, limit, calls)
+
+
+def _said(fact: Fact) -> Said:
+    return Said(fact.value, fact.why, fact.is_block, fact.basis)
+
+
+def _rank(key: str) -> int:
+    return {"instances": -1, "consume": 1}.get(key, 0)
+
+
+def _key(path: Path) -> str:
+    return ".".join(map(str, path))
+
+
+def _given(unknown: Uncertain) -> dict[str, Any]:
+    return {key: value for key, value in asdict(unknown).items() if value is not None}
+
+
+def _origins(value: Any, path: Path, inherited: str = "") -> Iterator[tuple[str, Any]]:
+    """Yield the origin of each value that has another one than the mapping that it is in."""
+    if isinstance(value, Said) and value.basis is not None:
+        if value.source:
+            yield _key(path), Said({"basis": value.basis.label, "source": value.source}, is_line=True)
+        elif value.basis.label != inherited:
+            yield _key(path), value.basis.label
+        inherited = value.basis.label
+    for key, item in inside(value).items() if isinstance(inside(value), dict) else ():
+        yield from _origins(item, (*path, key), inherited)

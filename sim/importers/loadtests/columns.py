@@ -1,0 +1,59 @@
+"""What the columns of a plain CSV file mean, judged by their names."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.importers.loadtests.table import MISSING, Table
+
+_TIME_UNITS = {
+    1.0: "s|secs?|seconds?",
+    1e-3: "ms|msecs?|millis|milliseconds?",
+    1e-6: "us|usecs?|micros|microseconds?",
+    1e-9: "ns|nanos|nanoseconds?",
+    60.0: "minutes?",
+}
+
+
+def split_unit(key: str) -> tuple[str, float | None]:
+    """Return the key of a column without its unit of time, and that unit in seconds."""
+    for unit_s, spellings in _TIME_UNITS.items():
+        if match := re.fullmatch(rf"(?:(.*?)(?:_in)?_|(.*\d)|)(?:{spellings})", key):
+            return match[1] or match[2] or "", unit_s
+    return key, None
+
+
+def matching(keys: Iterable[str], pattern: str, *, has_unit: bool = False) -> list[str]:
+    """Return the keys that match the pattern; with `has_unit`, a unit of time may follow."""
+    return [key for key in keys if key and re.fullmatch(pattern, split_unit(key)[0] if has_unit else key)]
+
+
+def only_column(table: Table, pattern: str, meaning: str, *, has_unit: bool = False) -> str | None:
+    """Return the column with this meaning, or None. Raises: DsimError if there are several."""
+    keys = matching(table.names, pattern, has_unit=has_unit)
+    if len(keys) > 1:
+        first, second = (table.names[key] for key in keys[:2])
+        raise DsimError(f"columns {first} and {second}: both may be {meaning}; remove or rename one of them")
+    return keys[0] if keys else None
+
+
+def durations_s(table: Table, key: str, *, is_required: bool = False) -> np.ndarray:
+    """Return a column of durations, whose unit is in its name or in its cells. Raises: DsimError if in neither."""
+    unit_s = split_unit(key)[1]
+    filled = [cell for cell in table.cells(key) if cell.lower() not in MISSING and cell.strip("0.,")]
+    if unit_s is None and filled and not any(re.search(r"[a-zµμ]$|:", cell) for cell in filled):
+        name = table.names[key]
+        raise DsimError(f"column {name}: has no unit; rename it to {name}_ms or {name}_s, or write cells as 12ms")
+    return table.numbers(key, unit_s, is_required=is_required)
+
+
+def unread_columns(table: Table, used: Iterable[str | None], source: str) -> tuple[str, ...]:
+    """Return a note that names the columns which were not read, if there are any."""
+    names: Mapping[str, str] = table.names
+    unread = [re.sub(r"\S*(://|[?@])\S*", "…", names[key])[:30] for key in names if key not in set(used)]
+    more = f" and {len(unread) - 8} more" if len(unread) > 8 else ""
+    return (f"Columns of {source} that were not read: {', '.join(unread[:8])}{more}.",) if unread else ()

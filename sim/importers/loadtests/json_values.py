@@ -1,0 +1,35 @@
+"""JSON values that follow each other in a text, on single lines or indented."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from datetime import datetime
+from typing import Any
+
+from sim.core.errors import DsimError
+
+_SPACE = re.compile(r"\s*")
+
+
+def json_values(text: str) -> Iterator[Any]:
+    """Yield the values, and the items of those that are lists. A last line that was cut short is left out."""
+    decode, position, count = json.JSONDecoder().raw_decode, 0, 0
+    while (space := _SPACE.match(text, position)) and space.end() < len(text):
+        try:
+            value, position = decode(text, space.end())
+        except json.JSONDecodeError as error:
+            if count and "\n" not in text[space.end() :].rstrip():
+                return
+            raise DsimError(f"line {error.lineno}: is not valid JSON ({error.msg})") from None
+        count += 1
+        yield from value if isinstance(value, list) else [value]
+
+
+def timestamp_s(text: str) -> float:
+    """Return an RFC 3339 time as a Unix time. Raises: DsimError."""
+    try:
+        return datetime.fromisoformat(text).timestamp()
+    except ValueError:
+        raise DsimError("has a time that is not in the format 2025-03-01T12:00:00.250Z") from None

@@ -1,0 +1,127 @@
+"""Read the samples that k6 writes with `--out json` and `--out csv`. Source: the output of k6 1.2.3.
+
+A sample of `http_req_duration` is stamped when the request ends. The output does not name the executor, so a test
+counts as closed if the number of active virtual users (VUs) is steady, and no iteration was dropped.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.importers.loadtests.json_values import timestamp_s
+from sim.importers.loadtests.requests import Requests, cut_into_stages
+from sim.importers.loadtests.stage import Stage
+from sim.importers.loadtests.table import find_header, read_table
+
+NO_REQUESTS = "has no http_req_duration; must be the result of a test that sends HTTP requests"
+_METRICS = ("http_req_duration", "vus", "vus_max", "iterations", "dropped_iterations")
+_WANTED = re.compile(rf'"metric"\s*:\s*"({"|".join(_METRICS)})"')
+
+Samples = dict[str, np.ndarray]
+"""By metric, an array of shape (samples, 3): the time in seconds, the value, and 1 if the response was expected."""
+
+
+def is_json(head: str) -> bool:
+    """Tell whether a file begins like the output of `--out json`."""
+    first = head.lstrip().partition("\n")[0]
+    return first.startswith("{") and bool(re.search(r'"type"\s*:\s*"(Metric|Point)"', first)) and '"metric"' in first
+
+
+def is_csv(head: str) -> bool:
+    """Tell whether a file begins like the output of `--out csv`."""
+    return find_header(head, _is_header) is not None
+
+
+def _is_header(keys: Sequence[str]) -> bool:
+    return {"metric_name", "timestamp", "metric_value"} <= set(keys)
+
+
+def read_json(text: str, source: str) -> list[Stage]:
+    """Return the stages in the output of `--out json`."""
+    points: dict[str, list[tuple[float, float, bool]]] = defaultdict(list)
+    lines = text.rstrip().split("\n")
+    for number, line in enumerate(lines, 1):
+        if not _WANTED.search(line):
+            continue
+        try:
+            entry = json.loads(line)
+        except json.JSONDecodeError as error:
+            if number == len(lines):  # k6 was still writing
+                break
+            raise DsimError(f"line {number}: is not valid JSON ({error.msg})") from None
+        if entry["type"] == "Point":
+            data, tags = entry["data"], entry["data"].get("tags") or {}
+            is_ok = _is_ok(tags.get("expected_response", ""), tags.get("status", ""))
+            points[entry["metric"]].append((timestamp_s(data["time"]), float(data["value"]), is_ok))
+    return _stages({metric: np.array(points[metric]).reshape(-1, 3) for metric in _METRICS}, source)
+
+
+def read_csv(text: str, source: str) -> list[Stage]:
+    """Return the stages in the output of `--out csv`."""
+    table = read_table(text, _is_header)
+    table = table.where([metric in _METRICS for metric in table.cells("metric_name")])
+    if not table.rows:
+        raise DsimError(NO_REQUESTS)
+    expected, status = (
+        table.cells(key) if key in table else [""] * len(table.rows) for key in ("expected_response", "status")
+    )
+    is_ok = [_is_ok(*cells) for cells in zip(expected, status, strict=True)]
+    rows = np.column_stack([table.times_s("timestamp"), table.numbers("metric_value", is_required=True), is_ok])
+    metrics = np.array(table.cells("metric_name"))
+    return _stages({metric: rows[metrics == metric] for metric in _METRICS}, source)
+
+
+def _is_ok(expected: str, status: str) -> bool:
+    return expected.lower() == "true" if expected else not status or status[0] in "23"
+
+
+def _stages(samples: Samples, source: str) -> list[Stage]:
+    durations, vus = samples["http_req_duration"], samples["vus"]
+    if not len(durations):
+        raise DsimError(NO_REQUESTS)
+    is_coarse = bool((durations[:, 0] == np.round(durations[:, 0])).all())
+    latency_s = durations[:, 1] / 1000.0
+    start_s = (_spread(durations[:, 0]) if is_coarse else durations[:, 0]) - latency_s
+    requests = Requests(start_s, latency_s, durations[:, 2] > 0.0)
+    dropped = samples["dropped_iterations"]
+    if not len(dropped) and _is_closed(vus):
+        vus = vus[np.argsort(vus[:, 0], kind="stable")]
+        latest = np.clip(np.searchsorted(vus[:, 0], start_s), 0, len(vus) - 1)
+        return cut_into_stages(replace(requests, users=np.maximum(vus[latest, 1], 1.0)), source)
+    per_iteration = len(durations) / max(samples["iterations"][:, 1].sum(), 1.0) if len(samples["iterations"]) else 1.0
+    dropped_s = _spread(dropped[:, 0]) if is_coarse else dropped[:, 0]
+    repeats = np.diff(np.round(np.cumsum(dropped[:, 1] * per_iteration)), prepend=0.0).astype(np.int64)
+    workers = round(vus[:, 1].max()) if len(vus) else 0
+    requests = replace(requests, dropped_s=np.repeat(dropped_s, repeats), max_in_flight=workers or None)
+    # Arrival-rate executors start iterations at even intervals, which whole seconds cannot show.
+    return cut_into_stages(replace(requests, paced=True if per_iteration < 1.05 else None), source)
+
+
+def _spread(times_s: np.ndarray) -> np.ndarray:
+    """Spread the samples of each whole second evenly over that second, in the order of the file."""
+    order = np.argsort(times_s, kind="stable")
+    _, first, inverse, counts = np.unique(times_s[order], return_index=True, return_inverse=True, return_counts=True)
+    slots = counts.copy()
+    if len(counts) > 2:  # a test begins and ends within a second, so those two are filled at the rate beside them
+        slots[0], slots[-1] = counts[:2].max(), counts[-2:].max()
+        first[0] -= slots[0] - counts[0]
+    spread_s = np.empty(len(times_s))
+    spread_s[order] = times_s[order] + (np.arange(len(times_s)) - first[inverse] + 0.5) / slots[inverse]
+    return spread_s
+
+
+def _is_closed(vus: np.ndarray) -> bool:
+    """Tell whether the active VUs follow a plan. With an arrival rate, their number goes up and down at random."""
+    active = vus[np.argsort(vus[:, 0], kind="stable"), 1]
+    if not len(active) or np.mean(active == 0.0) > 0.2:
+        return False
+    changes = np.sign(np.diff(active))
+    turns = np.count_nonzero(np.diff(changes[changes != 0.0]))
+    return bool(turns <= max(1.0, 0.05 * len(active)))

@@ -1,0 +1,116 @@
+"""Read the CSV files that Locust writes with `--csv`. Source: the output of Locust 2.48.0.
+
+Users wait for each response, so its stages are closed, and the think time follows from Little's law. The percentiles
+in the history cover the whole test so far. A stage therefore takes its throughput and mean latency from the
+differences of the totals, and has percentiles only if it is nearly all of the test so far.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.importers.loadtests.requests import FEWEST_REQUESTS
+from sim.importers.loadtests.segments import SHORTEST_BINS, periods_of_users
+from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s, with_mixed_latencies
+from sim.importers.loadtests.table import Table, find_header, read_table
+
+TOTALS_ONLY = "does not say how many users ran, so it is taken as one steady rate; give the _stats_history.csv too."
+
+
+def is_history(head: str) -> bool:
+    """Tell whether a file begins like `_stats_history.csv`."""
+    return find_header(head, _is_history_header) is not None
+
+
+def is_statistics(head: str) -> bool:
+    """Tell whether a file begins like `_stats.csv`."""
+    return find_header(head, _is_statistics_header) is not None
+
+
+def is_error_list(head: str) -> bool:
+    """Tell whether a file begins like `_failures.csv` or `_exceptions.csv`, which have no stages."""
+    return head.startswith(("Method,Name,Error,Occurrences", "Count,Message,Traceback,Nodes"))
+
+
+def _is_history_header(keys: Sequence[str]) -> bool:
+    return {"timestamp", "user_count", "name", "total_request_count"} <= set(keys)
+
+
+def _is_statistics_header(keys: Sequence[str]) -> bool:
+    return {"name", "request_count", "failure_count", "requests_per_s"} <= set(keys)
+
+
+def _aggregated(table: Table) -> Table:
+    rows = table.where([name.lower() == "aggregated" for name in table.cells("name")])
+    if not rows.rows:
+        raise DsimError("has no row named Aggregated; give the file as Locust wrote it")
+    return rows
+
+
+def _percentiles_s(table: Table, row: int) -> dict[float, float]:
+    values = {q: table.numbers(key, 1e-3)[row] for q in QUANTILES if (key := f"{100 * q:g}_pct") in table}
+    return {q: float(value) for q, value in values.items() if value > 0.0}
+
+
+def read_statistics(text: str, source: str) -> list[Stage]:
+    """Return the whole test as one open stage."""
+    table = _aggregated(read_table(text, _is_statistics_header))
+    count, failures, per_s, mean_ms = (
+        float(table.numbers(key, is_required=True)[-1])
+        for key in ("request_count", "failure_count", "requests_per_s", "average_response_time")
+    )
+    if not count or not per_s:
+        raise DsimError("has no requests; was the test stopped before its first request?")
+    stage = Stage(
+        source=source,
+        duration_s=count / per_s,
+        rate_per_s=per_s,
+        throughput_per_s=per_s * (1.0 - failures / count),
+        count=round(count),
+        mean_s=mean_ms / 1000.0,
+        quantiles_s=_percentiles_s(table, -1),
+        error_share=failures / count,
+        notes=(f"{source} {TOTALS_ONLY}",),
+    )
+    return [with_mixed_latencies(stage)]
+
+
+def read_history(text: str, source: str) -> list[Stage]:
+    """Return one closed stage for each period with a steady number of users."""
+    table = _aggregated(read_table(text, _is_history_header))
+    time_s = table.times_s("timestamp")
+    order = np.argsort(time_s, kind="stable")
+    users, count, failures, mean_ms = (
+        table.numbers(key, is_required=True)[order]
+        for key in ("user_count", "total_request_count", "total_failure_count", "total_average_response_time")
+    )
+    time_s, stages = time_s[order] - time_s.min(), []
+    for first, end in periods_of_users(users):
+        last = end - 1
+        first += int(np.argmin(count[first:end]))  # --reset-stats starts the totals again after the ramp-up
+        requests, duration_s = count[last] - count[first], float(time_s[last] - time_s[first])
+        if last - first < SHORTEST_BINS or requests < FEWEST_REQUESTS or duration_s <= 0.0 or not users[last]:
+            continue
+        error_share = float(np.clip((failures[last] - failures[first]) / requests, 0.0, 1.0))
+        mean_s = float(count[last] * mean_ms[last] - count[first] * mean_ms[first]) / requests / 1000.0
+        active = float(users[first:end].mean())
+        stage = Stage(
+            source=f"{source}, {time_s[first]:.0f} to {time_s[last]:.0f} s",
+            duration_s=duration_s,
+            users=max(round(active), 1),
+            think_s=think_time_s(active, float(requests) / duration_s, float(mean_s)),
+            throughput_per_s=float(requests) * (1.0 - error_share) / duration_s,
+            count=round(requests),
+            mean_s=float(mean_s),
+            error_share=error_share,
+        )
+        if requests >= 0.9 * count[last]:
+            stage = replace(stage, quantiles_s=_percentiles_s(table, int(order[last])))
+        stages.append(with_mixed_latencies(stage))
+    if not stages:
+        raise DsimError(f"has no period of steady load with at least {FEWEST_REQUESTS} requests; test for longer")
+    return stages

@@ -1,0 +1,73 @@
+"""Read a plain CSV file with one row for each request: its time, its latency, and optionally its status."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from sim.importers.loadtests.columns import durations_s, matching, only_column, split_unit, unread_columns
+from sim.importers.loadtests.plain_stages import USERS, is_header_of_stages
+from sim.importers.loadtests.requests import Requests, cut_into_stages
+from sim.importers.loadtests.stage import Stage
+from sim.importers.loadtests.table import Table, find_header, read_table
+
+_START = r"t|ts|at|time|time_?stamp|date_?time|offset|(start|started|sent|send)(_at|_time)?"
+_END = r"(end|ended|finished|completed)(_at|_time)?"
+_LATENCY = r"|latency|duration|elapsed|rt|rtt|took|(response|request)_?(time|duration)"
+_STATUS = r"(http_|response_)?(status|code|status_code)|ok|success|result|outcome"
+_SUCCESSES = ("ok", "true", "yes", "success", "succeeded", "pass", "passed")
+_FAILURES = ("", "false", "no", "error", "err", "fail", "failed", "failure", "timeout", "refused", "reset")
+
+
+def is_csv(head: str) -> bool:
+    """Tell whether a file begins like a table of requests."""
+    return find_header(head, _is_header) is not None
+
+
+def _is_header(keys: Sequence[str]) -> bool:
+    has_time = matching(keys, f"{_START}|{_END}", has_unit=True)
+    return bool(has_time and matching(keys, _LATENCY, has_unit=True)) and not is_header_of_stages(keys)
+
+
+def read_csv(text: str, source: str) -> list[Stage]:
+    """Return the stages of a table of requests."""
+    table = read_table(text, _is_header)
+    start = only_column(table, _START, "the time of a request", has_unit=True)
+    time = start or only_column(table, _END, "the end of a request", has_unit=True)
+    latency = only_column(table, _LATENCY, "the latency", has_unit=True)
+    assert time is not None and latency is not None
+    statuses, users = matching(table.names, _STATUS), only_column(table, USERS, "the number of users")
+    is_ok = np.ones(len(table.rows), np.bool_)
+    for status in statuses:
+        is_ok &= _successes(table, status)
+    latency_s = durations_s(table, latency)
+    if (missing := np.isnan(latency_s) & is_ok).any():
+        raise table.refusal(latency, int(missing.argmax()), "must be the latency of this successful request")
+    latency_s, time_s = np.nan_to_num(latency_s), table.times_s(time, split_unit(time)[1])
+    active = table.numbers(users, is_required=True) if users else None
+    stages = cut_into_stages(Requests(time_s if start else time_s - latency_s, latency_s, is_ok, active), source)
+    notes = unread_columns(table, [time, latency, users, *statuses], source)
+    if not statuses:
+        notes += (f"{source} has no column named status, so all its requests count as successful.",)
+    return [replace(stages[0], notes=(*stages[0].notes, *notes)), *stages[1:]]
+
+
+def _successes(table: Table, key: str) -> np.ndarray:
+    cells = [re.sub(r"[.,]0+$", "", cell.lower()) for cell in table.cells(key)]
+    is_flag = key in ("ok", "success")
+    verdicts = {}
+    for cell in dict.fromkeys(cells):
+        if cell in _SUCCESSES or re.match(r"[23]\d\d\b", cell) or (is_flag and cell == "1"):
+            verdicts[cell] = True
+        elif cell in _FAILURES or re.match(r"([145]\d\d|0+|-1)\b", cell):
+            verdicts[cell] = False
+        else:
+            raise table.refusal(key, cells.index(cell), "must be an HTTP status, ok, error or timeout")
+    if set(cells) == {""}:
+        raise table.refusal(key, 0, "the whole column is empty; fill it in or remove it")
+    if not is_flag and set(cells) == {"0"}:
+        raise table.refusal(key, 0, "0 may be gRPC's OK or a failed connection; write ok or error")
+    return np.array([verdicts[cell] for cell in cells])

@@ -1,0 +1,177 @@
+"""Turn the individual requests of a load test into stages."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.importers.loadtests.segments import SHORTEST_BINS, Period, periods_of_rate, periods_of_users
+from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s
+
+MOST_BINS = 900
+FEWEST_REQUESTS = 20
+"""A period with fewer requests is not a stage."""
+SHORTEST_STEP = 8
+"""In a closed test, a change of the rate for fewer bins is a stall or the end of the test, and not a stage."""
+LONGEST_PAUSE_S = 30.0
+"""A longer time without requests separates two runs in one file."""
+
+
+@dataclass(frozen=True)
+class Requests:
+    """All requests of a test, in any order. The first three arrays have one entry for each request."""
+
+    start_s: np.ndarray
+    latency_s: np.ndarray
+    is_ok: np.ndarray
+    users: np.ndarray | None = None
+    """The number of active users at each request of a closed test."""
+    dropped_s: np.ndarray = field(default_factory=lambda: np.zeros(0))
+    """The times at which the tester should have sent a request but had no free worker."""
+    max_in_flight: int | None = None
+    """The number of workers of a tester that dropped requests."""
+    paced: bool | None = None
+    """Whether the requests were evenly spaced, where the times are too coarse to show it."""
+
+    def select(self, rows: np.ndarray) -> Requests:
+        """Return the requests with these indices."""
+        users = None if self.users is None else self.users[rows]
+        return replace(
+            self, start_s=self.start_s[rows], latency_s=self.latency_s[rows], is_ok=self.is_ok[rows], users=users
+        )
+
+
+def cut_into_stages(requests: Requests, source: str) -> list[Stage]:
+    """Return one stage for each period of steady load. Raises: DsimError if there are too few requests."""
+    if len(requests.start_s) < FEWEST_REQUESTS:
+        raise DsimError(f"has {len(requests.start_s)} requests; at least {FEWEST_REQUESTS} are needed")
+    requests = requests.select(np.argsort(requests.start_s, kind="stable"))
+    gaps_s = np.diff(requests.start_s)
+    pause_s = max(LONGEST_PAUSE_S, 50.0 * float(np.median(gaps_s)), 2.0 * float(requests.latency_s.max()))
+    stages: list[Stage] = []
+    for rows in np.split(np.arange(len(requests.start_s)), np.flatnonzero(gaps_s > pause_s) + 1):
+        if len(rows) >= FEWEST_REQUESTS:
+            stages += _without_recoveries(list(_Run(requests.select(rows), source, requests.start_s[0]).stages()))
+    if not stages:
+        raise DsimError(f"has no period of steady load with at least {FEWEST_REQUESTS} requests; test for longer")
+    return stages
+
+
+def _without_recoveries(stages: list[Stage]) -> list[Stage]:
+    """Leave out lower loads that follow an overload, as long as they still suffer from its backlog."""
+    kept: list[Stage] = []
+    for stage in stages:
+        before = kept[-1] if kept else None
+        if before and before.rate_per_s and stage.rate_per_s and stage.rate_per_s < before.rate_per_s:
+            calm = min(kept, key=lambda other: other.mean_s or math.inf)
+            was_overloaded = (before.throughput_per_s or 0.0) < 0.85 * before.rate_per_s
+            fails_more = (stage.error_share or 0.0) > (calm.error_share or 0.0) + 0.02
+            if was_overloaded and (fails_more or (stage.mean_s or math.inf) > 3.0 * (calm.mean_s or 0.0)):
+                note = f"Left out {stage.source}: it began with the backlog of an overload."
+                kept[-1] = replace(before, notes=(*before.notes, note))
+                continue
+        kept.append(stage)
+    return kept
+
+
+class _Run:
+    """Requests without a long pause, sorted by their start."""
+
+    def __init__(self, requests: Requests, source: str, origin_s: float) -> None:
+        self.requests, self.source, self.origin_s = requests, source, origin_s
+        start_s = requests.start_s
+        self.end_s = start_s + requests.latency_s
+        self.timeout_s = _timeout_s(requests)
+        length_s = float(start_s[-1] - start_s[0])
+        if length_s <= 0.0:
+            raise DsimError("all requests have the same time; must have the time at which each request was sent")
+        # Times in whole seconds stand for the second that follows them.
+        is_coarse = bool((start_s == np.round(start_s)).all())
+        length_s += 1.0 if is_coarse else length_s / (len(start_s) - 1)
+        bin_s = float(math.ceil(length_s / MOST_BINS))
+        self.edges_s = start_s[0] + bin_s * np.arange(max(round(length_s / bin_s), 1) + 1)
+        self.edges_s[-1] = start_s[0] + length_s
+        self.is_coarse = is_coarse
+
+    def stages(self) -> Iterator[Stage]:
+        periods = self._periods()
+        for first, last in periods:
+            if last - first < SHORTEST_BINS and len(periods) > 1:
+                continue
+            if last - first >= 2 * SHORTEST_BINS:  # the load may change anywhere within the bins at an edge
+                first, last = first + (first > 0), last - (last < len(self.edges_s) - 1)
+            if stage := self._stage(float(self.edges_s[first]), float(self.edges_s[last])):
+                yield stage
+
+    def _periods(self) -> list[Period]:
+        requests = self.requests
+        counts = np.histogram(np.concatenate([requests.start_s, requests.dropped_s]), self.edges_s)[0]
+        if requests.users is None:
+            return periods_of_rate(counts)
+        middles = np.searchsorted(requests.start_s, (self.edges_s[1:] + self.edges_s[:-1]) / 2.0)
+        periods = periods_of_users(requests.users[np.minimum(middles, len(requests.users) - 1)])
+        if len(periods) > 3:
+            return periods
+        found = []
+        for first, last in periods:  # with a fixed number of users, a timer may still change the rate
+            steps = [(first + a, first + b) for a, b in periods_of_rate(counts[first:last]) if b - a >= SHORTEST_STEP]
+            found += steps if len(steps) > 1 else [(first, last)]
+        return found
+
+    def _stage(self, from_s: float, to_s: float) -> Stage | None:
+        requests, duration_s = self.requests, to_s - from_s
+        rows = slice(*np.searchsorted(requests.start_s, [from_s, to_s]))
+        latency_s, is_ok = requests.latency_s[rows], requests.is_ok[rows]
+        if len(latency_s) < FEWEST_REQUESTS:
+            return None
+        dropped = int(((requests.dropped_s >= from_s) & (requests.dropped_s < to_s)).sum())
+        count, good_s = len(latency_s) + dropped, latency_s[is_ok]
+        quantiles = [q for q in QUANTILES if len(good_s) * (1.0 - q) >= 2.0]
+        stage = Stage(
+            source=f"{self.source}, {from_s - self.origin_s:.0f} to {to_s - self.origin_s:.0f} s",
+            duration_s=duration_s,
+            rate_per_s=count / duration_s,
+            throughput_per_s=float((requests.is_ok & (self.end_s >= from_s) & (self.end_s < to_s)).sum()) / duration_s,
+            count=count,
+            mean_s=float(good_s.mean()) if len(good_s) else None,
+            quantiles_s={q: float(np.quantile(good_s, q)) for q in quantiles},
+            error_share=1.0 - len(good_s) / count,
+            timeout_s=self.timeout_s,
+        )
+        users = self._constant_concurrency(rows, duration_s) if requests.users is None else requests.users[rows].mean()
+        if users and not dropped:
+            think_s = think_time_s(float(users), count / duration_s, float(latency_s.mean()))
+            return replace(stage, rate_per_s=None, users=max(round(users), 1), think_s=think_s)
+        gaps_s = np.diff(requests.start_s[rows])
+        paced = bool(gaps_s.std() < 0.5 * gaps_s.mean()) if requests.paced is None else requests.paced
+        if self.is_coarse and requests.paced is None:
+            per_second = np.unique(requests.start_s[rows], return_counts=True)[1]
+            paced = bool(per_second.var() < 0.25 * per_second.mean() and per_second.mean() > 3.0)
+        return replace(stage, paced=paced, max_in_flight=requests.max_in_flight if dropped else None)
+
+    def _constant_concurrency(self, rows: slice, duration_s: float) -> int | None:
+        """Return the number of requests in flight if it was constant, as in a closed loop without think time."""
+        if self.is_coarse or self.requests.paced:
+            return None
+        start_s, latency_s = self.requests.start_s[rows], self.requests.latency_s[rows]
+        ended = np.searchsorted(np.sort(self.end_s), start_s + 0.01 * np.median(latency_s), side="right")
+        most = int(np.quantile(np.arange(rows.start, rows.stop) + 1 - ended, 0.95))
+        is_full = most >= 1 and 0.95 * most <= latency_s.sum() / duration_s <= 1.05 * most
+        # A client that gives up after a fixed time also has a constant number in flight.
+        return most if is_full and self.timeout_s is None else None
+
+
+def _timeout_s(requests: Requests) -> float | None:
+    """Return the time after which many requests failed, if no request succeeded much later."""
+    failed_s, good_s = requests.latency_s[~requests.is_ok], requests.latency_s[requests.is_ok]
+    if len(failed_s) < 5:
+        return None
+    limit_s = float(np.quantile(failed_s, 0.75))
+    is_cluster = np.mean(np.abs(failed_s - limit_s) < 0.03 * limit_s) > 0.4
+    is_longest = not len(good_s) or (np.quantile(good_s, 0.999) < 1.03 * limit_s and np.median(good_s) < 0.8 * limit_s)
+    is_rare = np.sum(good_s > 0.97 * limit_s) < np.sum(failed_s > 0.97 * limit_s)
+    return float(f"{limit_s:.2g}") if is_cluster and is_longest and is_rare and limit_s >= 0.05 else None

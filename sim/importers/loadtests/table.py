@@ -1,0 +1,179 @@
+"""CSV text as named columns, however a load tester or a spreadsheet saved it."""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+import warnings
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from itertools import islice
+
+import numpy as np
+
+from sim.core.distributions.cells import Unclear, read_cells
+from sim.core.distributions.layouts import SEPARATORS
+from sim.core.errors import DsimError
+
+MOST_TITLE_ROWS = 12
+MISSING = frozenset(("", "-", "–", "—", "n/a", "#n/a", "na", "nan", "null", "none"))
+"""Cells that hold no value, in lower case."""
+_EPOCH_S = (6e8, 5e9)
+"""Unix times from 1989 to 2128, which tell their unit by their magnitude."""
+_TOTALS = frozenset(("total", "totals", "grand total", "sum", "average", "mean", "avg"))
+_COMMENT = re.compile(r"```|#(?![A-Z]+[/!?])")
+"""A comment or a Markdown fence, but not an error of a spreadsheet such as #DIV/0!."""
+_LONGEST_TEST_S = 7 * 86400.0
+
+HeaderTest = Callable[[Sequence[str]], bool]
+"""Tells from the keys of a row's cells whether the row is the header of a format."""
+
+
+def key_of(name: str) -> str:
+    """Return the name of a column in snake case: `Errors (%)` and `errorsPct` give `errors_pct`."""
+    name = re.sub(r"(?<=[a-z])(?=[A-Z])", "_", name.strip()).lower()
+    name = re.sub("[µμ]", "u", name).replace("%", " pct ").replace("/", " per ")
+    return re.sub(r"[^a-z0-9.]+", "_", name).strip("_.")
+
+
+def find_header(text: str, is_header: HeaderTest) -> tuple[str, int] | None:
+    """Return the separator and the number of lines above the header, or None if no early line is such a header."""
+    if text[:100].lstrip().startswith(("{", "[")):  # JSON, whose lines may have thousands of commas
+        return None
+    for number, line in enumerate(text[: 1 << 16].split("\n")[:MOST_TITLE_ROWS]):
+        for separator in sorted((sign for sign in SEPARATORS if sign in line), key=line.count, reverse=True):
+            cells = next(csv.reader([line.replace("\r", "")], delimiter=separator, skipinitialspace=True))
+            if is_header([key_of(cell) for cell in cells]):
+                return separator, number
+    return None
+
+
+@dataclass(frozen=True)
+class Table:
+    """The rows below a header. Columns are addressed by their `key_of`, and `lines` counts from 1."""
+
+    names: dict[str, str]
+    """The name of each column as the file has it."""
+    columns: dict[str, int]
+    rows: list[list[str]]
+    lines: list[int]
+    separator: str
+
+    def __contains__(self, key: str) -> bool:
+        return key in self.columns
+
+    def cells(self, key: str) -> list[str]:
+        """Return the text of a column, which is empty where a row ends early."""
+        column = self.columns[key]
+        return [row[column].strip() if column < len(row) else "" for row in self.rows]
+
+    def where(self, keep: Sequence[bool]) -> Table:
+        """Return the table with only the rows that `keep` marks."""
+        rows = [row for row, is_kept in zip(self.rows, keep, strict=True) if is_kept]
+        lines = [line for line, is_kept in zip(self.lines, keep, strict=True) if is_kept]
+        return Table(self.names, self.columns, rows, lines, self.separator)
+
+    def refusal(self, key: str, row: int, allowed: str) -> DsimError:
+        """Return the error for one cell. Only the start of the cell is quoted, and never a URL."""
+        cell = self.cells(key)[row]
+        shown = "a URL" if re.search(r"://|[?@]", cell) else cell[:30] or "nothing"
+        return DsimError(f"line {self.lines[row]}, column {self.names[key]}: got {shown}; {allowed}")
+
+    def numbers(self, key: str, scale: float | None = 1.0, *, is_required: bool = False) -> np.ndarray:
+        """Return a column as non-negative numbers times `scale`, with NaN for empty cells.
+
+        Cells may carry a unit of time, which overrides `scale`; with a `scale` of None, they must.
+        """
+        return self.parse(key, self.cells(key), scale, is_required=is_required)
+
+    def parse(self, key: str, cells: Sequence[str], scale: float | None, *, is_required: bool = False) -> np.ndarray:
+        """Like `numbers`, for the cells of a column after the caller has removed their suffixes."""
+        rows = [row for row, cell in enumerate(cells) if cell.lower() not in MISSING]
+        filled, values = [cells[row] for row in rows], np.full(len(cells), np.nan)
+        try:
+            values[rows] = self._values(filled, scale)
+        except Unclear as error:
+            allowed = str(error).replace("; or write unit: in the scenario", "")
+            raise self.refusal(key, rows[error.cell], allowed) from None
+        wrong = (values < 0.0) | np.isinf(values) | (np.isnan(values) & is_required)
+        if wrong.any():
+            raise self.refusal(key, int(wrong.argmax()), "must be a number of at least 0")
+        return values
+
+    def _values(self, cells: list[str], scale: float | None) -> np.ndarray:
+        if scale is not None and self.separator != ";":
+            try:
+                return np.array(cells, dtype=np.float64) * scale
+            except ValueError:
+                pass  # some cells have units or digit groups
+        return np.array(read_cells(cells, "duration", scale, self.separator))
+
+    def times_s(self, key: str, scale: float | None = None) -> np.ndarray:
+        """Return a column of dates, Unix times, or times since the start in units of `scale`, as seconds."""
+        cells = self.cells(key)
+        if re.search(r"\d[-/.]\w+[-/.]\d+[T ,]|[A-Za-z]{3}.*\d:\d\d", cells[0]):
+            return self._dates_s(key, cells)
+        if rounded := next(
+            (row for row, cell in enumerate(cells, 1) if re.search(r"^\d[.,]\d{0,7}E\+(09|1)", cell)), 0
+        ):
+            raise self.refusal(key, rounded - 1, "a spreadsheet has rounded these times; give the original file")
+        values = self.numbers(key, is_required=True)
+        for unit_s in (1.0, 1e-3, 1e-6, 1e-9):
+            if _EPOCH_S[0] < np.median(values) * unit_s < _EPOCH_S[1]:
+                return self._within_one_test(key, values * unit_s)
+        if scale is None and not re.search(r"[a-z:]", cells[-1]):
+            name = self.names[key]
+            raise DsimError(f"column {name}: has no unit; rename it to {name}_s or {name}_ms")
+        return self.numbers(key, scale, is_required=True)
+
+    def _dates_s(self, key: str, cells: list[str]) -> np.ndarray:
+        import pandas as pd
+
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")  # about the order of day and month, which only matters across midnight
+            dates = pd.to_datetime(cells, format="ISO8601", errors="coerce", utc=True)
+            if dates.isna().any():
+                dates = pd.to_datetime(cells, format="mixed", errors="coerce", utc=True)
+        if dates.isna().any():
+            raise self.refusal(key, int(dates.isna().argmax()), "must be a time such as 2025-03-01T12:00:00.250Z")
+        return self._within_one_test(key, np.asarray((dates - pd.Timestamp(0, tz="UTC")).total_seconds()))
+
+    def _within_one_test(self, key: str, times_s: np.ndarray) -> np.ndarray:
+        distance_s = np.abs(times_s - np.median(times_s))
+        if distance_s.max() > _LONGEST_TEST_S:
+            allowed = "must be within a week of the other times; write dates as 2025-03-01T12:00:00.250Z"
+            raise self.refusal(key, int(distance_s.argmax()), allowed)
+        return times_s
+
+
+def read_table(text: str, is_header: HeaderTest) -> Table:
+    """Read the rows below the header, without empty rows, comments, repeated headers and a row of totals."""
+    found = find_header(text, is_header)
+    assert found is not None, "the format was recognized by its header"
+    separator, skipped = found
+    reader = csv.reader(islice(io.StringIO(text), skipped, None), delimiter=separator, skipinitialspace=True)
+    header, rows, lines = next(reader), [], []
+    try:
+        for row in reader:
+            first = next((cell.strip() for cell in row if cell.strip()), "")
+            if not first or _COMMENT.match(first) or row == header or first.rstrip(":").lower() in _TOTALS:
+                continue
+            if any(cell.strip() for cell in row[len(header) :]):
+                raise DsimError(
+                    f"line {skipped + reader.line_num}: has {len(row)} cells, and the header has {len(header)}; "
+                    f'put quotes around cells that contain "{separator}"'
+                )
+            rows.append(row)
+            lines.append(skipped + reader.line_num)
+    except csv.Error as error:
+        raise DsimError(f"line {skipped + reader.line_num}: is not valid CSV ({error})") from None
+    if len(rows) > 1 and len(rows[-1]) < len(rows[-2]) and not text.endswith("\n") and len(rows) > 100:
+        del rows[-1], lines[-1]  # the tester was still writing
+    if not rows:
+        raise DsimError("has a header but no rows; was the test stopped before its first request?")
+    keys = [key_of(name) for name in header]
+    if repeated := next((name for name, key in zip(header, keys, strict=True) if key and keys.count(key) > 1), None):
+        raise DsimError(f"has two columns named {repeated.strip()}; remove or rename one of them")
+    names = {key: name.strip() for key, name in zip(keys, header, strict=True) if key}
+    return Table(names, {key: keys.index(key) for key in names}, rows, lines, separator)

@@ -1,0 +1,126 @@
+"""Read the results of vegeta (`vegeta encode` as JSON or CSV) and its reports (`vegeta report` as text or JSON).
+
+Sources: `lib/results.go` at commit 061ff647, `lib/metrics.go` at commit 05aff318, and text reports of version 12.8.4.
+A result is stamped when its request is sent, and a status from 200 to 399 is a success. Times are in nanoseconds.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.importers.loadtests.durations import seconds
+from sim.importers.loadtests.json_values import json_values, timestamp_s
+from sim.importers.loadtests.requests import Requests, cut_into_stages
+from sim.importers.loadtests.stage import QUANTILES, Stage, with_mixed_latencies
+
+_CSV_ROW = re.compile(r"^(\d{19}),(\d{1,3}),(\d+),\d+,\d+,", re.MULTILINE)
+_REPORT_START = re.compile(r"^\s*(?=Requests\s+\[total, rate)", re.MULTILINE)
+_REPORT_LINE = re.compile(r"^\s*(Requests|Duration|Latencies|Success)\s+\[(.*?)\]\s+(.*)$", re.MULTILINE)
+
+
+def _has_keys(head: str, *keys: str) -> bool:
+    return head.lstrip()[:1] in ("{", "[") and all(re.search(rf'"{key}"\s*:', head[:2000]) for key in keys)
+
+
+def is_json(head: str) -> bool:
+    """Tell whether a file begins like results in JSON."""
+    return _has_keys(head, "seq", "code", "timestamp", "latency", "bytes_out")
+
+
+def is_csv(head: str) -> bool:
+    """Tell whether a file begins like results in CSV, which have no header."""
+    return bool(_CSV_ROW.match(head.lstrip()))
+
+
+def is_binary(head: str) -> bool:
+    """Tell whether a file begins like results in Go's gob encoding, which starts with the names of the fields."""
+    return "\0" in head[:200] and all(name in head[:300] for name in ("Result", "Timestamp", "Latency", "BytesOut"))
+
+
+def is_json_report(head: str) -> bool:
+    """Tell whether a file begins like the output of `vegeta report -type=json`."""
+    return _has_keys(head, "latencies", "50th", "requests", "success")
+
+
+def is_text_report(head: str) -> bool:
+    """Tell whether a file begins like the output of `vegeta report`."""
+    return bool(_REPORT_START.search(head))
+
+
+def refuse_binary(text: str, source: str) -> list[Stage]:
+    """Say how to convert results in the binary encoding."""
+    raise DsimError("is in vegeta's binary encoding; convert it with: vegeta encode FILE > results.json")
+
+
+def read_json(text: str, source: str) -> list[Stage]:
+    """Return the stages of results in JSON."""
+    rows = [(timestamp_s(result["timestamp"]), result["code"], result["latency"]) for result in json_values(text)]
+    return _stages(np.array(rows, dtype=np.float64), source)
+
+
+def read_csv(text: str, source: str) -> list[Stage]:
+    """Return the stages of results in CSV."""
+    return _stages(np.array(_CSV_ROW.findall(text), dtype=np.float64) * [1e-9, 1.0, 1.0], source)
+
+
+def _stages(rows: np.ndarray, source: str) -> list[Stage]:
+    start_s, code, latency_ns = rows.reshape(-1, 3).T
+    return cut_into_stages(Requests(start_s, latency_ns * 1e-9, (code >= 200) & (code < 400)), source)
+
+
+def read_json_report(text: str, source: str) -> list[Stage]:
+    """Return one stage for each report in JSON."""
+    stages: list[Stage] = []
+    earliest = None
+    for report in json_values(text):
+        latencies_s = {name.removesuffix("th"): value * 1e-9 for name, value in report["latencies"].items()}
+        total_s = (report["duration"] + report["wait"]) * 1e-9
+        if earliest is not None and earliest == report.get("earliest"):
+            stages.pop()  # -every repeats the report of one attack while it runs
+        earliest = report.get("earliest")
+        stages.append(_stage(source, report["requests"], report["rate"], report["success"], total_s, latencies_s))
+    return _numbered(stages)
+
+
+def read_text_report(text: str, source: str) -> list[Stage]:
+    """Return one stage for each report in the text."""
+    stages = []
+    for report in filter(str.strip, _REPORT_START.split(text)[1:]):
+        lines = {
+            title: dict(zip(names.split(", "), values.replace(",", " ").split(), strict=False))
+            for title, names, values in _REPORT_LINE.findall(report)
+        }
+        count, rate_per_s = int(lines["Requests"]["total"]), float(lines["Requests"]["rate"])
+        success = float(lines["Success"]["ratio"].rstrip("%")) / 100.0
+        latencies_s = {name: seconds(value) for name, value in lines["Latencies"].items()}
+        stages.append(_stage(source, count, rate_per_s, success, seconds(lines["Duration"]["total"]), latencies_s))
+    return _numbered(stages)
+
+
+def _stage(
+    source: str, count: int, rate_per_s: float, success: float, total_s: float, latencies_s: Mapping[str, float]
+) -> Stage:
+    if count < 2 or rate_per_s <= 0.0 or total_s <= 0.0:
+        raise DsimError(f"reports {count} requests; must be the report of an attack that ran")
+    return Stage(
+        source=source,
+        duration_s=count / rate_per_s,
+        rate_per_s=rate_per_s,
+        throughput_per_s=count * success / total_s,
+        count=count,
+        mean_s=latencies_s.get("mean"),
+        quantiles_s={q: latencies_s[name] for q in QUANTILES if (name := f"{100 * q:g}") in latencies_s},
+        error_share=1.0 - success,
+        paced=True,
+    )
+
+
+def _numbered(stages: list[Stage]) -> list[Stage]:
+    if len(stages) > 1:
+        stages = [replace(stage, source=f"{stage.source}, run {number}") for number, stage in enumerate(stages, 1)]
+    return [with_mixed_latencies(stage) for stage in stages]

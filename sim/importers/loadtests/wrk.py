@@ -1,0 +1,83 @@
+"""Read what wrk and wrk2 print. A file may hold several runs.
+
+Sources: the output of wrk 4.1.0 and its `src/wrk.c`; `src/wrk.c` of wrk2 at commit 0052ff8f and its README.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+
+from sim.core.errors import DsimError
+from sim.importers.loadtests.durations import seconds
+from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s, with_mixed_latencies
+
+_START = re.compile(r"^\s*Running \S+ test @ .*\n\s*(\d+) threads and (\d+) connections", re.MULTILINE)
+_TOTAL = re.compile(r"(\d+) requests in (\S+),")
+_SOCKET_ERRORS = re.compile(r"Socket errors: connect (\d+), read (\d+), write (\d+), timeout (\d+)")
+_PERCENTILE = re.compile(r"^\s*(\d+(?:\.\d+)?)%\s+(\S+)\s*$", re.MULTILINE)
+_RATE_OPTION = re.compile(r"\bwrk2?\b.*\s(?:-R\s*|--rate[=\s]\s*)(\d+)([kM]?)\b")
+
+
+def is_text(head: str) -> bool:
+    """Tell whether a file begins like the output of wrk or wrk2."""
+    return bool(_START.search(head))
+
+
+def read_text(text: str, source: str) -> list[Stage]:
+    """Return one stage for each run."""
+    starts, stages = list(_START.finditer(text)), []
+    for number, start in enumerate(starts):
+        before = text[starts[number - 1].end() if number else 0 : start.start()]
+        report = text[start.end() : starts[number + 1].start() if number + 1 < len(starts) else None]
+        threads, connections = max(int(start[1]), 1), int(start[2])
+        name = f"{source}, run {number + 1}" if len(starts) > 1 else source
+        # Every thread opens the same number of connections.
+        stages.append(_stage(report, name, max(connections // threads * threads, 1), _RATE_OPTION.search(before)))
+    return stages
+
+
+def _stage(report: str, source: str, connections: int, rate_option: re.Match[str] | None) -> Stage:
+    total, latency = _TOTAL.search(report), re.search(r"Latency\s+(\d\S*)", report)
+    if not total or not int(total[1]) or not latency:
+        raise DsimError("has a run without completed requests; was it interrupted, or was the server down?")
+    responses = int(total[1])
+    printed_rate = re.search(r"Requests/sec:\s*([\d.]+)", report)
+    per_s = (float(printed_rate[1]) if printed_rate else 0.0) or responses / seconds(total[2])
+    *broken, timeouts = map(int, match.groups()) if (match := _SOCKET_ERRORS.search(report)) else (0, 0)
+    bad_status = int(match[1]) if (match := re.search(r"Non-2xx or 3xx responses: (\d+)", report)) else 0
+    recorded = report.partition("Uncorrected Latency")[0]
+    percentiles = {round(float(percent) / 100.0, 6): value for percent, value in _PERCENTILE.findall(recorded)}
+    count, mean_s = responses + sum(broken), seconds(latency[1])
+    think_s = think_time_s(connections, per_s, mean_s)
+    stage = Stage(
+        source=source,
+        duration_s=responses / per_s,
+        users=connections,
+        think_s=think_s if think_s > mean_s / 3.0 else 0.0,  # a script may have a delay()
+        throughput_per_s=per_s * (1.0 - bad_status / responses),
+        count=count,
+        mean_s=mean_s,
+        quantiles_s={q: seconds(percentiles[q]) for q in QUANTILES if q in percentiles},
+        error_share=(bad_status + sum(broken)) / count,
+    )
+    if rate_option or "Thread calibration" in report or "HdrHistogram" in report:
+        stage = _at_constant_rate(stage, per_s, rate_option)
+    elif timeouts > 0.005 * responses:
+        # wrk waits for these responses and counts them as completed, but leaves them out of its latencies.
+        note = f"{timeouts:,} responses in {source} exceeded wrk's --timeout, so only its throughput is used."
+        stage = replace(stage, think_s=0.0, mean_s=None, quantiles_s={}, notes=(note,))
+    return with_mixed_latencies(stage)
+
+
+def _at_constant_rate(stage: Stage, achieved_per_s: float, rate_option: re.Match[str] | None) -> Stage:
+    """Return a run of wrk2, which prints the rate that it achieved but not the rate that it was asked for."""
+    assert stage.users is not None and stage.mean_s is not None
+    if rate_option and int(rate_option[1]):
+        rate_per_s = int(rate_option[1]) * {"": 1.0, "k": 1e3, "M": 1e6}[rate_option[2]]
+        if achieved_per_s > 0.95 * rate_per_s:
+            return replace(stage, users=None, think_s=0.0, rate_per_s=rate_per_s, paced=True)
+    elif stage.mean_s * achieved_per_s < stage.users:
+        return replace(stage, users=None, think_s=0.0, rate_per_s=achieved_per_s, paced=True)
+    note = f"wrk2 fell behind its rate in {stage.source}, so the run counts as {stage.users} busy connections."
+    return replace(stage, think_s=0.0, mean_s=None, quantiles_s={}, notes=(note,))

@@ -1,0 +1,127 @@
+"""What a container's image, command and variables tell, in any kind of manifest: what it is, and how it serves."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+
+from sim.importers.command_lines import CommandLine, configured_workers, server_of
+from sim.importers.command_lines import Variable as Variable
+from sim.importers.known import Basis, Fact, Part
+from sim.systems.stores import STORES, BrokerStore, Store, names_of
+
+
+@dataclass
+class Container(CommandLine):
+    """A container's image, command, variables and mounted configuration files."""
+
+    files: list[tuple[str, str]] = field(default_factory=list)
+    """Texts of settings that are mounted into it, each with its place. They may hold secrets too."""
+
+
+TOOLS = re.compile(
+    r"jaeger.*|all-in-one|zipkin.*|grafana.*|prometheus.*|alertmanager|loki|tempo|promtail|alloy|mimir|victoria-?metrics"
+    r"|.*exporter|cadvisor|opentelemetry-collector.*|otel-?col.*|otel-collector.*|fluent-?(bit|d).*|filebeat|logstash"
+    r"|kibana|vector|datadog.*|visualizer|portainer.*|watchtower|autoheal|adminer|pgadmin4?|phpmyadmin|mongo-express"
+    rf"|.*-commander|.*insight|{names_of('tools')}|mailhog|mailpit|maildev|certbot|swagger-ui|kiali|zookeeper"
+    r"|cp-zookeeper|consul|eureka.*|(config|discovery|admin|tracing)-server|kube-state-metrics|metrics-server"
+    r"|flower|.*-backup-local|.*-cleanup"
+)
+"""They watch the system, or tell its parts where others are: no request waits for them."""
+LOADS = re.compile(r".*load-?(gen|test).*|locust.*|k6|wrk2?|fortio|jmeter.*|gatling|vegeta|artillery|user-sim")
+DATABASES = re.compile(
+    r"(mysql|mariadb|percona|mongo(db)?|cassandra|scylla|couchdb|couchbase|cockroach(db)?|clickhouse|elasticsearch"
+    r"|opensearch|influxdb|neo4j|mssql|minio|etcd|solr|meilisearch|qdrant|dynamodb)(-server|-local|-community.*)?"
+)
+_OF_DATA = [
+    of.images for of in STORES.values() if issubclass(of, Store) and of.images and not issubclass(of, BrokerStore)
+]
+OWN_STORE = re.compile(rf"(?:(.+)[-_])?(?:db|database|mongo(?:db)?|mysql|mariadb|{'|'.join(_OF_DATA)})")
+"""The name of a server of data, after that of its owner."""
+BROKERS = re.compile(r"redpanda|nats(-streaming)?|activemq.*|pulsar|(eclipse-)?mosquitto")
+PROXIES = {
+    "nginx": {"balance": "nginx_round_robin", "timeout": "60s"},
+    "openresty": {"balance": "nginx_round_robin", "timeout": "60s"},
+    "haproxy": {"balance": "haproxy_roundrobin"},
+    "envoy": {"balance": "envoy_round_robin", "timeout": "15s"},
+    "traefik": {},
+    "caddy": {"balance": "random"},
+    "kong": {"timeout": "60s"},
+}
+"""With their defaults: nginx' `proxy_read_timeout`, Envoy's `RouteAction.timeout`, Caddy's `lb_policy`, Kong's
+`read_timeout`. Only nginx's own configuration is read in full; of the others, only addresses are."""
+
+
+def is_tool(container: Container, name: str = "") -> bool:
+    return any(TOOLS.fullmatch(text) for text in (container.product, name.lower()))
+
+
+def describe(part: Part, container: Container, *, needs_others: bool = False) -> None:
+    """Give a part its role, and the keys that its main container tells. It has its `instances` already.
+
+    Where the image is the team's own, the part's name may tell the product: `nginx: {build: ./proxy}`. But a
+    `shop-mysql` that needs others is a program.
+    """
+    needs_others = needs_others or any(name.endswith(("_HOST", "_URL", "_URI")) for name in container.variables)
+    product = next(filter(_is_known, (container.product, part.name.lower())), container.product)
+    part.also += [value for value, _ in [container.variables.get("OTEL_SERVICE_NAME", (None, ""))] if value]
+    if is_tool(container, part.name):
+        part.role = "tool"
+    elif LOADS.fullmatch(product) or LOADS.fullmatch(part.name.lower()):
+        part.role = "load"
+    elif kind := _store(product):
+        part.role = "broker" if issubclass(kind, BrokerStore) else "database"
+        text = " ".join([container.command, *(f"{name}={of.value}" for name, of in container.variables.items())])
+        count = part.keys["instances"].value if "instances" in part.keys else 1
+        part.store = Fact({kind.kind: kind.deployed(count, text)}, container.where)
+    elif DATABASES.fullmatch(product) or BROKERS.fullmatch(product):
+        part.role = "database" if DATABASES.fullmatch(product) else "broker"
+    elif proxy := next(
+        (
+            name
+            for name in PROXIES
+            if re.fullmatch(rf"{name}(-[a-z-]+)?", product) or container.image.endswith(f"-{name}")
+        ),
+        None,
+    ):
+        part.role = "proxy"
+        for key, value in PROXIES[proxy].items():
+            part.calling.setdefault(key, Fact(value, f"the default of {proxy}", Basis.ASSUMED))
+    elif OWN_STORE.fullmatch(part.name.lower()) and not needs_others:
+        part.role = "database"
+    else:
+        _serving(part, container)
+
+
+def runs_nginx(part: Part, container: Container) -> bool:
+    """Return whether a described part is a proxy that reads nginx's configuration."""
+    return part.role == "proxy" and bool(re.search("nginx|openresty", f"{container.image} {part.name}"))
+
+
+def _is_known(product: str) -> bool:
+    return bool(product in PROXIES or _store(product) or DATABASES.fullmatch(product) or BROKERS.fullmatch(product))
+
+
+def _store(product: str) -> type[Store] | None:
+    kinds = (kind for kind in STORES.values() if issubclass(kind, Store) and kind.images)
+    return next((kind for kind in kinds if re.fullmatch(kind.images, product)), None)
+
+
+def _serving(part: Part, container: Container) -> None:
+    part.server = server = server_of(container)
+    if server.language == "nodejs" and (server.processes is None or server.processes.value == 1):
+        part.keys["concurrency"] = Fact("event_loop", f"{container.where} runs node")
+    elif not server.is_event_loop and (workers := _workers(container)):
+        part.keys["concurrency"] = Fact({"threads": {"workers": workers.value}}, workers.why)
+    if procs := container.number("GOMAXPROCS"):
+        part.keys["scheduler"] = Fact({"go": {"gomaxprocs": procs.value}}, procs.why)
+
+
+def _workers(container: Container) -> Fact | None:
+    """Return the number of requests that a replica serves at once: its processes times their threads."""
+    processes, threads = configured_workers(container)
+    if processes and threads:
+        why = f"{processes.why}: {processes.value} processes of {threads.value} threads"
+        return Fact(processes.value * threads.value, why)
+    default = server_of(container).processes
+    return processes or threads or (default and Fact(default.value, default.why))

@@ -1,0 +1,206 @@
+"""The objects of a cluster, by kind, and the numbers in them. Secrets are dropped before anything looks at them."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any, TypeVar
+
+from sim.core.errors import DsimError
+from sim.core.units import format_duration
+from sim.core.words import first_few, listed
+from sim.importers.manifests.calls import duration_of
+from sim.importers.manifests.documents import Map
+
+Value = TypeVar("Value")
+Key = tuple[str, str]
+"""Namespace and name."""
+VERSIONS = {
+    **dict.fromkeys(("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"), "apps/v1"),
+    **dict.fromkeys(("Pod", "ReplicationController", "Service"), "v1"),
+    **dict.fromkeys(("VirtualService", "DestinationRule"), "networking.istio.io/v1"),
+    **dict.fromkeys(("HTTPRoute", "GRPCRoute"), "gateway.networking.k8s.io/v1"),
+    "HorizontalPodAutoscaler": "autoscaling/v2",
+    "PodDisruptionBudget": "policy/v1",
+    "ScaledObject": "keda.sh/v1alpha1",
+}
+"""Today's `apiVersion` of each kind."""
+_FACTORS = {"n": 1e-9, "u": 1e-6, "m": 1e-3, "": 1.0, "k": 1e3, "K": 1e3, "M": 1e6, "G": 1e9, "T": 1e12}
+_FACTORS |= {f"{letter}i": 1024.0**power for power, letter in enumerate("KMGT", 1)}
+
+
+@dataclass(eq=False)
+class Object:
+    kind: str
+    name: str
+    namespace: str
+    """That which it is taken to be in, where it names none."""
+    body: Map
+
+    @property
+    def key(self) -> Key:
+        return self.namespace, self.name
+
+    @property
+    def spec(self) -> Map:
+        return self.body.map("spec")
+
+    @property
+    def where(self) -> str:
+        return self.body.where("kind")
+
+    @property
+    def title(self) -> str:
+        """`Deployment shop/cart`; with an older version as kubectl has it: `Deployment.v1beta1.apps cart`."""
+        api, namespace = self.body.text("apiVersion"), self.body.map("metadata").text("namespace")
+        group, _, version = api.rpartition("/")
+        kind = self.kind.removeprefix("Knative")
+        kind += "" if api in ("", VERSIONS.get(self.kind)) else f".{version}.{group}".rstrip(".")
+        return f"{kind} {namespace}{'/' * bool(namespace)}{self.name}"
+
+
+def is_object(document: Map) -> bool:
+    """Also one that lacks its `kind`, so that this is told."""
+    others = document.keys() & {"apiVersion", "metadata", "items"}
+    return bool(document.text("kind") and others) or {"apiVersion", "metadata"} <= others
+
+
+def tool_needed(document: Map, folder: str) -> str:
+    """What to run first, if this is only the input of Kustomize or Helm."""
+    kind, has = document.text("kind"), document.keys()
+    is_ours = "kustomize.config" in document.text("apiVersion") or "spec" not in has
+    is_named = document.file.rpartition("/")[2].lower().startswith("kustomization")
+    if is_ours and (kind in ("Kustomization", "Component") or (not kind and is_named)):
+        return f"is for Kustomize, which dsim does not run; write kubectl kustomize {folder} | dsim fit -"
+    if not kind and document.text("name") and document.text("version") and document.file.endswith("Chart.yaml"):
+        return f"is a chart of Helm, which dsim does not run; write helm template {folder} | dsim fit -"
+    return ""
+
+
+class Objects:
+    """An object that stands twice is patched by the later one. What cannot be read is left out, with a warning."""
+
+    def __init__(self, documents: Iterable[Map], warnings: list[str]) -> None:
+        self.warnings, self._kinds = warnings, defaultdict[str, dict[Key, Object]](dict)
+        found = [of for document in documents for of in _items(document) if "Secret" not in of.text("kind")]
+        named = {of.map("metadata").text("namespace") for of in found if of.text("kind") in VERSIONS} - {""}
+        usual, twice = named.pop() if len(named) == 1 else "default", []
+        for body in found:
+            meta, kind = body.map("metadata"), body.text("kind")
+            kind = "KnativeService" if kind == "Service" and "knative" in body.text("apiVersion") else kind
+            new = Object(kind, meta.text("name") or meta.text("generateName"), meta.text("namespace") or usual, body)
+            if "{{" in new.name:
+                raise DsimError(f"{body.file}: is a template with {{{{ … }}}}; give the output of `helm template`")
+            if old := self._kinds[kind].get(new.key):
+                new.body = _merged(old.body, body)
+                twice += [f"{new.title} ({old.where}, {body.where('kind')})"] * (
+                    kind in VERSIONS and new.body != old.body
+                )
+            if not kind or (kind not in VERSIONS and kind.lower().rstrip("s.") in map(str.lower, VERSIONS)):
+                warnings.append(f"{new.where}: kind is missing or misspelt; left out. Write e.g. kind: Deployment.")
+            elif new.name:
+                self._kinds[kind][new.key] = new
+            elif kind in VERSIONS:
+                warnings.append(f"{new.where}: this {kind} has no metadata.name; left out.")
+        if twice:
+            warnings.append(f"Defined twice, so the later one was taken as a patch: {listed(first_few(twice, 3))}.")
+
+    def of(self, *kinds: str) -> list[Object]:
+        return [found for kind in kinds for found in self._kinds[kind].values()]
+
+    def named(self, kind: str, namespace: str, name: str) -> Object | None:
+        return self._kinds[kind].get((namespace, name))
+
+    def everything(self) -> list[Object]:
+        return self.of(*self._kinds)
+
+    def _read(self, of: Map, key: str, read: Callable[[str], Value | None], needed: str) -> Value | None:
+        if of.get(key) is None:
+            return None
+        if (found := read(of.text(key))) is None:
+            self.warnings.append(f"{of.where(key)}: {key} must be {needed}; left out.")
+        return found
+
+    def count(self, of: Map, key: str) -> int | None:
+        return self._read(of, key, _count, "a whole number")
+
+    def quantity(self, of: Map, key: str) -> float | None:
+        return self._read(of, key, quantity_of, "a quantity such as 500m or 128Mi")
+
+    def count_or_share(self, of: Map, key: str) -> int | str | None:
+        def read(text: str) -> int | str | None:
+            return text if re.fullmatch("[0-9]{1,3}%", text) else _count(text)
+
+        return self._read(of, key, read, "a whole number, or a share such as 25%")
+
+    def seconds(self, of: Map, key: str) -> str | None:
+        """Of a whole number of them."""
+        return None if (count := self.count(of, key)) is None else format_duration(count)
+
+    def time(self, of: Map, key: str) -> str | None:
+        """Of `0.5s`. None also where it is 0, which switches a timeout off."""
+        found = self._read(of, key, lambda text: 0.0 if text == "0" else duration_of(text), "a time such as 0.5s")
+        return format_duration(found) if found else None
+
+
+def _count(text: str) -> int | None:
+    return int(float(text)) if re.fullmatch(r"\+?[0-9]{1,10}(\.0*)?", text) else None
+
+
+def quantity_of(text: str) -> float | None:
+    """`200m` is 0.2, `128Mi` is 128 × 2²⁰, `128M` and `128e6` are 128 × 10⁶."""
+    found = re.fullmatch(r"\+?((?:[0-9]{1,18}\.?[0-9]*|\.[0-9]+)(?:[eE][-+]?[0-9]{1,2})?)([a-zA-Z]{0,2})", text)
+    return float(found[1]) * _FACTORS[found[2]] if found and found[2] in _FACTORS else None
+
+
+def given(**values: Any) -> dict[str, Any]:
+    """Without those that are None."""
+    return {key: value for key, value in values.items() if value is not None}
+
+
+def labels_of(labels: Map) -> dict[str, str]:
+    return {key: labels.text(key) for key in labels}
+
+
+def selects(selector: Map, labels: Mapping[str, str]) -> bool:
+    """By a `LabelSelector`; an empty one selects all."""
+    for rule in selector.maps("matchExpressions"):
+        key, operator = rule.text("key"), rule.text("operator")
+        holds = labels.get(key) in rule.texts("values") if operator in ("In", "NotIn") else key in labels
+        if holds != (operator in ("In", "Exists")):
+            return False
+    return labels_of(selector.map("matchLabels")).items() <= labels.items()
+
+
+def _items(document: Map, depth: int = 0) -> Iterator[Map]:
+    """Of a `List`, whose items have no `kind` if it is a `DeploymentList`, and of OpenShift's `Template`."""
+    kind = document.text("kind")
+    if not kind.endswith("List") and kind != "Template":
+        yield document
+        return
+    for item in (*document.maps("items"), *document.maps("objects")) if depth < 2 else ():
+        item.setdefault("kind", kind.removesuffix("List"))
+        yield from _items(item, depth + 1)
+
+
+def _merged(old: Map, new: Map, depth: int = 0) -> Map:
+    """A strategic merge patch: null deletes, and containers and variables are merged by their names."""
+    found = Map(old.file, old.line)
+    for key in old:
+        found.take(key, old)
+    for key, value in new.items():
+        if value is None:
+            found.pop(key, None)
+        elif isinstance(value, Map) and isinstance(old.get(key), Map) and depth < 12:
+            found[key] = _merged(old[key], value, depth + 1)
+        elif key in ("containers", "initContainers", "env"):
+            items = {item.text("name"): item for item in old.maps(key)}
+            for item in new.maps(key):
+                name = item.text("name")
+                items[name] = _merged(items[name], item, depth + 1) if name in items else item
+            found[key] = list(items.values())
+        elif value != old.get(key):
+            found.take(key, new)
+    return found

@@ -1,0 +1,179 @@
+"""Who changes or guards the number of pods: HorizontalPodAutoscaler, KEDA, Knative, PodDisruptionBudget."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from sim.importers.known import Fact
+from sim.importers.manifests.documents import Map
+from sim.importers.manifests.kubernetes.objects import Object, Objects, given, selects
+from sim.importers.manifests.kubernetes.pods import Workload
+
+QUEUE_TARGETS = ("queueLength", "lagThreshold", "listLength", "messageCount", "pendingEntriesCount", "value")
+KNATIVE_MOST = 10
+"""Assumed where it has no `max-scale`."""
+
+
+def scale(workloads: Sequence[Workload], objects: Objects) -> None:
+    by_name = {(of.of.kind, *of.of.key): of for of in workloads}
+    for scaler in objects.of("HorizontalPodAutoscaler", "ScaledObject"):
+        target = scaler.spec.map("scaleTargetRef") or scaler.spec.map("scaleRef")
+        kind, name = target.text("kind") or "Deployment", target.text("name") or target.text("deploymentName")
+        if not (workload := by_name.get((kind, scaler.namespace, name))):
+            objects.warnings.append(
+                f"{scaler.where}: {scaler.title} scales {kind} {name}, which is not in these files."
+            )
+            continue
+        workload.beside.append(scaler)
+        if found := (_keda if scaler.kind == "ScaledObject" else _horizontal)(scaler, workload, objects):
+            _set(workload, found, scaler.where)
+    for workload in workloads:
+        if workload.of.kind == "KnativeService":
+            _set(workload, _knative(workload, objects), workload.of.where)
+            if most := objects.count(workload.pod, "containerConcurrency"):
+                why = workload.pod.where("containerConcurrency")
+                workload.part.keys["concurrency"] = Fact({"threads": {"workers": most}}, why)
+            if objects.count(workload.pod, "timeoutSeconds"):
+                timeout = objects.seconds(workload.pod, "timeoutSeconds")
+                workload.part.called["timeout"] = Fact(timeout, workload.pod.where("timeoutSeconds"))
+
+
+def _set(workload: Workload, scaler: dict[str, dict[str, Any]], why: str) -> None:
+    """The autoscaler overrules `replicas`."""
+    keys, (bounds,) = workload.part.keys, scaler.values()
+    count = min(max(workload.count, bounds.get("min", 1), 1), bounds["max"])
+    if count != workload.count:
+        keys["instances"] = Fact(count, f"{why}: its autoscaler begins with so many")
+    if bounds.get("min", 1 if "kubernetes" in scaler else 0) < bounds["max"]:
+        keys["autoscale"] = Fact(scaler, why)
+
+
+def _horizontal(scaler: Object, workload: Workload, objects: Objects) -> dict[str, dict[str, Any]] | None:
+    spec = scaler.spec
+    found = given(min=objects.count(spec, "minReplicas"), max=objects.count(spec, "maxReplicas") or None)
+    old = objects.count(spec, "targetCPUUtilizationPercentage")
+    old = old or objects.count(spec.map("cpuUtilization"), "targetPercentage")
+    targets: dict[str, Any] = {} if spec.maps("metrics") and not old else {"cpu": f"{old or 80}%"}
+    for metric in spec.maps("metrics"):
+        targets |= _target(metric, workload, objects)
+    if "cpu" in targets and "cores" not in workload.part.keys:
+        text = (
+            f"{scaler.title} aims at a share of the CPU request, but {workload.part.name} has none, so it never scales"
+        )
+        objects.warnings.append(f"{scaler.where}: {text}.")
+        del targets["cpu"]
+    if "max" not in found:
+        objects.warnings.append(f"{scaler.where}: {scaler.title} has no maxReplicas; left out.")
+        return None
+    if not targets:
+        return {"kubernetes": dict.fromkeys(("min", "max"), max(found.get("min", 1), 1))}
+    return {"kubernetes": found | targets | _behavior(spec, objects)}
+
+
+def _target(metric: Map, workload: Workload, objects: Objects) -> dict[str, Any]:
+    """Of `autoscaling/v2`, and of `v2beta1`, which has `targetAverageUtilization` for `target.averageUtilization`."""
+    kind = metric.text("type")
+    body = metric.map(kind[:1].lower() + kind[1:])
+    name = body.text("name") or body.text("metricName") or body.map("metric").text("name")
+    share = objects.count(body.map("target"), "averageUtilization") or objects.count(body, "targetAverageUtilization")
+    mean = objects.quantity(body.map("target"), "averageValue") or objects.quantity(body, "targetAverageValue")
+    if name == "cpu" and mean and (cores := workload.part.keys.get("cores")):
+        request = cores.value["request"]
+        share = round(100 * mean / (int(request[:-1]) / 1000 if isinstance(request, str) else request))
+    if name == "cpu" and share:
+        return {"cpu": f"{share}%"}
+    if mean and any(word in name.lower() for word in ("requests", "rps", "qps")):
+        return {"requests": f"{mean:g}/s"}
+    if mean and any(word in name.lower() for word in ("queue", "messages", "lag", "backlog")):
+        return {"queue": max(round(mean), 1)}
+    objects.warnings.append(f"{metric.where()}: dsim cannot scale {workload.part.name} by {name or kind}; left out.")
+    return {}
+
+
+def _behavior(spec: Map, objects: Objects) -> dict[str, Any]:
+    found = {}
+    for key, name in (("scale_up", "scaleUp"), ("scale_down", "scaleDown")):
+        rules = spec.map("behavior", name)
+        policies = [
+            given(
+                type=of.text("type").lower(),
+                value=objects.count(of, "value"),
+                period=objects.seconds(of, "periodSeconds"),
+            )
+            for of in rules.maps("policies")
+        ]
+        if own := given(
+            window=objects.seconds(rules, "stabilizationWindowSeconds"),
+            policies=policies or None,
+            select_policy=rules.text("selectPolicy").lower() or None,
+            tolerance=objects.quantity(rules, "tolerance"),
+        ):
+            found[key] = own
+    return {"behavior": found} if found else {}
+
+
+def _keda(scaler: Object, workload: Workload, objects: Objects) -> dict[str, dict[str, Any]] | None:
+    """KEDA 2.17. With a trigger of CPU it is a plain autoscaler."""
+    spec = scaler.spec
+    found = {"min": objects.count(spec, "minReplicaCount") or 0, "max": objects.count(spec, "maxReplicaCount") or 100}
+    behavior = _behavior(spec.map("advanced", "horizontalPodAutoscalerConfig"), objects)
+    if len(spec.maps("triggers")) > 1:
+        objects.warnings.append(f"{spec.where('triggers')}: only the first trigger of CPU or of a queue is read.")
+    for trigger in spec.maps("triggers"):
+        kind, body = trigger.text("type"), trigger.map("metadata")
+        if kind == "cpu" and (share := objects.count(body, "value")):
+            return {"kubernetes": found | {"min": max(found["min"], 1), "cpu": f"{share}%"} | behavior}
+        key = next((key for key in QUEUE_TARGETS if key in body), "")
+        if body.text("mode") == "QueueLength" or key not in ("", "value") or (not key and "topic" in body):
+            own = given(
+                queue=objects.count(body, key) or (10 if "topic" in body else 5),
+                activation=objects.count(body, f"activation{key[:1].upper()}{key[1:]}"),
+                polling=objects.seconds(spec, "pollingInterval"),
+                cooldown=objects.seconds(spec, "cooldownPeriod"),
+            )
+            return {"keda": found | own | behavior}
+    objects.warnings.append(f"{scaler.where}: {scaler.title} has no trigger of CPU or of a queue; left out.")
+    return {"kubernetes": dict.fromkeys(("min", "max"), max(found["min"], workload.count))}
+
+
+def _knative(workload: Workload, objects: Objects) -> dict[str, dict[str, Any]]:
+    """By `cpu` it is a plain autoscaler. `containerConcurrency` is a hard limit, which no target exceeds."""
+    notes = workload.template.map("metadata", "annotations")
+
+    def number(*names: str) -> int | None:
+        return next(filter(None, (objects.count(notes, f"autoscaling.knative.dev/{name}") for name in names)), None)
+
+    metric, least, target = (
+        notes.text("autoscaling.knative.dev/metric"),
+        number("min-scale", "minScale"),
+        number("target"),
+    )
+    bounds = given(min=least, max=number("max-scale", "maxScale") or max(KNATIVE_MOST, 2 * (least or 0)))
+    if metric in ("cpu", "memory"):
+        if metric == "cpu" and "cores" in workload.part.keys:
+            return {"kubernetes": bounds | {"cpu": f"{target or 80}%"}}
+        objects.warnings.append(
+            f"{workload.of.where}: {workload.part.name} does not scale: it has no target of CPU with a request."
+        )
+        return {"kubernetes": dict.fromkeys(("min", "max"), least or 1)}
+    hard = None if metric == "rps" else objects.count(workload.pod, "containerConcurrency")
+    share = number("target-utilization-percentage", "targetUtilizationPercentage")
+    own = given(target=min(filter(None, (target, hard)), default=None), utilization=share and f"{share}%")
+    return {"knative": given(metric="rps" if metric == "rps" else None) | bounds | own}
+
+
+def budget(workloads: Sequence[Workload], objects: Objects) -> None:
+    for of in objects.of("PodDisruptionBudget"):
+        selector = of.spec.get("selector")
+        near = (workload for workload in workloads if workload.of.namespace == of.namespace)
+        covered = [workload for workload in near if isinstance(selector, Map) and selects(selector, workload.labels)]
+        least, most = (objects.count_or_share(of.spec, key) for key in ("minAvailable", "maxUnavailable"))
+        if not covered:
+            objects.warnings.append(f"{of.where}: {of.title} selects no pod of these files.")
+        why = of.where + f"; its part of a budget for {len(covered)} workloads" * (len(covered) > 1)
+        for workload in covered if (least, most) != (None, None) else ():
+            workload.beside.append(of)
+            others = sum(other.count for other in covered) - workload.count
+            own = max(least - others, 0) if isinstance(least, int) else least
+            workload.part.keys["disruption_budget"] = Fact(given(min_available=own, max_unavailable=most), why)

@@ -1,0 +1,82 @@
+"""Parse nginx's configuration language into directives.
+
+Source: nginx 1.31.5, `ngx_conf_read_token` in src/core/ngx_conf_file.c. Messages never quote a file, because it may
+hold secrets.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from sim.core.errors import DsimError
+
+DEEPEST = 50
+_TOKEN = re.compile(
+    r"""(?P<space>\s+|\#[^\n]*)|(?P<mark>[{};])|"(?P<double>(?:[^"\\]|\\.)*)"|'(?P<single>(?:[^'\\]|\\.)*)'"""
+    r"""|(?P<word>(?:\$\{[^}\s]*\}|\\.|[^\s{;])+)""",
+    re.DOTALL,
+)
+_IS_NGINX = re.compile(
+    r"(?:^|[{;\r])[^\S\n]*(?:(?:proxy|fastcgi|uwsgi|grpc)_pass\s+[^\s;]+\s*;|(?:upstream\s+\S+|http|server|events)\s*\{)",
+    re.MULTILINE,
+)
+
+
+@dataclass
+class Directive:
+    """A directive with its arguments, its place as `file:line`, and the directives of its block."""
+
+    name: str
+    arguments: list[str]
+    where: str
+    block: list[Directive] = field(default_factory=list)
+
+    def walk(self) -> Iterator[Directive]:
+        """Yield all directives inside this one, at any depth."""
+        for directive in self.block:
+            yield directive
+            yield from directive.walk()
+
+
+def is_nginx(text: str) -> bool:
+    """Return whether a text looks like an nginx configuration."""
+    return bool(_IS_NGINX.search(text))
+
+
+def is_nginx_file(file: Path, head: str) -> bool:
+    """Return whether a file is an nginx configuration, and not a manifest that quotes one."""
+    is_manifest = file.suffix.lower() in (".yaml", ".yml", ".json") or re.search(r"^(apiVersion|services):", head, re.M)
+    return not is_manifest and not head.lstrip().startswith(("{", "[")) and file.is_file() and is_nginx(head)
+
+
+def parse(text: str, file: str, first_line: int = 1) -> list[Directive]:
+    """Return the top-level directives. Raises: DsimError where braces or semicolons do not match."""
+    stack, words, line, where = [Directive("", [], file)], list[str](), first_line, file
+    for token in _TOKEN.finditer(text.strip("\ufeff\x1a\0").replace("\r\n", "\n").replace("\r", "\n")):
+        mark = token["mark"]
+        if mark == "}":
+            if words or len(stack) == 1:
+                raise _invalid(f"{file}:{line}", "a ; is missing before }" if words else "this } closes no block")
+            stack.pop()
+        elif mark:
+            name, *arguments = words or [""]
+            stack[-1].block.append(directive := Directive(name, arguments, where))
+            words = []
+            if mark == "{":
+                stack.append(directive)
+            if len(stack) > DEEPEST:
+                raise _invalid(where, "blocks are nested too deeply")
+        elif not token["space"]:
+            where = where if words else f"{file}:{line}"
+            words.append(token["word"] or token["double"] or token["single"] or "")
+        line += token[0].count("\n")
+    if words or len(stack) > 1:
+        raise _invalid(where if words else stack[-1].where, "a ; is missing" if words else "this block is not closed")
+    return stack[0].block
+
+
+def _invalid(where: str, cause: str) -> DsimError:
+    return DsimError(f"{where}: is not a valid nginx configuration ({cause}); check it with nginx -t")

@@ -1,0 +1,210 @@
+"""Which metrics count requests, and what their labels mean.
+
+Source: OpenTelemetry's semantic conventions 1.38 and its span metrics, Micrometer 1.15, Prometheus' clients for Go and
+Python, django-prometheus, go-grpc-prometheus, ingress-nginx 1.12, Envoy 1.34 "Cluster statistics", Linkerd 2 "Proxy
+metrics", Istio 1.26 "Standard metrics", Tempo 2.8 "Service graphs", cAdvisor.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping
+from functools import lru_cache
+from typing import Literal, NamedTuple
+
+from sim.importers.monitoring.lines import cluster_name
+from sim.importers.telemetry.labels import route_template
+from sim.systems.stores import STORES, Store
+
+Labels = Mapping[str, str]
+EXPORTED = [kind for kind in STORES.values() if issubclass(kind, Store) and kind.exporter_port]
+"""Stores whose metrics come from an exporter."""
+CONTAINER_CPU = ("container_cpu_usage_seconds_total", "container_cpu_time_seconds_total")
+GROUP_CPU, PROCESS_CPU = "namedprocess_namegroup_cpu_seconds_total", "process_cpu_seconds_total"
+CPU = (
+    *CONTAINER_CPU,
+    GROUP_CPU,
+    PROCESS_CPU,
+    "process_cpu_time_seconds_total",
+    *(counter for kind in EXPORTED for counter in kind.cpu_counters[:1]),
+)
+"""Families of CPU time, the most complete first: a container may hold several processes."""
+_CPU_FAMILIES = {name: name for name in CPU} | {
+    "container_cpu_time": CPU[1],
+    "process_cpu_time": CPU[4],
+    **{counter: kind.cpu_counters[0] for kind in EXPORTED for counter in kind.cpu_counters},
+}
+MACHINE_CORES, BOOT_TIME = ("machine_cpu_cores", "node_cpu_seconds_total"), "node_boot_time_seconds"
+MACHINE = ("machine_id", "node", "instance")
+EXPORTER = re.compile(
+    rf"(pg|nginx|mysql|mongodb|haproxy|{'|'.join(kind.kind for kind in EXPORTED)})_up|\w+_exporter_build_info"
+)
+"""Metrics that only an exporter of another server's statistics has."""
+CPU_MODE = ("cpu_mode", "state")
+POD = ("pod", "kubernetes_pod_name", "pod_name", "k8s_pod_name")
+CONTAINER = ("container", "container_name", "k8s_container_name")
+PROCESS_GROUP = ("groupname", "process_executable_name")
+CLOCKS = ("process_start_time_seconds", "process_uptime_seconds", "go_memstats_last_gc_time_seconds")
+FILE, PROCESS = "__file__", "__process__"
+"""Labels of our own: what a file calls the service, and which process was scraped."""
+_NAMED = ("service_name", "exported_service", "application", "app", "app_kubernetes_io_name", "service", "exported_job")
+CLUSTER = "envoy_cluster_name"
+SERVICE = (CLUSTER, *_NAMED, "job", "deployment", "workload")
+INSTANCE = ("service_instance_id", "pod", "kubernetes_pod_name", "pod_name", "exported_instance", "instance", PROCESS)
+ROUTE = ("http_route", "route", "uri", "handler", "path", "grpc_method", "rpc_method", "span_name", "url", "view")
+ROUTE_TOO = ("http_target", "url_rule", "endpoint")
+"""`endpoint` is also the name of the port that the operator of Prometheus scrapes."""
+METHOD = ("http_request_method", "http_method", "method")
+STATUS = (
+    *("grpc_response_status", "grpc_code", "grpc_status", "rpc_grpc_status_code", "http_response_status_code"),
+    *("http_status_code", "response_code", "status_code", "status", "code", "http_status", "outcome"),
+    "envoy_response_code_class",
+)
+ENDS = ("client", "server", "source_workload", "source_app", "destination_workload", "destination_service_name")
+OTHERS = ("destination_service", "destination_app", "reporter", "connection_type", "span_kind", "container")
+NAMESPACE = ("destination_workload_namespace", "exported_namespace", "namespace", "kubernetes_namespace")
+COMPOSE = "container_label_com_docker_compose_service"
+READ = (*SERVICE, *ROUTE, *ROUTE_TOO, *METHOD, *STATUS, *ENDS, *OTHERS, *NAMESPACE, "grpc_service", "direction")
+"""The labels that tell requests apart."""
+
+_PIECE = re.compile(r"(.*?)(?:_(bucket|sum|count|total))?")
+_REQUESTS = re.compile(r"(^|_)(https?|grpc|rpc|requests?|req|response|spanmetrics|span_metrics)(_|$)")
+_TIMES = re.compile(r"duration|latency|seconds|_time(_|$)|_ms$")
+_COUNTS = re.compile(r"(^|_)(requests?|responses?|handled|calls)(_total|_count)?(_by_\w+)?$")
+_OF_SPANS = ("calls", "duration_milliseconds", "duration_seconds")
+"""Span metrics of a collector that gives them no namespace."""
+_OF_ENVOY = {"envoy_cluster_upstream_rq_time": 1e-3, "envoy_cluster_upstream_rq_xx": 0.0}
+_ENVOYS_OWN = re.compile(r"xds.*|sds-grpc|agent|prometheus_stats|zipkin|.*admin.*|contour")
+_OTHER = re.compile(
+    r"(^|_)(client|outgoing|outbound|upstream|size|bytes|db|sql|command|queue|connect(ion)?s?|header|active|flight|max|"
+    r"progress|inprogress|current|pending|created|gc|cpu|promhttp|envoy|sd|resource|failed|errors?|cache|kube|"
+    r"\w+_(consumer|producer)_(coordinator|node|request|response)|nginx_process|kong_nginx|traefik_(entrypoint|router)|spring_security)(_|$)"
+)
+_PLATFORM = re.compile(
+    r"(prometheus|alertmanager|grafana|loki|tempo|thanos|cortex|mimir|otelcol|jaeger|apiserver|kubelet|etcd|coredns|"
+    r"scheduler|authentication|authorization|aggregator|apiextensions|field_validation|pilot|galley|controller_runtime)_"
+)
+_UNITS = {"milliseconds": 1e-3, "millis": 1e-3, "ms": 1e-3, "microseconds": 1e-6, "nanoseconds": 1e-9, "seconds": 1.0}
+_GRPC_FAULTS = {"2": "unknown", "4": "deadlineexceeded", "8": "resourceexhausted", "12": "unimplemented"}
+_GRPC_FAULTS |= {"13": "internal", "14": "unavailable", "15": "dataloss"}
+_FAULTS = {*_GRPC_FAULTS, *_GRPC_FAULTS.values(), "error", "servererror", "statuscodeerror", "failure", "failed"}
+_NOT_SERVED = re.compile(r"client|internal|producer", re.IGNORECASE)
+_SCRAPED = re.compile(r"kubernetes-.*|kubelet|cadvisor|.*(pod|service)-?monitor.*|otel-?col.*|opentelemetry-col.*")
+_HASH = "[bcdfghjklmnpqrstvwxz2456789]"
+_POD = re.compile(rf"(-{_HASH}{{6,10}})?-{_HASH}{{5}}$|[-_][0-9]+$")
+
+
+class Metric(NamedTuple):
+    """`piece` is `bucket`, `sum`, `count`, `quantile` or `failed`. `unit_s` is 0 for a plain counter."""
+
+    kind: Literal["served", "tempo", "istio", "cpu"]
+    family: str
+    piece: str
+    unit_s: float
+
+
+@lru_cache(maxsize=1 << 14)
+def metric_of(name: str) -> Metric | None:
+    """Also of a recording rule, `level:metric:operation`."""
+    name = name.split(":")[1] if name.count(":") == 2 else name.replace(".", "_")
+    if name in _CPU_FAMILIES:
+        return Metric("cpu", _CPU_FAMILIES[name], "count", 0.0)
+    family, piece = _PIECE.fullmatch(name).groups("quantile")  # type: ignore[union-attr]
+    unit_s = next((_UNITS[word] for word in reversed(family.split("_")) if word in _UNITS), None)
+    unit_s = unit_s or (1e-3 if family in ("http_server_duration", "rpc_server_duration") else 1.0)
+    if graph := re.fullmatch(r"traces_service_graph_request(?:_(failed)|_(server|client)(?:_\w*seconds)?)?", family):
+        return Metric("tempo", family, piece if graph[2] else graph[1] or "count", unit_s if graph[2] else 0.0)
+    if family in _OF_ENVOY:
+        return Metric("served", family, piece if _OF_ENVOY[family] else "count", _OF_ENVOY[family])
+    is_istio = family.startswith("istio_request")
+    if _OTHER.search(family) or not (_REQUESTS.search(family) or family in _OF_SPANS):
+        return None
+    if _TIMES.search(family):
+        return Metric("istio" if is_istio else "served", family, piece, unit_s) if piece != "total" else None
+    is_counter = _COUNTS.search(family) and piece not in ("bucket", "sum")
+    return Metric("istio" if is_istio else "served", name, "count", 0.0) if is_counter else None
+
+
+def of_the_system(metrics: Collection[Metric]) -> set[Metric]:
+    """Without the requests of the monitoring and of Kubernetes itself, unless there are no others."""
+    own = {of for of in metrics if not _PLATFORM.match(of.family)}
+    if any(of.kind != "cpu" and of.family not in _OF_ENVOY for of in own):  # Envoy counts these once more
+        own = {of for of in own if of.family not in _OF_ENVOY}
+    return own if any(of.kind != "cpu" for of in own) else set(metrics)
+
+
+def is_wanted(name: str) -> bool:
+    return name in (*CLOCKS, *MACHINE_CORES, BOOT_TIME) or metric_of(name) is not None or bool(EXPORTER.fullmatch(name))
+
+
+def first(labels: Labels, names: tuple[str, ...]) -> str:
+    return next((labels[name] for name in names if labels.get(name, "unknown") != "unknown"), "")
+
+
+def is_served(labels: Labels) -> bool:
+    """Is it no call that a service makes, and none of a proxy for its own sake?"""
+    is_call = labels.get("direction") == "outbound" or _NOT_SERVED.search(labels.get("span_kind", ""))
+    return not is_call and not _ENVOYS_OWN.fullmatch(labels.get(CLUSTER, ""))
+
+
+def service_of(labels: Labels) -> str:
+    """Empty where nothing names it. A job may be that of all pods. Traefik writes `name@provider`."""
+    name = cluster_name(labels[CLUSTER], "", "") if CLUSTER in labels else first(labels, SERVICE).partition("@")[0]
+    if not name or _SCRAPED.fullmatch(name):
+        name = _POD.sub("", first(labels, INSTANCE[1:4])) or labels.get(FILE, "")
+    return name.rpartition("/")[2].removeprefix("unknown_service:")
+
+
+def without_instance(labels: Labels) -> dict[str, str]:
+    """Of a series whose instance may be gone. It keeps its service, which the name of its pod may have told."""
+    named = {"service_name": name} if (name := service_of(labels)) else {}
+    return {key: value for key, value in labels.items() if key not in INSTANCE} | named
+
+
+def workload_of(family: str, labels: Labels) -> str | None:
+    """Whose CPU it is. None for cAdvisor's sums over a pod or a node, and for sidecars."""
+    if family == GROUP_CPU:
+        return labels.get("groupname")
+    if family not in CONTAINER_CPU:
+        return service_of(labels) or first(labels, PROCESS_GROUP)
+    container = first(labels, CONTAINER)
+    if pod := first(labels, POD):
+        is_sum = not container and "id" in labels
+        return None if is_sum or container in ("POD", "istio-proxy", "linkerd-proxy") else _POD.sub("", pod)
+    return labels.get(COMPOSE) or _POD.sub("", container or labels.get("name", "")) or None
+
+
+def route_of(labels: Labels) -> str:
+    """`GET /cart/*`; empty where requests are not told apart."""
+    if labels.get("grpc_service", "").startswith("grpc.health."):
+        return "/health"
+    path = first(labels, ROUTE) or next((labels[of] for of in ROUTE_TOO if labels.get(of, "").startswith("/")), "")
+    method = first(labels, METHOD)
+    if not path:
+        return method if len(method) > 7 else ""
+    path = route_template(re.sub(r"^\w+://[^/]*", "", path))
+    return path if " " in path or not method else f"{method.upper()} {path}"
+
+
+def has_failed(labels: Labels) -> bool | None:
+    """By the server's fault: 404 is an answer. None where no label says it."""
+    if kind := labels.get("envoy_response_code_class"):
+        return kind == "5"
+    said = [re.sub(r"[\W_]", "", labels[name].lower()) for name in STATUS if name in labels]
+    is_cut = labels.get("response_code") == "0"
+    return is_cut or any(of in _FAULTS or re.fullmatch(r"5[0-9x]{2}|499", of) for of in said) if said else None
+
+
+def addressed(labels: Labels) -> str:
+    """The name by which a call of Istio's reached its workload."""
+    return first(labels, ("destination_service_name",)) or first(labels, ("destination_service",)).partition(".")[0]
+
+
+def ends_of(labels: Labels) -> tuple[str, str]:
+    """Caller and callee; users are an empty name."""
+    if "server" in labels:
+        caller = first(labels, ("client",))
+        return "" if caller == "user" else caller, first(labels, ("server",))
+    callee = first(labels, ("destination_workload", "destination_app"))
+    callee = callee or addressed(labels)
+    return first(labels, ("source_workload", "source_app")), callee

@@ -1,0 +1,106 @@
+"""Simulated requests as OTLP/JSON, with the spans that OpenTelemetry's libraries would write for them.
+
+A server's span begins when a worker takes the request. Databases and caches show only in the spans of their clients, a
+broker only in those of producers and consumers. A class of traffic is a service whose spans are the roots.
+"""
+
+from __future__ import annotations
+
+import gzip
+import hashlib
+import json
+import math
+from collections import defaultdict
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from sim.core.names import Endpoint
+from sim.engine.observed.traces import Traced
+from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER
+from sim.model import Model
+from sim.systems.stores import Store
+
+EPOCH_NS = 1_767_225_600 * 10**9
+"""Time 0: the beginning of 2026."""
+BATCH = 512
+"""Spans of a line, as the batch processor's default."""
+_dense = json.JSONEncoder(separators=(",", ":")).encode
+Span = dict[str, Any]
+
+
+def otlp_of(traced: Traced, model: Model, file: Path) -> tuple[bytes, int]:
+    """The content of a file, and how many spans it has: one message, or a message a line if the name has `.jsonl`;
+    packed if it ends in `.gz`."""
+    by_instance: dict[tuple[str, str], list[str]] = defaultdict(list)
+    for resource, span in _spans(traced, model):
+        by_instance[resource].append(_dense(span))
+    batches, count = [], sum(map(len, by_instance.values()))
+    for service, instance in list(by_instance):
+        about = _dense({"attributes": _attributes({"service.name": service, "service.instance.id": instance})})
+        spans = by_instance.pop((service, instance))
+        for some in (",".join(spans[first : first + BATCH]) for first in range(0, len(spans), BATCH)):
+            batches.append(
+                f'{{"resource":{about},"scopeSpans":[{{"scope":{{"name":"dsim"}},"spans":[{some}]}}]}}'.encode()
+            )
+    begin, end = b'{"resourceSpans":[', b"]}\n"
+    text = b"".join([begin, (end + begin if ".jsonl" in file.suffixes else b",").join(batches), end])
+    return gzip.compress(text, 6, mtime=0) if file.suffix == ".gz" else text, count
+
+
+def _attributes(values: dict[str, str]) -> list[dict[str, Any]]:
+    return [{"key": key, "value": {"stringValue": value}} for key, value in values.items()]
+
+
+def _spans(traced: Traced, model: Model) -> Iterator[tuple[tuple[str, str], Span]]:
+    """Each with its service and instance. Those that had not ended with the run are missing, as in any recording.
+    Attempt n is span 2n + 1 at its client, and 2n + 2 at its server."""
+    service_of = {instance.name: service.name for service in model.services for instance in service.all_instances}
+    stores = {of.name: of.settings for of in model.directories if isinstance(of.settings, Store)}
+    systems = {name: store.traced_as for name, store in stores.items() if store.traced_as}
+    brokers = {name for name in systems if stores[name].has_queues}
+    columns = {name: values.tolist() for name, values in traced.span_columns.items()}
+    salt, one_in = f"{model.scenario} {model.variant} {model.run.seed}", traced.tracing.one_in
+    state = {"traceState": f"ot=th:{2**56 - 2**56 // one_in:014x}".rstrip("0")} if one_in > 1 else {}
+    for row, values in enumerate(zip(*columns.values(), strict=True)):
+        of = dict(zip(columns, values, strict=True))
+        trace = hashlib.md5(f"{salt} {of['request']}".encode(), usedforsecurity=False).hexdigest()
+        (service, endpoint), caller = Endpoint.read(of["endpoint"]), service_of.get(of["caller"], of["caller"])
+        parent = 2 * of["parent"] + 2
+        about = {"rpc.system": "dsim", "rpc.service": service, "rpc.method": endpoint}
+        head = {"traceId": trace, **state, "name": of["endpoint"]}
+        is_delivery = of["parent"] >= 0 and caller in brokers
+        if is_delivery:
+            about = _queue(systems[caller], columns["endpoint"][of["parent"]])
+        elif of["attempt"] and not math.isnan(of["back_s"]):
+            said = about | {"server.address": service}
+            if service in brokers:
+                said = _queue(systems[service], of["endpoint"])
+            elif service in systems:
+                said = {"db.system.name": systems[service], "db.operation.name": endpoint, "peer.service": service}
+                said["server.address"] = of["instance"]
+            kind = PRODUCER if service in brokers else CLIENT
+            sent = _span(2 * row + 1, parent, kind, of["sent_s"], of["back_s"], of["outcome"], said)
+            yield (caller, of["caller"]), head | sent
+        if service not in systems and not math.isnan(of["begun_s"] + of["ended_s"]):
+            above, kind = (parent - 1, CONSUMER) if is_delivery else (2 * row + 1, SERVER)
+            served = _span(2 * row + 2, above, kind, of["begun_s"], of["ended_s"], of["at_server"], about)
+            yield (service, of["instance"]), head | served
+
+
+def _span(
+    number: int, parent: int, kind: int, start_s: float, end_s: float, outcome: str, about: dict[str, str]
+) -> Span:
+    return {
+        "spanId": f"{number:016x}",
+        **({"parentSpanId": f"{parent:016x}"} if parent else {}),
+        "kind": kind,
+        "startTimeUnixNano": str(EPOCH_NS + round(start_s * 1e9)),
+        "endTimeUnixNano": str(EPOCH_NS + round(end_s * 1e9)),
+        "attributes": _attributes(about),
+        "status": {} if outcome == "ok" else {"code": 2, "message": outcome},
+    }
+
+
+def _queue(system: str, endpoint: str) -> dict[str, str]:
+    return {"messaging.system": system, "messaging.destination.name": Endpoint.read(endpoint).name}

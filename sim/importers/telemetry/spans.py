@@ -1,0 +1,156 @@
+"""Spans as columns, each with the row of its parent."""
+
+from __future__ import annotations
+
+from array import array
+from dataclasses import dataclass, field
+from typing import Any
+
+import numpy as np
+
+from sim.importers.telemetry.labels import CONSUMER, SENDERS, SERVER, UNKNOWN, Label, label_of, without_values
+from sim.importers.telemetry.processes import ASYNC_SCOPES, Process
+
+NONE, MISSING = -1, -2
+"""Instead of the row of a parent: the span has none; it names one that is not in the files."""
+REMEMBERED = 50_000
+"""Names and attributes whose labels are kept. Paths and queries with values in them may never come twice."""
+_MIX = np.uint64(0x9E3779B97F4A7C15)
+
+
+@dataclass(frozen=True)
+class Spans:
+    """Arrays of shape (spans,), in the order of their starts. Times are in seconds from the first one."""
+
+    trace: np.ndarray
+    """The last 64 bits of the trace's id."""
+    parent: np.ndarray
+    """Of a consumer: the span that sent its message, if that is known."""
+    start_s: np.ndarray
+    end_s: np.ndarray
+    label: np.ndarray
+    """Places in `labels`, which are sorted."""
+    labels: list[Label]
+    notes: list[str]
+    """What was left out."""
+    processes: dict[tuple[str, str], Process]
+    """The process behind each pair of `Label.service` and `Label.instance`."""
+    epoch_s: float
+    """The Unix time of time 0."""
+    root_ids: np.ndarray
+    """Shape (roots, 2), sorted: the last and the first 64 bits of the trace id of each span without a parent."""
+
+    def __len__(self) -> int:
+        return len(self.label)
+
+    def column(self, name: str) -> np.ndarray:
+        """A field of each span's label."""
+        return np.asarray(np.array([getattr(label, name) for label in self.labels])[self.label])
+
+    def upper_bits(self, trace: np.ndarray) -> np.ndarray:
+        """Return the first 64 bits of these traces' ids; 0 where the id is shorter or the root span is missing."""
+        if not len(self.root_ids):
+            return np.zeros_like(trace)
+        lower, upper = self.root_ids.T
+        rows = np.minimum(np.searchsorted(lower, trace), len(lower) - 1)
+        return np.where(lower[rows] == trace, upper[rows], np.uint64(0))
+
+
+@dataclass
+class Collector:
+    """Takes spans one by one, in 50 bytes each."""
+
+    ids: array[int] = field(default_factory=lambda: array("Q"))
+    numbers: array[int] = field(default_factory=lambda: array("q"))
+    links: array[int] = field(default_factory=lambda: array("Q"))
+    labels: dict[Label, int] = field(default_factory=dict)
+    known: dict[tuple[Any, ...], int] = field(default_factory=dict)
+    root_ids: array[int] = field(default_factory=lambda: array("Q"))
+    processes: dict[tuple[str, str], Process] = field(default_factory=dict)
+    scopes: dict[tuple[str, str], str] = field(default_factory=dict)
+    """The instrumentation scope of each process's server spans."""
+
+    def __len__(self) -> int:
+        return len(self.ids) // 3
+
+    def add(self, ids: tuple[int, int, int], start_us: int, length_us: int, about: tuple[Any, ...]) -> None:
+        """`ids`: of its trace, itself and its parent. `about`: service, instance, name, kind, whether it failed,
+        and then its attributes as pairs."""
+        if (label := self.known.get(about)) is None:
+            label = self.label_number(about)
+        self.numbers.extend((start_us, length_us, label))
+        self.ids.extend(ids)
+
+    def label_number(self, about: tuple[Any, ...]) -> int:
+        """Return the number of the label for a description that is not in `known` as it stands."""
+        about = *about[:5], *without_values(about[5:])
+        if (label := self.known.get(about)) is None:
+            if len(self.known) >= REMEMBERED:
+                self.known.clear()
+            found = label_of(str(about[0]), str(about[1]), str(about[2]), about[3], about[4], dict(about[5:]))
+            label = self.known[about] = self.labels.setdefault(found, len(self.labels))
+        return label
+
+    def link(self, trace: int, span: int) -> None:
+        """The last span handles a message that this one sent."""
+        self.links.extend((len(self) - 1, trace, span))
+
+    def spans(self, notes: list[str]) -> Spans:
+        """Each span once, in an order that depends neither on the files nor on their order."""
+        trace, span, parent = np.frombuffer(self.ids, np.uint64).reshape(-1, 3).T
+        start_us, length_us, label = np.frombuffer(self.numbers, np.int64).reshape(-1, 3).T
+        labels = sorted(self.labels)
+        label = np.argsort([self.labels[of] for of in labels])[label]
+        kind = np.array([of.kind for of in labels])[label]
+        own, above = _key(trace, span), np.where(parent == 0, 0, _key(trace, parent))
+        links = np.frombuffer(self.links, np.uint64).reshape(-1, 3)
+        linked = np.zeros_like(own)
+        linked[links[:, 0].astype(np.int64)] = _key(links[:, 1], links[:, 2])
+        timed = np.flatnonzero((start_us > 0) & (length_us >= 0))
+        rows = timed[np.argsort(own[timed])]
+        if (own[rows][1:] == own[rows][:-1]).any():  # Sorting by one key is several times as fast.
+            rows = timed[np.lexsort((-length_us[timed], kind[timed], own[timed]))]
+        rows = rows[np.append(True, (own[rows][1:] != own[rows][:-1]) | (np.diff(kind[rows]) != 0))[: len(rows)]]
+        rows = rows[np.lexsort((-length_us[rows], start_us[rows]))]  # Ties stay in the order of their ids.
+        counts = {"have no start or no length": len(own) - len(timed), "came twice": len(timed) - len(rows)}
+        notes = notes + [f"{count:,} spans {what}, and were left out." for what, count in counts.items() if count]
+        start_s = (start_us[rows] - (start_us[rows[0]] if len(rows) else 0)) / 1e6
+        parents = _parents(own[rows], above[rows], linked[rows], kind[rows])
+        ends_s = start_s + length_us[rows] / 1e6
+        epoch_s = float(start_us[rows[0]]) / 1e6 if len(rows) else 0.0
+        roots = np.frombuffer(self.root_ids, np.uint64).reshape(-1, 2)
+        roots = roots[np.argsort(roots[:, 0])]
+        return Spans(
+            trace[rows], parents, start_s, ends_s, label[rows], labels, notes, self._processes(), epoch_s, roots
+        )
+
+    def _processes(self) -> dict[tuple[str, str], Process]:
+        return {
+            (str(service) or UNKNOWN, str(instance)): (
+                process.with_event_loop() if self.scopes.get((service, instance)) in ASYNC_SCOPES else process
+            )
+            for (service, instance), process in self.processes.items()
+        }
+
+
+def _key(trace: np.ndarray, span: np.ndarray) -> np.ndarray:
+    return np.asarray(trace * _MIX + span)
+
+
+def _parents(own: np.ndarray, above: np.ndarray, linked: np.ndarray, kind: np.ndarray) -> np.ndarray:
+    """In Zipkin, the two sides of a call may share an id. Then the server's side is a child of the client's, and the
+    parent of all others."""
+    if not len(own):
+        return np.zeros(0, np.int64)
+    order = np.lexsort((~np.isin(kind, (SERVER, CONSUMER)), own))
+    keys = own[order]
+
+    def rows_of(wanted: np.ndarray) -> np.ndarray:
+        at = np.minimum(np.searchsorted(keys, wanted), len(keys) - 1)
+        return np.where(wanted == 0, NONE, np.where(keys[at] == wanted, order[at], MISSING))
+
+    parent, sender = rows_of(above), rows_of(linked)
+    parent = np.where(sender >= 0, sender, parent)
+    shared = np.flatnonzero((keys[1:] == keys[:-1]) & np.isin(kind[order[1:]], SENDERS))
+    parent[order[shared]] = order[shared + 1]
+    return np.where(parent == np.arange(len(own)), NONE, parent)

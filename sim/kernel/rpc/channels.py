@@ -1,0 +1,87 @@
+"""Client-side load balancing: reset a channel, update its view, pick a server and notify the balancing policy."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.addresses import address_of, invoke
+from sim.core.compiled.draws import derive
+from sim.core.compiled.jit import i8, kernel, u8, void
+from sim.core.compiled.keys import BALANCE, CANDIDATES
+from sim.kernel.rpc import filters
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import STATE
+
+_ZERO = np.uint64(0)
+
+
+@kernel(void, STATE, i8)
+def reset_channel(S, row):
+    """Give a channel its balancer's initial records (on first use, and when its client restarts)."""
+    channel = S.channel[row]
+    if channel.client == 0:
+        channel.client = S.arena_used
+        channel.servers = S.arena_used + channel.client_words
+        S.arena_used += channel.words
+    for word in range(channel.words):
+        S.arena[channel.client + word] = S.arena[channel.template + word]
+    hook = S.policy[channel.policy].on_view_change
+    if hook:
+        invoke(hook, address_of(S), row, _ZERO, NONE, 0.0, NONE)
+
+
+@kernel(void, STATE, i8)
+def renew_view(S, row):
+    """A channel's client knows other instances than before."""
+    channel = S.channel[row]
+    hook = S.policy[channel.policy].on_view_change
+    if hook and channel.client != 0:
+        invoke(hook, address_of(S), row, _ZERO, NONE, 0.0, NONE)
+
+
+@kernel(i8, STATE, i8, u8, inline=True)
+def pick(S, call_row, attempt_key):
+    """The endpoint (ordinal in its service) that the caller's balancer picks; -1: none, or its view is empty."""
+    call = S.call[call_row]
+    channel = S.channel[call.channel]
+    whole = left = channel.listing
+    if S.edge[call.edge].hooks & filters.HIDES:
+        left = filters.cut_view(S, call_row, whole, derive(attempt_key, CANDIDATES))
+    known = S.listing[left]
+    if channel.client == 0 and known.count > 0:
+        reset_channel(S, call.channel)
+    if known.count < 2:
+        only = S.member[known.start] if known.count == 1 else NONE
+        return NONE if only != NONE and filters.has_tried(S, call_row, only, filters.ONCE) else only
+    channel.listing = left
+    seed = derive(attempt_key, BALANCE)
+    picked = invoke(S.policy[channel.policy].pick, address_of(S), call.channel, seed, call_row, 0.0, NONE)
+    if call.first_attempt != NONE or (call.attempt > 0 and S.edge[call.edge].hooks & filters.AVOIDS):
+        others = filters.leave_others(S, call_row, left, picked)
+        if others == 0 and filters.has_tried(S, call_row, picked, filters.ONCE):
+            picked = NONE
+        elif others == 1:
+            picked = S.member[S.listing[filters.SCRATCH].start]
+        elif others > 1:
+            channel.listing = filters.SCRATCH
+            seed = derive(seed, BALANCE)
+            picked = invoke(S.policy[channel.policy].pick, address_of(S), call.channel, seed, call_row, 0.0, NONE)
+    channel.listing = whole
+    if picked < NONE or picked >= S.service[channel.service].instance_count:
+        S.bad_pick = picked
+        S.bad_policy = channel.policy + 1
+        S.unchecked = 0
+        return NONE
+    return picked
+
+
+@kernel(void, STATE, i8, i8, inline=True)
+def tell(S, row, outcome):
+    """Tell an attempt's client, that is its balancer and its filters, how the attempt ended."""
+    task = S.task[row]
+    channel = S.call[task.call].channel
+    hook = S.policy[S.channel[channel].policy].on_response
+    if hook:
+        invoke(hook, address_of(S), channel, np.uint64(row), filters.endpoint_of(S, row), task.sent, outcome)
+    if S.edge[task.edge].hooks & filters.FOLLOWS:
+        filters.tell_of_outcome(S, row, outcome)

@@ -1,0 +1,38 @@
+"""Send a server's response to the caller, or leave the caller without one."""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.rpc.latency import attempt_latency
+from sim.kernel.state import codes
+from sim.kernel.state.codes import DATA, NONE
+from sim.kernel.state.events import schedule
+from sim.kernel.state.hooks import ask
+from sim.kernel.state.rows import free_task
+from sim.kernel.state.tables import STATE
+
+
+@kernel(void, STATE, i8, i8)
+def answer(S, row, outcome):
+    """Send the response of a task that has left its instance; nobody is told where nobody waits."""
+    task = S.task[row]
+    if task.call == NONE:
+        free_task(S, row)
+        return
+    task.state = codes.REPLYING
+    task.result = outcome
+    if S.edge[task.edge].way != codes.BY_NETWORK:
+        schedule(S, S.now, DATA, codes.REPLY, row, task.generation)
+    elif S.wire:
+        ask(S, S.wire, codes.SEND_RESPONSE, row, outcome)
+    else:
+        schedule(S, S.now + attempt_latency(S, row, 1), DATA, codes.REPLY, row, task.generation)
+
+
+@kernel(void, STATE, i8)
+def fall_silent(S, row):
+    """Nothing will ever be answered; the row stays for as long as the caller waits."""
+    if S.task[row].call == NONE:
+        free_task(S, row)
+    else:
+        S.task[row].state = codes.SILENT

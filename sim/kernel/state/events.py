@@ -1,0 +1,125 @@
+"""The pending events: a heap by (time, class, creation), and a FIFO for those that are due at once.
+
+An event due now enters the FIFO instead of the heap; the main loop takes whichever of the two comes first in the
+order, so the FIFO changes speed and nothing else. Events name a row and its generation: an event of an earlier use of
+the row is stale and ignored.
+
+Heaps here have four children a node: half as many levels as with two, and the comparisons of a level overlap (LaMarca &
+Ladner, The Influence of Caches on the Performance of Heaps, ACM JEA 1, 1996).
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.jit import b1, f8, i8, kernel, void
+from sim.kernel.state.codes import DATA, READY, STEP
+from sim.kernel.state.tables import CAPACITY, STATE
+
+READY_MASK = CAPACITY["ready"] - 1
+KIND_MASK = 31
+CLASS_SHIFT, SEQUENCE_SHIFT = 61, 5
+
+
+@kernel(b1, i8, i8, i8, i8, inline=True)
+def before(bits_a, order_a, bits_b, order_b):
+    """Does event a come before event b? Without a branch: which of two children is earlier cannot be predicted."""
+    return (bits_a < bits_b) | ((bits_a == bits_b) & (order_a < order_b))
+
+
+@kernel(i8, i8, i8, i8, inline=True)
+def order_word(late, sequence, kind):
+    return (late << CLASS_SHIFT) | (sequence << SEQUENCE_SHIFT) | kind
+
+
+@kernel(i8, STATE, i8, i8, inline=True)
+def next_order(S, late, kind):
+    """The order word of an event created now."""
+    S.sequence += 1
+    return order_word(late, S.sequence, kind)
+
+
+@kernel()
+def earliest_child(heap, first, length):
+    """Where the earliest of an entry's children stands. They begin at `first`, and are four but at the heap's end."""
+    if first + 4 <= length:
+        a, b, c, d = heap[first], heap[first + 1], heap[first + 2], heap[first + 3]
+        left = first + before(b.bits, b.order, a.bits, a.order)
+        right = first + 2 + before(d.bits, d.order, c.bits, c.order)
+        a, c = heap[left], heap[right]
+        earliest = right if before(c.bits, c.order, a.bits, a.order) else left
+    else:
+        earliest = first
+        for other in range(first + 1, length):
+            a, b = heap[earliest], heap[other]
+            if before(b.bits, b.order, a.bits, a.order):
+                earliest = other
+    return earliest
+
+
+@kernel()
+def fill(event, bits, order, slot, generation):
+    event.bits = bits
+    event.order = order
+    event.slot = slot
+    event.generation = generation
+
+
+@kernel(void, STATE, i8, i8, i8, i8, i8)
+def rise(S, hole, bits, order, slot, generation):
+    """Put an event where it belongs, at a hole or above it."""
+    heap = S.heap
+    while hole > 0:
+        parent = (hole - 1) >> 2
+        above = heap[parent]
+        if before(above.bits, above.order, bits, order):
+            break
+        fill(heap[hole], above.bits, above.order, above.slot, above.generation)
+        hole = parent
+    fill(heap[hole], bits, order, slot, generation)
+
+
+@kernel(void, STATE)
+def pop_heap(S):
+    """Remove the first event (read its fields before).
+
+    The hole goes down to a leaf along the earlier children, and the last event rises from there: it belongs near the
+    bottom, so this saves a comparison a level (Wegener, Theoretical Computer Science 118, 1993).
+    """
+    heap = S.heap
+    length = S.heap_length - 1
+    S.heap_length = length
+    last = heap[length]
+    hole = 0
+    while 4 * hole + 1 < length:
+        below = earliest_child(heap, 4 * hole + 1, length)
+        event = heap[below]
+        fill(heap[hole], event.bits, event.order, event.slot, event.generation)
+        hole = below
+    rise(S, hole, last.bits, last.order, last.slot, last.generation)
+
+
+@kernel(void, STATE, f8, i8, i8, i8, i8, inline=True)
+def schedule(S, time, late, kind, slot, generation):
+    """Create an event."""
+    order, bits = next_order(S, late, kind), np.float64(time).view(np.int64)
+    if time == S.now and late == 0:
+        fill(S.ready[(S.ready_head + S.ready_length) & READY_MASK], bits, order, slot, generation)
+        S.ready_length += 1
+    else:
+        S.heap_length += 1
+        rise(S, S.heap_length - 1, bits, order, slot, generation)
+
+
+@kernel(void, STATE, f8, i8, i8)
+def schedule_in_order(S, time, order, slot):
+    """Create an event with an order word that was drawn earlier."""
+    S.heap_length += 1
+    rise(S, S.heap_length - 1, np.float64(time).view(np.int64), order, slot, 0)
+
+
+@kernel(void, STATE, i8, inline=True)
+def wake(S, task):
+    """Let a task run on, at once."""
+    S.task[task].state = READY
+    schedule(S, S.now, DATA, STEP, task, S.task[task].generation)

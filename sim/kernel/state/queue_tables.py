@@ -1,0 +1,93 @@
+"""Rows of the tables that only queues of messages use: brokers, their queues and consumers, messages, origins."""
+
+from __future__ import annotations
+
+from sim.core.compiled.row_types import row
+
+BROKER = row(
+    ("instance", "i4"),
+    ("own", "i4"),  # word of the arena at which the record begins that its kind keeps
+    ("rules", "u8"),  # address of the function that is asked as `sim.kernel.messaging.queues` says
+)
+
+QUEUE = row(
+    ("broker", "i4"),
+    ("place", "i4"),  # instance row that counts its messages
+    ("stat", "i4"),  # stat row that counts what becomes of them
+    ("returned_head", "i4"),  # messages that are delivered first, linked by `next`
+    ("returned_tail", "i4"),
+    ("ready_head", "i4"),
+    ("ready_tail", "i4"),
+    ("idle_head", "i4"),  # consumers with room for a message, in turn
+    ("idle_tail", "i4"),
+    ("limit", "i4"),  # failed deliveries after which a message is not put back; -1: none
+    ("dead_letters", "i4"),  # queue row; -1: they are dropped
+    ("aged", "f8"),  # s, when the age of its oldest message was last added up
+    ("deliveries", "i8"),
+    ("redeliveries", "i8"),
+    ("doubled", "i8"),  # times that a handler did again what one had done
+)
+
+CONSUMER = row(
+    ("queue", "i4"),
+    ("instance", "i4"),
+    ("ordinal", "i4"),  # of the instance in its service
+    ("edge", "i4"),
+    ("prefetch", "i4"),  # messages that it may have at once
+    ("puts_back", "i4"),  # 1: a message whose handler fails goes back into the queue
+    ("room", "i4"),
+    ("up", "i4"),  # its process lives
+    ("subscribed", "i4"),
+    ("epoch", "i4"),  # counts its connections, made and lost: what belongs to an earlier one is stale
+    ("dialling", "i4"),  # 1: it is about to be connected
+    ("dials", "i4"),  # so far; each makes the one before stale
+    ("listed", "i4"),  # 1: stands among the idle
+    ("silent", "i4"),  # 1: it lives, but nothing passes between it and its broker
+    ("silences", "i4"),  # times that this has begun or ended so far
+    ("lapsed", "i4"),  # 1: this lasted too long, so it has to connect anew
+    ("next", "i4"),
+    ("first", "i4"),  # messages that it has, in the order of delivery
+    ("last", "i4"),
+)
+
+MESSAGE = row(
+    ("next", "i4"),  # free list; its queue
+    ("log_next", "i4"),  # what is written together
+    ("after", "i4"),  # messages that a consumer has
+    ("before", "i4"),
+    ("queue", "i4"),
+    ("command", "i4"),  # what its broker is about to do with it, in the broker's own codes; 0: nothing
+    ("present", "i4"),  # 1: in its queue or at a consumer; 0: not yet, or no more
+    ("consumer", "i4"),  # that has it; -1
+    ("epoch", "i4"),  # of that consumer's subscription
+    ("call", "i4"),  # that carries it there; -1
+    ("calls", "i4"),  # deliveries that have not ended yet
+    ("deliveries", "i4"),
+    ("failures", "i4"),
+    ("handled", "i4"),  # times that a handler ended well
+    ("task", "i4"),  # the publisher's request at the broker, which waits for the confirmation
+    ("task_generation", "i4"),
+    ("origin", "i4"),  # -1: nobody's, or its request is over
+    ("settled", "i4"),  # 1: it was handled, lost or given up, so its request no longer waits for it
+    ("kin", "i4"),  # messages of one origin
+    ("source", "i4"),
+    ("measured", "i4"),
+    ("depth", "i4"),
+    ("index", "i8"),
+    ("fresh", "u8"),
+    ("kept", "u8"),  # equal for messages that the same step published in several attempts
+    ("bytes", "f8"),
+    ("since", "f8"),  # s, when it was put into the queue
+)
+
+ORIGIN = row(
+    ("next", "i4"),  # free list; its bucket
+    ("source", "i4"),
+    ("index", "i8"),
+    ("open", "i4"),  # the request itself, until it is answered, and its messages
+    ("failed", "i4"),  # the outcome that says why it will never be done; codes.OK: it may be
+    ("measured", "i4"),
+    ("messages", "i4"),  # first of them, linked by `kin`
+    ("started", "f8"),  # s
+)
+"""A request, until all that it caused is done."""

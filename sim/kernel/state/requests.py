@@ -1,0 +1,71 @@
+"""What requests carry: a class and a number, from which all else follows.
+
+Every call, task and branch that a request sets off has both. So a key, a priority and labels cost nothing until
+somebody asks for them.
+"""
+
+from __future__ import annotations
+
+import math
+
+import numpy as np
+
+from sim.core.compiled.draws import derive, uniform
+from sim.core.compiled.jit import f8, i8, kernel, u8
+from sim.core.compiled.keys import KEY_WORD, PRIORITY_WORD
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.hooks import data_of
+from sim.kernel.state.tables import STATE
+
+
+@kernel(u8, STATE, i8, i8)
+def key_of(S, source_row, index):
+    """What a request is about. Without a `key:`, each request has a key of its own."""
+    if source_row == NONE:
+        return np.uint64(index)
+    source, data = S.source[source_row], data_of(S)
+    own = derive(source.key, np.uint64(index))
+    if source.key_count == 0:
+        return own
+    if source.key_count < 0:
+        return np.float64(data[source.key_start + index]).view(np.uint64)
+    share, low, high = uniform(own, KEY_WORD), 0, source.key_count - 1
+    while low < high:
+        middle = (low + high) // 2
+        if data[source.key_start + 3 * middle] <= share:
+            low = middle + 1
+        else:
+            high = middle
+    at = source.key_start + 3 * low
+    before = data[at - 3] if low > 0 else 0.0
+    place = math.floor((share - before) / (data[at] - before) * data[at + 2])
+    key = int(data[at + 1] + min(place, data[at + 2] - 1.0))
+    if source.key_stay > 0:
+        key = (key + index // source.key_stay * source.key_step) % source.key_space
+    return np.uint64(key)
+
+
+@kernel(f8, STATE, i8, i8, f8)
+def size_of(S, source_row, index, usual):
+    """Bytes of the answer that a request asks for: as recorded, or the endpoint's usual ones."""
+    if source_row == NONE or S.source[source_row].sizes == NONE:
+        return usual
+    return max(data_of(S)[S.source[source_row].sizes + index], 1.0)
+
+
+@kernel(i8, STATE, i8, i8)
+def priority_of(S, source_row, index):
+    """How important a request is: higher is more."""
+    if source_row == NONE or S.source[source_row].priority_count == 0:
+        return 0
+    source, data = S.source[source_row], data_of(S)
+    share, at = uniform(derive(source.key, np.uint64(index)), PRIORITY_WORD), source.priority_start
+    while data[at] <= share:
+        at += 2
+    return int(data[at + 1])
+
+
+@kernel(i8, STATE, i8)
+def labels_of(S, source_row):
+    """A bit for each label of a request."""
+    return 0 if source_row == NONE else S.source[source_row].labels

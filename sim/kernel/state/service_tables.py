@@ -1,0 +1,230 @@
+"""Row types for the deployed system: nodes, services, instances, balancer channels, plugin state and caches."""
+
+from __future__ import annotations
+
+from sim.core.compiled.row_types import row
+
+INSTANCE = row(
+    ("service", "i4"),  # -1: no process of the model, but a disk, or a neighbour that only asks for cores
+    ("node", "i4"),
+    ("node_next", "i4"),  # next instance on the node
+    ("model", "i4"),  # codes.THREADS …
+    ("workers", "i4"),
+    ("queue_bound", "i4"),  # waiting requests at most; -1: unbounded
+    ("down", "i4"),  # crash faults in force on the process
+    ("closed", "i4"),  # 1: it refuses new requests, and finishes those that it has
+    ("zone", "i4"),
+    ("channels", "i4"),  # first channel row as a client
+    ("cells", "i4"),  # first cell row as a client
+    ("limit", "i4"),  # ordinal among its cells of that for its first limit; -1: it has none
+    ("ranked", "i4"),  # 1: its queue is a pairing heap by rank, whose root is the head; 2: those of higher rank
+    # interrupt others
+    ("stats", "i4"),  # stat row of its service's first endpoint
+    ("top", "i4"),  # pairing heap of running bursts
+    ("running", "i4"),  # bursts in it
+    ("seats", "i4"),  # bursts that may run at once; 0: all
+    ("scheduled", "i4"),  # 1: it has a quota or a slice
+    ("first_resident", "i4"),  # tasks and branches present, in order of admission
+    ("last_resident", "i4"),
+    ("queue_head", "i4"),
+    ("queue_tail", "i4"),
+    ("queue_length", "i4"),
+    ("loop_head", "i4"),  # bursts that wait for an event loop whose queue holds requests
+    ("loop_tail", "i4"),
+    ("held_back", "i4"),  # requests that a limit lets wait before it takes them, and these bursts
+    ("busy_workers", "i4"),
+    ("in_system", "i4"),  # tasks present
+    ("weighed", "i4"),  # 1: its memory or its node's is limited
+    ("cores", "f8"),  # cap now: 0 while it is paused or throttled
+    ("share", "f8"),  # cores that it has now
+    ("rate", "f8"),  # core-s per s of each running burst
+    ("clock", "f8"),  # virtual time: core-s that each burst running since 0 would have got
+    ("settled", "f8"),  # s, when clock and areas were brought up to date
+    ("in_system_area", "f8"),  # task-s
+    ("queue_area", "f8"),  # task-s
+    ("busy_area", "f8"),  # core-s given
+    ("own_cores", "f8"),  # what it may use in the long run
+    ("weight", "f8"),  # on a node that is full
+    ("speed", "f8"),  # core-s per s of a core that it has: its node's speed times its own
+    ("own_speed", "f8"),
+    ("cold_speed", "f8"),  # upper bound of its own speed while `cold_requests` is above 0
+    ("cold_requests", "i8"),  # requests that it still has to serve until it is warm
+    ("pace", "f8"),  # 1; less while a fault slows the process in all that it does
+    ("slowdown", "i8"),  # place in the data of how many times as long work takes with 0, 1, 2 … tasks present
+    ("slowest", "i4"),  # tasks from which on that stays as it is; 0: there is no slowdown
+    ("drift", "i4"),  # number of its clock's drift among the model's; 0: none
+    ("stretch", "f8"),  # s that a second of its clock takes
+    ("memory_limit", "f8"),  # bytes; inf
+    ("memory_base", "f8"),  # bytes of the process when it has nothing to do
+    ("memory_task", "f8"),  # bytes that each task present holds
+    ("memory_filled", "f8"),  # bytes that something else in the process holds
+    ("paused", "i4"),  # pauses in force on the process
+    ("deaths", "i4"),  # of the process while its host lived, so far
+    ("silent_deaths", "i4"),  # with its host
+    ("pipes", "i4"),  # first pipe row
+    ("connections", "i4"),  # of all clients to it, with those that are being dialled
+)
+
+TURNS = row(
+    ("slice", "f8"),  # s that a burst runs at one time; 0: to its end
+    ("tick", "f8"),  # s between the timer ticks at which slices end; 0: they end exactly
+    ("tick_phase", "f8"),  # share of a tick by which the last slice was longer
+    ("width", "f8"),  # cores that it uses at one time while it has quota
+    ("quota", "f8"),  # core-s in each period; 0: no limit
+    ("period", "f8"),  # s
+    ("period_end", "f8"),  # s, of the period of `charged`
+    ("used", "f8"),  # core-s of that period
+    ("charged", "f8"),  # s, up to when they are counted
+    ("share", "f8"),  # cores that it has had since
+    ("free_at", "f8"),  # s, the end of the period in which the quota is used up, or will be
+    ("throttled_area", "f8"),  # s, up to `free_at`
+    ("throttled", "i4"),
+    ("is_due", "i4"),  # 1: its entry in `armed` is not the end of a burst, but of its quota or of its throttling
+)
+"""Of an instance that is `scheduled`."""
+
+NODE = row(
+    ("first_instance", "i4"),
+    ("down", "i4"),  # crash faults in force
+    ("paused", "i4"),  # pauses in force
+    ("zone", "i4"),
+    ("tight", "i4"),  # 1: its instances ask for more than its cores
+    ("cores", "f8"),
+    ("speed", "f8"),
+    ("demand", "f8"),  # cores that its instances ask for
+    ("disk", "i4"),  # instance row of its disk; -1
+    ("disk_access", "i4"),  # distribution of an access; -1: takes no time
+    ("disk_fsync", "i4"),  # distribution of a flush
+    ("disk_byte", "f8"),  # s per byte
+    ("memory", "f8"),  # bytes; inf
+    ("memory_filled", "f8"),  # bytes that no instance holds
+)
+
+SERVICE = row(
+    ("unresolved", "i4"),  # faults in force that let nobody find out its address
+    ("first_instance", "i4"),
+    ("instance_count", "i4"),
+    ("channel_count", "i4"),  # channels of each of its instances as a client
+    ("cell_count", "i4"),  # cells likewise
+    ("group", "i4"),  # row, where its instances are the members of one; -1
+    ("first_new", "i4"),  # ordinal of its first instance that runs a new version; instance_count: none does
+    ("canary_end", "i4"),  # ordinal after its last canary; canaries are the first of the new version
+    ("canary_labels", "i8"),  # requests with one of these labels go to the canaries
+    ("canary_share", "f8"),  # of the other requests that go there too
+    ("cache", "i4"),  # first row of what its instances keep for others, if they are a shared cache
+    ("pipe_count", "i4"),  # of each of its instances
+    ("limits", "i4"),  # first row in limit, in the order in which they are asked
+    ("limit_count", "i4"),
+    ("hearers", "i4"),  # arena word of the channels that want to hear of its idle instances, each with its client
+    ("hearer_count", "i4"),
+    ("holds_for", "f8"),  # s that an attempt may wait while its client knows no instance; 0: it ends at once
+    ("held_area", "f8"),  # attempt-s of such waits
+)
+
+PIPE = row(  # a channel of Go's (`channels` in a scenario) in one instance
+    ("workers", "i4"),  # instance row by which the workers that range over it are measured
+    ("first", "i4"),  # the first of all pipes over which they range
+    ("count", "i4"),
+    ("entry", "i4"),  # program row of what they do
+    ("buffer", "i4"),
+    ("length", "i4"),  # work in it, that of waiting senders behind the buffer
+    ("head", "i4"),
+    ("tail", "i4"),
+    ("parked", "i4"),  # the first that is not in the buffer, and whose sender waits; -1
+)
+
+CHANNEL = row(
+    ("policy", "i4"),
+    ("service", "i4"),
+    ("listing", "i4"),  # its client's view of the service
+    ("listed", "i4"),  # the same with those that the client's own health checks found dead
+    ("client", "i4"),  # arena word of the policy's client record; 0: not allocated yet
+    ("servers", "i4"),  # arena word of its server records
+    ("template", "i4"),  # arena word of the initial image of both
+    ("client_words", "i4"),
+    ("words", "i4"),  # of the image
+    ("transport", "i4"),
+    ("pools", "i4"),  # first pool row; one a server
+    ("active", "i4"),  # attempts whose answer the client waits for
+    ("retrying", "i4"),  # retries: those that wait for their back-off, and those under way
+)
+
+POLICY = row(
+    *((hook, "u8") for hook in ("pick", "on_send", "on_response", "on_view_change", "probe", "on_report", "on_idle")),
+    ("fill", "u8"),
+)
+
+FILTER = row(
+    *(
+        (hook, "u8")
+        for hook in ("admit", "candidates", "admit_to", "next_attempt", "may_copy", "on_send", "on_response")
+    ),
+    ("cell", "i4"),  # ordinal among the client's cells
+)
+
+LIMIT = row(("hook", "u8", (6,)))  # codes.ON_ARRIVAL …
+
+CELL = row(
+    ("client", "i4"),  # arena word of the filter's client record
+    ("servers", "i4"),  # of its server records
+    ("server_count", "i4"),
+    ("template", "i4"),  # of the initial image of both
+    ("words", "i4"),  # of the image
+    ("first", "i4"),  # calls that wait in line for a filter, linked by `place`; -1
+    ("last", "i4"),
+    ("waiting", "i4"),  # how many they are
+    ("out", "i4"),  # attempts under way of all calls that would wait there
+    ("table", "i4"),  # row of the cache in which a filter of the stage `stick` remembers sessions
+)
+
+PLACE = row(
+    ("before", "i4"),  # call that stands before it; -1
+    ("after", "i4"),
+    ("server", "i4"),  # the only one that it may go to, by ordinal in its service; -1: any
+    ("since", "f8"),  # s, above 0; 0: it stands in no line
+)
+"""A call's place in a line at its client; its row is the call's."""
+
+CACHE = row(
+    ("client", "i4"),  # instance in whose process it is; -1: a source
+    ("first", "i4"),  # its first entry and its first bucket
+    ("buckets", "i4"),
+    ("touched", "i4"),  # entries that were ever used
+    ("free", "i4"),  # the first of those that were given up, linked by `next`; 0: none, so everywhere here
+    ("newest", "i4"),  # the ends of the list of its entries
+    ("oldest", "i4"),
+    ("hand", "i4"),  # entry at which the next eviction begins to look; 0: the oldest
+    ("weighs", "i4"),  # 1: its limit is in bytes; 0: in entries
+    ("limit", "f8"),
+    ("held", "f8"),
+    ("ttl", "f8"),  # s; inf
+    ("on_hit", "u8"),  # its policy's hooks
+    ("evict", "u8"),
+)
+
+ENTRY = row(
+    ("key", "u8"),
+    ("expires", "f8"),  # s
+    ("size", "f8"),  # bytes, or 1
+    ("newer", "i4"),
+    ("older", "i4"),
+    ("next", "i4"),  # of the same bucket
+    ("visited", "i4"),  # 1: hit since the policy looked at it last
+)
+
+FLIGHT = row(
+    ("role", "i4"),  # `sim.kernel.rpc.caches.ALONE` …
+    ("cache", "i4"),
+    ("key", "u8"),
+    ("next", "i4"),  # call that leads too, for a key of the same bucket; -1
+    ("before", "i4"),  # ring of a leading call and those that wait for its answer, in their order
+    ("after", "i4"),
+    ("outcome", "i4"),  # of the call that it waited for
+)
+"""A call of a client with a cache; its row is the call's."""
+
+LISTING = row(
+    ("start", "i4"),
+    ("count", "i4"),
+    ("mark", "u8"),  # a number for these servers (`sim.kernel.rpc.hash_tables`); 0: nobody has asked for it yet
+)

@@ -1,0 +1,276 @@
+"""The kernel's whole state: a nested record of tables at fixed capacities, and its annex.
+
+Each field is declared once, here or in one of the `*_tables.py` modules, with unit and meaning. Row numbers refer to
+rows of the table named; -1 is none. Untouched pages cost nothing: the record takes much address
+space and little memory (docs/reference/performance.md).
+Tables that would overflow stop the kernel before the event that needs the room (status FULL), never in its middle.
+"""
+
+from __future__ import annotations
+
+import mmap
+from typing import Any
+
+import numpy as np
+
+from sim.core.compiled.addresses import record_behind
+from sim.core.compiled.row_types import record_type, row
+from sim.core.distributions import DISTRIBUTION
+from sim.kernel.state.codes import PENDING
+from sim.kernel.state.log_tables import EPOCH, GROUP, NOTE, PEER, PROPOSAL, REPLICA
+from sim.kernel.state.metric_tables import RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT, VITALS  # noqa: F401 (re-exported)
+from sim.kernel.state.queue_tables import BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
+from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
+    ARMED,
+    BRANCH,
+    CALL,
+    EDGE,
+    EVENT,
+    HELD,
+    OUTCOME_COUNT,
+    SOURCE,
+    STEP,
+    TASK,
+    TIMER,
+    USER,
+)
+from sim.kernel.state.service_tables import (  # noqa: F401 (re-exported)
+    CACHE,
+    CELL,
+    CHANNEL,
+    ENTRY,
+    FILTER,
+    FLIGHT,
+    INSTANCE,
+    LIMIT,
+    LISTING,
+    NODE,
+    PIPE,
+    PLACE,
+    POLICY,
+    SERVICE,
+    TURNS,
+)
+from sim.kernel.state.transport_tables import CONNECTION, DOOR, IMPAIRMENT, LINK, PACKET, POOL, RESOLVER, TRANSPORT
+
+ATTEMPTS, TASKS, NODES, SOURCES = 1 << 17, 1 << 20, 1 << 17, 1 << 12
+"""How many instances, tasks, nodes and sources there may be. From number ATTEMPTS on, entries of `armed` are tasks:
+attempts that end with their call's deadline."""
+
+ROWS = row(
+    ("length", "i8"),  # rows ever used
+    ("used", "i8"),  # now
+    ("free", "i8"),  # the first of those that were given back, linked by `next`; -1
+)
+"""Of a table whose rows come and go."""
+
+STATE_FIELDS = (
+    ("now", "f8"),  # s
+    ("sequence", "i8"),
+    ("cohort_start", "f8"),  # s
+    ("cohort_end", "f8"),  # s
+    ("cohort_open", "i8"),  # cohort requests in flight
+    ("in_flight", "i8"),  # requests in flight
+    ("in_flight_limit", "i8"),
+    ("draining", "i8"),  # 1: return DONE once cohort_open is 0
+    ("depth_limit", "i8"),
+    ("reserve", "i8"),  # rows that one event may need
+    ("events", "i8"),  # handled so far
+    ("record_share", "f8"),  # 0 none … 1 all
+    ("drifts", "i8"),  # 1: some clock drifts
+    ("deadlines", "i8"),  # 1: some calls have one
+    ("ties", "i8"),  # 1: some calls send tied copies
+    ("tracer", "u8"),  # address of `sim.kernel.state.traces.take_note`; 0: nothing is traced
+    ("tracing", "u8"),  # address of the record of traced requests (`sim.kernel.state.traces.TRACE`)
+    ("same_node", "i8"),  # distribution of a message within a node; -1: as the zones say
+    ("zones", "i8"),
+    ("tasks", ROWS),
+    ("calls", ROWS),
+    ("heap_length", "i8"),
+    ("ready_head", "i8"),
+    ("ready_length", "i8"),
+    ("armed_length", "i8"),
+    ("paused", "i8"),  # pauses in force
+    ("held_length", "i8"),
+    ("outbox_length", "i8"),
+    ("spool_length", "i8"),
+    ("arena_used", "i8"),
+    ("wire", "u8"),  # address of `sim.kernel.transport.entry.wire`; 0: messages take their latency and nothing else
+    ("sites", "i8"),
+    ("impairments", "i8"),  # rows in use, and below the highest in use
+    ("packets", ROWS),
+    ("connections", ROWS),
+    ("resolvers", "i8"),  # rows in use, after the first, which is of those who look nothing up
+    ("nodes", "i8"),  # of the model
+    ("node_rows", "i8"),  # used; beyond the model's: of what no service runs on, such as disks
+    ("instances", "i8"),  # of the model, then disks and links: what is measured
+    ("instance_rows", "i8"),  # used; beyond: neighbours
+    ("channel_words", "i8"),  # of the largest balancer image
+    ("data_address", "u8"),  # of the array that hooks.data_of gives
+    ("data_length", "i8"),
+    ("bins_address", "u8"),  # of hooks.bins_of's
+    ("bins_length", "i8"),
+    ("pending", "i8", (PENDING,)),  # bins that are still to be counted
+    ("pending_next", "i8"),
+    ("unchecked", "i8"),  # events that may pass before the kernel must look around; 0: before the next one
+    ("recalled", "i8"),  # 1: Python wants the kernel to come back before the next event
+    ("goes_on", "i8"),  # 1: it came back for that, and the next `advance` goes on with the last one
+    ("last_event", "i8"),  # number of events at which the present `advance` ends
+    ("bad_policy", "i8"),  # row + 1 of a policy that picked an endpoint that does not exist
+    ("bad_pick", "i8"),
+    ("pipes", "u8"),  # address of `sim.kernel.messaging.go_channels.pipes`; 0: there are none
+    ("reports", "u8"),  # address of `sim.kernel.transport.load_reports.reports`; 0: no policy asks for any
+    ("reported_address", "u8"),  # of hooks.reported_of's
+    ("reported_length", "i8"),
+    ("vitals_address", "u8"),  # of hooks.vitals_of's
+    ("vitals_length", "i8"),
+    ("notes", ROWS),
+    ("proposals", ROWS),
+    ("epochs", "i8"),
+    ("queues", "u8"),  # address of `sim.kernel.messaging.queues.queues`; 0: there are none
+    ("brokers", "i8"),
+    ("queue_count", "i8"),
+    ("consumers", "i8"),
+    ("messages", ROWS),
+    ("origins", ROWS),
+    ("caches", "i8"),
+    ("entries_address", "u8"),  # of hooks.entries_of's
+    ("entries_length", "i8"),
+    ("buckets_address", "u8"),  # of hooks.buckets_of's
+    ("buckets_length", "i8"),
+    ("lookups_address", "u8"),  # of lookups.lookups_of's
+    ("lookups_length", "i8"),
+    ("lookup_words", "i8"),  # of each of these tables
+    ("lookup_key", "u8"),  # from which the hashes of all servers come
+    (
+        "book",
+        "u8",
+    ),  # address of the record of the time series' windows (`sim.kernel.metrics.windows.BOOK`); 0: there is none
+)
+
+TABLES: dict[str, tuple[Any, Any]] = {
+    "task": (TASK, TASKS),
+    "call": (CALL, 1 << 20),
+    "heap": (EVENT, 1 << 22),
+    "ready": (EVENT, 1 << 21),
+    "held": (HELD, 1 << 21),  # events that paused processes have still to see, in order
+    "armed": (ARMED, ATTEMPTS + TASKS),
+    "user": (USER, 1 << 20),
+    "step": (STEP, 1 << 16),
+    "branch": (BRANCH, 1 << 16),
+    "edge": (EDGE, 1 << 16),
+    "timer": (TIMER, 1 << 12),
+    "source": (SOURCE, SOURCES),
+    "distribution": (DISTRIBUTION, 1 << 16),
+    "service": (SERVICE, 1 << 14),
+    "instance": (INSTANCE, ATTEMPTS),
+    "turns": (TURNS, ATTEMPTS),
+    "rest": ("f8", TASKS),  # core-s of each task's burst that come after its slice
+    "position": ("i4", ATTEMPTS + TASKS),  # of each instance, and attempt, in `armed`; -1: not armed
+    "node": (NODE, NODES),
+    "channel": (CHANNEL, 1 << 20),
+    "listing": (LISTING, 1 << 16),
+    "member": ("i4", 1 << 22),  # listings' endpoints, ordinals in the service
+    "policy": (POLICY, 1 << 10),
+    "filter": (FILTER, 1 << 16),
+    "cell": (CELL, 1 << 20),
+    "place": (PLACE, 1 << 20),
+    "limit": (LIMIT, 1 << 14),
+    "cache": (CACHE, 1 << 16),
+    "flight": (FLIGHT, 1 << 20),
+    "leader": ("i4", 1 << 16),  # first call that leads, by bucket of cache and key; -1
+    "latency": ("i4", 1 << 22),  # distribution by zone × zone; -1 none
+    "stat": (STAT, 1 << 18),
+    "arena": ("i8", 1 << 25),  # balancers' records
+    "outbox": (SIGNAL, 1 << 20),
+    "spool": (RECORD, 1 << 14),
+    "link": (LINK, 1 << 18),
+    "impairment": (IMPAIRMENT, 1 << 6),
+    "side": ("u1", (1 << 6, NODES + SOURCES)),  # of each place: 1 sends, 2 receives through it
+    "transport": (TRANSPORT, 1 << 10),
+    "pool": (POOL, 1 << 20),
+    "packet": (PACKET, 1 << 20),
+    "group": (GROUP, 1 << 10),
+    "replica": (REPLICA, 1 << 14),
+    "peer": (PEER, 1 << 16),
+    "note": (NOTE, 1 << 18),
+    "proposal": (PROPOSAL, 1 << 20),
+    "epoch": (EPOCH, 1 << 16),
+    "broker": (BROKER, 1 << 10),
+    "queue": (QUEUE, 1 << 12),
+    "consumer": (CONSUMER, 1 << 14),
+    "message": (MESSAGE, 1 << 20),
+    "origin": (ORIGIN, 1 << 20),
+    "bucket": ("i4", 1 << 20),  # origins by a hash of their source and number: row + 1, 0 for none
+    "pipe": (PIPE, 1 << 17),
+    "door": (DOOR, ATTEMPTS),
+    "resolver": (RESOLVER, 1 << 18),
+}
+"""Of each table the kind of its rows, and how many it has."""
+ANNEXED: dict[str, tuple[Any, Any]] = {
+    "route": ("i4", 1 << 24),  # next link by site × site; -1: at once, -2: no way
+    "connection": (CONNECTION, 1 << 20),
+}
+"""NumPy allows a record 2 GiB. These tables are in a second one, right behind the state: `annex(S).connection`."""
+CAPACITY: dict[str, int] = {name: count for name, (_, count) in (TABLES | ANNEXED).items()}
+
+PAGE, SET = 4096, 64
+"""Bytes after which the sets of a processor's first cache come round again, and bytes of a set's line."""
+
+
+def spread_out(scalars: Any, tables: Any, first: int = 1) -> np.dtype[Any]:
+    """The record of the scalars and all tables; each table begins five sets of the cache further than the one before.
+
+    Lengths are powers of two, so without this the first rows of all tables would share one set, which holds about
+    twelve lines: they pushed each other out.
+    """
+    head = np.dtype(list(scalars), align=True)
+    places = {name: place[:2] for name, place in dict(head.fields or {}).items()}
+    end = head.itemsize
+    for number, (name, (kind, count)) in enumerate(tables.items(), first):
+        table = np.dtype((kind, count))
+        start = -(-end // PAGE) * PAGE + 5 * SET * number % PAGE
+        places[name] = (table, start)
+        end = start + table.itemsize
+    formats, offsets = (list(column) for column in zip(*places.values(), strict=True))
+    size = -(-end // PAGE) * PAGE
+    record = np.dtype({"names": list(places), "formats": formats, "offsets": offsets, "itemsize": size}, align=True)
+    return record_type(record)
+
+
+STATE = spread_out(STATE_FIELDS, TABLES)
+ANNEX = spread_out((), ANNEXED, len(TABLES) + 1)
+annex = record_behind(STATE, ANNEX)
+
+
+SMALL = 2 << 20
+"""Bytes at the start of each table that get pages of the ordinary size."""
+
+
+def _memory() -> np.ndarray:
+    """Room for a state and its annex, all zeros.
+
+    Linux zeroes memory page by page as it is first touched, and NumPy asks for pages of 2 MB. A small run touches the
+    first rows of forty tables, and would spend most of its time on zeros. A large run needs the 2 MB pages: with small
+    ones it waits for the processor's page tables. So the start of each table has small pages, and the rest large ones.
+    """
+    size = STATE.itemsize + ANNEX.itemsize
+    if not hasattr(mmap, "MADV_HUGEPAGE"):
+        return np.frombuffer(np.zeros(size, "u1").data, STATE, 1)
+    memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS)
+    memory.madvise(mmap.MADV_NOHUGEPAGE)
+    tables = [(field[0], field[1]) for field in (STATE.fields or {}).values()]
+    tables += [(field[0], STATE.itemsize + field[1]) for field in (ANNEX.fields or {}).values()]
+    for kind, offset in tables:
+        start, end = (-(-place // mmap.PAGESIZE) * mmap.PAGESIZE for place in (offset + SMALL, offset + kind.itemsize))
+        if end - start > SMALL:
+            memory.madvise(mmap.MADV_HUGEPAGE, start, end - start)
+    return np.frombuffer(memory, STATE, 1)
+
+
+def new_state() -> np.record:
+    """An empty state; pages are taken as they are touched."""
+    state: np.record = _memory()[0]
+    for table in ("tasks", "calls", "packets", "connections", "notes", "proposals", "messages", "origins"):
+        state[table]["free"] = -1
+    return state

@@ -1,0 +1,184 @@
+"""Rows of the tables that only the wire uses: links, what is wrong with them, transports, connections, packets."""
+
+from __future__ import annotations
+
+from sim.core.compiled.row_types import row
+
+LINK = row(
+    ("receiver", "i4"),  # site at its end
+    ("station", "i4"),  # instance row that stands for its transmitter; -1: no bound on its bandwidth
+    ("latency", "i4"),  # distributions; -1: none
+    ("jitter", "i4"),
+    ("down", "i4"),  # faults in force
+    ("cuts", "i4"),  # times that it went down so far
+    ("loss", "f8"),  # of a segment
+    ("kept_loss", "f8"),  # without faults
+    ("slowness", "f8"),  # factor of latency and jitter
+)
+
+IMPAIRMENT = row(
+    ("used", "i4"),
+    ("latency", "i4"),  # distribution of what it adds; -1
+    ("loss", "f8"),  # of a segment; 1: nothing passes
+)
+
+TRANSPORT = row(
+    ("kind", "i4"),  # codes.IDEAL …
+    ("streams", "i4"),  # requests that a connection carries at once
+    ("most_open", "i4"),  # connections to one server at most; -1: no bound
+    ("most_idle", "i4"),  # kept idle at most
+    ("rounds", "i4"),  # round trips before a request may leave: TCP's, and TLS's
+    ("idle_for", "f8"),  # s, kept idle at most
+    ("dial_for", "f8"),  # s, connect timeout
+    ("segment", "f8"),  # bytes
+    ("initial", "f8"),  # congestion window, segments
+    ("window", "f8"),  # receive window, bytes
+    ("resend_least", "f8"),  # s, lower bound of what RTO adds to the smoothed round trip
+    ("resend_first", "f8"),  # s, RTO of a handshake
+    ("resend_most", "f8"),  # s
+    ("tries", "i4"),  # retransmissions of a segment before the connection is given up
+    ("dials", "i4"),  # of a handshake
+    ("probes", "i4"),  # keep-alive probes without an answer before a connection is given up; 0: none are sent
+    ("probe_after", "f8"),  # s of silence
+    ("probe_every", "f8"),  # s
+    ("least_open", "i4"),  # connections that are opened before they are needed, and kept
+    ("most_requests", "i4"),  # of one connection; 0: no bound. So the four times below
+    ("most_age", "f8"),  # s
+    ("ping_after", "f8"),  # s without anything to read
+    ("ping_for", "f8"),  # s that an answer may take
+    ("user_timeout", "f8"),  # s that what was sent may go without an acknowledgement
+)
+
+DOOR = row(  # how an instance takes connections; a bound of 0 is none
+    ("most_accepted", "i4"),
+    ("most_sessions", "i4"),  # connections that are served; further ones wait for a session
+    ("most_requests", "i4"),  # of one connection
+    ("session_wait", "f8"),  # s that one waits for a session at most
+    ("idle_for", "f8"),  # s
+    ("most_age", "f8"),  # s
+    ("accepted", "i4"),
+    ("peak", "i4"),  # of `accepted`, so far
+    ("sessions", "i4"),
+    ("first", "i4"),  # handshakes (packets) that wait for a session
+    ("last", "i4"),
+    ("stopping", "i4"),  # 1: it was told to stop
+)
+
+RESOLVER = row(  # how a client looks a service up before it dials
+    ("first", "i4"),  # instances that it asks
+    ("count", "i4"),  # 0: it needs no lookup
+    ("is_cache", "i4"),  # 1: they answer also while the servers of the name are silent
+    ("names", "i4"),  # that it asks for, one after the other; only the last exists
+    ("tries", "i4"),  # for each
+    ("goes_on", "i4"),  # 1: with the last name, if another one gets no answer
+    ("try_for", "f8"),  # s
+    ("keep", "f8"),  # s, how long it keeps the address
+    ("known_until", "f8"),  # s
+    ("known_deaths", "i4"),  # of the client, when it learnt the address
+    ("stalled_until", "f8"),  # s, up to when a lookup waits for an answer that will not come
+)
+
+POOL = row(
+    ("client_deaths", "i4"),  # of the client, when it was last used
+    ("first", "i4"),  # connections that have room, the most recently used first
+    ("last", "i4"),
+    ("keeper", "i4"),  # row whose `idle` counts for all that one limit holds for: its own, or the client's first
+    ("idle", "i4"),  # connections without a request
+    ("open", "i4"),  # connections, those that are being dialled too
+    ("dialling", "i4"),
+    ("waiting_head", "i4"),  # attempts that wait for a connection
+    ("waiting_tail", "i4"),
+    ("waiting", "i4"),
+    ("pinned", "i4"),  # 1: a server is picked for each connection
+    ("shared", "i4"),  # 1: and this pool has the connections to all servers, as they have one address
+    ("server", "i4"),  # instance that it dialled last
+    ("resolver", "i4"),  # the same in all pools of a channel
+    ("dials", "i8"),  # so far
+    ("filled", "f8"),  # s, before which no connections are opened in advance again
+)
+
+FLOW = row(
+    ("window", "f8"),  # congestion window, segments
+    ("threshold", "f8"),  # slow start ends there, segments
+    ("flight", "f8"),  # bytes sent and not acknowledged
+    ("cut", "f8"),  # s, when the window was last cut
+    ("busy", "f8"),  # s, when something was last sent
+    ("torn", "i4"),  # 1: a part was given up that never arrived; nothing behind it is taken
+    ("smooth", "f8"),  # s, smoothed round trip; 0: not measured yet
+    ("deviation", "f8"),  # s
+    ("resend", "f8"),  # s, RTO
+    ("first", "i4"),  # packets sent and not delivered, in order
+    ("last", "i4"),
+    ("backlog_head", "i4"),  # messages (packet rows) not sent yet
+    ("backlog_tail", "i4"),
+)
+
+CONNECTION = row(
+    ("generation", "i4"),
+    ("state", "i4"),  # codes.CLOSED …
+    ("pool", "i4"),
+    ("transport", "i4"),
+    ("server", "i4"),  # instance
+    ("client", "i4"),  # place
+    ("server_deaths", "i4"),  # of its process and its host when it was dialled
+    ("server_silent", "i4"),
+    ("streams", "i4"),  # attempts bound to it
+    ("first_stream", "i4"),
+    ("next", "i4"),  # in the pool's list of those with room; free list
+    ("previous", "i4"),
+    ("listed", "i4"),
+    ("packets", "i4"),  # packet rows that belong to it
+    ("client_deaths", "i4"),  # of its client when it was dialled, as its pool knew them
+    ("dialled_for", "i4"),  # attempt (task) whose request had it dialled
+    ("dialled_generation", "i4"),
+    ("rounds", "i4"),  # of its handshake, done
+    ("probes", "i4"),  # sent since something was heard
+    ("caller", "i4"),  # instance; -1: a source
+    ("seat", "i4"),  # how its server counts it: `sim.kernel.transport.listeners.UNCOUNTED` …
+    ("cause", "i4"),  # why it ends (`codes.CAUSES`); -1
+    ("requests", "i4"),  # so far
+    ("retired", "i4"),  # 1: it takes no more requests, and closes after its last one
+    ("asked", "i4"),  # 1: its server has a request of it that it has not answered
+    ("ends", "f8"),  # s, when it is too old for its client; inf
+    ("dismissed", "f8"),  # s, and for its server; inf
+    ("pinged", "f8"),  # s, when the ping left that nothing has been read since; inf
+    ("read", "f8"),  # s, when the client's process last got something from the server's
+    ("alarm", "f8"),  # s, when these times are looked at next; inf
+    ("key", "u8"),
+    ("idle_since", "f8"),  # s
+    ("heard", "f8"),  # s, when the client last got something from the server
+    ("flow", FLOW, (2,)),  # requests, responses
+)
+
+PACKET = row(
+    ("generation", "i4"),
+    ("what", "i4"),  # codes.REQUEST …
+    ("task", "i4"),  # whose message it is (part of)
+    ("task_generation", "i4"),
+    ("note", "i4"),  # that it carries, if it is a LETTER
+    ("transport", "i4"),
+    ("connection", "i4"),  # -1
+    ("at", "i4"),  # site
+    ("goal", "i4"),  # site
+    ("sender", "i4"),  # place: a node's row, or CAPACITY["node"] + a source's
+    ("receiver", "i4"),  # place
+    ("link", "i4"),
+    ("cuts", "i4"),  # of the link when it entered
+    ("hops", "i4"),
+    ("next", "i4"),  # in a flow, in order of sending; backlog; free list
+    ("segments", "i4"),
+    ("lost", "i4"),  # of these
+    ("ends", "i4"),  # 1: the message's last
+    ("here", "i4"),  # 1: has arrived completely
+    ("known", "i4"),  # 1: and its sender knows
+    ("delivered", "i4"),  # 1: and it has been its turn
+    ("waits", "i4"),  # 1: for its retransmission timer
+    ("begun", "i4"),  # 1: what is left of a message of which a part was sent
+    ("tries", "i4"),  # sent before
+    ("deaths", "i4"),  # responses: of the server with its host, when it was first sent
+    ("bytes", "f8"),
+    ("sent", "f8"),  # s
+    ("since", "f8"),  # s, when a part of a message was first sent
+    ("key", "u8"),
+    ("index", "i8"),
+)

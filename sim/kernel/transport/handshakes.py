@@ -1,0 +1,167 @@
+"""How a connection is opened: the lookup of the server's name, then the handshakes of TCP and TLS.
+
+A lookup asks for one name after the other, each in a datagram that is sent again when no answer comes in time. Times
+and tries are those of `sim.systems.registries.dns`.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.draws import derive, uniform
+from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.kernel.resources.pauses import is_paused
+from sim.kernel.state import codes
+from sim.kernel.state.codes import DATA, NONE
+from sim.kernel.state.events import schedule
+from sim.kernel.state.rows import is_up
+from sim.kernel.state.tables import STATE, annex
+from sim.kernel.transport import lifetimes, listeners, packets
+from sim.kernel.transport.congestion import measure
+from sim.kernel.transport.connections import serve, use
+from sim.kernel.transport.dials import LOOKUP_S, dial_failed, end_dial, is_orphan, is_single_use, leave_queue
+from sim.kernel.transport.listeners import DIAL_SALT
+from sim.kernel.transport.streams import BACK, OUT, is_server_gone
+
+LOOKUPS = 2
+"""How often a resolver asks (resolv.conf(5): attempts)."""
+QUESTION_BYTES = 60.0
+NAME_SALT = np.uint64(0x4E414D45 << 32)
+
+
+@kernel(f8, STATE, i8)
+def question_time(S, p):
+    """Seconds until the answer to a lookup's next question is back; -1: none comes."""
+    packet = S.packet[p]
+    connection = annex(S).connection[packet.connection]
+    resolver = S.resolver[S.pool[connection.pool].resolver]
+    key = derive(packet.key, NAME_SALT + np.uint64(packet.hops * resolver.tries + packet.tries))
+    asked = resolver.first + int(uniform(key, 0) * resolver.count)
+    is_hidden = S.service[S.instance[connection.server].service].unresolved > 0 and not resolver.is_cache
+    if not is_up(S, asked) or is_paused(S, asked) or (is_hidden and packet.hops == resolver.names - 1):
+        return -1.0
+    place = S.instance[asked].node
+    out = packets.transit(S, packet.sender, place, QUESTION_BYTES, derive(key, np.uint64(1)), packet.index)
+    back = packets.transit(S, place, packet.sender, QUESTION_BYTES, derive(key, np.uint64(2)), packet.index)
+    return -1.0 if min(out, back) < 0.0 or out + back > resolver.try_for else out + back
+
+
+@kernel(void, STATE, i8)
+def look_up(S, p):
+    """The next step of a lookup. Its packet's `hops` are the names that are done, its `tries` those for the next."""
+    packet = S.packet[p]
+    c = packet.connection
+    connection = annex(S).connection[c]
+    resolver = S.resolver[S.pool[connection.pool].resolver]
+    if packet.tries == resolver.tries and resolver.goes_on and packet.hops < resolver.names - 1:
+        packet.hops, packet.tries = resolver.names - 1, 0
+    is_known = S.now < resolver.known_until and resolver.known_deaths == connection.client_deaths
+    if packet.hops == resolver.names or (is_known and packet.hops + packet.tries == 0):
+        if not is_known:
+            resolver.known_until, resolver.known_deaths = S.now + resolver.keep, connection.client_deaths
+        packet.what, packet.tries, connection.cause = codes.SYN, 0, NONE
+        connection.flow[OUT].busy = S.now
+        packets.launch(S, p)
+    elif packet.tries == resolver.tries:
+        connection.cause = codes.NO_ADDRESS
+        dial_failed(S, c, codes.UNAVAILABLE)
+        packets.free_packet(S, p)
+    else:
+        wait = question_time(S, p)
+        if wait < 0.0:
+            wait, connection.cause = resolver.try_for, codes.SLOW_LOOKUP
+            resolver.stalled_until = S.now + wait
+            packet.tries += 1
+        else:
+            packet.hops, packet.tries = packet.hops + 1, 0
+        schedule(S, S.now + wait, DATA, codes.RESEND, p, packet.generation)
+
+
+@kernel(void, STATE, i8)
+def opened(S, c):
+    connection = annex(S).connection[c]
+    if is_orphan(S, c):
+        end_dial(S, c)
+        return
+    connection.state = codes.OPEN
+    connection.heard = S.now
+    connection.probes = 0
+    S.pool[connection.pool].dialling -= 1
+    rules = S.transport[connection.transport]
+    if rules.probes > 0:
+        schedule(S, S.now + rules.probe_after, DATA, codes.KEEP_ALIVE, c, connection.generation)
+    if is_single_use(S, connection.transport):
+        leave_queue(S, connection.pool, connection.dialled_for)
+        use(S, c, connection.dialled_for)
+    else:
+        lifetimes.begin(S, c)
+        serve(S, c)
+
+
+@kernel(void, STATE, i8)
+def reach_handshake(S, p):
+    """A packet of a handshake comes in: at the server, which answers; at the client, which goes on."""
+    packet = S.packet[p]
+    c = packet.connection
+    connection = annex(S).connection[c]
+    if packets.is_dead(S, packet.receiver):
+        packets.vanish(S, p)
+    elif connection.state == codes.CLOSING:
+        packets.free_packet(S, p)
+    elif packet.what == codes.SYN:
+        listeners.knock(S, p)
+    elif packet.ends == 0:
+        dial_failed(S, c, codes.REFUSED)
+        packets.free_packet(S, p)
+    else:
+        if packet.tries == 0 and packet.known == 0 and connection.rounds == 0:
+            measure(S, c, OUT, S.now - connection.flow[OUT].busy)
+            measure(S, c, BACK, S.now - connection.flow[OUT].busy)
+        connection.rounds += 1
+        if connection.rounds < S.transport[connection.transport].rounds:
+            packet.what = codes.SYN
+            packet.key = derive(packet.key, DIAL_SALT)
+            packets.turn_round(S, p)
+        else:
+            packets.free_packet(S, p)
+            connection.flow[OUT].busy = S.now
+            connection.flow[BACK].busy = S.now
+            opened(S, c)
+
+
+@kernel(void, STATE, i8)
+def resend_handshake(S, p):
+    """A packet of a handshake was lost."""
+    packet = S.packet[p]
+    c = packet.connection
+    connection = annex(S).connection[c]
+    if connection.state == codes.CLOSING:
+        packets.free_packet(S, p)
+    elif packet.what != codes.SYN_ACK and packets.is_dead(S, packet.sender):
+        dial_failed(S, c, codes.CONNECT_TIMEOUT)
+        packets.free_packet(S, p)
+    elif packet.what == codes.LOOKUP and S.resolver[S.pool[connection.pool].resolver].count > 0:
+        look_up(S, p)
+    elif packet.what == codes.LOOKUP:
+        packet.tries += 1
+        if S.service[S.instance[connection.server].service].unresolved == 0:
+            packet.what = codes.SYN
+            packet.tries = 0
+            packet.known = 1
+            packets.launch(S, p)
+        elif packet.tries < LOOKUPS:
+            schedule(S, S.now + LOOKUP_S, DATA, codes.RESEND, p, packet.generation)
+        else:
+            connection.cause = codes.NO_ADDRESS
+            dial_failed(S, c, codes.UNAVAILABLE)
+            packets.free_packet(S, p)
+    elif packet.tries >= S.transport[packet.transport].dials:
+        dial_failed(S, c, codes.CONNECT_TIMEOUT)
+        packets.free_packet(S, p)
+    else:
+        packet.tries += 1
+        if packet.what == codes.SYN_ACK and is_server_gone(S, c):
+            packet.what = codes.SYN
+            packets.turn_round(S, p)
+        else:
+            packets.launch(S, p)

@@ -1,1 +1,0 @@
-"""Readers of files that say how a system is deployed. Each gives what it knows as a `sim.known.Known`."""

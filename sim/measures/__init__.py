@@ -1,8 +1,0 @@
-"""What is measured of a run: each file in this folder is one measure, or one family. A store's folder may add more."""
-
-from sim.measures.measure import CLAIMED, MEASURES, Measure, Seen, measures_of, register
-from sim.plugins import import_all
-
-__all__ = ["CLAIMED", "MEASURES", "Measure", "Seen", "measures_of", "register"]
-
-import_all(__name__)

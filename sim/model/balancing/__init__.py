@@ -1,0 +1,9 @@
+"""Balancing policies: each file in this folder is one. Users' policies come from plugins the same way."""
+
+from sim.core.compiled.draws import uniform
+from sim.core.plugins import import_all
+from sim.model.balancing.policy import NOBODY, POLICIES, Policy, register
+
+__all__ = ["NOBODY", "POLICIES", "Policy", "register", "uniform"]
+
+import_all(__name__)

@@ -1,0 +1,145 @@
+"""`envoy_least_request`: of two random servers the one with fewer requests. `envoy_round_robin`: in turn; each client
+begins with another server."""
+
+from __future__ import annotations
+
+import math
+from typing import ClassVar
+
+from sim.core.compiled.draws import uniform
+from sim.core.compiled.jit import kernel
+from sim.core.parameters import Parameter
+from sim.model.balancing.policy import register
+from sim.model.balancing.shared import WEIGHTS, Counting, fewest_outstanding, is_new
+
+LEAST_SHARE = 0.1
+"""Of its weight, for a new server (`min_weight_percent`)."""
+AGGRESSION = "above 1, a new server gets its share sooner; below 1, later"
+SLOW_START = {
+    "slow_start": Parameter(
+        "duration", "time in which a new server's weight grows", default=0.0, above=0.0, words={"none": 0.0}
+    ),
+    "aggression": Parameter("number", AGGRESSION, default=1.0, above=0.0, needs="slow_start"),
+}
+BY_TURNS = {
+    "slow_start": "f8",
+    "aggression": "f8",
+    "bias": "f8",
+    "views": "i8",  # that the client has had
+    "newest": "f8",  # when it heard of the newest server
+    "by_turns": "i8",  # 1: weights differ, or a server is new
+    "skip": "i8",  # 1: the first turn is still to be drawn
+    "clock": "f8",
+    "turns": "i8",
+}
+TURN = {"weights": "f8", "outstanding": "i8", "seen": "i8", "since": "f8", "due": "f8", "turn": "i8"}
+
+
+@kernel()
+def plan(client, server, now):
+    """When a server is due again: sooner with a high weight, few requests under way, and if it is not new
+    (`hostWeight`, `applySlowStartFactor`)."""
+    weight = server.weights / math.pow(server.outstanding + 1.0, client.bias)
+    age = now - server.since
+    if age < client.slow_start:
+        weight *= max(LEAST_SHARE, math.pow(max(age, 0.001) / client.slow_start, 1.0 / client.aggression))
+    client.turns += 1
+    server.turn = client.turns
+    server.due = client.clock + 1.0 / weight
+
+
+@kernel()
+def next_due(client, view, servers, now):
+    """The server that is due first; of several, the one that was planned first."""
+    best = view[0]
+    for endpoint in view:
+        server, first = servers[endpoint], servers[best]
+        if server.due < first.due or (server.due == first.due and server.turn < first.turn):
+            best = endpoint
+    client.clock = max(client.clock, servers[best].due)
+    plan(client, servers[best], now)
+    return best
+
+
+@kernel()
+def by_turns(client, view, servers, now, seed):
+    """Servers in turn by weight. Each client begins at another place, so that they don't all ask the same server."""
+    if client.skip:
+        client.skip = 0
+        for _ in range(int(uniform(seed, 0) * len(view))):
+            next_due(client, view, servers, now)
+    return next_due(client, view, servers, now)
+
+
+@kernel()
+def plan_anew(client, view, servers, now):
+    """The client knows other servers than before (`EdfLoadBalancerBase::refresh`)."""
+    client.views += 1
+    least, most = math.inf, 0.0
+    for endpoint in view:
+        server = servers[endpoint]
+        least, most = min(least, server.weights), max(most, server.weights)
+        if is_new(client, server):
+            server.since = client.newest = now if client.views > 1 else now - client.slow_start
+    client.clock, client.skip = 0.0, 1
+    client.by_turns = int(least < most or now - client.newest < client.slow_start)
+    for endpoint in view:
+        plan(client, servers[endpoint], now)
+
+
+@register
+class EnvoyLeastRequest(Counting):
+    """Envoy, early 2026: source/extensions/load_balancing_policies/least_request, common/load_balancer_impl.cc.
+
+    With equal weights, the servers are drawn with replacement, and the first with the fewest requests is taken. With
+    `choices: all` it compares all, and takes one of the least loaded at random. If weights differ or servers are new,
+    servers take turns instead, by weight ÷ (requests + 1)^bias. Envoy needs O(log n) for a turn, this model O(n).
+    """
+
+    name = "envoy_least_request"
+    also = ("LEAST_REQUEST", "LEAST_CONN", "least connections")  # Istio has the second
+    parameters = {
+        "choices": Parameter("integer", "servers compared", default=2, at_least=2, words={"all": 0}),
+        "weights": WEIGHTS,
+        "bias": Parameter("number", "weight of requests under way, if weights differ", default=1.0, at_least=0),
+        **SLOW_START,
+    }
+    client_state = BY_TURNS
+    server_state = TURN
+    compares: ClassVar[int | str] = "choices"
+    repeats = True
+
+    def pick(client, view, servers, now, seed):
+        if client.by_turns:
+            return by_turns(client, view, servers, now, seed)
+        if client.choices == 0:
+            return fewest_outstanding(view, servers, seed)
+        best = view[int(uniform(seed, 0) * len(view))]
+        for draw in range(1, client.choices):
+            endpoint = view[int(uniform(seed, draw) * len(view))]
+            if servers[endpoint].outstanding < servers[best].outstanding:
+                best = endpoint
+        return best
+
+    def on_view_change(client, view, servers, now):
+        plan_anew(client, view, servers, now)
+
+
+@register
+class EnvoyRoundRobin(EnvoyLeastRequest):
+    """Envoy, early 2026: source/extensions/load_balancing_policies/round_robin. Each client begins with another server.
+    If weights differ or servers are new, their turns go by weight."""
+
+    name = "envoy_round_robin"
+    parameters = {"weights": WEIGHTS, **SLOW_START}
+    client_state = {"cursor": "i8", **BY_TURNS}
+    compares = 1
+    repeats = False
+
+    def pick(client, view, servers, now, seed):
+        if client.by_turns:
+            return by_turns(client, view, servers, now, seed)
+        if client.cursor == 0:
+            client.cursor = 1 + int(uniform(seed, 0) * len(view))
+        client.cursor += 1
+        return view[client.cursor % len(view)]

@@ -1,0 +1,38 @@
+"""`fewest_connections`: a new connection goes to the server that has the fewest, of all clients."""
+
+from __future__ import annotations
+
+from sim.core.compiled.draws import uniform
+from sim.model.balancing.policy import Policy, register
+from sim.model.balancing.shared import WEIGHTS
+
+
+@register
+class FewestConnections(Policy):
+    """HAProxy 2.8, `balance leastconn` in `mode tcp`; Envoy 1.29, `exact_balance` of a listener. All clients connect
+    through one balancer, which counts their connections, idle ones too. Servers without any come first; then those
+    with the least (connections + 1) ÷ weight. Ties are broken at random.
+
+    It is for `balance_by: connection`, where it stands in for the policies that count requests. Without connections
+    each request that a server has counts as one.
+    """
+
+    name = "fewest_connections"
+    also = ("exact balance",)
+    parameters = {"weights": WEIGHTS}
+    server_state = {"weights": "f8"}
+    perfect_knowledge = True
+    compares = 0
+
+    def pick(view, servers, world, seed):
+        best, least, ties = view[0], 0.0, 0
+        for endpoint in view:
+            count = world[endpoint].connections or world[endpoint].in_system
+            load = (count + 1) / servers[endpoint].weights if count else 0.0
+            if ties == 0 or load < least:
+                least, ties = load, 0
+            if load == least:
+                ties += 1
+                if uniform(seed, ties) * ties < 1.0:
+                    best = endpoint
+        return best

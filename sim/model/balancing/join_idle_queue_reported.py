@@ -1,0 +1,46 @@
+"""Join the idle queue, by reports: the server that was the first to tell the client that it is idle."""
+
+from __future__ import annotations
+
+from sim.core.compiled.draws import uniform
+from sim.model.balancing.policy import Policy, register
+from sim.model.balancing.shared import is_among
+
+
+@register
+class JoinIdleQueueReported(Policy):
+    """Source: Lu et al., "Join-Idle-Queue", Performance Evaluation 68, 2011.
+
+    A server that has nothing left to do tells one of its clients, drawn at random. That client keeps a queue of such
+    servers, and takes the first. With an empty queue it takes any server at random, which it may well find busy.
+    """
+
+    name = "join_idle_queue_reported"
+    client_state = {"first": "i8", "last": "i8"}
+    server_state = {"next": "i8", "queued": "i8"}
+
+    def pick(client, view, servers, seed):
+        before, endpoint = -1, client.first - 1
+        while endpoint >= 0 and not is_among(view, endpoint):
+            before, endpoint = endpoint, servers[endpoint].next - 1
+        if endpoint < 0:
+            return view[int(uniform(seed, 0) * len(view))]
+        if before < 0:
+            client.first = servers[endpoint].next
+        else:
+            servers[before].next = servers[endpoint].next
+        if client.last == endpoint + 1:
+            client.last = before + 1
+        servers[endpoint].queued = 0
+        return endpoint
+
+    def on_idle(client, servers, endpoint):
+        if servers[endpoint].queued:
+            return
+        servers[endpoint].queued = 1
+        servers[endpoint].next = 0
+        if client.last == 0:
+            client.first = endpoint + 1
+        else:
+            servers[client.last - 1].next = endpoint + 1
+        client.last = endpoint + 1

@@ -1,0 +1,118 @@
+"""`nginx_round_robin`: in turn by weight; servers that fail pause. `nginx_least_conn`: the fewest requests for its
+weight; servers that fail pause."""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import kernel
+from sim.core.parameters import Parameter
+from sim.model.balancing.policy import NOBODY, register
+from sim.model.balancing.shared import WEIGHTS, Counting
+
+
+@kernel()
+def rests(client, server, now):
+    """Has this server failed too often lately? nginx counts whole seconds."""
+    return 0 < client.max_fails <= server.fails and int(now) - server.checked <= client.fail_timeout
+
+
+@kernel()
+def gain(server):
+    """A server's weight is added to what it has; a weight that failures have lowered recovers by 1."""
+    weight = server.weights - server.lost
+    server.current += weight
+    server.lost = max(0.0, server.lost - 1.0)
+    return weight
+
+
+@kernel()
+def choose(client, server, total, now):
+    server.current -= total
+    if int(now) - server.checked > client.fail_timeout:
+        server.checked = int(now)
+
+
+@register
+class NginxRoundRobin(Counting):
+    """nginx 1.31.4, `ngx_http_upstream_get_peer` and `…_free_round_robin_peer` in ngx_http_upstream_round_robin.c.
+
+    Weights 5, 1, 1 give a a b a c a a. A failure costs a server weight ÷ `max_fails` of its weight. After `max_fails`
+    failures it gets no request for `fail_timeout`, then a single one: only its success ends the pause. While all
+    servers pause, calls fail at once. A client that knows only one server never pauses it. With `retry: nginx` a
+    request tries each server once.
+    """
+
+    name = "nginx_round_robin"
+    parameters = {
+        "weights": WEIGHTS,
+        "max_fails": Parameter("integer", "failures until a server pauses; 0: it never does", default=1, at_least=0),
+        "fail_timeout": Parameter("duration", "how long the pause lasts", default=10.0, at_least=0.0),
+        "on": Parameter("outcomes", "what counts as a failure", default=("timeout", "refused", "reset")),
+    }
+    server_state = {
+        "weights": "f8",
+        "lost": "f8",  # weight, after failures
+        "current": "f8",
+        "outstanding": "i8",
+        "fails": "i8",
+        "failed": "i8",  # second of the last failure
+        "checked": "i8",  # second of the last failure, or of the first request after a pause
+    }
+    compares = 1
+    retries_at = "once"
+
+    def pick(client, view, servers, now):
+        best, total = NOBODY, 0.0
+        for endpoint in view:
+            server = servers[endpoint]
+            if not rests(client, server, now):
+                total += gain(server)
+                if best == NOBODY or server.current > servers[best].current:
+                    best = endpoint
+        if best != NOBODY:
+            choose(client, servers[best], total, now)
+        return best
+
+    def on_response(client, servers, now, endpoint, outcome):
+        server = servers[endpoint]
+        server.outstanding -= 1
+        if client.on >> outcome & 1:
+            server.fails += 1
+            server.failed = server.checked = int(now)
+            if client.max_fails > 0:
+                server.lost = min(server.weights, server.lost + server.weights // client.max_fails)
+        elif server.failed < server.checked:
+            server.fails = 0
+
+
+@register
+class NginxLeastConn(NginxRoundRobin):
+    """nginx 1.31.4, `ngx_http_upstream_get_least_conn_peer`: the fewest requests for its weight. Equal servers take
+    turns by weight, as in `nginx_round_robin`."""
+
+    name = "nginx_least_conn"
+    by_connection = "fewest_connections"
+    also = ("least_conn", "least connections")
+    compares = 0
+
+    def pick(client, view, servers, now):
+        best, equal = NOBODY, 0
+        for endpoint in view:
+            server, least = servers[endpoint], servers[max(best, 0)]
+            if not rests(client, server, now):
+                more = server.outstanding * least.weights - least.outstanding * server.weights
+                if best == NOBODY or more < 0.0:
+                    best, equal = endpoint, 0
+                equal += int(best == endpoint or more == 0.0)
+        if best == NOBODY:
+            return best
+        total, least = 0.0, servers[best]
+        if equal > 1:
+            for endpoint in view:
+                server = servers[endpoint]
+                is_equal = server.outstanding * least.weights == least.outstanding * server.weights
+                if is_equal and not rests(client, server, now):
+                    total += gain(server)
+                    if server.current > servers[best].current:
+                        best = endpoint
+        choose(client, servers[best], total, now)
+        return best

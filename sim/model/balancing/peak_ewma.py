@@ -1,0 +1,79 @@
+"""`finagle_peak_ewma`: of two random servers the one with less latency × requests. `linkerd_peak_ewma`: as
+`finagle_peak_ewma`, but a new server counts as if it had answered in 30 ms."""
+
+from __future__ import annotations
+
+import math
+
+from sim.core.compiled.draws import uniform
+from sim.core.compiled.jit import kernel
+from sim.core.parameters import Parameter
+from sim.model.balancing.policy import register
+from sim.model.balancing.shared import Counting, is_new
+
+PENALTY = (2**47 - 1) * 1e-9
+"""Load of a server that has not answered yet, s (`Long.MaxValue >> 16` ns)."""
+
+
+@kernel()
+def observe(client, server, now, latency):
+    """A latency above the average replaces it. A lower one counts more, the longer ago the last one was."""
+    old = math.exp((server.seen_at - now) / client.decay)
+    server.latency = latency if latency > server.latency else server.latency * old + latency * (1.0 - old)
+    server.seen_at = now
+
+
+@kernel()
+def load(client, server, now):
+    """To look at a server is to observe a latency of 0: so a slow one gets another chance."""
+    observe(client, server, now, 0.0)
+    if server.latency == 0.0 and server.outstanding > 0:
+        return PENALTY + 1e-9 * server.outstanding
+    return server.latency * (server.outstanding + 1)
+
+
+@register
+class FinaglePeakEwma(Counting):
+    """Finagle 24.5: PeakEwma.scala, Ema.scala and P2CPick.scala in finagle-core.
+
+    Two different servers are drawn, and the one with the lower load is taken: its average latency × (its requests under
+    way + 1). Failures and timeouts count by how long they took: a server that fails fast gets more requests. Finagle
+    prevents that by its failure accrual (`eject: finagle`).
+    """
+
+    name = "finagle_peak_ewma"
+    also = ("ewma", "peak ewma")
+    parameters = {"decay": Parameter("duration", "time in which the average forgets", default=10.0, above=0.0)}
+    client_state = {"start": "f8", "views": "i8"}
+    server_state = {"outstanding": "i8", "seen": "i8", "latency": "f8", "seen_at": "f8"}
+    compares = 2
+
+    def pick(client, view, servers, now, seed):
+        first = int(uniform(seed, 0) * len(view))
+        second = int(uniform(seed, 1) * (len(view) - 1))
+        second += second >= first
+        one, other = view[first], view[second]
+        return one if load(client, servers[one], now) <= load(client, servers[other], now) else other
+
+    def on_response(client, servers, now, started, endpoint):
+        servers[endpoint].outstanding -= 1
+        observe(client, servers[endpoint], now, now - started)
+
+    def on_view_change(client, view, servers, now):
+        client.views += 1
+        for endpoint in view:
+            if is_new(client, servers[endpoint]):
+                servers[endpoint].latency, servers[endpoint].seen_at = client.start, now
+
+
+@register
+class LinkerdPeakEwma(FinaglePeakEwma):
+    """Linkerd, August 2026: linkerd2-proxy's balancer, over tower/src/load/peak_ewma.rs. The same, but for new servers:
+    they count as if they had answered in 30 ms."""
+
+    name = "linkerd_peak_ewma"
+    also = ("ewma", "peak ewma")
+    parameters = {
+        **FinaglePeakEwma.parameters,
+        "start": Parameter("duration", "latency that a new server is taken to have", default=0.03, above=0.0),
+    }

@@ -1,0 +1,121 @@
+"""What a balancing policy is, and where policies are registered."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from inspect import signature
+from typing import Any, ClassVar
+
+from sim.core.errors import PluginError
+from sim.kernel.rpc.hooked import CARRIED, FOUND, Hook, Hooked, enter
+
+POLICIES: dict[str, type[Policy]] = {}
+NOBODY = -1
+"""What `pick` returns if no server may get the request: the attempt fails as `unavailable`."""
+
+
+class Policy(Hooked):
+    """A balancing policy: hooks over the state of one client towards one service.
+
+    Each hook takes what it needs of the names behind it, in any order:
+
+    - `pick(client, view, servers, now, seed) -> int`: the endpoint to send to, one of `view` (asked where there is a
+      choice), or `NOBODY`. It may also ask for what the request carries: `key`, `priority`, `labels`, `deadline`
+      (`sim.kernel.rpc.hooked.CARRIED`); and for `client_number`: 0, 1 … for the instances of a calling service;
+    - `on_send(client, servers, now, endpoint)`: an attempt leaves for it;
+    - `on_response(client, servers, now, started, endpoint, outcome, report)`: the client learns how the attempt that
+      it sent at `started` ended: the answer, a refusal or reset, its own timeout or cancellation (`outcome` is a code
+      of `sim.kernel.state.codes`, 0 is ok). `report` is what the server says about its load in an answer
+      (`sim.kernel.state.metric_tables.REPORT`; `report.known` is 0 if it says nothing);
+    - `on_view_change(client, view, servers, now)`: on first use and whenever the client's view changes;
+    - `probe(client, view, servers, now, seed, number) -> int`: called after each attempt with `number` 0, 1, 2 …: which
+      endpoint to ask about its load, -1 for no more;
+    - `on_report(client, servers, now, started, endpoint, report)`: the answer to a probe that was sent at `started`;
+    - `on_idle(client, servers, now, endpoint)`: a server that has started, or has nothing left to do, tells one of its
+      clients;
+    - `fill(client, view, servers, table, seed)`: write what `pick` may then ask for as `table` (int64, all 0 before,
+      with the `table_words` that the class asks for). All clients that know the same servers share it, so it may depend
+      on nothing but the initial records. `seed` is the same for all of them.
+
+    `view` (int32, shape (n,)) lists the endpoints that the client knows, as ordinals in the service; `servers` has a
+    record for every endpoint of the service, so state survives its leaving the view. Records' fields are read and
+    changed by name. `uniform(seed, k)`, k = 0, 1 …, are the attempt's own draws. A policy sees nothing else, unless
+    it declares `perfect_knowledge`: then `pick` may ask for `world`, the service's true instance rows
+    (`world[endpoint].in_system` and the other fields of `sim.kernel.state.service_tables.INSTANCE`; read only).
+    """
+
+    noun = "policy"
+    hooks = {
+        "pick": Hook(int, ("client", "view", "servers", "now", *CARRIED, "client_number", "table", "seed")),
+        "on_send": Hook(None, ("client", "servers", "now", "endpoint")),
+        "on_response": Hook(None, ("client", "servers", "now", "started", "endpoint", "outcome", "report")),
+        "on_view_change": Hook(None, ("client", "view", "servers", "now")),
+        "probe": Hook(int, ("client", "view", "servers", "now", "seed", "number")),
+        "on_report": Hook(None, ("client", "servers", "now", "started", "endpoint", "report")),
+        "on_idle": Hook(None, ("client", "servers", "now", "endpoint")),
+        "fill": Hook(None, ("client", "view", "servers", "table", "seed")),
+    }
+    request = "S.call[place]"
+    found = FOUND | {
+        "client_number": "number_of(S, S.call[place].client)",
+        "client": "records(S, S.channel[row].client, 1, client_type)[0]",
+        "servers": "records(S, S.channel[row].servers, S.service[S.channel[row].service].instance_count, server_type)",
+        "view": "view_of(S, S.channel[row].listing)",
+        "world": "instances_of(S, S.service[S.channel[row].service])",
+        "endpoint": "place",
+        "started": "seconds",
+        "outcome": "code",
+        "number": "place",
+        "report": "reported_of(S)[np.int64(seed) if code <= ERROR else S.reported_length - 1]",
+        "table": "part_of(lookups_of(S), find_table(S, row) + 1, S.lookup_words - 1)",
+        "fill.table": "part_of(lookups_of(S), place + 1, S.lookup_words - 1)",
+        "fill.view": "servers_in(S, row, place)",
+    }
+
+    perfect_knowledge: ClassVar[bool] = False
+    compares: ClassVar[int | str | None] = None
+    """For `dsim explain`: among how many servers it chooses by their load; 0: all, 1: it does not look at the load. Or
+    the parameter that says so. None: not known."""
+    takes_first: ClassVar[bool] = False
+    """For `dsim explain`: does one server get everything, as long as it can be reached?"""
+    repeats: ClassVar[bool] = False
+    """For `dsim explain`: does it draw these with replacement, so that they may be one and the same?"""
+    draws_full: ClassVar[bool] = False
+    """With `limit: haproxy`: may it draw a server that has no room, so that the request waits?"""
+    by_connection: ClassVar[str] = ""
+    """The policy that it is where it picks for connections, and so sees no requests; it gets the same `weights`."""
+    retries_at: ClassVar[str] = "any"
+    """Where its system sends a request again, as `Retry.server` has it."""
+    pick: ClassVar[Callable[..., Any]]
+    on_send: ClassVar[Callable[..., Any] | None] = None
+    on_response: ClassVar[Callable[..., Any] | None] = None
+    on_view_change: ClassVar[Callable[..., Any] | None] = None
+    probe: ClassVar[Callable[..., Any] | None] = None
+    on_report: ClassVar[Callable[..., Any] | None] = None
+    on_idle: ClassVar[Callable[..., Any] | None] = None
+    fill: ClassVar[Callable[..., Any] | None] = None
+
+    @classmethod
+    def table_words(cls, params: Mapping[str, Any], server_count: int) -> int:
+        """The room that `fill` needs for so many servers."""
+        return 0
+
+    @classmethod
+    def goes_by_key(cls) -> bool:
+        """Does it choose a server for each key?"""
+        return "key" in signature(cls.pick).parameters
+
+    @classmethod
+    def needs_reports(cls) -> bool:
+        """Do servers have to say how they are?"""
+        hears = cls.on_response is not None and "report" in signature(cls.on_response).parameters
+        return hears or cls.probe is not None or cls.on_idle is not None
+
+
+def register(policy: type[Policy]) -> type[Policy]:
+    """Make a policy known by its name. Raises PluginError where the class is not a usable policy."""
+    if not hasattr(policy, "pick"):
+        raise PluginError(f"policy {policy.__name__}: needs the hook `pick(view, …)`; see sim.model.balancing.Policy")
+    if policy.perfect_knowledge:
+        policy.hooks = Policy.hooks | {"pick": Hook(int, (*Policy.hooks["pick"].offers, "world"))}
+    return enter(policy, POLICIES)

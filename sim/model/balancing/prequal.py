@@ -1,0 +1,132 @@
+"""Prequal: of the servers that were probed lately, the fastest of those with few requests."""
+
+from __future__ import annotations
+
+from sim.core.compiled.draws import uniform
+from sim.core.parameters import Parameter
+from sim.model.balancing.policy import Policy, register
+from sim.model.balancing.shared import drawn, is_among
+
+RECENT, MOST_USES = 64, 16.0
+
+
+@register
+class Prequal(Policy):
+    """Source: Wydrowski et al., "Load is not what you should balance: Introducing Prequal", NSDI 2024, section 4.
+
+    After each request the client probes some random servers, and keeps their answers in a pool, one a server. A server
+    is hot if it has more requests than the quantile `hot` of recent answers. The best server is the cold one with the
+    least latency, or, if all are hot, the one with the fewest requests. Its entry then counts one request more. With
+    fewer than two entries the server is random. Each request also removes `evict` entries, in turn the oldest and the
+    worst. An entry serves (1 + reuse) ÷ ((1 − pool ÷ servers) · probes − evict) requests, at least 1. It never serves
+    more than 16, nor fewer where the paper leaves this undefined, as in the crate prequal-core. A failure removes the
+    server's entry: a server that fails at once looks idle.
+    """
+
+    name = "prequal"
+    parameters = {
+        "probes": Parameter("integer", "servers probed after each request", default=3, at_least=1, at_most=64),
+        "pool": Parameter("integer", "answers that a client keeps", default=16, at_least=2, at_most=64),
+        "age": Parameter("duration", "age at which an answer is dropped", default=1.0, above=0),
+        "evict": Parameter("integer", "answers that each request drops", default=1, at_least=0, at_most=64),
+        "hot": Parameter("ratio", "quantile of requests at a server above which it is hot", default=0.84, at_most=1.0),
+        "reuse": Parameter("ratio", "the larger, the more requests one answer serves", default=1.0, at_least=0),
+    }
+    client_state = {"size": "i8", "entries": "64i8", "uses": "f8", "evicted": "i8"}
+    client_state |= {"heard": "i8", "recent": f"{RECENT}i8", "ordered": f"{RECENT}i8"}
+    server_state = {"present": "i8", "latency_s": "f8", "heard_s": "f8", "uses": "f8"}
+
+    def pick(client, view, servers, now, seed):
+        place = 0
+        while place < client.size:
+            if now - servers[client.entries[place]].heard_s > client.age:
+                drop(client, place)
+            else:
+                place += 1
+        count = min(client.heard, RECENT)
+        limit = client.ordered[int(client.hot * (count - 1))] if count else 0
+        best = -1
+        for place in range(client.size):
+            if is_among(view, client.entries[place]) and (best < 0 or is_better(client, servers, place, best, limit)):
+                best = place
+        if best < 0 or client.size < 2:
+            picked = view[int(uniform(seed, 0) * len(view))]
+        else:
+            picked = client.entries[best]
+            server = servers[picked]
+            server.present += 1
+            server.uses -= 1.0
+            if server.uses < uniform(seed, 1):
+                drop(client, best)
+        for _ in range(min(client.evict, client.size)):
+            worst = 0
+            for place in range(1, client.size):
+                older = servers[client.entries[place]].heard_s < servers[client.entries[worst]].heard_s
+                if older if client.evicted % 2 == 0 else is_better(client, servers, worst, place, limit):
+                    worst = place
+            drop(client, worst)
+            client.evicted += 1
+        return picked
+
+    def probe(client, view, seed, number):
+        return view[drawn(seed, number, len(view))] if number < min(client.probes, len(view)) else -1
+
+    def on_report(client, servers, now, endpoint, report):
+        remember(client, report.present)
+        place, oldest = 0, 0
+        while place < client.size and client.entries[place] != endpoint:
+            if servers[client.entries[place]].heard_s < servers[client.entries[oldest]].heard_s:
+                oldest = place
+            place += 1
+        if place == client.pool:
+            place = oldest
+        client.size = max(client.size, place + 1)
+        client.entries[place] = endpoint
+        server = servers[endpoint]
+        server.present = report.present
+        server.latency_s = report.latency_s
+        server.heard_s = now
+        server.uses = client.uses
+
+    def on_response(client, endpoint, outcome):
+        for place in range(client.size if outcome else 0):
+            if client.entries[place] == endpoint:
+                drop(client, place)
+                break
+
+    def on_view_change(client, view):
+        supply = (1.0 - client.pool / max(len(view), 1)) * client.probes - client.evict
+        client.uses = min(max((1.0 + client.reuse) / supply, 1.0), MOST_USES) if supply > 0.0 else MOST_USES
+
+
+def drop(client, place):
+    client.size -= 1
+    client.entries[place] = client.entries[client.size]
+
+
+def is_better(client, servers, place, other, limit):
+    """Cold ones by their latency, then hot ones by their requests."""
+    one, two = servers[client.entries[place]], servers[client.entries[other]]
+    if one.present > limit and two.present > limit:
+        return one.present < two.present
+    if one.present > limit or two.present > limit:
+        return two.present > limit
+    return one.latency_s < two.latency_s
+
+
+def remember(client, present):
+    """Put a number of requests into the recent ones, also in order of size, in place of the oldest."""
+    place, last = client.heard % RECENT, min(client.heard, RECENT - 1)
+    hole = last
+    if client.heard >= RECENT:
+        while client.ordered[hole] != client.recent[place]:
+            hole -= 1
+    while hole > 0 and client.ordered[hole - 1] > present:
+        client.ordered[hole] = client.ordered[hole - 1]
+        hole -= 1
+    while hole < last and client.ordered[hole + 1] < present:
+        client.ordered[hole] = client.ordered[hole + 1]
+        hole += 1
+    client.ordered[hole] = present
+    client.recent[place] = present
+    client.heard += 1

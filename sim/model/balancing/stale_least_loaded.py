@@ -1,0 +1,39 @@
+"""Least loaded by reports: the instance that had the fewest requests when the client last asked all of them."""
+
+from __future__ import annotations
+
+from sim.core.parameters import Parameter
+from sim.model.balancing.policy import Policy, register
+
+
+@register
+class StaleLeastLoaded(Policy):
+    """Source: the periodic update model of Mitzenmacher, "How Useful Is Old Information?", IEEE TPDS 11(1), 2000.
+
+    A new period begins `every` so often, and the client asks all servers at its first request in each. Ties go to the
+    first server, as with the usual `min(servers, key=load)`: until the next reports all requests go to it.
+    """
+
+    name = "stale_least_loaded"
+    parameters = {"every": Parameter("duration", "time between two looks at all servers", default=1.0, above=0)}
+    client_state = {"next_s": "f8"}
+    server_state = {"present": "i8"}
+
+    def pick(view, servers):
+        best = view[0]
+        for endpoint in view:
+            if servers[endpoint].present < servers[best].present:
+                best = endpoint
+        return best
+
+    def probe(client, view, now, number):
+        if now < client.next_s:
+            return -1
+        if number < len(view):
+            return view[number]
+        late_s = (now - client.next_s) % client.every if client.next_s > 0.0 else 0.0
+        client.next_s = now + client.every - late_s
+        return -1
+
+    def on_report(servers, endpoint, report):
+        servers[endpoint].present = report.present

@@ -1,0 +1,249 @@
+"""What clients are like: how their messages travel, and how they probe the servers that they balance over. And how
+servers take their connections."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any, ClassVar
+
+from sim.core.errors import Mistake
+from sim.core.parameters import NEVER, SIZE, Settings, setting
+from sim.core.units import format_duration
+
+MOST_IN_ADVANCE, MOST_COUNTED = 1000, 10**9
+"""Connections that a pool opens at once; connections or requests that the kernel counts."""
+
+
+@dataclass(frozen=True)
+class Ideal(Settings):
+    """Connections are always open and never full; lost messages are sent again.
+
+    Then after twice as long, and so on up to `resend_max_s`."""
+
+    resend_s: float = setting("duration", "time before a lost message is sent again", 0.2, above=0)
+    resend_max_s: float = 120.0
+
+
+@dataclass(frozen=True)
+class Udp(Settings):
+    """A message is sent as datagrams, and is lost if any of them is."""
+
+    datagram_bytes: float = setting("size", "largest size of a datagram", 1472.0, **SIZE)
+
+
+@dataclass(frozen=True)
+class Tcp(Settings):
+    """Handshakes, pools, windows, order and retransmission, with Linux's defaults.
+
+    A dial takes one round trip, with TLS 1.3 another (RFC 8446, section 2, without resumption). A lost segment is sent
+    again after the smoothed round trip; the wait doubles each time. The defaults are those of tcp(7), RFC 6298 and RFC
+    6928. Clients as they come:
+
+    Go: `http.DefaultTransport` (two idle connections a host, kept for 90 s; dials for 30 s; HTTP/1.1 without TLS).
+    Its `KeepAlive: 30s` sets both times of probes up to Go 1.22, and only the first one since 1.23, where the other
+    is 15 s (`newTCPConn` in net/tcpsock.go). gRPC: an HTTP/2 connection a server, least connect timeout 20 s, idle
+    after 30 min. Its client allows 100 streams until the server's settings have come, with which a connection
+    begins; a server of grpc-go sets no limit (`handleSettings` in http2_client.go, `MaxConcurrentStreams`). It
+    leaves the times of probes to the system (grpc-go#6834): on Linux the first comes after two hours. HAProxy:
+    `http-reuse safe`, `pool-purge-delay 5s`, `timeout connect` unset. nginx: `proxy_connect_timeout 60s`, no
+    `keepalive` to upstreams. A ping may take 15 s in Go's HTTP/2 client (x/net 0.20), and 20 s in gRPC's,
+    which also makes this time the socket's `TCP_USER_TIMEOUT` (`newHTTP2Client`)."""
+
+    versions: ClassVar = {
+        "tcp": {},
+        "go-net-http@1.22": {
+            "max_idle": 2,
+            "connect_timeout_s": 30.0,
+            "keep_alive_s": 30.0,
+            "keep_alive_every_s": 30.0,
+        },
+        "go-net-http@1.23": {
+            "max_idle": 2,
+            "connect_timeout_s": 30.0,
+            "keep_alive_s": 30.0,
+            "keep_alive_every_s": 15.0,
+        },
+        "grpc-go@1.60": {
+            "streams": None,
+            "max_connections": 1,
+            "max_idle": 1,
+            "idle_timeout_s": 1800.0,
+            "connect_timeout_s": 20.0,
+            "keep_alive_s": 7200.0,
+            "ping_timeout_s": 20.0,
+            "pings_set_user_timeout": True,
+        },
+        "haproxy@2.8": {"idle_timeout_s": 5.0},
+        "nginx@1.24": {"max_idle": 0, "idle_timeout_s": 60.0, "connect_timeout_s": 60.0},
+    }
+
+    streams: int | None = setting("integer", "requests at once on one connection", 1, at_least=1, words=NEVER)
+    max_connections: int | None = setting(
+        "integer", "from one client instance to one address", None, at_least=1, example="10", left_out="unlimited"
+    )
+    max_idle: int | None = setting(
+        "integer", "open connections kept without a request", None, at_least=0, example="2", left_out="unlimited"
+    )
+    idle_timeout_s: float = setting("duration", "how long they are kept", 90.0, above=0)
+    connect_timeout_s: float | None = setting(
+        "duration", "how long a dial may take", None, above=0, words=NEVER, example="1s"
+    )
+    tls: bool = setting("flag", "one more round trip to dial (TLS 1.3)", False)
+    segment_bytes: float = setting("size", "bytes of a message in one packet", 1460.0, **SIZE)
+    initial_window: int = setting("integer", "segments that may be on their way at first", 10, at_least=1)
+    receive_window_bytes: float = setting("size", "most bytes that may be on their way", 6291456.0, **SIZE)
+    rto_min_s: float = setting("duration", "least wait before a segment is sent again", 0.2, above=0)
+    rto_initial_s: float = setting("duration", "first wait before a handshake is sent again", 1.0, above=0)
+    rto_max_s: float = setting("duration", "longest wait of both", 120.0, above=0)
+    retries: int = setting("integer", "how often a segment is sent again", 15, at_least=0)
+    dial_retries: int = setting("integer", "how often a handshake is sent again", 6, at_least=0)
+    keep_alive_s: float | None = setting(
+        "duration", "silence after which a connection is probed", None, above=0, words=NEVER, example="15s"
+    )
+    keep_alive_every_s: float = setting("duration", "from one probe to the next", 75.0, above=0)
+    keep_alive_probes: int = setting("integer", "probes without an answer that end a connection", 9, at_least=1)
+    min_connections: int = setting(
+        "integer",
+        "opened with the first request, and kept",
+        0,
+        at_least=0,
+        at_most=MOST_IN_ADVANCE,
+        example="10",
+        also=("min idle", "minimum idle", "min conns"),
+    )
+    max_connection_age_s: float | None = setting(
+        "duration",
+        "a connection takes no requests after this time",
+        None,
+        above=0,
+        words=NEVER,
+        example="1min",
+        also=("max age", "max lifetime", "conn max lifetime", "max connection duration"),
+    )
+    max_requests_per_connection: int | None = setting(
+        "integer",
+        "nor after so many requests",
+        None,
+        at_least=1,
+        at_most=MOST_COUNTED,
+        words=NEVER,
+        example="1000",
+        also=("max requests", "keepalive requests"),
+    )
+    ping_s: float | None = setting(
+        "duration",
+        "silence after which HTTP/2 pings the server",
+        None,
+        above=0,
+        words=NEVER,
+        example="15s",
+        also=(
+            "read idle timeout",
+            "keepalive time",
+            "ping interval",
+            "http2 ping",
+            "send ping timeout",
+            "http2 keep alive interval",
+        ),
+    )
+    ping_timeout_s: float = setting(
+        "duration",
+        "a ping without an answer ends the connection after this time",
+        15.0,
+        above=0,
+        needs="ping",
+        also=("keepalive timeout", "http2 keep alive timeout"),
+    )
+    user_timeout_s: float | None = setting(
+        "duration",
+        "data without an acknowledgement ends the connection after this time",
+        None,
+        above=0,
+        words=NEVER,
+        example="20s",
+        also=("tcp user timeout",),
+    )
+    pings_set_user_timeout: bool = False
+
+    @property
+    def unacknowledged_s(self) -> float | None:
+        """The socket's `TCP_USER_TIMEOUT`."""
+        return self.user_timeout_s or (self.ping_timeout_s if self.ping_s and self.pings_set_user_timeout else None)
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if self.receive_window_bytes < self.segment_bytes:
+            text = f"got {self.receive_window_bytes:g} B; must hold a segment of {self.segment_bytes:g} B"
+            yield Mistake(("receive_window",), f"{text}; write e.g. receive_window: 64KiB")
+        for key, wait_s in (("rto_min", self.rto_min_s), ("rto_initial", self.rto_initial_s)):
+            if wait_s > self.rto_max_s:
+                text = f"got {format_duration(wait_s)} with rto_max {format_duration(self.rto_max_s)}"
+                yield Mistake((key,), f"{text}; must be at most rto_max; raise rto_max")
+        for key in ("keep_alive_every", "keep_alive_probes"):
+            if key in given and self.keep_alive_s is None:
+                yield Mistake((key,), "there is no keep_alive; add keep_alive: 15s, or remove it", is_idle=True)
+        if self.ping_s is not None and self.streams == 1:
+            text = "HTTP/1.1 has no pings; write streams: 100 for HTTP/2, or user_timeout: 20s instead"
+            yield Mistake(("ping",), text, is_idle=True)
+        for key, most in (("max_connections", self.max_connections), ("max_idle", self.max_idle)):
+            if most is not None and self.min_connections > most:
+                text = f"got {self.min_connections} with {key} {most}; must be at most {key}; raise {key}"
+                yield Mistake(("min_connections",), text)
+
+
+Transport = Ideal | Udp | Tcp
+
+
+@dataclass(frozen=True, slots=True)
+class Accepting:
+    """How each instance of a service takes the connections of `Tcp`; None is no bound. With `sessions`, only so many
+    are served, and a further one waits for up to `session_wait_s`."""
+
+    max_connections: int | None = None
+    keep_alive_s: float | None = None
+    max_age_s: float | None = None
+    max_requests: int | None = None
+    sessions: int | None = None
+    session_wait_s: float = 0.0
+
+
+@dataclass(frozen=True)
+class HealthCheck(Settings):
+    """How a client probes the servers that it balances over, by the rules of `system`.
+
+    A probe is a request, or a connection; it fails when it is refused, reset, answered badly or not in time.
+
+    HAProxy: `inter`, `fall`, `rise` of a `server` line with `check`; `fastinter` and `downinter` are `inter` where they
+    are not set, and so is the time for a whole check without `timeout check` (configuration manual, section 5.2;
+    `srv_getinter` and `process_chk_conn` in its check.c). nginx Plus: `interval`, `fails`, `passes` of `health_check`,
+    and `proxy_connect_timeout` and `proxy_read_timeout` (ngx_http_upstream_hc_module, ngx_http_proxy_module). Amazon
+    Route 53: request interval, failure threshold, 4 s for a connection (Developer Guide, Values that you specify when
+    you create or update health checks); here it is one checker, not a majority of many."""
+
+    versions: ClassVar = {
+        "haproxy@2.6": {},
+        "nginx-plus@r31": {"interval_s": 5.0, "fall": 1, "rise": 1, "timeout_s": 60.0},
+        "route53@2024": {"interval_s": 30.0, "fall": 3, "rise": 3, "timeout_s": 4.0},
+    }
+
+    system: str
+    interval_s: float = setting("duration", "from the end of one probe to the next", 2.0, above=0)
+    fast_interval_s: float = setting(
+        "duration", "the same while a change is being counted", None, above=0, example="500ms", left_out="`interval`"
+    )
+    down_interval_s: float = setting(
+        "duration", "while the server is out", None, above=0, example="5s", left_out="`interval`"
+    )
+    timeout_s: float = setting(
+        "duration", "how long a probe may take", None, above=0, example="1s", left_out="`interval`"
+    )
+    fall: int = setting("integer", "failures in a row that take a server out", 3, at_least=1)
+    rise: int = setting("integer", "successes in a row that bring it back", 2, at_least=1)
+    endpoint: str | None = setting(
+        "name", "the endpoint to call; without it, a probe only opens a connection", None, example="health"
+    )
+
+    def __post_init__(self) -> None:
+        for name in ("fast_interval_s", "down_interval_s", "timeout_s"):
+            if getattr(self, name) is None:
+                object.__setattr__(self, name, self.interval_s)

@@ -1,0 +1,23 @@
+"""Filters of calls: what stands between a caller and the wire. Each file in this folder is one."""
+
+from sim.core.plugins import import_all
+from sim.kernel.state.codes import CONNECT_TIMEOUT, OUTCOMES, SHED, UNAVAILABLE
+from sim.model.filters.filter import ANSWER, CANCEL_OTHERS, FILTERS, NO_OTHER, SEND, UNDER_WAY, Filter, refuse, register
+
+__all__ = [
+    "ANSWER",
+    "CANCEL_OTHERS",
+    "CONNECT_TIMEOUT",
+    "FILTERS",
+    "NO_OTHER",
+    "OUTCOMES",
+    "SEND",
+    "SHED",
+    "UNAVAILABLE",
+    "UNDER_WAY",
+    "Filter",
+    "refuse",
+    "register",
+]
+
+import_all(__name__)

@@ -1,0 +1,140 @@
+"""`resilience4j@2.4`: refuses all calls for a while after too many have failed or were slow."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from sim.core.compiled.jit import kernel
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import CANCELLED, OK, SHED
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, Breaks, was_stopped
+from sim.model.filters.filter import SEND, refuse, register
+
+SLOTS = 1000
+"""The largest window."""
+
+
+@kernel()
+def clear(client, now):
+    client.calls = client.failed = client.slow = 0
+    client.head = int(now)
+    for slot in range(SLOTS):
+        client.calls_in[slot] = client.failed_in[slot] = client.slow_in[slot] = 0
+
+
+@kernel()
+def end_trials(client, now):
+    """Open again where the trials have taken too long."""
+    end = client.half_open_at + client.trials_for
+    if client.state == HALF_OPEN and client.trials_for > 0.0 and now >= end:
+        client.state = OPEN
+        client.open_until = end + client.open_for
+
+
+def start(client):
+    client.passed = 0.0
+    client.permits -= 1
+
+
+def learn(client, now, started, outcome):
+    """An attempt that passed has ended."""
+    end_trials(client, now)
+    if outcome == CANCELLED:
+        client.permits += 1
+        return
+    if client.state == OPEN:
+        return
+    by_time = client.seconds > 0 and client.state == CLOSED
+    size = client.trials if client.state == HALF_OPEN else client.seconds if by_time else client.window
+    newest = int(now) if by_time else client.head + 1
+    client.head = max(client.head, newest - size)
+    while client.head < newest:
+        client.head += 1
+        slot = client.head % size
+        client.calls -= client.calls_in[slot]
+        client.failed -= client.failed_in[slot]
+        client.slow -= client.slow_in[slot]
+        client.calls_in[slot] = client.failed_in[slot] = client.slow_in[slot] = 0
+    slot = client.head % size
+    is_failed, is_slow = int(outcome != OK), int(now - started > client.slow_after)
+    client.calls_in[slot] += 1
+    client.failed_in[slot] += is_failed
+    client.slow_in[slot] += is_slow
+    client.calls += 1
+    client.failed += is_failed
+    client.slow += is_slow
+    if client.calls < (client.minimum if by_time else min(client.minimum, size)):
+        return
+    if client.failed / client.calls >= client.failures or client.slow / client.calls >= client.slow_calls:
+        client.state = OPEN
+        client.open_until = now + client.open_for
+    elif client.state == HALF_OPEN:
+        client.state = CLOSED
+        clear(client, now)
+
+
+@register
+class Resilience4j(Breaks):
+    """resilience4j 2.4 (`CircuitBreakerStateMachine`, `CircuitBreakerMetrics`, defaults of `CircuitBreakerConfig`).
+
+    An answer counts in the window of the state in which it arrives. So an answer to a call from before the breaker
+    opened counts as one of the trials. A cancelled call does not count and gives its permission back. Not modelled:
+    waits that grow.
+    """
+
+    name = "resilience4j@2.4"
+    parameters = {
+        "failures": Parameter("percentage", "share of failed calls that opens it", default=0.5, above=0.0, at_most=1.0),
+        "slow_calls": Parameter("percentage", "share of slow calls that opens it", default=1.0, above=0.0, at_most=1.0),
+        "slow_after": Parameter("duration", "a call that takes longer is slow", default=60.0, above=0.0),
+        "window": Parameter("integer", "calls that it judges, the last ones", default=100, at_least=1, at_most=SLOTS),
+        "seconds": Parameter(
+            "integer", "judge the calls of so many seconds instead, if above 0", default=0, at_least=0, at_most=SLOTS
+        ),
+        "minimum": Parameter("integer", "calls in the window before it judges", default=100, at_least=1),
+        "open_for": Parameter("duration", "time for which it refuses all calls", default=60.0, above=0.0),
+        "trials": Parameter("integer", "calls that it then lets pass", default=10, at_least=1, at_most=SLOTS),
+        "trials_for": Parameter(
+            "duration", "longest time for these, after which it opens again", 0.0, above=0.0, words={"none": 0.0}
+        ),
+    }
+    client_state = Breaks.client_state | {
+        "open_until": "f8",
+        "half_open_at": "f8",
+        "permits": "i8",  # trials that may still leave
+        "calls": "i8",  # in the window; so the next two
+        "failed": "i8",
+        "slow": "i8",
+        "head": "i8",  # number of the newest call, or the newest second
+        "calls_in": f"{SLOTS}i8",  # by call or second, modulo the window's size
+        "failed_in": f"{SLOTS}i8",
+        "slow_in": f"{SLOTS}i8",
+    }
+
+    @classmethod
+    def contradiction(cls, given: Mapping[str, Any]) -> str:
+        window, minimum = given.get("window", cls.parameters["window"].default), given.get("minimum", 0)
+        if given.get("seconds") or minimum <= window:
+            return ""
+        text = f"got minimum: {minimum} with window: {window}; of the last {window} calls it never has {minimum}"
+        return f"{text}, so it could never open; write minimum: {window}, or a larger window"
+
+    def admit(client, now):
+        end_trials(client, now)
+        if client.state == OPEN and now > client.open_until:
+            client.state, client.half_open_at = HALF_OPEN, now
+            client.permits = client.trials
+            clear(client, now)
+        if client.state == OPEN or (client.state == HALF_OPEN and client.permits <= 0):
+            return refuse(SHED)
+        client.passed = now
+        return SEND
+
+    def next_attempt(client, now, outcome, wait_s):
+        if was_stopped(client, now):
+            start(client)
+            learn(client, now, now, outcome)
+        return wait_s
+
+    on_send, on_response = start, learn

@@ -1,0 +1,37 @@
+"""`envoy`: allows retries only as a share of the client's attempts, so that they cannot start a storm."""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import kernel
+from sim.core.distributions import Parameter
+from sim.model.filters.filter import NO_OTHER, SEND, UNDER_WAY, Filter, register
+
+
+@kernel()
+def allows(client, active, retrying):
+    return retrying < max(int(client.share * active), client.at_least)
+
+
+@register
+class RetryBudget(Filter):
+    """Envoy's retry budget (`RetryBudget` in envoy/config/cluster/v3/circuit_breaker.proto, and `RetryBudgetImpl`).
+
+    When an attempt has failed, its retry is allowed if fewer retries than `share` of all active attempts, rounded
+    down, or fewer than `at_least`, are in back-off or active. Otherwise the call fails at once. Copies of requests that
+    are still under way count as retries too. Envoy counts for each proxy and cluster; here each client counts what it
+    sends to a service.
+    """
+
+    name, stage = "envoy", "budget"
+    parameters = {
+        "share": Parameter(
+            "percentage", "most retries, of all active attempts", default=0.2, at_least=0.0, at_most=1.0
+        ),
+        "at_least": Parameter("integer", "retries that are allowed in any case", default=3, at_least=0),
+    }
+
+    def next_attempt(client, outcome, wait_s, active, retrying):
+        return wait_s if wait_s < 0.0 or outcome == UNDER_WAY or allows(client, active, retrying) else NO_OTHER
+
+    def may_copy(client, active, retrying):
+        return SEND if allows(client, active, retrying) else NO_OTHER

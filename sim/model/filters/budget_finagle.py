@@ -1,0 +1,68 @@
+"""`finagle`: requests pay for retries and copies, so that these stay a share of the load."""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import kernel
+from sim.core.distributions import Parameter
+from sim.model.filters.filter import NO_OTHER, SEND, UNDER_WAY, Filter, register
+
+SLICES = 10
+PAYMENT = 1000
+
+
+@kernel()
+def settle_balance(client, now):
+    """Forget payments and costs that are too old; returns the balance of the others."""
+    newest = int(now * SLICES / client.live_for)
+    client.newest = max(client.newest, newest - SLICES)
+    while client.newest < newest:
+        client.newest += 1
+        client.paid[client.newest % SLICES] = 0
+    balance = 0
+    for slot in range(SLICES):
+        balance += client.paid[slot]
+    return balance
+
+
+@kernel()
+def pay(client, now):
+    """Pay for a retry, if the balance allows it."""
+    cost = int(PAYMENT / client.share) if client.share > 0.0 else 1
+    reserve = client.a_second * int(client.live_for) * cost
+    if settle_balance(client, now) + reserve < cost:
+        return False
+    client.paid[client.newest % SLICES] -= cost
+    return True
+
+
+@register
+class FinagleBudget(Filter):
+    """Finagle's `RetryBudget` (finagle-core, service/RetryBudget.scala) over util's leaky `TokenBucket`.
+
+    A call pays when its first attempt leaves, and each retry or copy costs as much as `1 / share` calls pay. Payments
+    and costs are forgotten after `live_for`, in steps of a tenth of it. The reserve is there in each such time. In
+    Finagle's `RetryFilter`, calls that a breaker refuses pay too. In clients without a policy for retries, only calls
+    that succeed pay.
+    """
+
+    name, stage = "finagle", "budget"
+    is_shared = True
+    parameters = {
+        "share": Parameter("percentage", "retries, as a share of the calls", default=0.2, at_least=0.0, at_most=10.0),
+        "a_second": Parameter("integer", "retries a second that are allowed in any case", default=10, at_least=0),
+        "live_for": Parameter("duration", "how long a payment counts", default=10.0, at_least=1.0, at_most=60.0),
+    }
+    client_state = {"newest": "i8", "paid": f"{SLICES}i8"}
+
+    def next_attempt(client, now, outcome, wait_s):
+        if wait_s < 0.0 or outcome == UNDER_WAY:
+            return wait_s
+        return wait_s if pay(client, now) else NO_OTHER
+
+    def may_copy(client, now):
+        return SEND if pay(client, now) else NO_OTHER
+
+    def on_send(client, now, attempt):
+        if attempt == 1 and client.share > 0.0:
+            settle_balance(client, now)
+            client.paid[client.newest % SLICES] += PAYMENT

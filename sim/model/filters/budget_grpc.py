@@ -1,0 +1,42 @@
+"""`grpc`: no retries and copies while too many attempts fail."""
+
+from __future__ import annotations
+
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import OK
+from sim.model.filters.filter import NO_OTHER, SEND, UNDER_WAY, Filter, register
+
+TOKEN = 1000
+"""Tokens are counted in thousandths, as in gRPC's implementations."""
+
+
+@register
+class GrpcThrottle(Filter):
+    """gRPC's retry throttling (gRFC A6, "Throttling Retry Attempts and Hedged RPCs", with the values of its example).
+
+    An attempt that fails takes a token, if it failed in a way that is retried; one that succeeds gives back `ratio`
+    tokens. With half of the tokens or fewer, nothing is retried and no copy leaves.
+    """
+
+    name, stage = "grpc", "budget"
+    is_shared = True
+    parameters = {
+        "tokens": Parameter("integer", "tokens at the start, and at most", default=10, at_least=1, at_most=1000),
+        "ratio": Parameter("number", "tokens that a good answer gives back", default=0.1, at_least=0.001, at_most=1000),
+    }
+    client_state = {"on": "i8", "missing": "i8"}
+    """`on`: as the retries or copies have it."""
+
+    def next_attempt(client, outcome, wait_s):
+        if wait_s < 0.0 or outcome == UNDER_WAY:
+            return wait_s
+        return wait_s if 2 * client.missing < TOKEN * client.tokens else NO_OTHER
+
+    def may_copy(client):
+        return SEND if 2 * client.missing < TOKEN * client.tokens else NO_OTHER
+
+    def on_response(client, outcome):
+        if outcome == OK:
+            client.missing = max(client.missing - int(client.ratio * TOKEN + 0.5), 0)
+        elif (client.on >> outcome) & 1:
+            client.missing = min(client.missing + TOKEN, TOKEN * client.tokens)

@@ -1,0 +1,88 @@
+"""`fixed` and the bulkheads of libraries: a client has only so many calls to a service under way at one time."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import SHED
+from sim.model.filters.filter import SEND, Bound, Filter, refuse, register
+
+CONCURRENT = Parameter("integer", "most calls under way at one time", at_least=1, example="50")
+QUEUE = Parameter("integer", "most calls that wait for their turn", default=0, at_least=0, example="20")
+
+
+@register
+class Fixed(Filter):
+    """A bulkhead: a service that has become slow holds only so many requests of a caller (Nygard, Release It!, 2nd
+    edition 2018, "Bulkheads"). Calls that wait go first come, first served."""
+
+    name, stage = "fixed", "limit"
+    queues = is_shared = True
+    parameters = {
+        "concurrent": CONCURRENT,
+        "queue": QUEUE,
+        "wait": Parameter(
+            "duration",
+            "longest wait, after which a call fails",
+            0.0,
+            above=0.0,
+            words={"none": 0.0},
+            needs="queue",
+            example="1s",
+        ),
+    }
+    client_state = {"wait": "f8"}  # 0 where a library has no such parameter
+
+    @classmethod
+    def bound(cls, params: Mapping[str, Any]) -> Bound:
+        return Bound(params["concurrent"])
+
+    def admit(client, under_way, waiting, waited_s):
+        if waiting == 0 and under_way < client.concurrent:
+            return SEND
+        longest_s = client.wait if client.wait > 0.0 else math.inf
+        if waiting >= client.queue or waited_s >= longest_s:
+            return refuse(SHED)
+        return longest_s - waited_s
+
+
+@register
+class Resilience4jBulkhead(Fixed):
+    """resilience4j 2.4 (`SemaphoreBulkhead`, defaults of `BulkheadConfig`): a fair semaphore. Any number of calls may
+    wait for it, each for so long."""
+
+    name = "resilience4j@2.4"
+    parameters = {
+        "concurrent": replace(CONCURRENT, default=25),
+        "wait": Parameter("duration", "longest wait, after which a call fails", default=0.0, at_least=0.0),
+    }
+
+    def admit(client, under_way, waiting, waited_s):
+        if waiting == 0 and under_way < client.concurrent:
+            return SEND
+        return client.wait - waited_s if waited_s < client.wait else refuse(SHED)
+
+
+@register
+class HystrixPool(Fixed):
+    """Hystrix 1.5 (`HystrixThreadPool`, defaults of `HystrixThreadPoolProperties`): 10 threads make the calls.
+
+    By default there is no queue, and the 11th call fails at once. The often quoted `queueSizeRejectionThreshold` of 5
+    only counts where `maxQueueSize` is set; `queue` is the smaller of the two. Isolation by semaphores also means 10
+    calls and no queue.
+    """
+
+    name = "hystrix@1.5"
+    parameters = {"concurrent": replace(CONCURRENT, default=10), "queue": QUEUE}
+
+
+@register
+class Polly(Fixed):
+    """Polly 8.7 (`AddConcurrencyLimiter`, `RateLimiterConstants`): .NET's `ConcurrencyLimiter`, oldest first."""
+
+    name = "polly@8.7"
+    parameters = {"concurrent": replace(CONCURRENT, default=1000), "queue": QUEUE}

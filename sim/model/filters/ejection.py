@@ -1,0 +1,73 @@
+"""What filters that leave out single servers share (the stage `eject`)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, ClassVar
+
+from sim.core.units import format_duration
+from sim.model.filters.filter import Filter
+
+IN, OUT = 0, 1
+
+
+class Ejects(Filter):
+    """A filter that judges each server by the answers that this client has had from it."""
+
+    stage = "eject"
+    is_shared: ClassVar[bool] = True
+    """All calls of a client to a service share what it knows of the servers."""
+
+    @classmethod
+    def contradiction(cls, given: Mapping[str, Any]) -> str:
+        out_for, longest = (given.get(key, cls.parameters[key].default) for key in ("out_for", "longest"))
+        if "longest" in given and longest < out_for:
+            text = f"got longest: {format_duration(longest)} with out_for: {format_duration(out_for)}"
+            return f"{text}; longest must be at least out_for"
+        if given.get("share") == 0.0 and not given.get("at_least_one"):
+            return "got share: 0%, with which it can never eject a server; write a higher share, or eject: none"
+        return ""
+
+    client_state: ClassVar[dict[str, str]] = {
+        "ejected": "i8",  # servers that are out
+        "hosts": "i8",  # servers that the registry lists
+        "version": "i8",  # of that list
+    }
+    server_state: ClassVar[dict[str, str]] = {
+        "listed": "i8",
+        "state": "i8",
+        "failures": "i8",  # in a row
+        "times": "i8",  # that it was ejected, less those that it has made good
+        "until": "f8",  # s, end of its ejection
+    }
+
+
+def renew(client, servers, listed, version):
+    """Forget servers that are no longer listed; returns whether the list has changed."""
+    if client.hosts == len(listed) and client.version == version:
+        return False
+    for endpoint in listed:
+        servers[endpoint].listed += 2
+    for endpoint in range(len(servers)):
+        server = servers[endpoint]
+        if server.listed == 1:
+            client.ejected -= int(server.state != IN)
+            server.state = server.failures = server.times = 0
+            server.until = 0.0
+        server.listed = int(server.listed > 1)
+    client.hosts, client.version = len(listed), version
+    return True
+
+
+def leave_out(client, servers, now, view, room):
+    """Move the servers that are in, or may be tried, to the front; returns their number. At a `now` of -inf none may
+    be tried."""
+    if client.ejected == 0:
+        return len(view)
+    count = 0
+    for endpoint in view:
+        server = servers[endpoint]
+        if server.state == IN or (server.state == OUT and now >= server.until):
+            room[count] = endpoint
+            count += 1
+    return count

@@ -1,0 +1,8 @@
+"""Which entry a full cache gives up. Each file in this folder is one policy."""
+
+from sim.core.plugins import import_all
+from sim.model.filters.eviction.eviction import EVICTIONS, Eviction
+
+__all__ = ["EVICTIONS", "Eviction"]
+
+import_all(__name__)

@@ -1,0 +1,16 @@
+"""`fifo`: gives up the entry that came first, however often it was used."""
+
+from __future__ import annotations
+
+from sim.model.filters.eviction.eviction import Eviction, register
+
+
+@register
+class Fifo(Eviction):
+    """First in, first out. For independent requests its hit ratio is that of random eviction (Gelenbe, A Unified
+    Approach to the Evaluation of a Class of Replacement Algorithms, IEEE Transactions on Computers C-22(6), 1973)."""
+
+    name = "fifo"
+
+    def evict(cache):
+        return cache.oldest

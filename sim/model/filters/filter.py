@@ -1,0 +1,231 @@
+"""What a filter of calls is, and where filters are registered."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, ClassVar, NamedTuple
+
+from sim.core.compiled.jit import f8, i8, kernel
+from sim.core.units import format_duration
+from sim.kernel.rpc.filters import AS_PLANNED, CANCEL_OTHERS, NO_OTHER
+from sim.kernel.rpc.hooked import CARRIED, FOUND, Hook, Hooked, enter
+from sim.kernel.state.codes import UNDER_WAY
+from sim.model import CallPolicy
+
+__all__ = [
+    "ANSWER",
+    "AS_PLANNED",
+    "CANCEL_OTHERS",
+    "FILTERS",
+    "NO_OTHER",
+    "SEND",
+    "UNDER_WAY",
+    "Bound",
+    "Filter",
+    "refuse",
+    "register",
+]
+
+FILTERS: dict[str, dict[str, type[Filter]]] = {
+    stage: {}
+    for stage in (
+        "cache",
+        "hedge",
+        "retry",
+        "budget",
+        "filters",
+        "breaker",
+        "eject",
+        "locality",
+        "subset",
+        "stick",
+        "limit",
+    )
+}
+"""Filters by stage and name. A stage is a key of call policies. A call has its deadline, then
+meets its filters in this order, and then its balancing policy, the timeout of the attempt, and the wire."""
+
+SEND, ANSWER = 0.0, -1.0
+"""What `admit` returns to let an attempt go, and to answer it with ok instead."""
+
+
+KNOWN = ("view", "listed", "peers", "version", "room")
+"""What `candidates` chooses from."""
+TABLE = ("state", "table")
+"""For filters of the stage `stick`: the state of the kernel, and where their client remembers sessions
+(`sim.kernel.rpc.sessions`)."""
+
+
+@kernel(f8, i8, inline=True)
+def refuse(outcome):
+    """What `admit` returns to let an attempt end so, without a message."""
+    return -1.0 - outcome
+
+
+COUNTS = ("sent", "others", "active", "retrying", "call_seed")
+"""What a filter may ask for that decides about another attempt."""
+
+
+def too_few(calls_per_s: float, window_s: float, minimum: int, of: str = "") -> str:
+    """Why a filter never has the calls that it needs in its window; empty if it may by chance."""
+    calls = calls_per_s * window_s
+    if calls + 4.0 * math.sqrt(calls) >= minimum:
+        return ""
+    return f"it needs {minimum:,} calls{of} in {format_duration(window_s)}, and gets about {calls:,.0f}"
+
+
+class Bound(NamedTuple):
+    """The most that one client asks of a service, or of each of its servers: calls at once, or calls a second."""
+
+    most: float
+    is_rate: bool = False
+    is_per_server: bool = False
+
+
+def bounds(
+    limits: Iterable[tuple[str, Mapping[str, Any]]], connections: int | None, streams: int | None, by_connection: bool
+) -> list[Bound]:
+    """Of a call policy with these limits, each a name and its parameters, and this pool of connections."""
+    found = [FILTERS["limit"][name].bound(params) for name, params in limits if name in FILTERS["limit"]]
+    if connections is not None and streams is not None:
+        found.append(Bound(connections * streams, is_per_server=not by_connection))
+    return [bound for bound in found if bound is not None]
+
+
+LINE = "under_way", "waiting", "in_line", "waited_s"
+
+
+class Filter(Hooked):
+    """A filter of the calls of one client along one edge: from a caller's endpoint to another, with one policy.
+
+    Each hook takes what it needs of the names behind it, in any order. `client` and `servers` are records, whose fields
+    it reads and changes by name. Times are in seconds. `now` is the simulated time, `uniform(seed, k)`, k = 0, 1 …, are
+    the attempt's own draws, `outcome` is a code of `sim.kernel.state.codes` (0: ok). `admit`, `candidates` and
+    `next_attempt` may also ask for what the request carries: `key`, `priority`, `labels`, `deadline`
+    (`sim.kernel.rpc.hooked.CARRIED`).
+
+    - `admit(client, servers, now, view, seed) -> float`: may an attempt leave? `SEND`; `refuse(SHED)`, or another
+      outcome; `ANSWER` with ok, as a cache does; or ask again after so many seconds, with the same `seed`. Count what
+      an attempt uses up in `on_send`, since another filter may still refuse it.
+    - `candidates(client, servers, now, view, seed) -> int`: move the endpoints among which the balancer may choose to
+      the front of `view`, and return their number. `listed` has those too that the client's own health checks found
+      dead; to choose among them, write them to `room`, which begins as `view` does and is long enough for all.
+      `version` is a number that changes when `listed` does. `peers` are those of `listed` on the call's side of a
+      roll-out: the canaries, or the others.
+    - `admit_to(client, servers, now, endpoint) -> float`: may the attempt go to the server that the balancer picked?
+      The answer is as that of `admit`. A call that belongs to this server, by its session (`stick`) or because the
+      balancer goes by its `key`, asks again only when an attempt there has ended.
+    - `next_attempt(client, now, sent, outcome, wait_s, seed) -> float`: `sent` attempts were made, and one of them
+      failed. Return the seconds until the next one leaves, which replace what was said before, or `NO_OTHER`. `wait_s`
+      is the answer of the filters further out. `failure` is the outcome, or `CONNECT_TIMEOUT` where the connection was
+      not open in time. `active` attempts of this client to the same service are under way, and
+      `retrying` of its calls have a retry that is planned or under way. `call_seed` is the call's own: the seed of its
+      n-th attempt (0, 1 …) is `derive(call_seed, n)`. `others` says whether the call still waits for another attempt.
+    - `may_copy(client, now, active, retrying) -> float`: a copy of a request that is still under way is due. `SEND`;
+      `NO_OTHER`, and the call waits for the attempts that it has; or the seconds until the copy leaves.
+    - `on_send(client, servers, now, endpoint, attempt)`: an attempt leaves for an endpoint, its call's first (1) or a
+      later one.
+    - `on_response(client, servers, now, started, endpoint, outcome, seed)`: the client learns how the attempt that it
+      sent at `started` ended: by an answer, a refusal, a reset, its own timeout or a cancellation.
+
+    A filter that `queues` keeps calls in a line at their client. A call joins it when `admit` returns seconds. It asks
+    again after that time (`math.inf`: never), and whenever it is the first in line and an attempt has ended. `admit`
+    may ask for the attempts `under_way`, for the calls that stand in line before this one (`waiting`) and all others
+    there (`in_line`), and how long it has stood there (`waited_s`). To let nobody overtake, return `SEND` only where
+    `waiting` is 0.
+
+    A filter that `hedges` lets several attempts be under way at once. Each goes to a server that the call is not asking
+    already, if there is one. Then `next_attempt` is also asked when an attempt has just left (`outcome` is
+    `UNDER_WAY`), and when one of several was answered well. After `NO_OTHER` a call waits for the attempts that are
+    left, or, once one was answered well, ignores them. `AS_PLANNED` does the same, and lets the next copy leave as it
+    was planned. `CANCEL_OTHERS` ends the call with this outcome, and cancels the others at their servers.
+
+    Records die with the client's process.
+    """
+
+    noun = "filter"
+    hooks = {
+        "admit": Hook(float, ("client", "servers", "now", "view", *CARRIED, *LINE, "client_number", "seed")),
+        "candidates": Hook(int, ("client", "servers", "now", *KNOWN, *CARRIED, "client_number", *TABLE, "seed")),
+        "admit_to": Hook(float, ("client", "servers", "now", "endpoint", *CARRIED, *LINE, "seed")),
+        "next_attempt": Hook(float, ("client", "now", *CARRIED, "outcome", "failure", "wait_s", *COUNTS, "seed")),
+        "may_copy": Hook(float, ("client", "now", *CARRIED, *COUNTS, "seed")),
+        "on_send": Hook(None, ("client", "servers", "now", "endpoint", "attempt")),
+        "on_response": Hook(
+            None, ("client", "servers", "now", "started", "endpoint", "outcome", "key", *TABLE, "seed")
+        ),
+    }
+    request = "S.call[row]"
+    found = FOUND | {
+        "servers": "records(S, S.cell[place].servers, S.cell[place].server_count, server_type)",
+        "view": "view_of(S, SCRATCH)",
+        "admit.view": "view_of(S, S.channel[S.call[row].channel].listing)",
+        "listed": "view_of(S, S.channel[S.call[row].channel].listed)",
+        "peers": "peers_of(S, row)",
+        "version": "S.channel[S.call[row].channel].listed",
+        "room": "room_of(S, S.channel[S.call[row].channel].service)",
+        "under_way": "count_out(S, row)",
+        "waiting": "count_before(S, row)",
+        "in_line": "count_others(S, row)",
+        "waited_s": "waited_s(S, row)",
+        "sent": "S.call[row].attempt",
+        "call_seed": "S.call[row].fresh",
+        "others": "S.call[row].first_attempt >= 0",
+        "outcome": "code",
+        "next_attempt.outcome": "outcome_of(code)",
+        "failure": "code",
+        "wait_s": "seconds",
+        "active": "S.channel[S.call[row].channel].active",
+        "retrying": "S.channel[S.call[row].channel].retrying",
+        "started": "S.task[row].sent",
+        "endpoint": "endpoint_of(S, row)",
+        "admit_to.endpoint": "code",
+        "on_response.seed": "S.task[row].fresh",
+        "attempt": "S.call[S.task[row].call].attempt",
+        "on_response.key": "key_of(S, S.task[row].source, S.task[row].index)",
+        "client_number": "number_of(S, S.call[row].client)",
+        "state": "S",
+        "table": "S.cell[place].table",
+    }
+
+    stage: ClassVar[str] = "filters"
+    """The key of call policies that asks for it. A filter with the name of its stage is the only one there, and its
+    parameters stand directly under the key."""
+    excludes: ClassVar[str] = ""
+    """Another stage that a call cannot have beside this one."""
+    hedges: ClassVar[bool] = False
+    queues: ClassVar[bool] = False
+    is_shared: ClassVar[bool] = False
+    """Do all calls of a client to a service share its record, whatever endpoints they are between?"""
+    ties: ClassVar[bool] = False
+    """Does the server that begins one of the copies call the others off (`sim.kernel.rpc.tied_requests`)?"""
+
+    @classmethod
+    def adapted(cls, params: Mapping[str, Any], policy: CallPolicy, has_canaries: bool) -> Mapping[str, Any]:
+        """Its parameters as this call needs them, with fields of the client's record that depend on its other policies,
+        or on whether the service has canaries."""
+        return params
+
+    @classmethod
+    def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
+        """Why it never acts where each client makes so many calls to so many servers; empty if it may."""
+        return ""
+
+    @classmethod
+    def bound(cls, params: Mapping[str, Any]) -> Bound | None:
+        """Of a `limit`: what it lets pass for long, so that answers can name it as the bottleneck."""
+        return None
+
+    admit: ClassVar[Callable[..., Any] | None] = None
+    candidates: ClassVar[Callable[..., Any] | None] = None
+    admit_to: ClassVar[Callable[..., Any] | None] = None
+    next_attempt: ClassVar[Callable[..., Any] | None] = None
+    may_copy: ClassVar[Callable[..., Any] | None] = None
+    on_send: ClassVar[Callable[..., Any] | None] = None
+    on_response: ClassVar[Callable[..., Any] | None] = None
+
+
+def register(kind: type[Filter]) -> type[Filter]:
+    """Make a filter known by its name. Raises PluginError where the class is not a usable filter."""
+    return enter(kind, FILTERS[kind.stage])

@@ -1,0 +1,116 @@
+"""`finagle`: leaves out a server that fails several times in a row, or too often, and tries it with one request."""
+
+from __future__ import annotations
+
+import math
+
+from sim.core.compiled.draws import uniform
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import CANCELLED, OK
+from sim.model.filters.ejection import IN, OUT, Ejects, leave_out, renew
+from sim.model.filters.filter import register
+
+TRIED = 2
+SLICES = 5
+
+
+def observe(client, server, now, is_ok):
+    """Bring the moving average of successes and the number of requests in the last `window` up to date."""
+    if server.since == 0.0:
+        server.since = now
+    weight = math.exp((server.seen - now) / client.window) if server.seen > 0.0 else 0.0
+    server.successes = is_ok * (1.0 - weight) + server.successes * weight
+    server.seen = now
+    newest = int(now / client.window * SLICES)
+    server.slice = max(server.slice, newest - SLICES)
+    while server.slice < newest:
+        server.slice += 1
+        server.calls_in[server.slice % SLICES] = 0
+    server.calls_in[newest % SLICES] += 1
+
+
+def dead_for(client, times, draw):
+    """Finagle's `equalJittered`: after the first time, half of the growing time and up to as much again."""
+    half = client.out_for * 2.0 ** min(max(0, times - 1), 60)
+    return client.out_for if times == 0 else min(client.longest, half * (1.0 + draw))
+
+
+@register
+class Finagle(Ejects):
+    """Finagle's failure accrual 24.5 (`FailureAccrualFactory`, `FailureAccrualPolicy`), with its default policy.
+
+    A server is dead after 5 failures in a row, or when less than 80 % of its requests succeed, by a moving average over
+    30 s. After some time one request tries it. If all servers are dead, requests go to dead ones.
+    """
+
+    name = "finagle"
+    parameters = {
+        "failures": Parameter("integer", "failures in a row that make a server dead", default=5, at_least=1),
+        "successes": Parameter(
+            "percentage",
+            "a server with a smaller share of successes is dead too",
+            default=0.8,
+            at_least=0.0,
+            at_most=1.0,
+        ),
+        "window": Parameter("duration", "time over which this share is averaged", default=30.0, above=0.0),
+        "minimum": Parameter("integer", "requests in this time before the share counts", default=5, at_least=0),
+        "out_for": Parameter("duration", "for how long it is dead; grows with each time", default=5.0, above=0.0),
+        "longest": Parameter("duration", "longest time for which it is dead", default=300.0, above=0.0),
+    }
+    server_state = Ejects.server_state | {
+        "rare": "i8",  # times that it was dead for too few successes
+        "successes": "f8",  # moving average
+        "seen": "f8",  # s, when that was brought up to date; 0: never
+        "since": "f8",  # s, when it was first called, or came back
+        "slice": "i8",  # number of the newest part of the window
+        "calls_in": f"{SLICES}i8",  # by part
+    }
+
+    def candidates(client, servers, now, view, listed, version, room):
+        if renew(client, servers, listed, version):
+            for server in range(len(servers)):
+                if servers[server].listed == 0:
+                    servers[server].rare = 0
+                    servers[server].seen = servers[server].since = 0.0
+        count = leave_out(client, servers, now, view, room)
+        return count if count > 0 else len(view)
+
+    def on_send(servers, now, endpoint):
+        if servers[endpoint].state == OUT and now >= servers[endpoint].until:
+            servers[endpoint].state = TRIED
+
+    def on_response(client, servers, now, endpoint, outcome, seed):
+        server = servers[endpoint]
+        if server.listed == 0:
+            return
+        if outcome == CANCELLED:
+            server.state = OUT if server.state == TRIED else server.state
+            return
+        if outcome == OK:
+            if server.state == TRIED:
+                client.ejected -= 1
+                server.state = server.times = server.rare = 0
+                server.since, server.seen = now, 0.0
+                for part in range(SLICES):
+                    server.calls_in[part] = 0
+            server.failures = 0
+            observe(client, server, now, 1.0)
+        elif server.state != OUT:
+            observe(client, server, now, 0.0)
+            server.failures += 1
+            calls = 0
+            for part in range(SLICES):
+                calls += server.calls_in[part]
+            wait = 0.0
+            if now - server.since >= client.window and server.successes < client.successes and calls >= client.minimum:
+                wait = dead_for(client, server.rare, uniform(seed, 0))
+                server.rare += 1
+            if server.failures >= client.failures:
+                wait = max(wait, dead_for(client, server.times, uniform(seed, 1)))
+                server.times += 1
+            if wait > 0.0:
+                client.ejected += int(server.state == IN)
+                server.state, server.until = OUT, now + wait
+            elif server.state == TRIED:
+                server.state = OUT

@@ -1,0 +1,67 @@
+"""`gobreaker@2.4`: refuses all calls for a while after several have failed in a row."""
+
+from __future__ import annotations
+
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import OK, SHED
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, Breaks, was_stopped
+from sim.model.filters.filter import SEND, refuse, register
+
+
+def start(client):
+    client.passed = 0.0
+    client.sent += 1
+
+
+def learn(client, now, started, outcome):
+    """An attempt that passed has ended."""
+    if started < client.since or client.state == OPEN:
+        return
+    is_failed = outcome != OK
+    if is_failed == (client.state == CLOSED):
+        client.in_a_row += 1
+    else:
+        client.in_a_row = 0
+    if client.state == HALF_OPEN and (is_failed or client.in_a_row >= client.trials):
+        client.state, client.since = OPEN if is_failed else CLOSED, now
+        client.in_a_row = 0
+    elif client.state == CLOSED and client.in_a_row > client.failures:
+        client.state, client.since = OPEN, now
+
+
+@register
+class Gobreaker(Breaks):
+    """sony/gobreaker 2.4 (`v2/gobreaker.go`), with its default `ReadyToTrip` and without an `Interval`.
+
+    Each change of its state begins a new generation, and answers to calls of an older one are ignored. A cancelled call
+    has failed, since Go reports it as an error.
+    """
+
+    name = "gobreaker@2.4"
+    parameters = {
+        "failures": Parameter("integer", "failures in a row that it bears; one more opens it", default=5, at_least=0),
+        "open_for": Parameter("duration", "time for which it refuses all calls", default=60.0, above=0.0),
+        "trials": Parameter("integer", "calls that it then lets pass, and that must all succeed", 1, at_least=1),
+    }
+    client_state = Breaks.client_state | {
+        "since": "f8",  # s, when its generation began
+        "sent": "i8",  # in this half-open generation
+        "in_a_row": "i8",  # failures while it is closed, successes while it is half-open
+    }
+
+    def admit(client, now):
+        if client.state == OPEN and now > client.since + client.open_for:
+            client.state, client.since = HALF_OPEN, now
+            client.sent = client.in_a_row = 0
+        if client.state == OPEN or (client.state == HALF_OPEN and client.sent >= client.trials):
+            return refuse(SHED)
+        client.passed = now
+        return SEND
+
+    def next_attempt(client, now, outcome, wait_s):
+        if was_stopped(client, now):
+            start(client)
+            learn(client, now, now, outcome)
+        return wait_s
+
+    on_send, on_response = start, learn

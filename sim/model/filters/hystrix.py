@@ -1,0 +1,95 @@
+"""`hystrix@1.5`: looks twice a second whether too many calls have failed, and then refuses all calls for a while."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import CANCELLED, OK, SHED
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, Breaks, start, was_stopped
+from sim.model.filters.filter import SEND, refuse, register, too_few
+
+SLOTS = 600
+
+
+def look(client, now):
+    """Judge the window at each look that was due since the last call, as `HealthCountsStream` does."""
+    if client.next == 0.0:
+        client.next = now + client.every
+    while client.next <= now and client.state == CLOSED:
+        if client.calls == 0 and client.new_calls == 0:
+            client.next += client.every * (1 + int((now - client.next) / client.every))
+            return
+        slot = client.looks % max(1, int(client.window / client.every + 1e-9))
+        client.calls += client.new_calls - client.calls_in[slot]
+        client.failed += client.new_failed - client.failed_in[slot]
+        client.calls_in[slot], client.failed_in[slot] = client.new_calls, client.new_failed
+        client.new_calls = client.new_failed = 0
+        client.looks += 1
+        enough = client.calls > 0 and client.calls >= client.minimum
+        if enough and int(client.failed / client.calls * 100.0) >= 100.0 * client.failures - 1e-9:
+            client.state, client.open_until = OPEN, client.next + client.open_for
+        client.next += client.every
+
+
+def learn(client, now, outcome):
+    """An attempt that passed has ended."""
+    look(client, now)
+    if client.state == HALF_OPEN:
+        client.state, client.open_until = OPEN if outcome != OK else CLOSED, now + client.open_for
+        client.calls = client.failed = client.new_calls = client.new_failed = 0
+        client.next = now + client.every
+        for slot in range(SLOTS):
+            client.calls_in[slot] = client.failed_in[slot] = 0
+    if client.state == CLOSED and outcome != CANCELLED:
+        client.new_calls += 1
+        client.new_failed += int(outcome != OK)
+
+
+@register
+class Hystrix(Breaks):
+    """Hystrix 1.5 (`HystrixCircuitBreaker`, `HealthCountsStream`, defaults of `HystrixCommandProperties`).
+
+    It judges whole parts of its window only, so the newest calls count from the next look on. After `open_for` one call
+    may pass. Answers to older calls decide then too. A cancelled call counts neither as failed nor as answered, but it
+    ends the trial, and the breaker opens again.
+    """
+
+    name = "hystrix@1.5"
+    parameters = {
+        "failures": Parameter("percentage", "share of failed calls that opens it", default=0.5, above=0.0, at_most=1.0),
+        "window": Parameter("duration", "it judges the calls of so much time", 10.0, above=0.0, at_most=60.0),
+        "every": Parameter("duration", "time between its looks", default=0.5, at_least=0.1, at_most=60.0),
+        "minimum": Parameter("integer", "calls in the window before it judges", default=20, at_least=0),
+        "open_for": Parameter("duration", "time for which it refuses all calls", default=5.0, at_least=0.0),
+    }
+    client_state = Breaks.client_state | {
+        "open_until": "f8",
+        "next": "f8",  # s, when a look is due; 0: no call yet
+        "looks": "i8",
+        "calls": "i8",  # in the window; so the next
+        "failed": "i8",
+        "new_calls": "i8",  # since the last look; so the next
+        "new_failed": "i8",
+        "calls_in": f"{SLOTS}i8",  # by look, modulo the looks in a window
+        "failed_in": f"{SLOTS}i8",
+    }
+
+    @classmethod
+    def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
+        return too_few(calls_per_s, params["window"], params["minimum"])
+
+    def admit(client, now):
+        look(client, now)
+        may_pass = client.state == CLOSED or (client.state == OPEN and now > client.open_until)
+        client.passed = now if may_pass else 0.0
+        return SEND if may_pass else refuse(SHED)
+
+    def next_attempt(client, now, outcome, wait_s):
+        if was_stopped(client, now):
+            start(client)
+            learn(client, now, outcome)
+        return wait_s
+
+    on_response = learn

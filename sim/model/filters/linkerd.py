@@ -1,0 +1,57 @@
+"""`linkerd`: leaves out a server after several failures in a row, and tries it again with one request at a time."""
+
+from __future__ import annotations
+
+from sim.core.compiled.draws import uniform
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import CANCELLED, OK
+from sim.model.filters.ejection import IN, OUT, Ejects, leave_out, renew
+from sim.model.filters.filter import register
+
+TRIED = 2
+
+
+@register
+class Linkerd(Ejects):
+    """Linkerd's failure accrual (`consecutive_failures.rs` of linkerd2-proxy, August 2026), with the defaults of its
+    annotations `balancer.linkerd.io/failure-accrual-consecutive-…`.
+
+    While a server is shut out, answers from it are ignored. Then one request may try it: the next answer opens it, or
+    shuts it out for twice as long. Two things differ: a cancelled trial is followed by another, where Linkerd waits for
+    ever; and without any server left a call fails at once, where Linkerd lets it wait for up to 3 s.
+    """
+
+    name = "linkerd"
+    parameters = {
+        "failures": Parameter("integer", "failures in a row that shut a server out", default=7, at_least=1),
+        "out_for": Parameter("duration", "how long it is out; doubles with each failed trial", default=1.0, above=0.0),
+        "longest": Parameter("duration", "longest time for which it is out", default=60.0, above=0.0),
+        "jitter": Parameter("ratio", "random part that is added, of this time", default=0.5, at_least=0, at_most=100),
+    }
+
+    def candidates(client, servers, now, view, listed, version, room):
+        renew(client, servers, listed, version)
+        return leave_out(client, servers, now, view, room)
+
+    def on_send(servers, now, endpoint):
+        if servers[endpoint].state == OUT and now >= servers[endpoint].until:
+            servers[endpoint].state = TRIED
+
+    def on_response(client, servers, now, started, endpoint, outcome, seed):
+        server = servers[endpoint]
+        if server.listed == 0 or now < server.until:
+            return
+        if outcome == CANCELLED:
+            if server.state == TRIED and started >= server.until:
+                server.state = OUT
+        elif outcome == OK:
+            client.ejected -= int(server.state != IN)
+            server.state = server.failures = server.times = 0
+        else:
+            server.failures += 1
+            if server.state != IN or server.failures == client.failures:
+                client.ejected += int(server.state == IN)
+                wait = min(client.longest, client.out_for * 2.0**server.times)
+                wait = min(client.longest, wait * (1.0 + client.jitter * uniform(seed, 0)))
+                server.state, server.until = OUT, now + wait
+                server.times = min(server.times + 1, 60)

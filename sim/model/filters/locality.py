@@ -1,0 +1,92 @@
+"""`envoy`: prefers servers that are near, and sends the rest further away when too few of these are healthy."""
+
+from __future__ import annotations
+
+from sim.core.compiled.draws import uniform
+from sim.core.compiled.jit import kernel
+from sim.core.distributions import Parameter
+from sim.model.filters.filter import Filter, register
+
+LEVELS = 4
+"""The client's zone, the rest of its region, everything else, and what is in reserve."""
+
+
+@kernel()
+def share_out(client):
+    """The percentage of requests that each level gets, and whether it panics.
+
+    As `recalculatePerPriorityState`, `recalculatePerPriorityPanic` and `recalculateLoadInTotalPanic` do it."""
+    factor, total, servers, calm = round(100.0 * client.overprovisioning), 0, 0, 0
+    for level in range(LEVELS):
+        servers += client.servers[level]
+        client.load[level] = min(100, factor * client.healthy[level] // max(client.servers[level], 1))
+        total += client.load[level]
+    total = min(total, 100)
+    for level in range(LEVELS):
+        has_few = client.healthy[level] < client.panic * max(client.servers[level], 1)
+        client.panics[level] = int(total < 100 and has_few)
+        calm += 1 - client.panics[level]
+    left, first = 100, -1
+    for level in range(LEVELS):
+        if first < 0 and (client.servers[level] if calm == 0 else client.load[level]) > 0:
+            first = level
+        if calm == 0:
+            client.load[level] = 100 * client.servers[level] // max(servers, 1)
+        else:
+            client.load[level] = min(left, client.load[level] * 100 // max(total, 1))
+        left -= client.load[level]
+    client.load[max(first, 0)] += left
+
+
+@register
+class Envoy(Filter):
+    """Envoy's priority levels (`LoadBalancerBase` in load_balancer_impl.cc, January 2026, and "Priority levels", "Panic
+    threshold" in its documentation), filled as Istio's locality failover does it: the client's own zone is level 0, the
+    rest of its region level 1, all others level 2, and instances in reserve level 3.
+
+    A level's health is the share of its servers that the client believes to be healthy, times 1.4, and at most 100 %.
+    Each level takes as much of the load as its health, and the next ones take the rest. If all healths together are
+    below 100 %, a level with less than half of its servers healthy panics: it uses all of them, healthy or not. If all
+    levels panic, the load goes by their numbers of servers. What the client believes comes from its health checks.
+    Servers that its registry no longer lists do not count, as with Istio on Kubernetes.
+    """
+
+    name, stage = "envoy", "locality"
+    parameters = {
+        "overprovisioning": Parameter(
+            "number", "how many times its healthy share a level can carry", default=1.4, at_least=1.0
+        ),
+        "panic": Parameter(
+            "percentage",
+            "healthy share below which it uses dead servers too",
+            default=0.5,
+            at_least=0.0,
+            at_most=1.0,
+        ),
+    }
+    client_state = {
+        "servers": f"{LEVELS}i8",  # by level; so the others
+        "healthy": f"{LEVELS}i8",
+        "load": f"{LEVELS}i8",  # percent
+        "panics": f"{LEVELS}i8",
+    }
+    server_state = {"level": "i8"}  # filled in for each client (`sim.engine.filters`)
+
+    def candidates(client, servers, view, peers, room, seed):
+        for level in range(LEVELS):
+            client.servers[level] = client.healthy[level] = 0
+        for endpoint in peers:
+            client.servers[servers[endpoint].level] += 1
+        for endpoint in view:
+            client.healthy[servers[endpoint].level] += 1
+        share_out(client)
+        drawn, chosen = int(100.0 * uniform(seed, 0)), 0
+        while drawn >= client.load[chosen]:
+            drawn -= client.load[chosen]
+            chosen += 1
+        count = 0
+        for endpoint in peers if client.panics[chosen] else view:
+            if servers[endpoint].level == chosen:
+                room[count] = endpoint
+                count += 1
+        return count

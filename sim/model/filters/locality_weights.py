@@ -1,0 +1,70 @@
+"""`envoy_weighted`: shares calls out among zones by weights, less to a zone where too few servers are healthy."""
+
+from __future__ import annotations
+
+from sim.core.distributions import Parameter
+from sim.model.filters.filter import Filter, register
+
+ZONES = 32
+"""The most that a service may stand in."""
+
+
+@register
+class EnvoyWeighted(Filter):
+    """Envoy's locality weighted load balancing ("Locality weighted load balancing" in its documentation, January 2026).
+
+    A zone's effective weight is its weight times min(100 %, 1.4 × the share of its servers that are healthy). Zones are
+    taken in turn by these weights; the balancer then picks a server in the zone. If less than half of all servers are
+    healthy, as far as the client knows, it panics: it uses all of them, whatever the zones. Envoy takes zones by
+    earliest deadline first, this model by smooth weighted round robin; the shares are the same.
+    """
+
+    name, stage = "envoy_weighted", "locality"
+    parameters = {
+        "weights": Parameter(
+            "list[ratio]", "weight of each zone, in the order of the service's instances", above=0, example="[3, 1]"
+        ),
+        "overprovisioning": Parameter(
+            "number", "how many times its healthy share a zone can carry", default=1.4, at_least=1.0
+        ),
+        "panic": Parameter(
+            "percentage", "healthy share below which it uses dead servers too", default=0.5, at_least=0.0, at_most=1.0
+        ),
+    }
+    client_state = {
+        "weights": f"{ZONES}f8",
+        "current": f"{ZONES}f8",  # what each zone has gained, less what it has paid for its turns
+        "servers": f"{ZONES}i8",  # by zone; so the next
+        "healthy": f"{ZONES}i8",
+    }
+    server_state = {"zone": "i8"}  # filled in (`sim.engine.filters`)
+
+    def candidates(client, servers, view, peers, room):
+        if len(view) < client.panic * len(peers):
+            for place in range(len(peers)):
+                room[place] = peers[place]
+            return len(peers)
+        for zone in range(ZONES):
+            client.servers[zone] = client.healthy[zone] = 0
+        for endpoint in peers:
+            client.servers[servers[endpoint].zone] += 1
+        for endpoint in view:
+            client.healthy[servers[endpoint].zone] += 1
+        total, best = 0.0, -1
+        for zone in range(ZONES):
+            if client.healthy[zone] > 0:
+                share = client.healthy[zone] / client.servers[zone]
+                weight = client.weights[zone] * min(1.0, client.overprovisioning * share)
+                client.current[zone] += weight
+                total += weight
+                if best < 0 or client.current[zone] > client.current[best]:
+                    best = zone
+        if best < 0:
+            return 0
+        client.current[best] -= total
+        count = 0
+        for endpoint in view:
+            if servers[endpoint].zone == best:
+                room[count] = endpoint
+                count += 1
+        return count

@@ -1,0 +1,118 @@
+"""`envoy`: leaves out a server after five errors in a row, or if it fails more often than the others."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from typing import Any
+
+from sim.core.compiled.draws import uniform
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import CANCELLED, OK
+from sim.model import CallPolicy
+from sim.model.filters.ejection import IN, OUT, leave_out, renew
+from sim.model.filters.filter import register
+from sim.model.filters.outliers import SWEPT, TINY, Sweeps, begin, count_busy, least_success, time_out
+
+
+def eject_from_envoy(client, server, now, draw):
+    """As `ejectHost`."""
+    allowed = 100.0 * (client.ejected + 1) <= 100.0 * client.share * client.hosts + TINY
+    if allowed or (client.at_least_one and client.ejected == 0):
+        if server.times * client.out_for < client.longest + client.out_for:
+            server.times += 1
+        client.ejected += 1
+        server.state, server.until = OUT, now + time_out(client, server) + client.jitter * draw
+
+
+def sweep_of_envoy(client, servers, now, seed):
+    """All sweeps that were due until now, as `onIntervalTimer`."""
+    while client.next <= now:
+        for endpoint in range(len(servers)):
+            server = servers[endpoint]
+            if server.state == OUT and client.next >= server.until - TINY:
+                client.ejected -= 1
+                server.state, server.until = IN, client.next
+                server.failures = 0
+        least = least_success(client, servers, False)
+        by_failures = client.failures > 0.0 and count_busy(client, servers, False) >= client.failure_servers
+        for endpoint in range(len(servers)):
+            server = servers[endpoint]
+            calls = server.good + server.bad
+            if server.state != OUT and calls >= client.requests and 100.0 * server.good / calls < least:
+                eject_from_envoy(client, server, client.next, uniform(seed, endpoint))
+        if by_failures:
+            for endpoint in range(len(servers)):
+                server = servers[endpoint]
+                calls = server.good + server.bad
+                if server.state != OUT and calls >= client.failure_requests and server.bad / calls >= client.failures:
+                    eject_from_envoy(client, server, client.next, uniform(seed, endpoint))
+        for endpoint in range(len(servers)):
+            server = servers[endpoint]
+            server.good = server.bad = 0
+            if server.state == IN and server.times > 0 and server.until < client.next:
+                server.times -= 1
+        client.next += client.sweep
+
+
+@register
+class Envoy(Sweeps):
+    """Envoy's outlier detection (`outlier_detection_impl.cc`, January 2026; defaults of `outlier_detection.proto`).
+
+    Five errors in a row eject a server at once, and sweeps eject those that succeed too rarely. A server returns at the
+    first sweep after its time. No more than 10 % may be out, so of fewer than 10 servers none is ever ejected; older
+    versions always ejected one, as with `at_least_one`. If less than half of all servers are healthy and not ejected,
+    Envoy panics: it uses all of them. With `locality` that filter decides about panic, and while a service has canaries
+    there is none. Not modelled: separate counts for errors of gateways and connections, ejections that are enforced
+    only sometimes, and that a good health check ends an ejection.
+    """
+
+    name = "envoy"
+    parameters = {
+        "errors": Parameter(
+            "integer", "failures in a row that eject a server", default=5, at_least=1, words={"none": 0}
+        ),
+        **SWEPT,
+        "jitter": Parameter("duration", "longest random time that is added", default=0.0, at_least=0.0),
+        "at_least_one": Parameter("flag", "may one server be out in any case?", default=False),
+        "panic": Parameter(
+            "percentage", "healthy share below which it uses all servers", default=0.5, at_least=0.0, at_most=1.0
+        ),
+    }
+
+    @classmethod
+    def adapted(cls, params: Mapping[str, Any], policy: CallPolicy, has_canaries: bool) -> Mapping[str, Any]:
+        return {**params, "panic": 0.0} if has_canaries or "locality" in policy.filters else params
+
+    @classmethod
+    def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
+        if int(100.0 * params["share"] * servers + TINY) >= 100 or params["at_least_one"]:
+            return ""
+        enough = f"write share: {math.ceil(100 / servers)}%"
+        return f"{100.0 * params['share']:g} % of {servers} servers is less than one; {enough}"
+
+    def candidates(client, servers, now, view, listed, version, room, client_number, seed):
+        renew(client, servers, listed, version)
+        begin(client, now, client_number, seed)
+        sweep_of_envoy(client, servers, now, seed)
+        count = leave_out(client, servers, -math.inf, view, room)
+        if count < client.panic * len(listed) and 140 * count < 100 * len(listed):
+            for place in range(len(listed)):
+                room[place] = listed[place]
+            return len(listed)
+        return count
+
+    def on_response(client, servers, now, endpoint, outcome, seed):
+        server = servers[endpoint]
+        if server.listed == 0 or outcome == CANCELLED:
+            return
+        sweep_of_envoy(client, servers, now, seed)
+        if outcome == OK:
+            server.good += 1
+            server.failures = 0
+            return
+        server.bad += 1
+        server.failures += 1
+        if server.failures == client.errors and server.state == IN:
+            eject_from_envoy(client, server, now, uniform(seed, endpoint))
+            server.failures = 0

@@ -1,0 +1,80 @@
+"""`grpc`: leaves out a server if it fails more often than the others."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from typing import Any
+
+from sim.kernel.state.codes import OK
+from sim.model.filters.ejection import IN, OUT, leave_out, renew
+from sim.model.filters.filter import register, too_few
+from sim.model.filters.outliers import SWEPT, TINY, Sweeps, begin, count_busy, least_success, time_out
+
+
+def eject_from_grpc(client, server):
+    """One server may always be out, since those that are out already are compared with the limit."""
+    if 100.0 * client.ejected < 100.0 * client.share * client.hosts - TINY:
+        client.ejected += int(server.state == IN)
+        server.times += 1
+        server.state, server.until = OUT, client.next + time_out(client, server)
+
+
+def sweep_of_grpc(client, servers, now):
+    """All sweeps that were due until now, as `intervalTimerAlgorithm`."""
+    while client.next <= now:
+        least = least_success(client, servers, True)
+        for endpoint in range(len(servers)):
+            server = servers[endpoint]
+            calls = server.good + server.bad
+            if calls >= client.requests and 100.0 * server.good / calls < least:
+                eject_from_grpc(client, server)
+        if client.failures > 0.0 and count_busy(client, servers, True) >= client.failure_servers:
+            for endpoint in range(len(servers)):
+                server = servers[endpoint]
+                calls = server.good + server.bad
+                if calls >= client.failure_requests and server.bad / calls > client.failures:
+                    eject_from_grpc(client, server)
+        for endpoint in range(len(servers)):
+            server = servers[endpoint]
+            server.good = server.bad = 0
+            if server.state == IN and server.times > 0:
+                server.times -= 1
+            elif server.state == OUT and client.next >= server.until - TINY:
+                client.ejected -= 1
+                server.state = IN
+        client.next += client.sweep
+
+
+@register
+class Grpc(Sweeps):
+    """gRPC's outlier detection (gRFC A50; grpc-go 1.85, `outlierdetection/balancer.go`), with the defaults of xDS.
+
+    It ejects at sweeps only. While less than 10 % of the servers are out, one more may go, so one always may. A
+    cancelled call counts as failed. If all servers are out, calls fail at once. A server that is ejected again while it
+    is out counts once, as in the proposal; grpc-go counts it twice.
+    """
+
+    name = "grpc"
+    parameters = SWEPT
+
+    @classmethod
+    def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
+        by_share = params["failures"] > 0.0
+        least = min(params["servers"], params["failure_servers"] if by_share else params["servers"])
+        if servers < least:
+            return f"it needs at least {least} servers, and there are {servers}"
+        least = min(params["requests"], params["failure_requests"] if by_share else params["requests"])
+        return too_few(calls_per_s / servers, params["sweep"], least, " to a server")
+
+    def candidates(client, servers, now, view, listed, version, room, client_number, seed):
+        renew(client, servers, listed, version)
+        begin(client, now, client_number, seed)
+        sweep_of_grpc(client, servers, now)
+        return leave_out(client, servers, -math.inf, view, room)
+
+    def on_response(client, servers, now, endpoint, outcome):
+        if servers[endpoint].listed == 1:
+            sweep_of_grpc(client, servers, now)
+            servers[endpoint].good += int(outcome == OK)
+            servers[endpoint].bad += int(outcome != OK)

@@ -1,0 +1,87 @@
+"""`polly@8.7`: refuses all calls for a while after too large a share has failed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import CANCELLED, OK, SHED
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, Breaks, start, was_stopped
+from sim.model.filters.filter import SEND, refuse, register, too_few
+
+SLICES = 10
+"""Parts of the window, each of which leaves it as a whole."""
+
+
+def count(client, now, is_failed):
+    """Count a call, as `RollingHealthMetrics` does: a slice begins with the first call after the one before it."""
+    if client.slices == 0 or now - client.began[client.slices % SLICES] >= client.window / SLICES:
+        client.slices += 1
+        client.began[client.slices % SLICES] = now
+        client.calls_in[client.slices % SLICES] = client.failed_in[client.slices % SLICES] = 0
+    client.calls_in[client.slices % SLICES] += 1
+    client.failed_in[client.slices % SLICES] += is_failed
+
+
+def learn(client, now, outcome):
+    """An attempt that passed has ended."""
+    is_failed = outcome not in (OK, CANCELLED)
+    if client.state == HALF_OPEN:
+        client.state = OPEN if is_failed else CLOSED
+        client.open_until = now + client.open_for
+        client.slices = 0
+        for slot in range(SLICES):
+            client.calls_in[slot] = client.failed_in[slot] = 0
+    elif client.state == CLOSED:
+        count(client, now, int(is_failed))
+        calls = failed = 0
+        for slot in range(SLICES):
+            if now - client.began[slot] < client.window:
+                calls += client.calls_in[slot]
+                failed += client.failed_in[slot]
+        if is_failed and calls >= client.minimum and failed / calls >= client.failures:
+            client.state = OPEN
+            client.open_until = now + client.open_for
+
+
+@register
+class Polly(Breaks):
+    """Polly 8.7 (`CircuitStateController`, `AdvancedCircuitBehavior`, `RollingHealthMetrics`), with its defaults.
+
+    After `open_for` one call may pass, and all others wait for its outcome, for ever if need be. Answers to older calls
+    decide too: a late success closes the breaker. A cancelled call counts as a success, since Polly's usual predicate
+    does not handle it.
+    """
+
+    name = "polly@8.7"
+    parameters = {
+        "failures": Parameter("percentage", "share of failed calls that opens it", default=0.1, above=0.0, at_most=1.0),
+        "window": Parameter("duration", "it judges the calls of so much time", 30.0, at_least=0.5, at_most=86400.0),
+        "minimum": Parameter("integer", "calls in the window before it judges", default=100, at_least=2),
+        "open_for": Parameter("duration", "time for which it refuses all calls", 5.0, at_least=0.5, at_most=86400.0),
+    }
+    client_state = Breaks.client_state | {
+        "open_until": "f8",
+        "slices": "i8",  # begun since it closed
+        "began": f"{SLICES}f8",  # s, by slice; so the next two
+        "calls_in": f"{SLICES}i8",
+        "failed_in": f"{SLICES}i8",
+    }
+
+    @classmethod
+    def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
+        return too_few(calls_per_s, params["window"], params["minimum"])
+
+    def admit(client, now):
+        may_pass = client.state == CLOSED or (client.state == OPEN and now >= client.open_until)
+        client.passed = now if may_pass else 0.0
+        return SEND if may_pass else refuse(SHED)
+
+    def next_attempt(client, now, outcome, wait_s):
+        if was_stopped(client, now):
+            start(client)
+            learn(client, now, outcome)
+        return wait_s
+
+    on_response = learn

@@ -1,0 +1,60 @@
+"""`resilience4j_rate`: lets a client start only so many calls to a service in each period."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from sim.core.compiled.draws import uniform
+from sim.core.distributions import Parameter
+from sim.kernel.state.codes import SHED
+from sim.model.filters.filter import SEND, Bound, Filter, refuse, register
+
+TINY = 1e-6
+"""Of a period. Calls wait until a period begins, and that time is rounded."""
+
+
+@register
+class Resilience4jRateLimiter(Filter):
+    """resilience4j 2.4 (`AtomicRateLimiter`, defaults of `RateLimiterConfig`).
+
+    Time is cut into periods, each with as many permissions. Calls wait for theirs in the order of their arrival. One
+    that would wait for too long still waits for the whole of `wait`, and then fails. The defaults, 50 calls every
+    500 ns, limit nothing. Periods begin with the limiter: here with the run for the first instance of a service and for
+    clients of traffic, and at times of their own for the other instances.
+    """
+
+    name, stage = "resilience4j_rate@2.4", "limit"
+    queues = is_shared = True
+    parameters = {
+        "calls": Parameter("integer", "calls that may start in each period", default=50, at_least=1),
+        "period": Parameter("duration", "length of a period", default=5e-7, above=0.0),
+        "wait": Parameter("duration", "longest wait, after which a call fails", default=5.0, at_least=0.0),
+    }
+    client_state = {"begun": "f8", "number": "i8", "started": "i8"}
+
+    @classmethod
+    def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
+        allowed = params["calls"] / params["period"]
+        is_far = allowed > 100.0 * calls_per_s
+        return f"it allows {allowed:,.0f} calls/s, and gets about {calls_per_s:,.0f}" if is_far else ""
+
+    @classmethod
+    def bound(cls, params: Mapping[str, Any]) -> Bound:
+        return Bound(params["calls"] / params["period"], is_rate=True)
+
+    def admit(client, now, waiting, waited_s, client_number, seed):
+        if client.begun == 0.0 and client_number > 0:
+            client.begun = -client.period * uniform(seed, 0)
+        number = int((now - client.begun) / client.period + TINY)
+        if number != client.number:
+            client.number, client.started = number, 0
+        if waiting == 0 and client.started < client.calls:
+            return SEND
+        if waited_s >= client.wait:
+            return refuse(SHED)
+        left_s = client.wait - waited_s
+        return left_s if waiting > 0 else min(left_s, client.begun + (number + 1) * client.period - now)
+
+    def on_send(client):
+        client.started += 1

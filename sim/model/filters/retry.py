@@ -1,0 +1,64 @@
+"""`retry`: another attempt after one that failed, after a wait."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+
+from sim.core.compiled.draws import derive, uniform
+from sim.core.compiled.jit import kernel
+from sim.core.compiled.keys import BACKOFF_WORD
+from sim.model import Retry as Policy
+from sim.model.filters.filter import NO_OTHER, Filter, register
+
+
+@kernel()
+def decorrelated_wait(client, sent, call_seed):
+    """min(max, U(initial, factor · the wait before)), beginning with `initial`. The waits before are drawn again, so
+    that no call has to remember them."""
+    wait = client.initial_s
+    for attempt in range(sent):
+        share = uniform(derive(call_seed, np.uint64(attempt)), BACKOFF_WORD)
+        wait = min(client.max_s, client.initial_s + share * (client.factor * wait - client.initial_s))
+    return wait
+
+
+@register
+class Retry(Filter):
+    """Back-off b = min(max, initial · factor^(n-1)) before retry n, times a number that the jitter draws; or
+    decorrelated jitter (Brooker, "Exponential Backoff and Jitter", AWS Architecture Blog, 2015)."""
+
+    name = stage = "retry"
+    client_state = {
+        "attempts": "i8",
+        "on": "i8",  # bit per outcome
+        "decorrelated": "i8",
+        "least": "f8",  # share of the back-off that it waits in any case
+        "spread": "f8",  # how much more it may be
+        "initial_s": "f8",
+        "factor": "f8",
+        "max_s": "f8",
+    }
+
+    def next_attempt(client, sent, failure, seed, call_seed):
+        if sent >= client.attempts or not (client.on >> failure) & 1:
+            return NO_OTHER
+        if client.decorrelated:
+            return decorrelated_wait(client, sent, call_seed)
+        wait = min(client.max_s, client.initial_s * client.factor ** (1.0 * (sent - 1)))
+        return wait * (client.least + client.spread * uniform(seed, BACKOFF_WORD))
+
+
+def fields_of(policy: Policy) -> dict[str, Any]:
+    least, most = policy.spread
+    return {
+        "attempts": policy.attempts,
+        "on": tuple(outcome for outcome in policy.on if outcome != "too_deep"),
+        "decorrelated": int(policy.jitter == "decorrelated"),
+        "least": least,
+        "spread": most - least,
+        "initial_s": policy.initial_s,
+        "factor": policy.factor,
+        "max_s": policy.max_s,
+    }

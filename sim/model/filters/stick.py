@@ -1,0 +1,63 @@
+"""`haproxy`: each client remembers the server of each session, which is the `key` of its requests. `cookie`: the user's
+browser remembers the server, so all clients send a session to the same one."""
+
+from __future__ import annotations
+
+from sim.core.distributions import Parameter
+from sim.kernel.rpc.sessions import recall, remember
+from sim.kernel.state.codes import ERROR, OK, SHED
+from sim.model.filters.filter import Filter, register
+
+EXPIRE = Parameter(
+    "duration",
+    "time without a request after which a session ends",
+    0.0,
+    above=0.0,
+    words={"none": 0.0},
+    example="30min",
+)
+
+
+class Sticky(Filter):
+    """The first request of a session goes where the balancer sends it. The server that answers is remembered.
+
+    If the client no longer believes that this server is healthy, the balancer chooses again. Until then, requests and
+    their retries go to the dead server.
+    """
+
+    stage = "stick"
+    is_shared = True
+
+    def candidates(state, table, view, room, key):
+        server = recall(state, table, key)
+        for endpoint in view:
+            if endpoint == server:
+                room[0] = endpoint
+                return 1
+        return len(view)
+
+    def on_response(state, table, key, endpoint, outcome):
+        if outcome in (OK, ERROR, SHED):
+            remember(state, table, key, endpoint)
+
+
+@register
+class HaproxyStickTable(Sticky):
+    """HAProxy's `stick-table` with `stick on` (sticking_rule_find_target and process_store_rules in stream.c, version
+    3.5): each client has a table in its memory, and loses it when it dies. A full table forgets the session that has
+    been quiet for the longest time."""
+
+    name = "haproxy"
+    parameters = {
+        "size": Parameter("integer", "sessions that a client remembers", 100_000, at_least=1, at_most=10_000_000),
+        "expire": EXPIRE,
+    }
+
+
+@register
+class Cookie(Sticky):
+    """HAProxy's `cookie … insert`: the user's browser keeps the server's name and sends it along. So all instances of a
+    client send a session to the same server, also after they have died. There is room for a million sessions."""
+
+    name = "cookie"
+    parameters = {"expire": EXPIRE}

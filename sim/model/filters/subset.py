@@ -1,0 +1,129 @@
+"""`random`: each client draws the servers that it uses, so that nobody has to keep connections to all.
+`deterministic`: each client uses only some of the servers, and each server has equally many clients."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import numpy as np
+
+from sim.core.compiled.draws import word
+from sim.core.compiled.jit import i8, kernel, u8
+from sim.core.distributions import Parameter
+from sim.model.filters.filter import Filter, register
+
+HIGHEST = 1 << 62
+
+
+@kernel(i8, u8, u8)
+def hash_of(salt, endpoint):
+    """From 0 to HIGHEST - 1."""
+    return np.int64(word(salt, endpoint) >> np.uint64(2))
+
+
+@kernel()
+def hash_at(listed, servers, place):
+    """A hash below which just so many of the listed servers are."""
+    low, high = 0, HIGHEST
+    while high - low > 1:
+        middle = (low + high) // 2
+        below = 0
+        for endpoint in listed:
+            below += int(servers[endpoint].hash < middle)
+        if below == place:
+            return middle
+        if below < place:
+            low = middle
+        else:
+            high = middle
+    return high
+
+
+@kernel()
+def use_part(client, servers, listed, salt, first):
+    """Shuffle the listed servers, and use `size` of them from the first on."""
+    for endpoint in listed:
+        servers[endpoint].hash = hash_of(salt, np.uint64(endpoint))
+    client.least, client.end = hash_at(listed, servers, first), HIGHEST
+    if first + client.size < len(listed):
+        client.end = hash_at(listed, servers, first + client.size)
+
+
+@kernel()
+def has_changed(client, peers, version):
+    """Is the list another one than the last time? Canaries have a list, and so a subset, of their own."""
+    if len(peers) == 0 or (client.version == version + 1 and client.first == peers[0]):
+        return False
+    client.version, client.first = version + 1, peers[0]
+    return True
+
+
+@kernel()
+def keep_part(client, servers, view, room):
+    """Leave the servers of the part. Those that are ejected or seem dead are not replaced."""
+    count = 0
+    for endpoint in view:
+        if client.least <= servers[endpoint].hash < client.end:
+            room[count] = endpoint
+            count += 1
+    return count
+
+
+class Subset(Filter):
+    """A filter that lets each client use only some of the servers."""
+
+    stage = "subset"
+    excludes = "locality"
+    is_shared = True
+    parameters = {"size": Parameter("integer", "servers that each client uses", default=20, at_least=1)}
+    client_state = {
+        "version": "i8",  # of the list from which it chose, plus 1
+        "first": "i8",  # the first server in this list
+        "least": "i8",  # of the hashes of the servers that it uses; so the next
+        "end": "i8",
+    }
+    server_state = {"hash": "i8"}
+
+    @classmethod
+    def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
+        return (
+            f"a client may use {params['size']} servers, and there are {servers}" if params["size"] >= servers else ""
+        )
+
+
+@register
+class RandomSubset(Subset):
+    """gRPC's `random_subsetting` (gRFC A68).
+
+    Each client shuffles all servers that its registry lists, and uses the first ones. It shuffles by a hash with a salt
+    of its own, so that it replaces at most one server when one comes or goes.
+    """
+
+    name = "random"
+    client_state = Subset.client_state | {"salt": "i8"}
+
+    def candidates(client, servers, view, peers, version, room, seed):
+        if has_changed(client, peers, version):
+            if client.salt == 0:
+                client.salt = 1 + hash_of(seed, np.uint64(0))
+            use_part(client, servers, peers, np.uint64(client.salt), 0)
+        return keep_part(client, servers, view, room)
+
+
+@register
+class DeterministicSubset(Subset):
+    """Deterministic subsetting (Beyer et al., "Site Reliability Engineering", 2016, chapter 20).
+
+    Clients have numbers: instances those in their names. With n servers, each round of n ÷ size clients shuffles them
+    in the same way and shares them out, so that all servers get equally many clients. If a server comes or goes, most
+    clients change most of theirs.
+    """
+
+    name = "deterministic"
+
+    def candidates(client, servers, view, peers, version, room, client_number):
+        if has_changed(client, peers, version):
+            parts = max(len(peers) // client.size, 1)
+            use_part(client, servers, peers, np.uint64(client_number // parts), client_number % parts * client.size)
+        return keep_part(client, servers, view, room)

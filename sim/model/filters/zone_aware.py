@@ -1,0 +1,76 @@
+"""`zone_aware`: keeps as many calls in the client's zone as it can while all servers get equally many."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from sim.core.compiled.draws import uniform
+from sim.core.distributions import Parameter
+from sim.model.filters.filter import Filter, register
+from sim.model.filters.kubernetes import ZONES
+
+
+@register
+class ZoneAware(Filter):
+    """Envoy's zone-aware routing (`ZoneAwareLoadBalancerBase`, August 2026).
+
+    A zone with 40 % of the callers and 25 % of the servers keeps 25/40 of its calls. The rest goes to zones that have
+    more servers than callers, in proportion to the surplus. Envoy does this only with at least 6 healthy servers, and
+    with callers and servers in two zones or more. Otherwise, clients use the servers of all zones. Callers that are
+    down still count.
+    """
+
+    name, stage = "zone_aware", "locality"
+    parameters = {
+        "servers": Parameter("integer", "healthy servers from which on it acts", default=6, at_least=1),
+        "panic": Parameter(
+            "percentage", "healthy share below which it uses dead servers too", default=0.5, at_least=0.0, at_most=1.0
+        ),
+    }
+    client_state = {
+        "home": "i8",  # number of its zone, or -1; filled in (`sim.engine.filters`), so the next
+        "callers": f"{ZONES}f8",  # share of the callers in each zone
+        "healthy": f"{ZONES}f8",  # and of the healthy servers
+    }
+    server_state = {"cluster_zone": "i8"}
+
+    @classmethod
+    def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
+        return f"it needs {params['servers']} servers, and there are {servers}" if servers < params["servers"] else ""
+
+    def candidates(client, servers, view, peers, room, seed):
+        if len(view) < client.panic * len(peers):
+            for place in range(len(peers)):
+                room[place] = peers[place]
+            return len(peers)
+        home, zones = client.home, 0
+        for zone in range(ZONES):
+            client.healthy[zone] = 0.0
+            zones += int(client.callers[zone] > 0.0)
+        if zones < 2 or len(view) < client.servers:
+            return len(view)
+        zones = 0
+        for endpoint in view:
+            zone = servers[endpoint].cluster_zone
+            zones += int(client.healthy[zone] == 0.0)
+            client.healthy[zone] += 1.0 / len(view)
+        if zones < 2:
+            return len(view)
+        chosen = home
+        if uniform(seed, 0) * client.callers[home] >= client.healthy[home]:
+            surplus = 0.0
+            for zone in range(ZONES):
+                if zone != home and client.healthy[zone] > client.callers[zone]:
+                    surplus += client.healthy[zone] - client.callers[zone]
+            left = uniform(seed, 1) * surplus
+            for zone in range(ZONES):
+                if zone != home and client.healthy[zone] > client.callers[zone] and left >= 0.0:
+                    left -= client.healthy[zone] - client.callers[zone]
+                    chosen = zone
+        count = 0
+        for endpoint in view:
+            if servers[endpoint].cluster_zone == chosen:
+                room[count] = endpoint
+                count += 1
+        return count

@@ -1,0 +1,36 @@
+"""The human forms of the language: what each kind of value looks like in a file, and what is said when it is wrong."""
+
+from sim.core.words import listed
+from sim.model.forms.base import Form, MistakeError, MistakesError, inside, mistakes_in, show, suggestion, unknown
+from sim.model.forms.declared import ArrivalsField, DistributionField, KeysField
+from sim.model.forms.fields import Reference
+from sim.model.forms.names import Names
+from sim.model.forms.policy import CallPolicyForm, merge_policies
+from sim.model.forms.steps import STEP_FORMS, Branches, StepForm, Steps, StepScope
+from sim.model.forms.weights import WeightField, shares
+
+__all__ = [
+    "STEP_FORMS",
+    "ArrivalsField",
+    "Branches",
+    "CallPolicyForm",
+    "DistributionField",
+    "Form",
+    "KeysField",
+    "MistakeError",
+    "MistakesError",
+    "Names",
+    "Reference",
+    "StepForm",
+    "StepScope",
+    "Steps",
+    "WeightField",
+    "inside",
+    "listed",
+    "merge_policies",
+    "mistakes_in",
+    "shares",
+    "show",
+    "suggestion",
+    "unknown",
+]

@@ -1,0 +1,66 @@
+"""What clients are like (`sim.model.clients`): how their messages travel, and how they probe their servers."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Annotated, Any
+
+from sim.core.parameters import Parameter
+from sim.model import HealthCheck, Ideal, Tcp, Transport, Udp
+from sim.model.forms.base import MistakeError, inside, read_named, show, unknown, with_version
+from sim.model.forms.fields import field_of, read_by
+from sim.model.forms.parameters import READERS, Reader, read_parameters
+from sim.model.forms.schemas import Schema, named_schema, part
+from sim.model.forms.settings import read_settings, settings_part
+from sim.model.forms.spellings import is_none
+
+TRANSPORTS: dict[str, type[Transport]] = {"ideal": Ideal, "udp": Udp, **dict.fromkeys(Tcp.versions, Tcp)}
+"""By name; of TCP also its clients as they come."""
+PACED = ("haproxy@2.6",)
+"""Who probes at another pace while a change is being counted, and while a server is out."""
+
+
+def _transport(name: str, given: Mapping[str, Any]) -> Transport:
+    name = with_version(name, TRANSPORTS)
+    if name not in TRANSPORTS:
+        raise MistakeError(unknown("transport", name, TRANSPORTS))
+    kind = TRANSPORTS[name]
+    return read_settings(kind, given, None, name if kind is Tcp else "")
+
+
+def _read_health(rule: Parameter, value: Any, folder: Path | None) -> HealthCheck | None:
+    """A system that probes, alone or with other settings than its defaults; or none."""
+    if is_none(value):
+        return None
+    if isinstance(value, Mapping) and (keys := [key for key in value if key in HealthCheck.parameters]):
+        example = f"{{{next(iter(HealthCheck.versions))}: {{{keys[0]}: {show(value[keys[0]])}}}}}"
+        raise MistakeError(f"got settings without the name of a health check; write e.g. {example}")
+    return read_named(value, "none, or one system that probes, such as haproxy@2.6", _health_check)
+
+
+def _health_check(name: str, given: Mapping[str, Any]) -> HealthCheck:
+    name = with_version(name, HealthCheck.versions)
+    if name not in HealthCheck.versions:
+        raise MistakeError(unknown("system that probes", name, HealthCheck.versions))
+    values = read_parameters(HealthCheck.parameters, given, None)
+    for key in ("fast_interval", "down_interval"):
+        if name not in PACED and key in given:
+            with inside(key):
+                raise MistakeError(f"got {show(given[key])}, but {name} has one interval for all; write interval: 2s")
+    return HealthCheck.made(name, values, system=name)
+
+
+def _health_schema() -> Schema:
+    return named_schema(dict.fromkeys(HealthCheck.versions, settings_part(HealthCheck)), "none")
+
+
+READERS["health"] = Reader("haproxy@2.6", _read_health, lambda rule: part("Health", _health_schema))
+HealthField = Annotated[HealthCheck | None, *field_of(Parameter("health"))]
+TransportField = Annotated[
+    Transport,
+    *read_by(
+        lambda value: read_named(value, "one transport such as tcp", _transport),
+        part("Transport", lambda: named_schema({name: settings_part(kind) for name, kind in TRANSPORTS.items()})),
+    ),
+]

@@ -1,0 +1,143 @@
+"""Keys of forms. One declaration gives a key its reader, its default, its schema, its sentences and its row in
+`docs/reference/scenario/`:
+
+    drain: DurationOrZero = declare("the longest wait at the end for requests that are still open", "30s", "30s")
+
+The type says how a value is read and what the schema allows; most types are a parameter (`sim.model.forms.parameters`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import MISSING, fields
+from functools import partial
+from pathlib import Path
+from typing import Annotated, Any, Literal
+
+from pydantic import Field, PlainValidator, ValidationInfo, WithJsonSchema
+
+from sim.core.distributions import Parameter
+from sim.core.parameters import parameters_of, words
+from sim.model.forms.base import Form, MistakeError, show
+from sim.model.forms.parameters import IDENTIFIER, LARGEST_NUMBER, example, read_value, value_schema
+from sim.model.forms.schemas import Schema
+
+LEFT_OUT = "x-left-out"
+LARGEST_SEED = 2**63 - 1
+MOST_LOAD = 1000.0
+DURATION_OR_ZERO = Parameter("duration", at_least=0.0)
+PROBABILITY = Parameter("percentage", at_least=0.0, at_most=1.0)
+
+
+def declare(meaning: str, example: Any, default: Any = None, *, left_out: str = "", alias: str | None = None) -> Any:
+    """A key that may be left out.
+
+    `meaning` is for editors and documents. Sentences about mistakes offer the `example`, which is written as in a file.
+    So is a `default` that is text; any other is taken as it is. `left_out` says in words what holds without the key,
+    where the default does not. `alias` is the key, if it cannot be the field's name.
+    """
+    told: dict[str, Any] = {"description": meaning, "examples": [example], "json_schema_extra": {LEFT_OUT: left_out}}
+    if isinstance(default, dict | list):  # empty; a new one is made faster than a copy
+        return Field(default_factory=type(default), alias=alias, **told)
+    return Field(default, alias=alias, validate_default=isinstance(default, str) and default != "", **told)
+
+
+def require(meaning: str, example: Any, *, alias: str | None = None) -> Any:
+    """A key that has to be there."""
+    return declare(meaning, example, ..., alias=alias)
+
+
+def read_by(read: Callable[..., Any], schema: Schema) -> Any:
+    """What stands beside the type of a field. `read` takes the value, and pydantic's `info` if it wants that."""
+    return (PlainValidator(read), WithJsonSchema(schema))
+
+
+def folder_in(info: ValidationInfo) -> Path | None:
+    """What the names of files are relative to."""
+    return (info.context or {}).get("folder")
+
+
+def field_of(rule: Parameter) -> Any:
+    """`read_by` for a parameter."""
+    return read_by(lambda value, info: read_value(rule, value, folder_in(info)), value_schema(rule))
+
+
+def fields_of(cls: Any) -> dict[str, tuple[Any, Any]]:
+    """The parameters of a dataclass as keys of a form: the type and the declaration of each."""
+    defaults = {of.name: ... if of.default is MISSING else of.default for of in fields(cls)}
+    return {
+        key: (Annotated[Any, *field_of(rule)], declare(rule.meaning, example(rule), defaults[rule.attribute]))
+        for key, rule in parameters_of(cls).items()
+    }
+
+
+def form_with(keys: Mapping[str, tuple[Any, Any]], name: str, base: type[Form], body: Mapping[str, Any]) -> Any:
+    """A form with more keys, as `class name(base)` makes it with this `body`."""
+    types = {key: kind for key, (kind, _) in keys.items()}
+    return type(name, (base,), {**body, **{key: info for key, (_, info) in keys.items()}, "__annotations__": types})
+
+
+def count_field(least: int, most: int | None = None) -> Any:
+    return field_of(Parameter("integer", at_least=least, at_most=most))
+
+
+def read_identifier(value: Any) -> str:
+    return str(read_value(Parameter("name"), value))
+
+
+def choice_reader(*allowed: str) -> Callable[[Any], str]:
+    return partial(read_value, Parameter("word", words=words(*allowed)))
+
+
+def choice_field(*allowed: str) -> Any:
+    return field_of(Parameter("word", words=words(*allowed)))
+
+
+def read_label(value: Any) -> str:
+    """A free name on one line, such as `app 2 dies`."""
+    if not isinstance(value, str) or not value.strip() or not value.isprintable() or len(value) > 100:
+        raise MistakeError(f"got {show(value)}; must be a name on one line of at most 100 characters")
+    return value
+
+
+def read_reference(value: Any) -> str:
+    if not isinstance(value, str) or not all(map(IDENTIFIER.fullmatch, value.split(".", 1))):
+        raise MistakeError(f"got {show(value)}; must name a service or one of its endpoints, such as orders.place")
+    return str(value)
+
+
+def _read_function(value: Any) -> str:
+    """`module:function`, where the module is a plugin's file name."""
+    parts = value.split(":") if isinstance(value, str) else []
+    if len(parts) != 2 or not all(part.isidentifier() for part in parts):
+        raise MistakeError(f"got {show(value)}; must be module:function, the module being a plugin's file without .py")
+    return str(value)
+
+
+REFERENCE_SCHEMA = {"type": "string", "pattern": rf"^{IDENTIFIER.pattern}(\.{IDENTIFIER.pattern})?$"}
+Reference = Annotated[str, *read_by(read_reference, REFERENCE_SCHEMA)]
+"""A service, or one of its endpoints as `service.endpoint`."""
+NonEmpty = Field(min_length=1)
+"""Beside the type of a list or a mapping."""
+Duration = Annotated[float, *field_of(Parameter("duration", above=0.0))]
+DurationOrZero = Annotated[float, *field_of(DURATION_OR_ZERO)]
+TimeoutField = Annotated[float | None, *field_of(Parameter("duration", above=0.0, words={"none": None}))]
+Size = Annotated[float, *field_of(Parameter("size", at_least=1.0, at_most=LARGEST_NUMBER))]
+BitRate = Annotated[float, *field_of(Parameter("bit_rate", at_least=1.0, at_most=LARGEST_NUMBER))]
+Load = Annotated[float, *field_of(Parameter("percentage", above=0.0, at_most=MOST_LOAD))]
+Probability = Annotated[float, *field_of(PROBABILITY)]
+PositiveNumber = Annotated[float, *field_of(Parameter("number", above=0.0))]
+Cores = Annotated[float, *field_of(Parameter("cores", above=0.0))]
+Count = Annotated[int, *count_field(1)]
+Whole = Annotated[int, *count_field(0)]
+Seed = Annotated[int, *count_field(0, LARGEST_SEED)]
+Flag = Annotated[bool, *field_of(Parameter("flag"))]
+Text = Annotated[str, *field_of(Parameter("text"))]
+Identifier = Annotated[str, *field_of(Parameter("name"))]
+FunctionName = Annotated[str, *read_by(_read_function, {"type": "string", "pattern": r"^\w+:\w+$"})]
+LABEL_SCHEMA = {"type": "string", "minLength": 1, "maxLength": 100}
+Label = Annotated[str, *read_by(read_label, LABEL_SCHEMA)]
+Draw = Annotated[Literal["attempt", "request"], *choice_field("attempt", "request")]
+Rest = Annotated[Literal["continue", "cancel"], *choice_field("continue", "cancel")]
+OwnRegistry = Annotated[Literal["static"], *choice_field("static")]
+read_number = partial(read_value, Parameter("number", above=0.0))

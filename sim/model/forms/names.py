@@ -1,0 +1,79 @@
+"""Names of places: zones, groups of nodes, vertices of a graph, and the ends of a link."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Annotated, Any, ClassVar
+
+from sim.core.distributions import Parameter
+from sim.core.words import listed
+from sim.model.forms.base import Form, Location, Mistake, MistakeError, inside
+from sim.model.forms.fields import LABEL_SCHEMA, field_of, read_by, read_identifier, read_label
+from sim.model.forms.parameters import IDENTIFIER_SCHEMA, READERS, Reader
+from sim.model.forms.schemas import Rules, one_or_several, one_way_of
+
+
+def _names(value: Any, read: Any) -> tuple[str, ...]:
+    """A name or a list of different names."""
+    items = value if isinstance(value, list) else [value]
+    if not items:
+        raise MistakeError("got an empty list; must have at least one name")
+    names: list[str] = []
+    for i, item in enumerate(items):
+        with inside(*([i] if isinstance(value, list) else [])):
+            name = read(item)
+            if name in names:
+                raise MistakeError(f"got {name} twice; must be different names; remove one")
+            names.append(name)
+    return tuple(names)
+
+
+def read_vertex(value: Any) -> str:
+    """A vertex's name; that of a numbered one may be written as the number."""
+    number = isinstance(value, int) and not isinstance(value, bool)
+    return read_label(str(value) if number else value)
+
+
+VERTEX_SCHEMA = {"anyOf": [LABEL_SCHEMA, {"type": "integer"}]}
+READERS["names"] = Reader(
+    "[a, b]",
+    lambda rule, value, folder: _names(value, read_identifier),
+    lambda rule: one_or_several(IDENTIFIER_SCHEMA),
+)
+Names = Annotated[tuple[str, ...], *field_of(Parameter("names"))]
+Vertex = Annotated[str, *read_by(read_vertex, VERTEX_SCHEMA)]
+Vertices = Annotated[tuple[str, ...], *read_by(lambda value: _names(value, read_vertex), one_or_several(VERTEX_SCHEMA))]
+
+
+def ends_rules(both: str) -> Rules:
+    """The `rules` of an `EndsForm`."""
+    two = {"properties": {both: {"type": "array", "minItems": 2, "maxItems": 2}}}
+    return one_way_of(((both,), ()), (("from", "to"), ())), two
+
+
+class EndsForm(Form):
+    """Names a link: both ways with a pair of names under the key `both`, one way with `from` and `to`."""
+
+    both: ClassVar[str] = "between"
+    ends_are: ClassVar[str]
+    """What sentences call them."""
+
+    def problems(self) -> Iterator[Mistake]:
+        yield from super().problems()
+        pair, given = getattr(self, self.both), [key for key in self.given if key in (self.both, "from", "to")]
+        if set(given) not in ({self.both}, {"from", "to"}):
+            ways = f"{self.both}: [a, b] for both ways, or from: a and to: b for one way"
+            yield Mistake((), f"got {listed(given) or f'no {self.ends_are}'}; must have {ways}")
+        if pair is not None and len(pair) != 2:
+            text = f"got {listed(pair)}; must be two {self.ends_are}; write e.g. {self.both}: [a, b]"
+            yield Mistake((self.both,), text)
+
+    def pairs(self: Any) -> tuple[tuple[str, str], ...]:
+        """(sender, receiver) of each direction."""
+        pair = getattr(self, self.both)
+        return ((self.from_, self.to),) if pair is None else (pair, pair[::-1])
+
+    def location_of(self: Any, end: str) -> Location:
+        """Where an end is named."""
+        pair = getattr(self, self.both)
+        return ("from" if end == self.from_ else "to",) if pair is None else (self.both, pair.index(end))

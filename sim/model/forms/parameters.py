@@ -1,0 +1,442 @@
+"""Values of declared parameters (`sim.core.distributions.Parameter`): read with their units, refused in the same units,
+and described for editors. The language's other values (`sim.model.forms.fields`) are parameters too."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Callable, Iterable, Mapping, MutableMapping
+from pathlib import Path
+from typing import Any, Literal, NamedTuple
+
+from sim.core.distributions import Parameter
+from sim.core.errors import DsimError
+from sim.core.parameters import plain_limit, words
+from sim.core.readings import tidy, times
+from sim.core.units import (
+    CORES,
+    COUNT,
+    DURATIONS,
+    MEASURES,
+    NUMBER,
+    PREFIXES,
+    QuestionError,
+    UnitError,
+    format_size,
+    parse_count,
+)
+from sim.core.words import listed
+from sim.model import CONNECT_TIMEOUT, RETRIED
+from sim.model.forms.base import (
+    Mistake,
+    MistakeError,
+    MistakesError,
+    other_names,
+    read_each,
+    rename_keys,
+    show,
+    suggestion,
+    with_version,
+)
+from sim.model.forms.named_files import named_file
+from sim.model.forms.schemas import ALSO, Schema, any_of, choices_schema, list_schema
+from sim.model.forms.spellings import is_none, is_noting, note
+
+_LETTER = "A-Za-z_À-ÖØ-öø-\u1fff\u3040-\ud7ff"
+IDENTIFIER = re.compile(f"(?:[0-9][0-9_-]*)?[{_LETTER}][{_LETTER}0-9-]*")
+"""Letters of any language, digits, `-` and `_`, but no number."""
+LONGEST_TIME_S = 1e9
+LARGEST_COUNT = 10**9
+LARGEST_NUMBER = 1e15
+Sign = Literal["any", "zero or above", "above zero"]
+
+
+class Reader(NamedTuple):
+    """How values of one kind are written."""
+
+    example: str
+    read: Callable[[Parameter, Any, Path | None], Any]
+    schema: Callable[[Parameter], Schema]
+    show: Callable[[Any], str] = show
+    """A default, as one writes it."""
+
+
+def read_parameters(
+    parameters: Mapping[str, Parameter], given: Mapping[str, Any], folder: Path | None, written: str = ""
+) -> dict[str, Any]:
+    """The values of those keys that are declared; `written` is an example of them all. Raises MistakesError with every
+    unknown key and wrong value."""
+    values: dict[str, Any] = {}
+    found: list[Mistake] = []
+    if any(name not in parameters for name in given):
+        _name_milliseconds(parameters, given)
+        rename_keys(given, other_names(parameters))
+    for name, value in given.items():
+        if name not in parameters:
+            way = f"write {written}" if written else "remove it or correct its name"
+            inner = [f"{outer}.{name}" for outer, rule in parameters.items() if name in rule.item and not rule.is_list]
+            hint = f"; did you mean {inner[0]}?" if inner else suggestion(name, parameters) or f"; {way}"
+            allowed = ", ".join(parameters) or "none"
+            found.append(Mistake((name,), f"unknown key {show(name)}; allowed here: {allowed}{hint}"))
+            continue
+        if (needs := parameters[name].needs) and needs not in given:
+            text = f"there is no {needs}; add it, or remove this"
+            found.append(Mistake((name,), text, is_idle=True))
+        try:
+            values[name] = read_value(parameters[name], value, folder)
+        except MistakeError as error:
+            sample = example(parameters[name])
+            found.append(Mistake((name,), error.advising(name, sample), sample))
+        except MistakesError as error:
+            found += [mistake.below(name) for mistake in error.found]
+    if found:
+        raise MistakesError(found)
+    return values
+
+
+def _name_milliseconds(parameters: Mapping[str, Parameter], given: Mapping[str, Any]) -> None:
+    """Give a number its unit, in place, where that stands in another name of its key: `linger.ms: 5`."""
+    names = {name for rule in parameters.values() for name in rule.also if name.endswith(".ms")}
+    for key, value in list(given.items()):
+        if key in names and isinstance(given, MutableMapping) and re.fullmatch(r"[0-9.]+|-1", str(value)):
+            given[key] = "none" if str(value) == "-1" else f"{value}ms"
+
+
+def read_value(rule: Parameter, value: Any, folder: Path | None = None) -> Any:
+    """One value in base units. Raises MistakeError or MistakesError."""
+    if rule.words and isinstance(value, str) and (word := with_version(value, rule.words)) in rule.words:
+        return rule.words[word]
+    if "none" in rule.words and is_none(value, or_endless=rule.kind == "duration" and rule.words["none"] is None):
+        return rule.words["none"]
+    if rule.is_list:
+        if not isinstance(value, list) or not value:
+            raise MistakeError(f"got {show(value)}; must be a list with at least one item")
+        return read_each(value, lambda item: READERS[rule.item_kind].read(rule, item, folder))
+    try:
+        return READERS[rule.kind].read(rule, value, folder)
+    except MistakeError as error:
+        if not rule.words or rule.kind == "word" or error.has_advice:
+            raise
+        hint = suggestion(value, rule.words) if isinstance(value, str) else ""
+        raise MistakeError(f"{error.text}, or {listed(rule.words, 'or')}{hint}") from None
+
+
+def can_read(parameters: Mapping[str, Parameter], given: Mapping[str, Any]) -> bool:
+    try:
+        read_parameters(parameters, given, None)
+    except MistakesError:
+        return False
+    return True
+
+
+def example(rule: Parameter) -> str:
+    """A valid value, as one writes it: the default, if there is one."""
+    if rule.of is not None and not rule.example:
+        of = mapping_example(rule.of.parameters)
+        return f"{{mine: {of}}}" if rule.kind == "named" else f"[{of}]" if rule.is_list else of
+    if rule.example or (rule.default is not None and not rule.is_list):
+        return rule.example or written_default(rule)
+    sample = mapping_example(rule.item) if rule.item else READERS[rule.item_kind].example
+    return f"[{sample}]" if rule.is_list else sample
+
+
+def mapping_example(parameters: Mapping[str, Parameter]) -> str:
+    return f"{{{', '.join(f'{name}: {example(rule)}' for name, rule in parameters.items())}}}"
+
+
+def written_default(rule: Parameter) -> str:
+    if rule.kind != "word" and rule.default in rule.words.values():
+        return next(word for word, meaning in rule.words.items() if meaning == rule.default)
+    return READERS[rule.item_kind].show(rule.default)
+
+
+def value_schema(rule: Parameter) -> Schema:
+    """JSON schema of one value."""
+    schema = READERS[rule.item_kind].schema(rule)
+    if rule.is_list:
+        schema = list_schema(schema)
+    return any_of(choices_schema(*rule.words), schema) if rule.words and rule.kind != "word" else schema
+
+
+def parameters_schema(parameters: Mapping[str, Parameter], required: Iterable[str] = ()) -> Schema:
+    """JSON schema of a mapping with their names for keys."""
+    properties = {
+        name: {"description": rule.meaning, ALSO: rule.also, **value_schema(rule)} for name, rule in parameters.items()
+    }
+    needed: Schema = {"required": list(required)} if required else {}
+    return {"type": "object", "properties": properties, "additionalProperties": False, **needed}
+
+
+# Numbers with a unit --------------------------------------------------------------------------------------------------
+
+MEASURED = {**MEASURES, "quantity": MEASURES["duration"]}
+"""By the kind of parameter."""
+_OFFSET = Parameter("duration", at_least=-LONGEST_TIME_S, at_most=LONGEST_TIME_S)
+_SIGNS: dict[Sign, str] = {"any": "[+-]?", "zero or above": r"\+?", "above zero": r"\+?(?=[0-9_.]*[1-9])"}
+_NUMBER = r"(?:[0-9][0-9_]*(?:\.[0-9]*)?|\.[0-9]+)(?:[eE](?:-[0-9]{1,3}|\+?[0-9]{1,2}))?"
+_PERCENTAGE = r"\+?(?:0*(?:100(?:\.0*)?|[0-9]{1,2}(?:[.,][0-9]*)?)|\.[0-9]+|[0-9.]*[eE_][0-9eE_.+-]*)\s*%"
+"""From 0% to 100%; what is written with an exponent is not held against the limits."""
+
+
+def quantity_pattern(rule: Parameter) -> str:
+    """A regular expression, without anchors, for a number with its unit, if it has one."""
+    if rule.kind == "percentage" and rule.at_most == 1.0:
+        not_zero = "(?![0.]+%)" if rule.above == 0.0 else ""
+        return f"{not_zero}(?:{_PERCENTAGE}|{MEASURES['percentage'].other})"
+    if rule.kind == "integer":
+        return rf"{_SIGNS[_sign(rule)]}{_NUMBER}\s*[{''.join(PREFIXES)}]?"
+    measure = MEASURED.get(rule.item_kind, MEASURES["percentage"])
+    return rf"(?:{_SIGNS[_sign(rule)]}{_NUMBER}\s*(?:{'|'.join(map(re.escape, measure.units))})|{measure.other})"
+
+
+def pattern_schema(pattern: str, what: str) -> Schema:
+    """Text that a regular expression matches as a whole; `what` is said by editors where it does not."""
+    return {"type": "string", "pattern": rf"^\s*{pattern}\s*$", "patternErrorMessage": f"must be {what}"}
+
+
+def _sign(rule: Parameter) -> Sign:
+    if (rule.above is not None and rule.above >= 0) or (rule.at_least is not None and rule.at_least > 0):
+        return "above zero"
+    return "zero or above" if rule.at_least == 0 else "any"
+
+
+def is_number(value: Any) -> bool:
+    return isinstance(value, int | float) and not isinstance(value, bool)
+
+
+def _measured(kind: str, most: float = math.inf) -> Reader:
+    """`most` holds for all values of the kind."""
+    measure = MEASURES[kind]
+
+    def read(rule: Parameter, value: Any, folder: Path | None) -> float:
+        if is_number(value) and not math.isfinite(value):
+            raise MistakeError(f"got {show(value)}, which has no unit")
+        if not isinstance(value, str) and not is_number(value):
+            raise MistakeError(f"got {show(value)}; must be {measure.noun} such as {measure.example}")
+        try:
+            number = measure.parse(str(value), rule.admits)
+        except DsimError as error:
+            raise MistakeError(str(error)) from None
+        if is_noting():
+            note(value, measure.usual_spelling(str(value), number))
+        return float(_within(rule, number, value, measure.noun, measure.show, most))
+
+    def schema(rule: Parameter) -> Schema:
+        text = pattern_schema(quantity_pattern(rule), rule.allowed(measure.noun, measure.show))
+        if math.isinf(measure.bare_from):
+            return text
+        unclear = {"exclusiveMinimum": 0, "exclusiveMaximum": measure.bare_from}
+        return {"anyOf": [{"type": "number", "minimum": 0, "not": unclear}, text]}
+
+    return Reader(measure.example, read, schema, measure.show)
+
+
+def _size(size_bytes: float) -> str:
+    return f"{size_bytes / 2**20:g}MiB" if size_bytes and size_bytes % 2**20 == 0 else format_size(size_bytes)
+
+
+def _offset(rule: Parameter, value: Any, folder: Path | None) -> float:
+    offset_s: float = read_value(_OFFSET, value)
+    if offset_s == 0.0:
+        raise MistakeError(f"got {show(value)}, which changes nothing; must be above or below 0")
+    return offset_s
+
+
+def _within(
+    rule: Parameter, number: float, value: Any, noun: str, show_as: Callable[[float], str], most: float
+) -> float:
+    if not rule.admits(number):
+        raise MistakeError(f"got {show(value)}; must be {rule.allowed(noun, show_as)}")
+    if rule.at_most is None and not abs(number) <= most:
+        raise MistakeError(f"got {show(value)}; must be {noun} of at most {show_as(most)}")
+    return number
+
+
+# Other values ---------------------------------------------------------------------------------------------------------
+
+
+_MEASURES_OF = {"ratio": (NUMBER, MEASURES["percentage"]), "cores": (CORES,)}
+
+
+def _from_text(rule: Parameter, text: str) -> float | None:
+    """A number that was written as text; None for other texts."""
+    for measure in _MEASURES_OF.get(rule.item_kind, (NUMBER,)):
+        try:
+            number = measure.parse(text, rule.admits)
+            if is_noting():
+                note(text, measure.usual_spelling(text, number) if "" not in measure.units else f"{number:.15g}")
+            return number
+        except QuestionError as error:
+            raise MistakeError(str(error)) from None
+        except UnitError:
+            continue
+    return None
+
+
+def _number(rule: Parameter, value: Any, folder: Path | None) -> float:
+    number = _from_text(rule, value) if isinstance(value, str) else value
+    noun = "a ratio" if rule.item_kind == "ratio" else "a number"
+    if number is None or not is_number(number) or not math.isfinite(number):
+        raise MistakeError(f"got {show(value)}; must be {rule.allowed(noun)}")
+    return float(_within(rule, number, value, noun, plain_limit, LARGEST_NUMBER))
+
+
+def _integer(rule: Parameter, value: Any, folder: Path | None) -> int:
+    """`10k` is one too, and `3.0`, as spreadsheets write it."""
+    try:
+        number = parse_count(value, rule.admits) if isinstance(value, str) else value
+    except QuestionError as error:
+        raise MistakeError(str(error)) from None
+    except DsimError:
+        number = None
+    if isinstance(number, float) and number.is_integer():
+        number = int(number)
+    if isinstance(number, bool) or not isinstance(number, int):
+        raise MistakeError(f"got {show(value)}; must be {rule.allowed()}")
+    if not re.fullmatch("[1-9][0-9_.]*[kMG]", str(value)):
+        note(value, str(number))
+    return int(_within(rule, number, value, "an integer", plain_limit, LARGEST_COUNT))
+
+
+_FLAGS = {
+    **dict.fromkeys(("true", "yes", "y", "on", "enabled"), True),
+    **dict.fromkeys(("false", "no", "n", "off", "disabled"), False),
+}
+"""As YAML 1.1 and most configuration files have them."""
+
+
+def _flag(rule: Parameter, value: Any, folder: Path | None) -> bool:
+    flag = _FLAGS.get(tidy(value).lower()) if isinstance(value, str) else value
+    if not isinstance(flag, bool):
+        raise MistakeError(f"got {show(value)}; must be true or false")
+    note(value, str(flag).lower())
+    return flag
+
+
+def _text(rule: Parameter, value: Any, folder: Path | None) -> str:
+    if isinstance(value, list) and value and all(isinstance(item, str) for item in value):
+        return "\n".join(value)
+    if not isinstance(value, str) or not value.strip():
+        raise MistakeError(f"got {show(value)}; must be text")
+    return str(value)
+
+
+def _word(rule: Parameter, value: Any, folder: Path | None) -> Any:
+    if isinstance(value, bool) and str(value).lower() in rule.words:
+        return rule.words[str(value).lower()]
+    hint = suggestion(value, rule.words) if isinstance(value, str) else ""
+    raise MistakeError(f"got {show(value)}; must be {' | '.join(rule.words)}{hint}")
+
+
+def _name(rule: Parameter, value: Any, folder: Path | None) -> str:
+    if not isinstance(value, str):
+        raise MistakeError(f"got {show(value)}; must be a name that has a letter")
+    if (near := as_identifier(value)) != value or not value:
+        text = f"got {show(value)}; must be a name of at most 64 letters, digits, - and _ that has a letter"
+        raise MistakeError(text + (f"; write e.g. {near}" if near and len(value) <= 64 else ""))
+    return str(value)
+
+
+def as_identifier(text: str, between: str = "_") -> str:
+    """The name that is nearest to a text; empty where it has neither letters nor digits."""
+    if IDENTIFIER.fullmatch(text) and len(text) <= 64 and text.isprintable():
+        return text
+    tidy = re.sub(f"[^{_LETTER}0-9-]+", between, "".join(filter(str.isprintable, text))).strip("_-")[:63]
+    return tidy if not tidy or IDENTIFIER.fullmatch(tidy) else f"n{tidy}"
+
+
+def _unit(rule: Parameter, value: Any, folder: Path | None) -> float:
+    unit = next((of for of in (str(value), *times(str(value))) if of in DURATIONS), "")
+    if not unit:
+        raise MistakeError(f"got {show(value)}; must be a unit of time: {listed(DURATIONS, 'or')}")
+    return float(DURATIONS[unit])
+
+
+def _file(rule: Parameter, value: Any, folder: Path | None) -> Path:
+    if not isinstance(value, str) or not value.strip() or not value.isprintable():
+        raise MistakeError(f"got {show(value)}; must be the path of a file, relative to the scenario file")
+    return named_file(value, folder)
+
+
+def _record(rule: Parameter, value: Any, folder: Path | None) -> dict[str, Any]:
+    if not isinstance(value, Mapping) or set(value) != set(rule.item):
+        text = f"got {show(value)}; must be a mapping with the keys {listed(rule.item)}"
+        raise MistakeError(f"{text}; write e.g. {mapping_example(rule.item)}")
+    return read_parameters(rule.item, value, folder)
+
+
+FAILURES: Mapping[str, tuple[str, ...]] = {"outcomes": RETRIED, "failures": (*RETRIED, CONNECT_TIMEOUT)}
+"""Ways in which an attempt fails, by the kind of parameter."""
+
+
+def _outcomes(rule: Parameter, value: Any, folder: Path | None) -> tuple[str, ...]:
+    if isinstance(value, str) and with_version(value, dict.fromkeys(FAILURES[rule.kind])) in FAILURES[rule.kind]:
+        value = [value]
+    if not isinstance(value, list) or not value:
+        raise MistakeError(f"got {show(value)}; must be a list of outcomes")
+    allowed = FAILURES[rule.kind]
+    outcome = Parameter("word", words=words(*allowed))
+    given = read_each(value, lambda item: read_value(outcome, item))
+    return tuple(outcome for outcome in allowed if outcome in given)
+
+
+def _number_schema(rule: Parameter, most: float | None = None) -> Schema:
+    highest = most if rule.at_most is None else rule.at_most
+    limits = {
+        "exclusiveMinimum": rule.above,
+        "minimum": rule.at_least,
+        "maximum": highest,
+        "exclusiveMaximum": rule.below,
+    }
+    kind = "integer" if rule.kind == "integer" else "number"
+    known = {key: limit for key, limit in limits.items() if limit is not None}
+    return {"type": [kind, "string"], "pattern": rf"^\s*{NUMBER.other}$", **known}
+
+
+def _integer_schema(rule: Parameter) -> Schema:
+    number = _number_schema(rule, LARGEST_COUNT)
+    prefixes = "|".join(prefix for prefix, factor in PREFIXES.items() if factor <= number["maximum"])
+    return number | {"pattern": rf"^\s*\+?{COUNT.other}(?:{prefixes})\s*$"}
+
+
+def _cores_schema(rule: Parameter) -> Schema:
+    return _number_schema(rule, LARGEST_NUMBER) | {"pattern": rf"^\s*{CORES.other}m?\s*$"}
+
+
+def _ratio_schema(rule: Parameter) -> Schema:
+    text = pattern_schema(quantity_pattern(rule), "a ratio such as 0.3 or 30%")
+    return {"anyOf": [_number_schema(rule), text]}
+
+
+FLAG_SCHEMA = {"type": ["boolean", "string"], "pattern": "^(?:[yY]es|[nN]o|[oO]n|[oO]ff|[tT]rue|[fF]alse)$"}
+IDENTIFIER_SCHEMA = {"type": "string", "pattern": f"^{IDENTIFIER.pattern}$", "maxLength": 64}
+TEXT_SCHEMA = {"type": ["string", "array"], "items": {"type": "string"}, "minLength": 1, "minItems": 1}
+READERS: dict[str, Reader] = {
+    **{kind: _measured(kind) for kind in MEASURES},
+    "duration": _measured("duration", LONGEST_TIME_S)._replace(example="1s"),
+    "quantity": _measured("duration", LONGEST_TIME_S)._replace(example="8ms"),
+    "size": _measured("size")._replace(show=_size),
+    "offset": Reader("-500ms", _offset, lambda _: value_schema(_OFFSET)),
+    "ratio": Reader("0.3", _number, _ratio_schema, "{:g}".format),
+    "number": Reader("1.5", _number, lambda rule: _number_schema(rule, LARGEST_NUMBER), "{:g}".format),
+    "cores": Reader("1.5", _number, _cores_schema, "{:g}".format),
+    "integer": Reader("3", _integer, _integer_schema),
+    "flag": Reader("true", _flag, lambda _: FLAG_SCHEMA),
+    "text": Reader("latency", _text, lambda _: TEXT_SCHEMA),
+    "word": Reader("", _word, lambda rule: choices_schema(*rule.words)),
+    "name": Reader("main", _name, lambda _: IDENTIFIER_SCHEMA),
+    "label": Reader("mobile", _name, lambda _: IDENTIFIER_SCHEMA),
+    "unit": Reader("ms", _unit, lambda _: choices_schema(*DURATIONS), lambda _: "s"),
+    "file": Reader("data.csv", _file, lambda _: {"type": "string", "minLength": 1}),
+    **{
+        kind: Reader(
+            "[timeout, refused]",
+            _outcomes,
+            lambda rule: list_schema(choices_schema(*FAILURES[rule.kind])),
+            lambda outcomes: f"[{', '.join(outcomes)}]",
+        )
+        for kind in FAILURES
+    },
+    "record": Reader("", _record, lambda rule: parameters_schema(rule.item, rule.item)),
+}
+"""By the kind of parameter; other files add those of kinds that are more than one scalar."""

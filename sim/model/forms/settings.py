@@ -1,0 +1,73 @@
+"""Classes of settings (`sim.core.parameters.Settings`) as a file gives them: alone, or one for each name."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, MutableMapping
+from pathlib import Path
+from typing import Any, TypeVar
+
+from sim.core.parameters import Parameter, Settings
+from sim.core.words import listed
+from sim.model.forms.base import Mistake, MistakeError, MistakesError, read_each, show
+from sim.model.forms.fields import field_of, read_identifier
+from sim.model.forms.parameters import IDENTIFIER_SCHEMA, READERS, Reader, example, parameters_schema, read_parameters
+from sim.model.forms.schemas import Schema, part, some_of
+
+_Settings = TypeVar("_Settings", bound=Settings)
+_NAMES = {"type": "object", "propertyNames": IDENTIFIER_SCHEMA, "minProperties": 1}
+
+
+def adopt(kinds: Iterable[type[Settings]], given: Mapping[str, Any]) -> None:
+    """See `Settings.adopt`. Raises MistakesError."""
+    if isinstance(given, MutableMapping) and (found := [mistake for kind in kinds for mistake in kind.adopt(given)]):
+        raise MistakesError(found)
+
+
+def read_settings(
+    cls: type[_Settings], given: Mapping[str, Any], folder: Path | None, version: str = "", /, **others: Any
+) -> _Settings:
+    """A version of a class with the keys that a file gives. Raises MistakesError."""
+    adopt([cls], given)
+    values = read_parameters(cls.parameters, given, folder)
+    missing = {key: example(cls.parameters[key]) for key in cls.required() if key not in given}
+    found = [Mistake((key,), f"the key {key} is missing; write e.g. {key}: {of}", of) for key, of in missing.items()]
+    if cls.some_of and not any(key in given for key in cls.some_of):
+        ways = f"{listed(cls.some_of, 'or')}; write e.g. {cls.some_of[0]}: {example(cls.parameters[cls.some_of[0]])}"
+        found.append(Mistake((), f"nothing is declared; must have {ways}"))
+    if not found:
+        settings = cls.made(version, values, **others)
+        found += settings.contradictions(given)
+    if found:
+        raise MistakesError(found)
+    return settings
+
+
+def _settings(rule: Parameter, value: Any, folder: Path | None) -> Any:
+    if not isinstance(value, Mapping):
+        raise MistakeError(f"got {show(value)}; must be a mapping such as {example(rule)}")
+    return read_settings(rule.of, value, folder)
+
+
+def _named(rule: Parameter, value: Any, folder: Path | None) -> dict[str, Any]:
+    if not isinstance(value, Mapping) or not value:
+        raise MistakeError(f"got {show(value)}; must be a mapping with at least one name; write e.g. {example(rule)}")
+    read_each(value, lambda pair: read_identifier(pair[0]))
+    return dict(zip(value, read_each(value, lambda pair: _settings(rule, pair[1], folder)), strict=True))
+
+
+def settings_schema(cls: type[Settings]) -> Schema:
+    ways = {"allOf": [some_of(*cls.some_of)]} if cls.some_of else {}
+    return parameters_schema(cls.parameters, cls.required()) | ways
+
+
+def settings_part(cls: type[Settings]) -> Schema:
+    """A reference to the keys of a class that has several names."""
+    return part(cls.__name__, lambda: settings_schema(cls))
+
+
+def settings_field(cls: type[Settings]) -> Any:
+    return field_of(Parameter("settings", of=cls))
+
+
+READERS["settings"] = Reader("", _settings, lambda rule: settings_schema(rule.of))
+READERS["named"] = Reader("", _named, lambda rule: _NAMES | {"additionalProperties": settings_schema(rule.of)})

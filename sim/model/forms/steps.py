@@ -1,0 +1,119 @@
+"""The human side of steps: what each kind declares, and how lists of steps are read.
+
+A kind's form subclasses StepForm in the kind's own file, which registers it; the key that names the kind is a field.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Mapping, Sequence
+from typing import Annotated, Any, ClassVar, Protocol
+
+from pydantic import ValidationInfo
+
+from sim.core.words import listed
+from sim.model import CallPolicy
+from sim.model.forms.base import Form, MistakeError, example_of, read_as, read_each, rename_keys, show, unknown
+from sim.model.forms.fields import read_by
+from sim.model.forms.policy import CallPolicyForm
+from sim.model.forms.schemas import Schema, any_of, list_schema, part
+
+STEP_FORMS: dict[str, type[StepForm]] = {}
+"""By the key that names the kind."""
+LATER = frozenset({"consume", "store", "sleep_until", "quorum"})
+
+
+class StepScope(Protocol):
+    """What a step may ask about its surroundings while it is resolved."""
+
+    def steps(self, forms: Sequence[StepForm]) -> tuple[Any, ...]:
+        """The machine form of some steps; mistakes are gathered, not raised."""
+
+    def callee(self, reference: str) -> tuple[str, str]:
+        """(service, endpoint). Raises MistakeError for a name that stands for nothing."""
+
+    def queue(self, reference: str) -> tuple[str, str]:
+        """(broker, queue). Raises MistakeError for what is no queue."""
+
+    def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
+        """The service, one of its channels, and the steps of the workers that range over it. Raises MistakesError."""
+
+    def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
+        """The caller's policy towards an endpoint. Raises MistakesError."""
+
+    def check_store(self, store: str) -> None:
+        """Raises MistakesError unless the scenario has such a store, or a registry that keeps keys of that name."""
+
+    def check_function(self, function: str) -> None:
+        """Raises MistakeError unless a plugin that was loaded has it."""
+
+
+class StepForm(Form, ABC):
+    """Base of the human forms of steps."""
+
+    kind: ClassVar[str]
+    is_handler: ClassVar[bool] = False
+    """Is it a whole endpoint, rather than one step of a list?"""
+
+    @classmethod
+    def __pydantic_init_subclass__(cls, **kwargs: Any) -> None:
+        super().__pydantic_init_subclass__(**kwargs)
+        if hasattr(cls, "kind"):
+            STEP_FORMS[cls.kind] = cls
+
+    @abstractmethod
+    def resolve(self, scope: StepScope) -> Any:
+        """The machine form. Raises MistakeError or MistakesError, located within this form."""
+
+
+def read_step(value: Any, info: ValidationInfo) -> StepForm:
+    kinds = sorted(kind for kind, form in STEP_FORMS.items() if not form.is_handler)
+    if not isinstance(value, Mapping) or not value:
+        raise MistakeError(f"got {show(value)}; must be a step, one of {listed(kinds, 'or')}; write e.g. {{cpu: 5ms}}")
+    named = [key for key in value if key in STEP_FORMS]
+    if not named and rename_keys(value, dict.fromkeys(STEP_FORMS, ())):
+        return read_step(value, info)
+    if not named:
+        key = next(iter(value))
+        if key in LATER:
+            raise MistakeError(f"the step {key} is not supported yet; must be one of {listed(kinds, 'or')}; remove it")
+        raise MistakeError(unknown("step", key, kinds, "write e.g. {cpu: 5ms}"))
+    if len(named) > 1:
+        raise MistakeError(f"got {listed(named)} in one step; must be one kind a step; put a - in front of each")
+    form = STEP_FORMS[named[0]]
+    if form.is_handler:
+        example = f"endpoints: {{read: {{{named[0]}: {example_of(form, named[0])}}}}}"
+        raise MistakeError(f"got {named[0]} in a list of steps; must be the whole endpoint; write e.g. {example}")
+    return read_as(form, value, info.context)
+
+
+def read_steps(value: Any, info: ValidationInfo) -> tuple[StepForm, ...]:
+    if not isinstance(value, list):
+        raise MistakeError(f"got {show(value)}; must be a list of steps; write e.g. [{{cpu: 5ms}}, {{io: 10ms}}]")
+    return tuple(read_each(value, lambda item: read_step(item, info)))
+
+
+def _read_branches(value: Any, info: ValidationInfo) -> tuple[tuple[StepForm, ...], ...]:
+    if not isinstance(value, list) or not value:
+        raise MistakeError(
+            f"got {show(value)}; must be a list of branches; write e.g. [{{call: cart}}, {{call: price}}]"
+        )
+
+    def branch(item: Any) -> tuple[StepForm, ...]:
+        return read_steps(item, info) if isinstance(item, list) else (read_step(item, info),)
+
+    return tuple(read_each(value, branch))
+
+
+def kinds_schema(*, handlers: bool) -> list[Schema]:
+    """Of the kinds that are steps of a list, or of those that are a whole handler."""
+    return [form.schema_part(shorthand=False) for form in STEP_FORMS.values() if form.is_handler == handlers]
+
+
+_STEP = part("Step", lambda: any_of(*kinds_schema(handlers=False)))
+STEPS_SCHEMA = {"type": "array", "items": _STEP}
+BRANCHES_SCHEMA = list_schema(any_of(_STEP, STEPS_SCHEMA))
+
+Steps = Annotated[tuple[StepForm, ...], *read_by(read_steps, STEPS_SCHEMA)]
+Branches = Annotated[tuple[tuple[StepForm, ...], ...], *read_by(_read_branches, BRANCHES_SCHEMA)]
+"""Of `parallel`: each branch is a step or a list of steps."""

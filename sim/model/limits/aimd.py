@@ -1,0 +1,39 @@
+"""`aimd`: a limit that grows while all goes well, and shrinks by a tenth when it does not."""
+
+from __future__ import annotations
+
+from sim.core.parameters import Parameter
+from sim.model.limits.limit import REFUSE, TAKE, Limit, register
+from sim.model.limits.samples import LIMIT, SAMPLES, WINDOW, learns
+
+
+@register
+class AIMD(Limit):
+    """Additive increase, multiplicative decrease: `AIMDLimit` of Netflix' concurrency-limits 0.5.4.
+
+    Only cancelled requests and those that take longer than `timeout` make it shrink.
+    """
+
+    name = "aimd"
+    parameters = {
+        "limit": LIMIT,
+        "min": Parameter("integer", "smallest limit", default=20, at_least=1),
+        "max": Parameter("integer", "largest limit", default=200, at_least=1),
+        "backoff": Parameter("ratio", "what it is multiplied with to shrink", default=0.9, at_least=0.5, at_most=0.99),
+        "timeout": Parameter("duration", "a request that takes longer makes it shrink", default=5.0, above=0.0),
+        "window": WINDOW,
+    }
+    rising = ("min", "limit", "max")
+    client_state = SAMPLES
+
+    def on_arrival(client, present):
+        return TAKE if present < client.limit else REFUSE
+
+    def on_done(client, now, sojourn_s, present, outcome):
+        if not learns(client, now, sojourn_s, present, outcome):
+            return
+        if client.dropped or client.rtt_s > client.timeout:
+            client.limit = int(client.limit * client.backoff)
+        elif 2 * client.in_flight >= client.limit:
+            client.limit += 1
+        client.limit = min(max(client.limit, client.min), client.max)

@@ -1,0 +1,81 @@
+"""`dagor`: while requests wait too long, the server refuses those of least priority."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.draws import derive, uniform
+from sim.core.compiled.jit import kernel
+from sim.core.parameters import Parameter
+from sim.model.limits.limit import REFUSE, TAKE, Limit, register
+
+PRIORITIES, USERS = 32, 128
+HOUR_S = 3600.0
+
+
+@kernel()
+def level_of(priority, key, now):
+    """How important a request is: by its priority, and among equal ones by what it is about."""
+    user = int(uniform(derive(key, np.uint64(now // HOUR_S)), 0) * USERS)
+    return min(max(priority, 0), PRIORITIES - 1) * USERS + user
+
+
+@register
+class Dagor(Limit):
+    """WeChat's DAGOR (Zhou et al., Overload Control for Scaling WeChat Microservices, SoCC 2018, section 4).
+
+    Each second, or after 2,000 requests, the server looks at how long requests waited for a worker. If the mean is
+    above `target`, it takes 5 % fewer from then on. Otherwise it takes more: another 1 % of all that arrive. It counts
+    the requests of each priority, and so finds the least priority that it still takes.
+
+    Priorities go from 0 to 31. Each has 128 levels, and the request's `key` (at WeChat, the user) decides about the
+    level, anew each hour. So all servers decide alike about the calls of one request, and it does not fail at the last.
+
+    Not modelled: callers that know the levels of their servers, and do not even send what would be refused.
+    """
+
+    name = "dagor"
+    parameters = {
+        "target": Parameter("duration", "acceptable mean wait", default=0.02, above=0.0),
+        "interval": Parameter("duration", "time between two looks", default=1.0, above=0.0),
+        "requests": Parameter("integer", "requests after which it looks earlier", default=2000, at_least=1),
+        "less": Parameter("percentage", "how much less it takes under overload", default=0.05, above=0.0, at_most=1.0),
+        "more": Parameter("percentage", "how much more it takes otherwise", default=0.01, above=0.0, at_most=1.0),
+    }
+    client_state = {
+        "level": "i8",  # the least that it takes
+        "looks": "f8",  # time of the next look
+        "waited": "f8",  # s, all that have started since the last look
+        "started": "i8",
+        "arrived": "i8",
+        "taken": "i8",
+        "count": f"{PRIORITIES * USERS}i8",  # arrived, by level
+    }
+
+    def on_arrival(client, now, priority, key):
+        if client.arrived >= client.requests or now >= client.looks:
+            if client.waited > client.target * client.started:
+                wanted = client.taken - client.less * client.taken
+                while client.taken > wanted and client.level < PRIORITIES * USERS - 1:
+                    client.taken -= client.count[client.level]
+                    client.level += 1
+            else:
+                wanted = client.taken + client.more * client.arrived
+                while client.taken < wanted and client.level > 0:
+                    client.level -= 1
+                    client.taken += client.count[client.level]
+            client.looks = now + client.interval
+            client.waited = 0.0
+            client.started = client.arrived = client.taken = 0
+            client.count[:] = 0
+        level = level_of(priority, key, now)
+        client.arrived += 1
+        client.count[level] += 1
+        if level < client.level:
+            return REFUSE
+        client.taken += 1
+        return TAKE
+
+    def on_start(client, waited_s):
+        client.waited += waited_s
+        client.started += 1

@@ -1,0 +1,25 @@
+"""`deadline`: a request that can no longer be answered in time is dropped before a worker takes it."""
+
+from __future__ import annotations
+
+from sim.core.parameters import Parameter
+from sim.model.limits.limit import DROP_OLDEST, REFUSE, TAKE, Limit, register
+
+
+@register
+class Deadline(Limit):
+    """A server should not work for callers that have given up (Beyer et al., Site Reliability Engineering, 2016,
+    chapter 22, "Missing deadlines"). The deadline is that of the call, or of the request that caused it. The `timeout`
+    of an attempt is none: the server does not hear of it.
+    """
+
+    name = "deadline"
+    parameters = {
+        "needs": Parameter("duration", "time that an answer takes at least", default=0.0, at_least=0.0, example="5ms")
+    }
+
+    def on_arrival(client, now, deadline):
+        return REFUSE if now + client.needs > deadline else TAKE
+
+    def next(client, now, deadline):
+        return DROP_OLDEST if now + client.needs > deadline else TAKE

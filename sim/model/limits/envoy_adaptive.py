@@ -1,0 +1,114 @@
+"""`envoy_adaptive`: a limit that grows while requests take hardly longer than they do when few are there."""
+
+from __future__ import annotations
+
+import math
+
+from sim.core.compiled.draws import uniform
+from sim.core.compiled.jit import kernel
+from sim.core.parameters import Parameter
+from sim.kernel.state.codes import CANCELLED
+from sim.model.limits.limit import REFUSE, TAKE, Limit, register
+
+DECADES = 9
+BINS = 90 * DECADES
+JITTER = 0.15
+"""Of the histogram (libcircllhist): by two digits of the microseconds that a request took, up to 1,000 s."""
+
+
+@kernel()
+def left_of(place):
+    """Where a bin begins, in µs."""
+    return (10 + place % 90) * 10.0 ** (place // 90 - 1)
+
+
+@kernel()
+def add_sample(client, sojourn_s):
+    micros = max(math.floor(sojourn_s * 1e6 + 1e-3), 1.0)
+    decade = min(int(math.log10(micros) + 1e-12), DECADES - 1)
+    client.bins[90 * decade + min(int(micros / 10.0 ** (decade - 1) + 1e-9) - 10, 89)] += 1
+    client.samples += 1
+
+
+@kernel()
+def take_median(client):
+    """The median of the samples, in whole µs, between the bounds of its bin; the histogram is empty afterwards."""
+    wanted = 0.5 * client.samples
+    found, below = 0.0, 0
+    for place in range(BINS):
+        count = client.bins[place]
+        client.bins[place] = 0
+        if count and found == 0.0 and below + count >= wanted:
+            found = left_of(place) + (wanted - below) / count * 10.0 ** (place // 90 - 1)
+        below += count
+    client.samples = 0
+    return max(math.floor(found), 1.0)
+
+
+@kernel()
+def catch_up(client, now):
+    """Do what Envoy's two timers would have done by now. Nothing happens between requests that depends on them."""
+    while client.is_measured and min(client.next_update, client.next_measure) <= now:
+        if client.next_measure <= client.next_update:
+            client.is_measured, client.epoch, client.at_min = 0, client.next_measure, 0
+            for place in range(BINS):
+                client.bins[place] = 0
+            client.samples = 0
+            return
+        if client.samples:
+            ratio = (1.0 + client.buffer) * client.least_us / take_median(client)
+            limit = client.limit * max(0.5, min(2.0, ratio))
+            limit = max(client.min, min(client.max, int(limit + math.sqrt(limit))))
+            client.at_min = client.at_min + 1 if limit == client.min == client.limit else 0
+            client.limit = limit
+            if client.at_min >= 5:
+                client.next_measure = client.next_update
+        client.next_update += client.interval
+
+
+@register
+class EnvoyAdaptive(Limit):
+    """Envoy's adaptive concurrency (source/extensions/filters/http/adaptive_concurrency, gradient_controller.cc).
+
+    Now and then it lets only `min` requests in until `requests` have ended: what they took is the shortest time. Then
+    every `interval` L becomes gL + √(gL), where g is that time, plus `buffer`, over the present one, from 0.5 to 2.
+    After five intervals at `min` it measures the shortest time anew. Envoy has no default for `interval` and `measure`;
+    these are its documentation's. `measure` becomes up to 15 % longer, by chance.
+    """
+
+    name = "envoy_adaptive"
+    parameters = {
+        "interval": Parameter("duration", "time after which the limit changes", default=0.1, above=0.0),
+        "measure": Parameter("duration", "time after which it measures the shortest time anew", 60.0, above=0.0),
+        "requests": Parameter("integer", "requests of a measurement", default=50, at_least=1),
+        "min": Parameter("integer", "smallest limit, also that of measurements", default=3, at_least=1),
+        "max": Parameter("integer", "largest limit", default=1000, at_least=1),
+        "buffer": Parameter("percentage", "how much longer requests may take", default=0.25, at_most=1.0),
+    }
+    rising = ("min", "max")
+    client_state = {
+        "limit": "i8",
+        "least_us": "f8",
+        "is_measured": "i8",  # 0: it measures the shortest time
+        "epoch": "f8",  # when it began to; requests from before do not count
+        "next_update": "f8",
+        "next_measure": "f8",
+        "at_min": "i8",  # intervals in a row at the smallest limit
+        "samples": "i8",
+        "bins": f"{BINS}i8",
+    }
+
+    def on_arrival(client, now, present):
+        catch_up(client, now)
+        return TAKE if present < (client.limit if client.is_measured else client.min) else REFUSE
+
+    def on_done(client, now, sojourn_s, outcome, seed):
+        catch_up(client, now)
+        if outcome == CANCELLED or now - sojourn_s < client.epoch:
+            return
+        add_sample(client, sojourn_s)
+        if not client.is_measured and client.samples >= client.requests:
+            client.least_us = take_median(client)
+            client.is_measured, client.limit = 1, max(client.limit, client.min)
+            client.next_update = now + client.interval
+            client.next_measure = now + client.measure * (1.0 + JITTER * uniform(seed, 0))

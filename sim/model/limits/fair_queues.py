@@ -1,0 +1,78 @@
+"""`fair_queues`: clients take turns, so that one with many requests does not hold up the others."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.draws import derive, uniform
+from sim.core.compiled.jit import kernel
+from sim.core.parameters import Parameter
+from sim.model.limits.limit import REFUSE, TAKE, Limit, register
+
+MOST_QUEUES, MOST_HAND = 512, 16
+
+
+@kernel()
+def queue_of(client, caller, key):
+    """The shortest of the queues that a client may use."""
+    who = derive(key if client.by_key else np.uint64(caller), np.uint64(client.hand))
+    shortest = -1
+    for place in range(min(client.hand, client.queues)):
+        queue = int(uniform(who, place) * (client.queues - place))
+        for other in range(place):  # skip those that were dealt before
+            if queue >= client.dealt[other]:
+                queue += 1
+        at = place
+        while at > 0 and client.dealt[at - 1] > queue:
+            client.dealt[at] = client.dealt[at - 1]
+            at -= 1
+        client.dealt[at] = queue
+        if shortest < 0 or client.waiting[queue] < client.waiting[shortest]:
+            shortest = queue
+    return shortest
+
+
+@register
+class FairQueues(Limit):
+    """Kubernetes' API Priority and Fairness (apiserver/pkg/util/flowcontrol/fairqueuing/queueset/queueset.go, 1.35), of
+    one priority level. A client may use only some of the queues, `hand` of them, drawn by its name: shuffle sharding.
+    Its request goes to the shortest of these, and is refused if that is full. A free worker takes turns between the
+    queues that hold requests.
+
+    Clients are instances, or users of one source who know the same; with `by_key`, they are told apart by the requests'
+    keys, such as a tenant's. Not modelled: Kubernetes counts how long each request takes, and several seats for large
+    ones; here all requests count alike. It looks at the oldest request again at each turn.
+    """
+
+    name = "fair_queues"
+    parameters = {
+        "queues": Parameter("integer", "how many there are", default=64, at_least=1, at_most=MOST_QUEUES),
+        "hand": Parameter("integer", "queues that each client may use", default=8, at_least=1, at_most=MOST_HAND),
+        "length": Parameter("integer", "waiting requests in a queue at most", default=50, at_least=1),
+        "by_key": Parameter("flag", "does each key count as a client?", default=False),
+    }
+    client_state = {
+        "round": "i8",  # of the last request that a worker took out of a queue
+        "waiting": f"{MOST_QUEUES}i8",  # by queue
+        "last": f"{MOST_QUEUES}i8",  # round in which a queue's newest request will be served
+        "dealt": f"{MOST_HAND}i8",  # the queues of the client that is looked at, in order
+    }
+
+    def on_arrival(client, caller, key):
+        return REFUSE if client.waiting[queue_of(client, caller, key)] >= client.length else TAKE
+
+    def rank(client, caller, key):
+        queue = queue_of(client, caller, key)
+        served = max(client.round, client.last[queue] + 1)
+        client.last[queue] = served
+        client.waiting[queue] += 1
+        return -1.0 * (served * MOST_QUEUES + queue)
+
+    def on_start(client, rank):
+        if rank < 0.0:
+            client.round = int(-rank) // MOST_QUEUES
+            client.waiting[int(-rank) % MOST_QUEUES] -= 1
+
+    def on_done(client, rank):
+        if rank < 0.0:  # it never started
+            client.waiting[int(-rank) % MOST_QUEUES] -= 1

@@ -1,0 +1,111 @@
+"""What a limit at a server is, and where limits are registered."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, ClassVar
+
+from sim.core.errors import PluginError
+from sim.kernel.rpc.hooked import CARRIED, FOUND, Hook, Hooked, enter
+from sim.kernel.state.codes import DROP_OLDEST, QUEUED, REFUSE, TAKE, TAKE_NEWEST
+from sim.model import Use
+from sim.model.machines import Concurrency
+
+__all__ = ["DROP_OLDEST", "LIMITS", "REFUSE", "TAKE", "TAKE_NEWEST", "Limit", "register"]
+
+LIMITS: dict[str, type[Limit]] = {}
+
+ABOUT = "client", "now", *CARRIED, "caller", "present", "waiting"
+"""What every hook may ask for."""
+
+
+class Limit(Hooked):
+    """A limit of one instance. `client` is the instance's record (`client_state`); it dies with the process.
+
+    Each hook takes what it needs of the names behind it and of `ABOUT`, in any order: what the request carries (`key`,
+    `priority`, `labels`, `deadline`), a number for its `caller` (an instance, or clients of a source who know the
+    same), and how many other requests are `present`, of which so many are `waiting` for a worker.
+
+    - `on_arrival(seed) -> int`: a request arrives. `TAKE` it, or `REFUSE` it: the caller learns that it was shed.
+    - `delay() -> float`: it was taken by all limits. It has to wait for so many seconds before it gets a worker, or a
+      place in the queue: a leaky bucket.
+    - `rank() -> float`: it has to wait for a worker. A free worker takes the request of highest rank, of equal ones the
+      oldest. A limit with `rank` has no `next`. With the parameter `preempt`, higher ranks interrupt lower ones.
+    - `next(oldest_s, newest_s) -> int`: a worker is free, and `waiting` requests wait: the oldest for `oldest_s`, the
+      newest for `newest_s`. `TAKE` the oldest, `TAKE_NEWEST`, or `DROP_OLDEST` and be asked again. What else it asks
+      for is the oldest's. Where another limit ranks requests, the first in the queue is meant instead of the oldest.
+    - `on_start(waited_s, rank)`: a worker takes a request, so long after its arrival. `rank` is what it waited with, 0
+      if it did not wait.
+    - `on_done(sojourn_s, outcome, rank)`: a request that this limit has taken leaves, so long after its arrival.
+      `outcome` is `OK`, `ERROR`, `CANCELLED` or `SHED` (of `sim.kernel.state.codes`): dropped out of the queue, or
+      refused by another limit or a full queue. `rank` is 0 if a worker had taken it.
+
+    So each request that `on_arrival` takes comes to `on_done` once, unless the process dies, and this record with it.
+    A service may have several limits. They are asked in order, and the first answer other than `TAKE` or 0 holds.
+    """
+
+    noun = "limit"
+    hooks = {
+        "on_arrival": Hook(int, (*ABOUT, "seed")),
+        "delay": Hook(float, ABOUT),
+        "rank": Hook(float, ABOUT),
+        "next": Hook(int, (*ABOUT, "oldest_s", "newest_s")),
+        "on_start": Hook(None, (*ABOUT, "waited_s", "rank")),
+        "on_done": Hook(None, (*ABOUT, "seed", "sojourn_s", "outcome", "rank")),
+    }
+    request = "S.task[row]"
+    found = FOUND | {
+        "seed": "derive(S.task[row].fresh, LIMIT + np.uint64(place - S.instance[S.task[row].instance].cells))",
+        "caller": "caller_of(S, row)",
+        "present": "S.instance[S.task[row].instance].in_system",
+        "waiting": "S.instance[S.task[row].instance].queue_length",
+        "oldest_s": "seconds",
+        "newest_s": "S.now - S.task[S.instance[S.task[row].instance].queue_tail].arrived",
+        "waited_s": "seconds",
+        "rank": f"-S.task[row].finish if S.task[row].state == {QUEUED} else 0.0",
+        "sojourn_s": "seconds",
+        "outcome": "code",
+    }
+
+    on_arrival: ClassVar[Callable[..., Any] | None] = None
+    delay: ClassVar[Callable[..., Any] | None] = None
+    rank: ClassVar[Callable[..., Any] | None] = None
+    next: ClassVar[Callable[..., Any] | None] = None
+    on_start: ClassVar[Callable[..., Any] | None] = None
+    on_done: ClassVar[Callable[..., Any] | None] = None
+
+    @classmethod
+    def bounded(cls, concurrency: Concurrency, params: Mapping[str, Any]) -> Concurrency:
+        """How an instance serves its requests under this limit."""
+        return concurrency
+
+    @classmethod
+    def rate_per_s(cls, params: Mapping[str, Any]) -> float | None:
+        """The most requests a second that an instance takes for long; None: this limit does not count them."""
+        return None
+
+    @classmethod
+    def needs_queue(cls) -> bool:
+        """Does it need waiting requests?"""
+        measures = cls.on_start is not None and "waited_s" in cls.on_start.__code__.co_varnames
+        return bool(cls.rank or measures or not (cls.on_arrival or cls.delay or cls.on_done))
+
+    @classmethod
+    def orders(cls) -> bool:
+        """Does it choose which waiting request is served next? Only one of a server's limits can."""
+        takes_newest = cls.next is not None and "TAKE_NEWEST" in cls.next.__code__.co_names
+        return cls.rank is not None or takes_newest
+
+
+def bounded(concurrency: Concurrency, limits: Iterable[Use]) -> Concurrency:
+    """How an instance with these limits serves its requests."""
+    for limit in limits:
+        concurrency = LIMITS[limit.name].bounded(concurrency, limit.params)
+    return concurrency
+
+
+def register(kind: type[Limit]) -> type[Limit]:
+    """Make a limit known by its name. Raises PluginError where the class is not a usable limit."""
+    if kind.rank and kind.next:
+        raise PluginError(f"limit {kind.__name__}: has both rank and next, which both choose; remove one of them")
+    return enter(kind, LIMITS)

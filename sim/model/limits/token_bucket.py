@@ -1,0 +1,39 @@
+"""`token_bucket`: takes so many requests a second, and a burst."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from sim.core.parameters import Parameter
+from sim.model.limits.limit import REFUSE, TAKE, Limit, register
+
+ROUNDING = 1e-9
+"""So that requests that come exactly at the rate find their token."""
+
+
+@register
+class TokenBucket(Limit):
+    """Each request takes a token out of the bucket, which is full at first and fills steadily. An empty bucket refuses
+    all. So works Envoy's local rate limit (source/common/common/token_bucket_impl.h, AtomicTokenBucketImpl).
+    Each instance has one bucket for all callers.
+    """
+
+    name = "token_bucket"
+    parameters = {
+        "rate": Parameter("rate", "requests a second that it takes for long", above=0.0, example="100/s"),
+        "burst": Parameter("integer", "requests that it takes at once after a pause", default=1, at_least=1),
+    }
+    client_state = {"used": "f8", "last": "f8"}
+
+    @classmethod
+    def rate_per_s(cls, params: Mapping[str, Any]) -> float:
+        return float(params["rate"])
+
+    def on_arrival(client, now):
+        client.used = max(client.used - client.rate * (now - client.last), 0.0)
+        client.last = now
+        if client.used + 1.0 > client.burst + ROUNDING:
+            return REFUSE
+        client.used += 1.0
+        return TAKE

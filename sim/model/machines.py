@@ -1,0 +1,292 @@
+"""What machines and processes are made of: disks, memory, clocks, workers, and how instances start."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from sim.core.distributions import Distribution
+from sim.core.errors import Mistake
+from sim.core.parameters import NEVER, SIZE, Settings, choice, needed, setting
+from sim.core.units import format_size
+
+SLACK = 1e-9
+"""Of cores, so that ten times 100m fit into one."""
+METRICS_EVERY_S = 15.0
+"""How often a monitor asks all instances: `--metric-resolution` in the manifests that metrics-server releases."""
+
+
+@dataclass(frozen=True, slots=True)
+class Disk(Settings):
+    """One device with one queue. An operation that moves bytes takes an `access` and bytes / `bytes_per_s`, a flush an
+    `fsync`. None: no time (of `fsync`: nothing flushes)."""
+
+    access: Distribution | None = setting("distribution", "time until an operation begins", None, example="100us")
+    fsync: Distribution | None = setting("distribution", "time of a flush", None, example="exponential(2ms)")
+    bytes_per_s: float | None = setting(
+        "byte_rate", "how fast it moves bytes", None, key="throughput", example="500MB/s", **SIZE
+    )
+
+    some_of = ("access", "throughput", "fsync")
+
+
+@dataclass(frozen=True, slots=True)
+class Cgroup(Settings):
+    """What Linux lets a container have of its node's cores, as Kubernetes sets it
+    (`sim.kernel.resources.scheduler`)."""
+
+    limit: float | None = setting(
+        "cores", "cores that it may use on average in each period", None, at_least=0.001, example="500m"
+    )
+    request: float | None = setting(
+        "cores",
+        "its weight on a full node, and the 100 % of an autoscaler; by default the limit",
+        None,
+        at_least=0.001,
+        example="100m",
+    )
+    period_s: float = setting("duration", "of the limit", 0.1, at_least=0.001, at_most=1.0, example="10ms")
+
+    some_of = ("limit", "request")
+
+    @property
+    def requested(self) -> float:
+        return self.request or self.limit or 1.0
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if self.limit is None and "period" in given:
+            yield Mistake(("period",), "there is no limit that it is the period of; remove it", is_idle=True)
+        if self.limit is not None and self.requested > self.limit:
+            yield Mistake(("request",), f"got {self.requested:g} cores; must be at most the limit of {self.limit:g}")
+
+
+@dataclass(frozen=True, slots=True)
+class Scheduler(Settings):
+    """Bursts take turns: so many run `at_once`, each for a slice, and the others wait in one queue."""
+
+    slice_s: float = setting(
+        "duration", "how long a burst runs before one that waits gets its turn", 0.003, at_least=1e-5, example="5ms"
+    )
+    at_once: int | None = setting(
+        "integer",
+        "bursts that run at one time, as GOMAXPROCS says; by default one a core",
+        None,
+        at_least=1,
+        at_most=100_000,
+        example="4",
+        also=("gomaxprocs",),
+    )
+    tick_s: float = 0.0
+    """The period of the timer ticks at which slices end; with 0 they end exactly. Only the default sets it."""
+
+
+SCHEDULERS = {
+    "go@1.25": Scheduler(0.010),
+    "go@1.24": Scheduler(0.010),
+    "linux@6.6": Scheduler(0.003),
+    "cpython@3.13": Scheduler(0.005, 1),
+}
+"""Go: `forcePreemptNS` in runtime/proc.go. Linux: `base_slice_ns` with 8 cores or more, kernel/sched/fair.c. CPython:
+`sys.getswitchinterval()`, and one lock for all threads."""
+AWARE_OF_LIMITS = "go@1.25"
+"""Its GOMAXPROCS is the CPU limit rounded up, and at least 2 (runtime/cgroup_linux.go). Older ones take all cores."""
+
+
+@dataclass(frozen=True, slots=True)
+class Memory(Settings):
+    """Of a process. Above the limit (None: none of its own) it is killed."""
+
+    limit_bytes: float | None = setting("size", "how much it may hold", None, example="512MB", **SIZE)
+    base_bytes: float = setting("size", "what it holds when it has nothing to do", 0.0, example="200MB", **SIZE)
+    task_bytes: float = setting(
+        "size", "for each request, waiting or in service", 0.0, key="per_request", example="2MB", **SIZE
+    )
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if not self.base_bytes + self.task_bytes:
+            text = "nothing says what the process holds; write e.g. base: 200MB, or per_request: 2MB"
+            yield Mistake((), text, is_idle=True)
+        least = self.base_bytes + self.task_bytes
+        if self.limit_bytes is not None and self.limit_bytes < least:
+            text = f"got {format_size(self.limit_bytes)}, but the process with one request holds {format_size(least)}"
+            yield Mistake(("limit",), f"{text}; must be at least that")
+
+
+@dataclass(frozen=True, slots=True)
+class Clock(Settings):
+    """A node's clocks: both run (1 + `drift`) times as fast as time; the wall clock is `offset_s` ahead at 0."""
+
+    drift: float = setting(
+        "drift", "how much faster than time it runs", 0.0, at_least=-0.1, at_most=0.1, example="50ppm"
+    )
+    offset_s: float = setting("duration", "how far ahead it is at 0", 0.0, at_least=-1e9, at_most=1e9, example="-20ms")
+
+    some_of = ("drift", "offset")
+
+
+@dataclass(frozen=True, slots=True)
+class WarmUp(Settings):
+    """CPU bursts run at `speed` times their full speed until `for_s` has passed and `requests` have been served."""
+
+    for_s: Distribution | None = setting(
+        "distribution", "how long it takes, with or without requests", None, above=0, example="30s"
+    )
+    speed: float = setting("number", "share of the full speed meanwhile", 1.0, above=0, below=1, example="0.3")
+    requests: int | None = setting(
+        "integer", "how many requests it has to serve first", None, at_least=1, at_most=10**12, example="5000"
+    )
+
+    some_of = ("for", "requests")
+
+    @classmethod
+    def required(cls) -> list[str]:
+        return ["speed"]
+
+
+@dataclass(frozen=True, slots=True)
+class Start(Settings):
+    """How an instance comes back after a crash: it boots, dead to callers, then warms up. All are warm at time 0."""
+
+    boot: Distribution | None = setting(
+        "distribution", "from the start to the first request", None, above=0, example="5s"
+    )
+    warm_up: WarmUp | None = setting("settings", "how slow it is at first", None, of=WarmUp)
+    boot_cpu: Distribution | None = setting(
+        "distribution", "CPU time that the boot needs; it lasts at least `boot`", None, above=0, example="20s"
+    )
+    boot_threads: int = setting("integer", "threads that share `boot_cpu`", 1, at_least=1, at_most=100_000, example="4")
+
+    some_of = ("boot", "warm_up", "boot_cpu")
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if self.boot_cpu is None and "boot_threads" in given:
+            yield Mistake(("boot_threads",), "the boot uses no CPU; remove it, or add boot_cpu: 20s", is_idle=True)
+
+    def shortest_boot_s(self, cores: float) -> float:
+        """Return the mean boot time of an instance with so many cores, on a node with nothing else to do."""
+        computing_s = self.boot_cpu.mean() / min(self.boot_threads, cores) if self.boot_cpu else 0.0
+        return max(self.boot.mean() if self.boot else 0.0, computing_s)
+
+
+@dataclass(frozen=True, slots=True)
+class Stop(Settings):
+    """How an instance ends that is told to stop, as a pod does (`sim.engine.stops`)."""
+
+    pre_stop_s: float = setting("duration", "a sleep before SIGTERM", 0.0, at_least=0, example="5s")
+    on_sigterm: str = choice("what the process does after SIGTERM and its `drain`", "finish", "exit", "ignore")
+    grace_s: float = setting(
+        "duration",
+        "from the beginning to SIGKILL",
+        30.0,
+        above=0,
+        also=("grace period", "termination grace period", "termination grace period seconds"),
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class DisruptionBudget(Settings):
+    """A PodDisruptionBudget. A whole number is one of instances, any other a share of them."""
+
+    min_available: int | float | None = setting("pods", "instances that have to stay ready", None, example="2")
+    max_unavailable: int | float | None = setting("pods", "instances that may be missing", None, example="25%")
+
+    some_of = ("min_available", "max_unavailable")
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if self.min_available is not None and self.max_unavailable is not None:
+            yield Mistake((), "got min_available and max_unavailable; must be only one of them; remove the other")
+
+    def needed(self, pods: int) -> int:
+        """How many of so many have to be ready. Both shares are rounded up (`getExpectedPodCount` in
+        `pkg/controller/disruption` of Kubernetes 1.35)."""
+        given = self.min_available if self.max_unavailable is None else self.max_unavailable
+        count = given if isinstance(given, int) else math.ceil(round((given or 0.0) * pods, 9))
+        return count if self.max_unavailable is None else max(pods - count, 0)
+
+
+@dataclass(frozen=True, slots=True)
+class Growth(Settings):
+    """How a group of nodes grows and shrinks (`sim.systems.scaling.nodes`)."""
+
+    max: int = needed("integer", "how many nodes there are at most", at_least=1, at_most=100_000, example="8")
+    provision: Distribution = needed(
+        "distribution", "from the request for a node until it takes instances", above=0, example="3min"
+    )
+    scan_s: float = setting("duration", "from one look to the next", 10.0, at_least=0.1, also=("scan interval",))
+    unneeded_s: float = setting(
+        "duration",
+        "an added node goes after it was empty for so long",
+        600.0,
+        above=0,
+        also=("scale down unneeded time",),
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class ContainerProbe(Settings):
+    """A liveness or startup probe of a kubelet (`sim.systems.registries.kubernetes.probes`)."""
+
+    period_s: float = setting("duration", "from one probe to the next", 10.0, at_least=0.01, also=("period seconds",))
+    timeout_s: float = setting("duration", "how long it waits for an answer", 1.0, above=0, also=("timeout seconds",))
+    failures: int = setting(
+        "integer", "failures in a row that restart the instance", 3, at_least=1, also=("failure threshold",)
+    )
+    initial_delay_s: float = setting(
+        "duration", "no probe for so long after a start", 0.0, at_least=0, also=("initial delay seconds",)
+    )
+    endpoint: str | None = setting(
+        "name", "what it asks", "", words=NEVER, example="health", left_out="`health`, else `main`, else the first"
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class ReadinessProbe(Settings):
+    """A service's own, with `registry: kubernetes` (`sim.systems.registries.kubernetes.node`)."""
+
+    period_s: float = setting("duration", "from one probe to the next", 10.0, at_least=0.01, also=("period seconds",))
+    timeout_s: float = setting("duration", "how long it waits for an answer", 1.0, above=0, also=("timeout seconds",))
+    failures: int = setting(
+        "integer", "failures in a row that make the instance unready", 3, at_least=1, also=("failure threshold",)
+    )
+    successes: int = setting(
+        "integer", "successes in a row that make it ready", 1, at_least=1, also=("success threshold",)
+    )
+    initial_delay_s: float = setting(
+        "duration", "no probe for so long after a start", 0.0, at_least=0, also=("initial delay seconds",)
+    )
+    endpoint: str | None = setting(
+        "name", "what it asks", "", words=NEVER, example="health", left_out="`health`, else `main`, else the first"
+    )
+
+
+UNPROBED = ReadinessProbe(period_s=math.inf, endpoint=None)
+"""Of a pod without one, which is ready as soon as its process is up."""
+
+
+@dataclass(frozen=True, slots=True)
+class Threads(Settings):
+    """A worker is held for the whole handler."""
+
+    workers: int = needed("integer", "how many requests are served at once", at_least=1, example="64")
+    queue: int | None = setting("integer", "how many may wait; any where left out", None, at_least=0, example="128")
+
+
+@dataclass(frozen=True, slots=True)
+class EventLoop:
+    """One core; CPU bursts run one at a time in the order in which they became ready; waits overlap."""
+
+
+@dataclass(frozen=True, slots=True)
+class LimitedLoop(Threads, EventLoop):
+    """An event loop that serves only so many requests at once, as a pool of threads does: a Node.js server with
+    `limit: fixed`."""
+
+
+@dataclass(frozen=True, slots=True)
+class Goroutines:
+    """Unbounded tasks that share the instance's cores; waits cost nothing."""
+
+
+Concurrency = Threads | EventLoop | Goroutines

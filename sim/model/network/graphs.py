@@ -1,0 +1,114 @@
+"""Graphs of networkx and graph files, as the scenario language writes them.
+
+An edge's attributes are the keys of a link in a scenario (`latency: 1ms`, `bandwidth: 10Gbps` …), a vertex's its `zone`
+and its `rack`. Others are left alone: files carry labels and positions.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from sim.core.encodings import encoding_of
+from sim.core.errors import DsimError
+
+if TYPE_CHECKING:
+    import networkx as nx
+
+EDGE_KEYS = ("latency", "jitter", "loss", "bandwidth", "sharing")
+VERTEX_KEYS = ("zone", "rack")
+SUFFIXES = (".graphml", ".gml", ".edgelist")
+_ENDS = frozenset((("from", "to"), ("source", "target"), ("src", "dst"), ("source", "destination")))
+"""Names of the first two columns of an edge list."""
+
+
+class GraphError(DsimError):
+    """A graph that cannot be read, or that is no network."""
+
+
+def read_graph(path: Path) -> nx.Graph:
+    """A graph or a digraph from a GraphML, GML or edge list file, with names of vertices as text. Raises GraphError."""
+    if not os.path.isfile(path):  # False for a name that is too long, too
+        raise GraphError(f"{path}: there is no such file; give the path of a GraphML, GML or edge list file")
+    suffix = path.suffix.lower()
+    if suffix not in SUFFIXES:
+        raise GraphError(f"{path}: got a name ending in {path.suffix!r}; must be .graphml, .gml or .edgelist")
+    import networkx as nx
+
+    try:
+        graph = _read_edges(path) if suffix == ".edgelist" else getattr(nx, f"read_{suffix[1:]}")(path)
+    except Exception as error:  # the readers raise whatever the parsers below them do
+        reason = (str(error).splitlines() or [type(error).__name__])[0]
+        raise GraphError(f"{path}: cannot be read as {suffix[1:]}: {reason}") from None
+    if not isinstance(graph, nx.Graph):
+        raise GraphError(f"{path}: has {len(graph)} graphs; must be one")
+    return nx.relabel_nodes(graph, str)
+
+
+def _read_edges(path: Path) -> nx.Graph:
+    """An edge list: a line `a b` or `a b {'latency': '1ms'}` an edge, or a table of edges, perhaps with a header."""
+    import networkx as nx
+
+    data = path.read_bytes()
+    lines = [line.partition("#")[0].strip() for line in data.decode(encoding_of(data)).splitlines()]
+    edges = [line for line in lines if line]
+    separator = next((sign for sign in ",;|\t" if edges and all(_separates(sign, line) for line in edges)), None)
+    for number, line in enumerate(lines, 1):
+        if line and len(line.split(separator)) < 2:
+            raise ValueError(f"line {number}: got {line}; must have the two ends of an edge")
+    first, *others = [[cell.strip(" \"'") for cell in line.split(separator)] for line in edges] or [[]]
+    ends = {name for cells in others for name in cells[:2]}
+    has_header = bool(others) and tuple(name.lower() for name in first[:2]) in _ENDS and ends.isdisjoint(first[:2])
+    columns = [(name.lower(), str.strip) for name in first[2:]] if has_header else []
+    return nx.parse_edgelist(
+        edges[1:] if has_header else edges,
+        delimiter=separator,
+        nodetype=lambda name: name.strip(" \"'"),
+        data=columns or True,
+    )
+
+
+def _separates(sign: str, line: str) -> bool:
+    """Does it stand between the ends of an edge, and is no part of a name?"""
+    before = line.partition("{")[0]
+    return sign in before and (len(before.split()) != 2 or f"{sign} " in before or sign == "\t")
+
+
+def from_graph(graph: nx.Graph) -> dict[str, Any]:
+    """What to write under `network.topology` for a graph of networkx.
+
+    An edge of an undirected graph is a link in both directions. Attributes of edges are those of a link as a scenario
+    writes them, with units: `latency="1ms"`, `bandwidth="10Gbps"`; attributes of vertices `zone` and `rack`.
+    Raises: GraphError for parallel edges.
+    """
+    check_simple(graph)
+    links = [{**_ends(graph, a, b), **attributes} for a, b, attributes in edges_of(graph)]
+    vertices = {str(name): found for name, data in graph.nodes(data=True) if (found := _known(data, VERTEX_KEYS))}
+    return {"graph": {"links": links} | ({"vertices": vertices} if vertices else {})}
+
+
+def check_simple(graph: nx.Graph) -> None:
+    """Raises GraphError where two edges lead the same way, or one back to where it starts."""
+    if graph.is_multigraph():
+        for a, b, _ in graph.edges(keys=True):
+            if graph.number_of_edges(a, b) > 1:
+                raise GraphError(f"the edge from {a} to {b} is there {graph.number_of_edges(a, b)} times; keep one")
+    loop = next((a for a, b in graph.edges() if a == b), None)
+    if loop is not None:
+        raise GraphError(f"an edge leads from {loop} to itself; remove it: what stays at a vertex takes no time")
+
+
+def edges_of(graph: nx.Graph) -> Iterator[tuple[str, str, dict[str, Any]]]:
+    """Names of the ends of each edge, and its attributes that are keys of a link."""
+    for a, b, attributes in graph.edges(data=True):
+        yield str(a), str(b), _known(attributes, EDGE_KEYS)
+
+
+def _ends(graph: nx.Graph, a: str, b: str) -> dict[str, Any]:
+    return {"from": a, "to": b} if graph.is_directed() else {"between": [a, b]}
+
+
+def _known(attributes: Mapping[str, Any], keys: tuple[str, ...]) -> dict[str, Any]:
+    return {key: attributes[key] for key in keys if key in attributes}

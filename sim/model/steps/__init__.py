@@ -1,0 +1,118 @@
+"""The kinds of step. A kind is one file: its machine form, its human form, its lowering, its kernel function.
+
+A new kind is one file, one entry of KINDS and one line of `run_task`, the kernel's dispatcher.
+"""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.resources.io_jobs import come_back
+from sim.kernel.rpc.servers import end_task
+from sim.kernel.state.tables import STATE
+from sim.model.forms import STEP_FORMS
+from sim.model.steps import (
+    behaviour,
+    cached,
+    call,
+    choose,
+    cpu,
+    disk,
+    enqueue,
+    fail,
+    guard,
+    hooked,
+    io,
+    leads,
+    lock,
+    parallel,
+    publish,
+    repeat,
+    replicate,
+    select,  # noqa: F401 — registers its form
+    send,
+)
+from sim.model.steps.hooked import HookedStep, register
+from sim.model.steps.program import END_CODE, ERRAND_CODE, JUMP_CODE, KINDS, Program, lower_step  # noqa: F401 (re-exported)
+
+__all__ = ["KINDS", "STEP_FORMS", "HookedStep", "lower_step", "register", "run_task"]
+
+KINDS |= {
+    cpu.Cpu: cpu,
+    io.Io: io,
+    io.IoRemainder: io,
+    disk.DiskOperation: disk,
+    call.Call: call,
+    cached.Cached: cached,
+    parallel.Parallel: parallel,
+    choose.Choose: choose,
+    repeat.Repeat: repeat,
+    fail.Fail: fail,
+    behaviour.Behaviour: behaviour,
+    lock.Lock: lock,
+    guard.Guard: guard,
+    leads.Leads: leads,
+    replicate.Replicate: replicate,
+    hooked.Hooked: hooked,
+    enqueue.Enqueue: enqueue,
+    publish.SendOff: publish,
+    send.Send: send,
+}
+
+
+@kernel(void, STATE, i8, inline=True)
+def run_task(S, row):
+    """Run a task's steps until it waits or ends."""
+    while True:
+        step = S.step[S.task[row].pc]
+        kind = step.kind
+        if kind == cpu.CODE:
+            cpu.enter(S, row)
+            return
+        if kind == END_CODE:
+            end_task(S, row, step.a)
+            return
+        if kind == call.CODE:
+            call.enter(S, row)
+            return
+        if kind == io.CODE:
+            io.enter(S, row)
+            return
+        if kind == parallel.CODE:
+            parallel.enter(S, row)
+            return
+        if kind == behaviour.CODE:
+            behaviour.enter(S, row)
+            return
+        if kind == disk.CODE:
+            disk.enter(S, row)
+            return
+        if kind == ERRAND_CODE:
+            come_back(S, row)
+            return
+        if kind == replicate.CODE:
+            replicate.enter(S, row)
+            return
+        if kind == enqueue.CODE:
+            enqueue.enter(S, row)
+            return
+        if kind == send.CODE:
+            send.enter(S, row)
+            return
+        if kind == hooked.CODE:
+            if hooked.enter(S, row):
+                return
+        elif kind == JUMP_CODE:
+            S.task[row].pc = step.a
+        elif kind == choose.CODE:
+            choose.enter(S, row)
+        elif kind == repeat.CODE:
+            repeat.enter(S, row)
+        elif kind == repeat.TURN_CODE:
+            repeat.turn(S, row)
+        elif kind == fail.CODE:
+            fail.enter(S, row)
+        elif kind == publish.CODE:
+            if publish.enter(S, row):
+                return
+        elif kind == cached.CODE:
+            cached.enter(S, row)

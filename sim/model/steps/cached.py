@@ -1,0 +1,80 @@
+"""A call with a shared cache in front: ask the cache, call on a miss, store the answer."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from math import inf
+from typing import Any
+
+from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.state.codes import OK
+from sim.kernel.state.tables import STATE
+from sim.model.steps import call
+from sim.model.steps.call import Call
+from sim.model.steps.program import Program
+from sim.model.steps.step import Course, Demand, EndpointName, Failing, FailingOf, Place, Step
+
+
+@dataclass(frozen=True, slots=True)
+class Cached(Step):
+    """`ask` and `keep` go to the cache, and never fail the handler."""
+
+    ask: Call
+    call: Call
+    keep: Call
+    ttl_s: float | None
+    """None: for ever."""
+
+    def parts(self) -> tuple[Sequence[Step], ...]:
+        return (self.ask,), (self.call,), (self.keep,)
+
+    def failing(self, of: FailingOf) -> Failing:
+        return self.call.failing(of)
+
+    def course(self, failing: frozenset[EndpointName]) -> Course:
+        return Course((self.ask.callee,), self.call.course(failing).can_fail)
+
+    def demand(self, to: Demand, reached: float) -> None:
+        store, called, missed = self.ask.service, ".".join(self.call.callee), to.missed(self.call)
+        if missed == 1.0:
+            to.note(
+                f"how often {store} has the answer of {called} is not known; all calls are counted as if it never had"
+            )
+        to.steps((self.ask, self.call), reached)
+        to.steps((self.keep,), reached * missed)
+
+    def time(self, at: Place) -> Any:
+        return at.steps((self.ask, self.call, self.keep))
+
+
+CODE = 20
+FOUND, FAILED = range(2)
+
+
+def lower(step: Cached, program: Program, path: str, level: int) -> None:
+    """Row fields of a decision: a where to go on where it is so, b the edge of the question, c is what so?"""
+    names, caller = program.names, program.endpoint
+    called = names.edge(step.call, caller)
+    asked = names.edge(step.ask, caller, about=called, asks=True)
+    kept = names.edge(step.keep, caller, about=called, ttl_s=inf if step.ttl_s is None else step.ttl_s)
+    program.emit(call.CODE, f"{path}/ask", a=asked, optional=1)
+    decisions = [program.emit(CODE, b=asked, c=FOUND)]
+    program.emit(call.CODE, path, a=called, optional=step.call.optional)
+    if step.call.optional:
+        decisions.append(program.emit(CODE, b=asked, c=FAILED))
+    last = program.emit(call.CODE, f"{path}/keep", a=kept, optional=1)
+    for row in decisions:
+        program.rows[row]["a"] = last + 1
+
+
+@kernel(void, STATE, i8, inline=True)
+def enter(S, row):
+    task = S.task[row]
+    step = S.step[task.pc]
+    if step.c == FAILED:
+        leaves = task.result != OK
+    else:
+        leaves = task.result == OK and task.found != 0
+        S.edge[step.b].hits += leaves and task.measured
+    task.pc = step.a if leaves else task.pc + 1

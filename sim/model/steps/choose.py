@@ -1,0 +1,103 @@
+"""`choose`: one of several branches, by weight."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Annotated, Any
+
+from pydantic import Field
+
+from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.state.tables import STATE
+from sim.model.forms import Form, StepForm, Steps, StepScope, WeightField, inside, shares
+from sim.model.forms.fields import Draw, NonEmpty
+from sim.model.steps.draws import draw_branch
+from sim.model.steps.program import Program
+from sim.model.steps.step import Course, Demand, EndpointName, Failing, FailingOf, Place, Step, course_of, failing_steps
+
+
+@dataclass(frozen=True, slots=True)
+class Choose(Step):
+    """`weights` are positive and sum to 1; a branch may be empty."""
+
+    weights: tuple[float, ...]
+    branches: tuple[tuple[Any, ...], ...]
+    draw: str = "attempt"
+
+    def parts(self) -> tuple[Sequence[Step], ...]:
+        return self.branches
+
+    def failing(self, of: FailingOf) -> Failing:
+        branches = [failing_steps(branch, of) for branch in self.branches]
+        share = sum(w * branch.share for w, branch in zip(self.weights, branches, strict=True))
+        if self.draw == "request":
+            lasting = sum(w * branch.lasting for w, branch in zip(self.weights, branches, strict=True))
+        else:  # the next attempt may draw another branch: only what fails in all of them lasts
+            lasting = math.prod(branch.lasting for branch in branches)
+        return Failing(min(share, 1.0), min(lasting, share, 1.0))
+
+    def course(self, failing: frozenset[EndpointName]) -> Course:
+        branches = [course_of(branch, failing) for branch in self.branches]
+        common = [call for call in branches[0].calls if all(call in other.calls for other in branches)]
+        return Course(tuple(common), any(branch.can_fail for branch in branches))
+
+    def demand(self, to: Demand, reached: float) -> None:
+        for weight, branch in zip(self.weights, self.branches, strict=True):
+            to.steps(branch, reached * weight)
+
+    def time(self, at: Place) -> Any:
+        return at.one_of(self.weights, [at.steps(branch) for branch in self.branches])
+
+
+class OptionForm(Form):
+    shape = "a mapping such as {weight: 90%, steps: [{cpu: 1ms}]}"
+
+    weight: WeightField = Field(examples=["90%"])
+    steps: Steps = Field(examples=["[{cpu: 1ms}]"])
+
+
+class ChooseForm(StepForm):
+    kind = "choose"
+
+    choose: Annotated[list[OptionForm], NonEmpty] = Field(
+        examples=["[{weight: 90%, steps: []}, {weight: 10%, steps: [{io: 5ms}]}]"]
+    )
+    draw: Draw = Field("attempt", examples=["request"])
+
+    rules = (
+        {
+            "properties": {
+                "choose": {"anyOf": [{"items": {"properties": {"weight": {"type": t}}}} for t in ("string", "number")]}
+            }
+        },
+    )
+
+    def resolve(self, scope: StepScope) -> Choose:
+        branches = tuple(scope.steps(option.steps) for option in self.choose)
+        with inside("choose"):
+            return Choose(shares([option.weight for option in self.choose]), branches, self.draw)
+
+
+CODE = 6
+
+
+def lower(step: Choose, program: Program, path: str, level: int) -> None:
+    """Row fields: a first branch, c branches. A branch jumps back behind the step."""
+    first = program.reserve_branches(step.weights)
+    row = program.emit(CODE, path, a=first, c=len(step.branches), kept=step.draw == "request")
+
+    def branches() -> None:
+        for number, steps in enumerate(step.branches):
+            entry = program.closed_sequence(steps, f"{path}/choose/{number}", level, back_to=row + 1)
+            program.set_branch(first + number, entry)
+
+    program.later(branches)
+
+
+@kernel(void, STATE, i8, inline=True)
+def enter(S, row):
+    task = S.task[row]
+    step = S.step[task.pc]
+    task.pc = S.branch[draw_branch(S, row, step.a, step.c)].pc

@@ -1,0 +1,59 @@
+"""`cpu`: a burst of work on the instance's cores."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from pydantic import Field
+
+from sim.core.compiled.jit import i8, kernel, void
+from sim.core.distributions import Distribution
+from sim.kernel.resources.processors import start_burst
+from sim.kernel.rpc.admission import interrupt
+from sim.kernel.state.tables import STATE
+from sim.model.forms import DistributionField, StepForm, StepScope
+from sim.model.forms.fields import Draw
+from sim.model.steps.draws import draw_step
+from sim.model.steps.program import Program
+from sim.model.steps.step import Demand, Place, Step
+
+
+@dataclass(frozen=True, slots=True)
+class Cpu(Step):
+    """Core-seconds of work at speed 1. `draw`: does a retry draw new work (`attempt`) or repeat it (`request`)?"""
+
+    work: Distribution
+    draw: str = "attempt"
+
+    def demand(self, to: Demand, reached: float) -> None:
+        to.cpu(self.work, reached)
+
+    def time(self, at: Place) -> Any:
+        return at.burst(self.work)
+
+
+class CpuForm(StepForm):
+    kind = "cpu"
+
+    cpu: DistributionField = Field(examples=["exponential(8ms)"])
+    draw: Draw = Field("attempt", examples=["request"])
+
+    def resolve(self, scope: StepScope) -> Cpu:
+        return Cpu(self.cpu, self.draw)
+
+
+CODE = 2
+
+
+def lower(step: Cpu, program: Program, path: str, level: int) -> None:
+    program.emit(CODE, path, distribution=program.names.distribution(step.work), kept=step.draw == "request")
+
+
+@kernel(void, STATE, i8, inline=True)
+def enter(S, row):
+    work = draw_step(S, row)
+    S.task[row].pc += 1
+    start_burst(S, row, work)
+    if S.instance[S.task[row].instance].ranked > 1:
+        interrupt(S, S.task[row].instance)

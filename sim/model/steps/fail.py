@@ -1,0 +1,56 @@
+"""`fail`: the handler fails with a probability."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from pydantic import Field
+
+from sim.core.compiled.draws import uniform
+from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.state.codes import FAILED_PC
+from sim.kernel.state.tables import STATE
+from sim.model.forms import StepForm, StepScope
+from sim.model.forms.fields import Draw, Probability
+from sim.model.steps.draws import draw_key
+from sim.model.steps.program import Program
+from sim.model.steps.step import Course, EndpointName, Failing, FailingOf, Step
+
+
+@dataclass(frozen=True, slots=True)
+class Fail(Step):
+    probability: float
+    draw: str = "attempt"
+
+    def failing(self, of: FailingOf) -> Failing:
+        lasts = self.draw == "request" or self.probability == 1.0
+        return Failing(self.probability, self.probability if lasts else 0.0)
+
+    def course(self, failing: frozenset[EndpointName]) -> Course:
+        return Course((), self.probability > 0)
+
+
+class FailForm(StepForm):
+    kind = "fail"
+
+    fail: Probability = Field(examples=["0.1%"])
+    draw: Draw = Field("attempt", examples=["request"])
+
+    def resolve(self, scope: StepScope) -> Fail:
+        return Fail(self.fail, self.draw)
+
+
+CODE = 9
+
+
+def lower(step: Fail, program: Program, path: str, level: int) -> None:
+    program.emit(CODE, path, x=step.probability, kept=step.draw == "request")
+
+
+@kernel(void, STATE, i8, inline=True)
+def enter(S, row):
+    task = S.task[row]
+    if uniform(draw_key(S, row), 0) < S.step[task.pc].x:
+        task.pc = FAILED_PC
+    else:
+        task.pc += 1

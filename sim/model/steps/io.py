@@ -1,0 +1,66 @@
+"""`io`: a wait that uses no CPU."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, ClassVar
+
+from pydantic import Field
+
+from sim.core.compiled.jit import i8, kernel, void
+from sim.core.distributions import Distribution
+from sim.kernel.state.codes import DATA, IN_IO, STEP
+from sim.kernel.state.events import schedule
+from sim.kernel.state.tables import STATE
+from sim.model.forms import DistributionField, StepForm, StepScope
+from sim.model.forms.fields import Draw
+from sim.model.steps.draws import draw_step
+from sim.model.steps.program import Program
+from sim.model.steps.step import Demand, Place, Step
+
+
+@dataclass(frozen=True, slots=True)
+class Io(Step):
+    """Seconds of waiting."""
+
+    wait: Distribution
+    draw: str = "attempt"
+
+    def demand(self, to: Demand, reached: float) -> None:
+        to.io(self.wait, reached)
+
+    def time(self, at: Place) -> Any:
+        return at.wait(self.wait)
+
+
+@dataclass(frozen=True, slots=True)
+class IoRemainder(Io):
+    """The waiting part of a step that `cpu_share` has split. It uses the same draw as the CPU part before it."""
+
+    shares_draw: ClassVar[bool] = True
+
+
+class IoForm(StepForm):
+    kind = "io"
+
+    io: DistributionField = Field(examples=["exponential(5ms)"])
+    draw: Draw = Field("attempt", examples=["request"])
+
+    def resolve(self, scope: StepScope) -> Io:
+        return Io(self.io, self.draw)
+
+
+CODE = 3
+
+
+def lower(step: Io, program: Program, path: str, level: int) -> None:
+    program.emit(CODE, path, distribution=program.names.distribution(step.wait), kept=step.draw == "request")
+
+
+@kernel(void, STATE, i8, inline=True)
+def enter(S, row):
+    task = S.task[row]
+    wait = draw_step(S, row) / S.instance[task.instance].pace
+    task.pc += 1
+    task.state = IN_IO
+    schedule(S, S.now + wait, DATA, STEP, row, task.generation)

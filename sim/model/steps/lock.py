@@ -1,0 +1,115 @@
+"""`lock`: runs steps while the process holds a lock.
+
+The task waits for the lock (in `IN_BEHAVIOUR`: its worker is held, no core is) and its steps run when the store says
+that it has it. The process keeps the lock's lease alive meanwhile, but nothing stops the steps when the lease is lost:
+a process that stood still does not know (Kleppmann 2016, "How to do distributed locking"). What the steps call carries
+the lock's fencing token (`guard`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any, ClassVar
+
+from pydantic import Field
+
+from sim.kernel.state.codes import BODY
+from sim.model.forms import Form, MistakeError, StepForm, Steps, StepScope, inside
+from sim.model.forms.fields import Duration, Identifier
+from sim.model.steps import behaviour
+from sim.model.steps.leads import Leads
+from sim.model.steps.program import END_CODE, Program
+from sim.model.steps.step import Demand, Failing, FailingOf, Place, Step, failing_steps, walk
+
+LEASE_S = 60.0
+"""The time to live of a session in etcd's concurrency package."""
+
+
+@dataclass(frozen=True, slots=True)
+class Lock(Step):
+    """`wait_s`: after which the step fails (None: never)."""
+
+    store: str
+    key: str
+    lease_s: float
+    wait_s: float | None
+    steps: tuple[Any, ...]
+
+    can_fail = True
+
+    starts_tasks: ClassVar[bool] = True
+
+    def parts(self) -> tuple[Sequence[Step], ...]:
+        return (self.steps,)
+
+    def failing(self, of: FailingOf) -> Failing:
+        return failing_steps(self.steps, of)
+
+    def demand(self, to: Demand, reached: float) -> None:
+        to.note(f"the wait for the lock {self.key} and the store's round trips are not counted")
+        to.steps(self.steps, reached)
+
+    def time(self, at: Place) -> Any:
+        return at.steps(self.steps)
+
+    def handle(self, request: Any) -> Generator[Any, Any, None]:
+        """Acquire, run the steps, release: by the store's own rules (`sim.systems.registries.locks`)."""
+        locks = request.cluster.component(self.store).locks
+        holding = yield from locks.acquire(request.instance, self.key, self.lease_s, self.wait_s)
+        if holding is None:
+            request.fail()
+        before = request.hold(holding)
+        try:
+            outcome = yield request.run_body()
+            request.hold(before)
+            yield from holding.released()
+        finally:
+            holding.abandon()
+            request.hold(before)
+        if outcome != "ok":
+            request.fail()
+
+
+class HeldForm(Form):
+    shape = "a mapping such as {store: locks, key: orders, steps: [{call: ledger.write}]}"
+
+    store: Identifier = Field(examples=["locks"])
+    key: Identifier = Field(examples=["orders"])
+    lease: Duration = Field(LEASE_S, examples=["10s"])
+    wait: Duration | None = Field(None, examples=["5s"])
+    steps: Steps = Field(examples=["[{call: ledger.write}]"])
+
+
+class LockForm(StepForm):
+    kind = "lock"
+
+    lock: HeldForm = Field(examples=["{store: locks, key: orders, steps: [{call: ledger.write}]}"])
+
+    def resolve(self, scope: StepScope) -> Lock:
+        form = self.lock
+        with inside("lock", "store"):
+            scope.check_store(form.store)
+        steps = scope.steps(form.steps)
+        if any((lock.store, lock.key) == (form.store, form.key) for lock in locks_in(steps)):
+            with inside("lock", "key"):
+                text = f"got {form.key}, but a lock inside its steps has the same key, and would wait for ever"
+                raise MistakeError(f"{text}; give the inner lock another key, or remove it")
+        return Lock(form.store, form.key, form.lease, form.wait, steps)
+
+
+def lower(step: Lock, program: Program, path: str, level: int) -> None:
+    """Row field a: the generator's number. Its body is a program of its own, in a branch of the task."""
+    row = program.emit(behaviour.CODE, path)
+
+    def body() -> None:
+        entry = program.sequence(step.steps, f"{path}/lock", 0)
+        program.emit(END_CODE, a=BODY)
+        program.rows[row]["a"] = program.names.behaviour(step, [entry])
+
+    program.later(body)
+
+
+def locks_in(steps: Iterable[Step]) -> list[Lock | Leads]:
+    """All steps that need a lock."""
+    return [step for step in walk(steps) if isinstance(step, Lock | Leads)]

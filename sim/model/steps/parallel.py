@@ -1,0 +1,152 @@
+"""`parallel`: several branches at once; with `need` a race."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Annotated, Any, ClassVar
+
+from pydantic import Field
+
+from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.state.codes import IN_JOIN
+from sim.kernel.state.events import wake
+from sim.kernel.state.rows import new_branch
+from sim.kernel.state.tables import STATE
+from sim.model.forms import Branches, Form, StepForm, StepScope
+from sim.model.forms.base import Mistake
+from sim.model.forms.fields import Count, Flag, Rest, count_field
+from sim.model.forms.steps import BRANCHES_SCHEMA
+from sim.model.steps.program import Program
+from sim.model.steps.step import (
+    SAFE,
+    Course,
+    Demand,
+    EndpointName,
+    Failing,
+    FailingOf,
+    Place,
+    Step,
+    course_of,
+    failing_steps,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Parallel(Step):
+    """Branches are lists of steps. `need` of them must succeed; `cancel`: are the rest cancelled once decided?"""
+
+    branches: tuple[tuple[Any, ...], ...]
+    need: int
+    cancel: bool = False
+    optional: bool = False
+
+    starts_tasks: ClassVar[bool] = True
+
+    def parts(self) -> tuple[Sequence[Step], ...]:
+        return self.branches
+
+    def failing(self, of: FailingOf) -> Failing:
+        """It fails where fewer than `need` branches succeed."""
+        if self.optional:
+            return SAFE
+        branches = [failing_steps(branch, of) for branch in self.branches]
+        return Failing(
+            1.0 - _at_least(self.need, [1.0 - branch.share for branch in branches]),
+            1.0 - _at_least(self.need, [1.0 - branch.lasting for branch in branches]),
+        )
+
+    def course(self, failing: frozenset[EndpointName]) -> Course:
+        """All branches start at once; a decided join may cancel the rest before they call."""
+        branches = [course_of(branch, failing) for branch in self.branches]
+        safe = sum(not branch.can_fail for branch in branches)
+        decided_early = self.need < len(branches) or safe < len(branches)
+        calls = () if self.cancel and decided_early else tuple(call for branch in branches for call in branch.calls)
+        return Course(calls, not self.optional and safe < self.need)
+
+    def may_cancel(self, of: FailingOf) -> bool:
+        can_fail = any(failing_steps(branch, of).share > 0.0 for branch in self.branches)
+        return self.cancel and (can_fail or self.need < len(self.branches))
+
+    def demand(self, to: Demand, reached: float) -> None:
+        if self.may_cancel(to.failing):
+            to.note("branches that are cancelled are counted in full; the true saturation load may be higher")
+        for branch in self.branches:
+            to.steps(branch, reached)
+
+    def time(self, at: Place) -> Any:
+        return at.join([at.steps(branch) for branch in self.branches], self.need)
+
+
+def _at_least(need: int, probabilities: Sequence[float]) -> float:
+    """Of independent events with these probabilities, `need` or more happen."""
+    counts = [1.0] + [0.0] * len(probabilities)
+    for p in probabilities:
+        for happened in range(len(counts) - 1, 0, -1):
+            counts[happened] += p * (counts[happened - 1] - counts[happened])
+        counts[0] *= 1.0 - p
+    return min(sum(counts[need:]), 1.0)
+
+
+MOST_TIMES = 1000
+
+
+class BranchingForm(Form):
+    shape = "a list of branches, or a mapping such as {need: 1, rest: cancel, of: [{call: a}, {call: b}]}"
+
+    shorthand = BRANCHES_SCHEMA
+
+    of: Branches = Field(examples=["[{call: cart}, {call: price}]"])
+    times: Annotated[int, *count_field(1, MOST_TIMES)] = Field(1, examples=[100])
+    need: Count | None = Field(None, examples=[1])
+    rest: Rest = Field("continue", examples=["cancel"])
+
+    @classmethod
+    def expand(cls, value: Any) -> Any:
+        return {"of": value} if isinstance(value, list) else value
+
+    def problems(self) -> Iterator[Mistake]:
+        count = self.times * len(self.of)
+        if self.need is not None and self.need > count:
+            yield Mistake(("need",), f"got {self.need} of {count} branches; must be at most {count}")
+
+
+class ParallelForm(StepForm):
+    kind = "parallel"
+
+    parallel: BranchingForm = Field(examples=["[{call: cart}, {call: price}]"])
+    optional: Flag = Field(False, examples=["true"])
+
+    def resolve(self, scope: StepScope) -> Parallel:
+        form = self.parallel
+        branches = tuple(scope.steps(branch) for branch in form.of) * form.times
+        return Parallel(branches, form.need or len(branches), form.rest == "cancel", self.optional)
+
+
+CODE = 5
+
+
+def lower(step: Parallel, program: Program, path: str, level: int) -> None:
+    """Row fields: a first branch, b are the rest cancelled, c branches, d successes needed."""
+    count = len(step.branches)
+    first = program.reserve_branches([0.0] * count)
+    program.emit(CODE, path, a=first, b=step.cancel, c=count, d=step.need, optional=step.optional)
+
+    def branches() -> None:
+        for number, steps in enumerate(step.branches):
+            program.set_branch(first + number, program.closed_sequence(steps, f"{path}/parallel/{number}", 0))
+
+    program.later(branches)
+
+
+@kernel(void, STATE, i8, inline=True)
+def enter(S, row):
+    task = S.task[row]
+    step = S.step[task.pc]
+    task.state = IN_JOIN
+    task.join_open = step.c
+    task.join_needed = step.d
+    for number in range(step.c):
+        branch = new_branch(S, row)
+        S.task[branch].pc = S.branch[step.a + number].pc
+        wake(S, branch)

@@ -1,0 +1,91 @@
+"""`publish`: a message for a queue. The handler waits until the broker has confirmed it, unless `confirm: false`.
+
+It is a call to the broker, with the policy that `calls` gives it. One that is repeated after a timeout may leave two
+messages. Without confirmation, nobody hears of a message that is lost.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from pydantic import Field
+
+from sim.core.compiled.jit import b1, i8, kernel
+from sim.kernel.state.codes import BY_LIBRARY, IN_IO, READY, SEND_OFF
+from sim.kernel.state.hooks import ask
+from sim.kernel.state.tables import STATE
+from sim.model import CallPolicy
+from sim.model.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
+from sim.model.forms.base import Mistake
+from sim.model.forms.fields import REFERENCE_SCHEMA, Flag
+from sim.model.steps.call import Call
+from sim.model.steps.program import Program
+from sim.model.steps.step import Demand, Step
+
+GIVES_UP_S = 60.0
+"""The heartbeat's time: when a client has heard nothing for so long, its connection is gone, and what it sent."""
+
+
+@dataclass(frozen=True, slots=True)
+class SendOff(Step):
+    """A message that nobody asks about: `call` carries it."""
+
+    call: Call
+
+    def calls_made(self) -> tuple[Call, ...]:
+        return (self.call,)
+
+    def demand(self, to: Demand, reached: float) -> None:
+        to.call(self.call, reached)
+
+
+class PublishForm(StepForm):
+    kind = "publish"
+    shorthand = REFERENCE_SCHEMA
+
+    publish: Reference = Field(examples=["jobs.mail"])
+    confirm: Flag = Field(True, examples=["false"])
+    optional: Flag = Field(False, examples=["true"])
+
+    def problems(self) -> Iterator[Mistake]:
+        if self.optional and not self.confirm:
+            yield Mistake(("optional",), "without confirmation the step never fails; remove it", is_idle=True)
+
+    def resolve(self, scope: StepScope) -> Call | SendOff:
+        with inside("publish"):
+            broker, queue = scope.queue(self.publish)
+        policy = scope.policy(broker, queue, CallPolicyForm())
+        if self.confirm:
+            return Call(broker, queue, policy, self.optional)
+        return SendOff(Call(broker, queue, CallPolicy(policy.balance, GIVES_UP_S, transport=policy.transport)))
+
+
+CODE = 16
+
+
+def lower(step: SendOff, program: Program, path: str, level: int) -> None:
+    """Row field a: the edge to the broker."""
+    program.emit(CODE, path, a=program.names.edge(step.call, program.endpoint))
+
+
+@kernel(i8, STATE, i8)
+def broker_of(S, edge):
+    """The row of the broker that an edge leads to."""
+    b = 0
+    while S.instance[S.broker[b].instance].service != S.edge[edge].service:
+        b += 1
+    return b
+
+
+@kernel(b1, STATE, i8, inline=True)
+def enter(S, row):
+    """Returns whether the task waits. A client library may block it, so that first gets SEND_OFF with the task, and
+    1 + its own row as value."""
+    edge = S.step[S.task[row].pc].a
+    by_library = S.edge[edge].way == BY_LIBRARY
+    if by_library:
+        b, S.task[row].state = broker_of(S, edge), READY
+        ask(S, S.broker[b].rules, SEND_OFF, row, 1 + b)
+    ask(S, S.queues, SEND_OFF, row, 0)
+    return by_library and S.task[row].state == IN_IO

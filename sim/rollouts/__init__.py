@@ -1,8 +1,0 @@
-"""How a new version replaces the old one: rolling updates and canaries. One file each, registered by name."""
-
-from sim.rollouts import kubernetes  # the first is the default
-
-from sim.rollouts import flagger  # isort: skip
-from sim.rollouts.strategy import STRATEGIES, Rollout, Strategy, register
-
-__all__ = ["STRATEGIES", "Rollout", "Strategy", "flagger", "kubernetes", "register"]

@@ -1,0 +1,59 @@
+"""What connections do to a system: they tie clients to servers, are counted, are closed, and wait for lookups."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+
+from sim.engine.observed.hazards import AT_THE_START, Hazard, hazards_of
+from sim.engine.observed.outline import calls_of
+from sim.model import CallPolicy, Model, Tcp
+from sim.model.steps.step import calls_in
+from sim.scenario.resolved import plain
+
+
+def most_servers(policy: CallPolicy, clients: int) -> float:
+    """How many servers so many clients reach at one time."""
+    tcp = policy.transport
+    is_bound = policy.by_connection and isinstance(tcp, Tcp) and tcp.max_connections is not None
+    return clients * tcp.max_connections if is_bound else math.inf  # type: ignore[union-attr, operator]
+
+
+def hazards(model: Model) -> tuple[Hazard, ...]:
+    """What may go wrong with its connections, each with its cure; nothing is simulated."""
+    if not _over_tcp(model):
+        return ()
+    data = plain(model)
+    return hazards_of(data, calls_of(data))
+
+
+def warnings(model: Model) -> Iterator[str]:
+    """Those that need neither a fault nor bad luck."""
+    for hazard in hazards(model):
+        if hazard.kind == "few":
+            yield f"{hazard.fact}; {hazard.cure}."
+        elif hazard.kind in ("too_many", "closed_idle"):
+            yield f"{hazard.fact}. {hazard.cure}."
+        if hazard.opens_on_demand:
+            yield f"Pools grow on demand. {AT_THE_START}."
+
+
+def caveats(model: Model) -> Iterator[str]:
+    """Sentences about what a run may show, and the calculation does not."""
+    called = _over_tcp(model)
+    looked_up = {service for found in model.directories if found.kind == "dns" for service in found.services}
+    for service in (service for service in model.services if service.name in called):
+        if served := service.accepting.sessions or service.accepting.max_connections:
+            text = f"An instance of {service.name} serves {served:,} connections"
+            yield f"{text}. Requests that get none are not counted."
+        if service.accepting.keep_alive_s is not None:
+            yield f"Requests that are reset when {service.name} closes an idle connection are not counted."
+        if service.name in looked_up:
+            yield f"Lookups before a connection to {service.name} are not counted; one that is lost takes seconds."
+
+
+def _over_tcp(model: Model) -> set[str]:
+    """Services that somebody has connections to."""
+    calls = [(call.service, call.policy) for service in model.services for call in calls_in(service.steps)]
+    calls += [(to.service, source.policy) for source in model.sources for to in source.targets]
+    return {service for service, policy in calls if isinstance(policy.transport, Tcp)}

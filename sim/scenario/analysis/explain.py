@@ -1,0 +1,41 @@
+"""Explain a scenario without simulating: its operational analysis, and its outlook across unknowns and contention.
+
+Sources: Denning & Buzen, "The Operational Analysis of Queueing Network Models", ACM Computing Surveys 10(3), 1978;
+Lazowska, Zahorjan, Graham & Sevcik, Quantitative System Performance, 1984, chapters 3 and 5.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from sim.scenario.analysis import words
+from sim.scenario.analysis.explanation import (
+    Explanation,
+)
+from sim.scenario.analysis.operational import Analysis, Loads, analyse, explain, loads_of  # noqa: F401 (re-exported)
+from sim.scenario.analysis.outlook import outlook
+
+if TYPE_CHECKING:
+    from sim.scenario import Scenario
+
+NOTICEABLE = 0.05
+"""Contention that lowers the saturation load by more than this share gets a sentence."""
+
+
+def explain_scenario(scenario: Scenario | str | Path, variant: str | None = None) -> Explanation:
+    """Explain one variant of a scenario, by default its baseline. Raises DsimError for a name that is none."""
+    from sim.scenario import scenario_of
+
+    scenario = scenario_of(scenario)
+    variant = variant or scenario.baseline
+    found, limit = explain(scenario.resolve(variant)), outlook(scenario, variant)
+    sentences = limit.sentences(sum(source.rate_per_s for source in found.sources))
+    rates = {"value": limit.saturation.value, "low": limit.saturation.low, "high": limit.saturation.high}
+    if limit.is_contended and rates["value"] < (1.0 - NOTICEABLE) * sum(s.saturation_per_s for s in found.sources):
+        sentences.append(
+            f"Under contention, workers are held longer and run out at {words.rate(rates['value'])}. The figures below "
+            "ignore that, and are upper bounds."
+        )
+    return replace(found, outlook=tuple(sentences), saturation_per_s=rates)

@@ -1,0 +1,173 @@
+"""What one execution of a handler asks for on average: core time, waiting, calls.
+
+A step counts as often as it is reached: what stands after a step that may fail is reached less often. All branches of
+a `parallel` count in full, whether or not a decided join cancels the rest: an upper bound, which is noted.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from sim.core.distributions import Distribution
+from sim.model import CallPolicy, Model
+from sim.model.steps.call import Call, tries
+from sim.model.steps.disk import DiskOperation
+from sim.model.steps.send import Case
+from sim.model.steps.step import SAFE, EndpointName, Failing, FailingOf, Step, failing_steps, walk
+
+MOST_ROUNDS = 10_000
+Hits = Mapping[tuple[str, EndpointName], float]
+"""The share of the calls that a cache of the caller answers, by caller and callee; 0 where it is left out."""
+SETTLED = 1e-13
+"""A fixed point is reached when no probability moves by more than this."""
+
+
+@dataclass(slots=True)
+class Edge:
+    """Calls along one edge with one policy. `client` is the service or source whose balancer picks the instance.
+
+    `calls` and `attempts` are per execution of the caller, or per request of the source."""
+
+    caller: str
+    client: str
+    service: str
+    endpoint: str
+    policy: CallPolicy
+    calls: float = 0.0
+    attempts: float = 0.0
+
+    @property
+    def callee(self) -> EndpointName:
+        return self.service, self.endpoint
+
+
+@dataclass(slots=True)
+class Handler:
+    """Means over executions, failed ones included."""
+
+    name: EndpointName
+    failing: Failing
+    cpu_s: float = 0.0
+    """Core-seconds at speed 1."""
+    disk: list[tuple[float, DiskOperation]] = field(default_factory=list)
+    """How often each operation of the disk is reached."""
+    work: list[tuple[float, Case]] = field(default_factory=list)
+    """How often something is sent into each channel."""
+    edges: list[Edge] = field(default_factory=list)
+    notes: dict[str, None] = field(default_factory=dict)
+    """What the sums do not tell, in the words of the steps; each once."""
+
+    @property
+    def text(self) -> str:
+        return ".".join(self.name)
+
+
+def failing_endpoints(model: Model) -> dict[EndpointName, Failing]:
+    """How often an execution of each endpoint fails by design: the least fixed point, where calls go in circles.
+
+    Only declared `fail` probabilities count: timeouts, full queues and crashes depend on the load or on the hour.
+    """
+    programs = {(s.name, e.name): e.steps for s in model.services for e in s.endpoints}
+    found = dict.fromkeys(programs, SAFE)
+    for _ in range(MOST_ROUNDS):
+        before = dict(found)
+        for name, steps in programs.items():
+            found[name] = failing_steps(steps, found)
+        if all(abs(found[name].share - before[name].share) <= SETTLED for name in found):
+            break
+    return found
+
+
+def cancels(model: Model, failing: FailingOf) -> bool:
+    """Does any step?"""
+    return any(step.may_cancel(failing) for service in model.services for step in walk(service.steps))
+
+
+def handlers(
+    model: Model, failing: FailingOf, hits: Hits, counts_cancelled: bool = True
+) -> dict[EndpointName, Handler]:
+    """Of every endpoint. Joins that may cancel branches are counted in full, or not at all."""
+    found = {}
+    for service in model.services:
+        for endpoint in service.endpoints:
+            name = (service.name, endpoint.name)
+            handler = Handler(name, failing[name])
+            _Walk(handler, failing, hits, counts_cancelled).steps(endpoint.steps, 1.0)
+            found[name] = handler
+    return found
+
+
+def source_edges(
+    name: str, mix: Mapping[EndpointName, float], policy: CallPolicy, failing: FailingOf, hits: Hits
+) -> list[Edge]:
+    """The edges of a source, per request."""
+    edges = [
+        Edge(name, f"source {name}", *target, policy, share, missed * tries(failing[target], policy).attempts)
+        for target, share in mix.items()
+        for missed in [share * (1.0 - hits.get((name, target), 0.0))]
+    ]
+    copies = policy.mirror
+    if copies is not None:
+        share = copies.share * sum(mix.values())
+        edges.append(Edge(name, f"source {name}", copies.service, copies.endpoint, copies.policy, share, share))
+    return edges
+
+
+class _Walk:
+    """Adds up a handler's steps; `reached` is how often a step is executed, per execution of the handler."""
+
+    def __init__(self, handler: Handler, failing: FailingOf, hits: Hits, counts_cancelled: bool) -> None:
+        self.handler = handler
+        self.hits = hits
+        self.failing = failing
+        self.counts_cancelled = counts_cancelled
+        self.known: dict[tuple[EndpointName, str], Edge] = {}
+
+    def steps(self, steps: Sequence[Step], reached: float) -> None:
+        for step in steps:
+            if reached > 0.0 and (self.counts_cancelled or not step.may_cancel(self.failing)):
+                step.demand(self, reached)
+            reached *= 1.0 - step.failing(self.failing).share
+
+    def cpu(self, work: Distribution, reached: float) -> None:
+        self.handler.cpu_s += reached * self._mean(work, "cpu")
+
+    def io(self, wait: Distribution, reached: float) -> None:
+        """It keeps no station busy."""
+        self._mean(wait, "io")
+
+    def disk(self, operation: DiskOperation, reached: float) -> None:
+        self.handler.disk.append((reached, operation))
+
+    def call(self, call: Call, reached: float) -> None:
+        edge = self._edge(call)
+        edge.calls += reached
+        edge.attempts += reached * self.missed(call) * tries(self.failing[edge.callee], call.policy).attempts
+        mirror = call.policy.mirror
+        if mirror is not None:
+            self.call(Call(mirror.service, mirror.endpoint, mirror.policy), reached * mirror.share)
+
+    def missed(self, call: Call) -> float:
+        return 1.0 - self.hits.get((self.handler.text, call.callee), 0.0)
+
+    def work(self, case: Case, reached: float) -> None:
+        self.handler.work.append((reached, case))
+        self.steps(case.work, reached)
+
+    def note(self, what: str) -> None:
+        self.handler.notes[what] = None
+
+    def _mean(self, law: Distribution, kind: str) -> float:
+        if math.isinf(law.mean()):
+            self.note(f"a {kind} step has an infinite mean; the longer a run, the more of it shows")
+        return law.mean()
+
+    def _edge(self, step: Call) -> Edge:
+        key = ((step.service, step.endpoint), repr(step.policy))
+        if key not in self.known:
+            edge = Edge(self.handler.text, self.handler.name[0], step.service, step.endpoint, step.policy)
+            self.known[key] = edge
+            self.handler.edges.append(edge)
+        return self.known[key]

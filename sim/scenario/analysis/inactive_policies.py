@@ -1,0 +1,85 @@
+"""Policies that do nothing in this system, and why."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import numpy as np
+
+from sim.core.numbers import declared_time
+from sim.core.traffic import Trace
+from sim.model import CallPolicy, Model
+from sim.model.balancing import POLICIES
+from sim.model.filters import FILTERS
+from sim.model.limits.limit_req import KEY
+from sim.scenario.analysis.handlers import Edge
+from sim.scenario.analysis.traffic import Traffic
+
+NO_KEY = "no request has a key; write e.g. key: zipf(10000) in traffic"
+
+
+def idle(model: Model, traffic: Traffic, rates_per_s: np.ndarray) -> tuple[str, ...]:
+    """A sentence for each of them; `rates_per_s` are those of the sources."""
+    keyed = np.array([of.keys is not None or _has_keys(of.arrivals) for of in model.sources])
+    count = {service.name: len(service.instances) for service in model.services}
+    found: dict[str, None] = {}
+    for number, edge in enumerate(traffic.edges):
+        per_s = np.nan_to_num(traffic.per_request(number) * rates_per_s, posinf=0.0)
+        if per_s.sum() > 0.0:
+            each = per_s.sum() / count.get(edge.client, 1)
+            for what in _of_call(edge, count[edge.service], each, bool(per_s[keyed].any())):
+                found[f"{edge.caller} → {edge.service}.{edge.endpoint}: {what}."] = None
+    return (*found, *_of_services(model, traffic))
+
+
+def _of_call(edge: Edge, servers: int, each_per_s: float, has_keys: bool) -> Iterator[str]:
+    """`each_per_s`: what each client sends along this edge."""
+    policy = edge.policy
+    for stage, uses in policy.filters.items():
+        for use in uses:
+            reason = FILTERS[stage][use.name].idles(use.params, servers, each_per_s)
+            if stage == "stick" and not has_keys:
+                reason = NO_KEY
+            name = stage if stage == use.name else f"{stage}: {use.name}"
+            if reason:
+                yield f"{name} never acts: {reason}"
+            elif stage == "hedge" and servers == 1:
+                yield f"{name} cannot help: there is only one server, which gets all copies"
+            elif stage == "hedge" and (ends := _ends_first(policy, use.params["after"])):
+                yield f"{name} sends no copy of slow requests: {ends}"
+    if servers > 1 and not has_keys and POLICIES[policy.balance.policy].goes_by_key():
+        yield f"balance: {policy.balance.policy} picks at random: {NO_KEY}"
+    if policy.timeout_s is not None and policy.deadline_s is not None and policy.deadline_s < policy.timeout_s:
+        timeout, deadline = declared_time(policy.timeout_s), declared_time(policy.deadline_s)
+        yield f"the timeout of {timeout} never acts: the deadline of {deadline} ends the call first"
+
+
+def _ends_first(policy: CallPolicy, after_s: float) -> str:
+    """Why no request is waited for so long."""
+    limits = {"timeout": policy.timeout_s, "deadline": policy.deadline_s}
+    for name, limit_s in limits.items():
+        if limit_s is not None and after_s >= limit_s:
+            sooner = declared_time(limit_s / 4)
+            return f"the {name} of {declared_time(limit_s)} ends them first; write e.g. after: {sooner}"
+    return ""
+
+
+def _of_services(model: Model, traffic: Traffic) -> Iterator[str]:
+    """Limits that need something of the requests."""
+    policies: list[CallPolicy] = [edge.policy for edge in traffic.edges]
+    has_keys = any(of.keys is not None or _has_keys(of.arrivals) for of in model.sources)
+    lacks = {
+        "deadline": "" if any(of.deadline_s for of in policies) else "no call has a deadline",
+        "priorities": ""
+        if len({priority for source in model.sources for priority, _ in source.priorities}) > 1
+        else "all requests have the same priority; write e.g. priority: {0: 90%, 2: 10%} in traffic",
+    }
+    for service in model.services:
+        for limit in service.limits:
+            by_key = limit.name == "limit_req" and limit.params["per"] == KEY
+            if reason := NO_KEY if by_key and not has_keys else lacks.get(limit.name):
+                yield f"{service.name}: limit: {limit.name} never acts: {reason}."
+
+
+def _has_keys(arrivals: object) -> bool:
+    return isinstance(arrivals, Trace) and arrivals.keys is not None

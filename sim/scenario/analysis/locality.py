@@ -1,0 +1,99 @@
+"""Which instances calls go to while all is well: the near ones, where clients prefer them, and none in reserve."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from sim.core.moved import keep_old_classes
+from sim.model import CallPolicy, Endpoint, Model, Node, Service, Use, clients_site
+from sim.model.steps.step import EndpointName
+from sim.scenario.analysis.connections import most_servers
+from sim.scenario.analysis.network_latency import Wires
+from sim.scenario.analysis.spread import shares
+
+if TYPE_CHECKING:
+    from sim.scenario.analysis.placement import Seats
+
+
+class Reach:
+    """By caller and service."""
+
+    def __init__(self, model: Model, wires: Wires) -> None:
+        self._wires = wires
+        places = {site: (node.zone, node.region or "") for node in model.nodes for site in (node.zone, node.site)}
+        places |= {clients_site(region): ("", region) for source in model.sources for region, _ in source.regions}
+        self._places = np.array([places.get(site, (site, "")) for site in wires.all])
+        """The zone and the region of each site."""
+        nodes = {node.name: node for node in model.nodes}
+        self._idle = {
+            (service.name, endpoint.name): _idle(service, endpoint, nodes)
+            for service in model.services
+            for endpoint in service.endpoints
+        }
+        """Which instances get no calls to an endpoint while all is well."""
+        looked_up = {service for found in model.directories if found.kind == "dns" for service in found.services}
+        self._entered = {t.service for source in model.sources if source.regions for t in source.targets} & looked_up
+
+    def is_even(self, callee: EndpointName, policy: CallPolicy) -> bool:
+        """Do calls go to all instances, wherever they come from?"""
+        by_level = bool(_localities(policy))
+        is_pinned = most_servers(policy, 1) < len(self._idle[callee])
+        return not (by_level or is_pinned or self._idle[callee].any() or callee[0] in self._entered)
+
+    def of(self, caller: Seats, callee: EndpointName, seats: Seats, policy: CallPolicy) -> np.ndarray:
+        """The share of each instance in the attempts: shape (instances,), or (callers, instances) where they differ."""
+        even, idle = shares(policy.balance, len(seats.site)), self._idle[callee]
+        if self.is_even(callee, policy):
+            return even
+        usual = ~idle if not idle.all() else idle
+        weighted = [use.params["weights"] for use in _localities(policy) if "weights" in use.params]
+        how = callee[0] in self._entered, bool(_localities(policy)) and not weighted
+        rows = [self._near(site, seats.site, usual, *how) for site in caller.site]
+        if weighted:
+            even = even * self._by_zone(seats.site, weighted[0])
+        rows = [row & (np.cumsum(row) <= most_servers(policy, len(caller.site))) for row in rows]
+        weights = np.where(rows, even, 0.0)
+        weights = np.where(weights.any(axis=1, keepdims=True), weights, rows)  # the balancer's favourite is not near
+        return np.asarray(weights / weights.sum(axis=1, keepdims=True))
+
+    def _by_zone(self, servers: np.ndarray, weights: Sequence[float]) -> np.ndarray:
+        """What each server gets of its zone's weight."""
+        zones = self._places[servers][:, 0].tolist()
+        order = list(dict.fromkeys(zones))
+        return np.array([weights[order.index(zone)] / zones.count(zone) for zone in zones])
+
+    def _near(self, site: int, servers: np.ndarray, usual: np.ndarray, by_name: bool, by_level: bool) -> np.ndarray:
+        """Which of some servers are called from a site."""
+        if site < 0:
+            return usual
+        zone, region = self._places[site]
+        zones, regions = self._places[servers].T
+        if by_name:
+            distance = self._wires.way(np.array([site]), servers).mean_s[0]
+            nearest = np.lexsort((regions != region, np.where(usual, distance, np.inf)))[0]
+            usual = usual & (regions == regions[nearest])
+        if by_level:
+            level = np.where(zones == zone, 0, np.where((regions == region) & (region != ""), 1, 2))
+            usual = usual & (level == level[usual].min())
+        return usual
+
+
+def _localities(policy: CallPolicy) -> list[Use]:
+    """The policies for distance that `explain` can calculate with: those of Envoy."""
+    return [use for use in policy.filters.get("locality", ()) if use.name.startswith("envoy")]
+
+
+def _idle(service: Service, endpoint: Endpoint, nodes: Mapping[str, Node]) -> np.ndarray:
+    """Those in reserve; in a database the replicas, or the first instance where replicas answer."""
+    if service.has_primary:
+        is_first = np.arange(len(service.instances)) == 0
+        return np.asarray(is_first if endpoint.role else ~is_first)
+    if service.replicas:
+        return np.arange(len(service.instances)) >= len(service.instances) - service.replicas
+    return np.array([nodes[instance.node].reserve for instance in service.instances])
+
+
+keep_old_classes(__name__)

@@ -1,0 +1,309 @@
+"""Operational analysis of a model: demands, utilizations, bottleneck and saturation load, without simulating."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import replace
+from functools import cached_property
+from typing import NamedTuple
+
+import numpy as np
+
+from sim.core.traffic import Closed
+from sim.model import CallPolicy, Model, Service
+from sim.model.filters import FILTERS
+from sim.scenario.analysis import words
+from sim.scenario.analysis.caches import hits_of
+from sim.scenario.analysis.connections import warnings
+from sim.scenario.analysis.discovery_text import directories
+from sim.scenario.analysis.explanation import (
+    CallLoad,
+    EndpointLoad,
+    Explanation,
+    Fault,
+    Link,
+    Machine,
+    Placed,
+    SourceLoad,
+    StationLoad,
+)
+from sim.scenario.analysis.handlers import Edge, Handler, Hits, cancels, failing_endpoints, handlers, source_edges
+from sim.scenario.analysis.inactive_policies import idle
+from sim.scenario.analysis.latency import NoContention
+from sim.scenario.analysis.rates import OpenRate, mix_of, open_rate
+from sim.scenario.analysis.saturation import Saturation, saturation
+from sim.scenario.analysis.sentences import limits, verdict
+from sim.scenario.analysis.stations import stations
+from sim.scenario.analysis.traffic import Traffic
+
+
+def explain(model: Model) -> Explanation:
+    """Demands, utilizations, bottleneck and saturation load of a model by operational analysis."""
+    with np.errstate(invalid="ignore", over="ignore"):  # means may be infinite
+        return analyse(model).explanation()
+
+
+class Loads(NamedTuple):
+    """The part of an `Explanation` that is quick also with hundreds of sources, and the times of the endpoints."""
+
+    rates_per_s: dict[str, float]
+    """Of each source."""
+    stations: tuple[StationLoad, ...]
+    endpoints: tuple[EndpointLoad, ...]
+    calls: tuple[CallLoad, ...]
+    times: NoContention
+
+
+def loads_of(model: Model) -> Loads:
+    with np.errstate(invalid="ignore", over="ignore"):
+        return analyse(model).loads()
+
+
+def analyse(model: Model) -> Analysis:
+    """Return the flows and stations of a model, with its caches warm and its autoscalers at their maximum."""
+    found = Analysis(_at_most(model), {})
+    hits = hits_of(found.model, found.traffic, found.wanted)
+    return Analysis(found.model, hits) if hits else found
+
+
+def _at_most(model: Model) -> Model:
+    """With all instances running that an autoscaler may start, of the old versions where new ones are released."""
+    return replace(model, services=tuple(map(_scaled_up, model.services)))
+
+
+def _scaled_up(service: Service) -> Service:
+    old = service.all_instances[: service.most]
+    may_stop = len(old) - len(service.instances) + (0 if service.version else service.stoppable)
+    return replace(service, instances=old, spare=service.new_instances, stoppable=may_stop, standby=None)
+
+
+class Analysis:
+    """The steps of the analysis, each from those before it."""
+
+    def __init__(self, model: Model, hits: Hits) -> None:
+        self.model = model
+        self.hits = hits
+        self.failing = failing_endpoints(model)
+        self.handlers = handlers(model, self.failing, hits)
+        duration_s = model.run.duration_s
+        self.mixes = [mix_of(source, duration_s) for source in model.sources]
+        self.roots = [
+            source_edges(source.name, mix, source.policy, self.failing, hits)
+            for source, mix in zip(model.sources, self.mixes, strict=True)
+        ]
+        self.traffic = Traffic(self.handlers, self.roots, [source.name for source in model.sources])
+        self.times = NoContention(model, self.failing)
+        self.stations = stations(model, self.handlers, self.traffic, self.times)
+        self.latencies = [self._latency(number) for number in range(len(model.sources))]
+        self.asked = [self._asked(number) for number in range(len(model.sources))]
+        self.wanted = np.array([rate.mean_per_s for rate in self.asked])
+        self.saturation: Saturation = saturation(self.stations, self.wanted)
+        self.rates = self._held_back(self.wanted)
+
+    def loads(self) -> Loads:
+        return Loads(
+            dict(zip(self.traffic.source_names, self.wanted.tolist(), strict=True)),
+            self._stations(),
+            tuple(self._endpoint(handler) for handler in self.handlers.values()),
+            tuple(self._call(number, edge) for number, edge in enumerate(self.traffic.edges)),
+            self.times,
+        )
+
+    def explanation(self) -> Explanation:
+        model, factor, loads = self.model, self._factor(), self.loads()
+        drawn = {name for name, _ in model.chaos.entries} if model.chaos else set()
+        found = Explanation(
+            scenario=model.scenario,
+            variant=model.variant,
+            title=model.title,
+            factor=factor,
+            even_factor=self.saturation.even_factor,
+            most_factor=self._most_factor(),
+            sources=tuple(self._source(number, factor) for number in range(len(model.sources))),
+            stations=loads.stations,
+            endpoints=loads.endpoints,
+            calls=loads.calls,
+            placement=self._placement(),
+            nodes=tuple(Machine(n.name, n.zone, n.cores, n.speed) for n in model.nodes),
+            links=_links(model),
+            routed=model.network.routed,
+            faults=tuple(
+                Fault(f.name, f.subject, f.condition, words.when(f.when)) for f in model.faults if f.name not in drawn
+            ),
+            chaos_seed=model.chaos.seed if model.chaos else None,
+            drawn=model.chaos.entries if model.chaos else (),
+            directories=tuple(directories(model)),
+            idle=idle(model, self.traffic, self.rates),
+        )
+        told = (*verdict(found), *warnings(model))
+        return replace(found, verdict=told, limits=limits(model, found, self.handlers, self.traffic.endless))
+
+    def _factor(self) -> float:
+        return float("nan") if self.traffic.endless else self.saturation.factor
+
+    def _most_factor(self) -> float:
+        if not cancels(self.model, self.failing):
+            return self._factor()
+        certain = handlers(self.model, self.failing, self.hits, counts_cancelled=False)
+        traffic = Traffic(certain, self.roots, self.traffic.source_names)
+        return saturation(stations(self.model, certain, traffic, self.times), self.wanted).factor
+
+    def _latency(self, number: int) -> float:
+        source = self.model.sources[number]
+        if source.name in self.traffic.endless:
+            return float("nan")
+        return float(self.times.latency(source, self.mixes[number]).mean[0])
+
+    def _asked(self, number: int) -> OpenRate:
+        """A source's rate; of closed users the most that they can ask for."""
+        arrivals = self.model.sources[number].arrivals
+        if not isinstance(arrivals, Closed):
+            return open_rate(arrivals, self.model.run.duration_s)
+        cycle_s = arrivals.think.mean() + self.latencies[number]
+        bound = arrivals.users / cycle_s if cycle_s > 0.0 else float("inf")
+        return OpenRate(bound, bound)
+
+    def _held_back(self, rates: np.ndarray) -> np.ndarray:
+        """Rates at the declared load: closed users ask for what open traffic leaves at most."""
+        closed = np.array([isinstance(source.arrivals, Closed) for source in self.model.sources])
+        if not closed.any() or self.saturation.factor >= 1.0:
+            return rates
+        if closed.all():
+            held: np.ndarray = rates * self.saturation.factor
+            return held
+        demands = self.stations.demands()
+        left = np.maximum(self.stations.capacity - demands[:, ~closed] @ rates[~closed], 0.0)
+        wish = demands[:, closed] @ rates[closed]
+        share = np.min(left[wish > 0.0] / wish[wish > 0.0], initial=1.0)
+        return np.where(closed, rates * share, rates)
+
+    def _source(self, number: int, factor: float) -> SourceLoad:
+        source, arrivals = self.model.sources[number], self.model.sources[number].arrivals
+        closed = arrivals if isinstance(arrivals, Closed) else None
+        wanted = float(self.wanted[number])
+        return SourceLoad(
+            name=source.name,
+            arrivals=arrivals.name,
+            targets={".".join(target): share for target, share in self.mixes[number].items()},
+            rate_per_s=wanted,
+            peak_per_s=self.asked[number].peak_per_s,
+            what_peaks=self.asked[number].what_peaks,
+            latency_s=self.latencies[number],
+            saturation_per_s=wanted * factor,
+            alone_per_s=self._alone(number),
+            slo_latency_s=source.slo_latency_s,
+            users=closed.users if closed else None,
+            think_s=closed.think.mean() if closed else None,
+            knee_users=closed.users * factor if closed else None,
+        )
+
+    def _alone(self, number: int) -> float:
+        if self.traffic.endless or self.saturation.spread:
+            return float("nan")
+        demands = self.stations.demands()
+        others = np.where(np.arange(len(self.rates)) == number, 0.0, self.rates)
+        left = np.array([c - _busy(row, others) for c, row in zip(self.stations.capacity, demands, strict=True)])
+        own = demands[:, number]
+        return max(float(np.min(left[own > 0.0] / own[own > 0.0], initial=np.inf)), 0.0)
+
+    def _stations(self) -> tuple[StationLoad, ...]:
+        demands = np.nan_to_num(self.stations.demands(), nan=np.inf, posinf=np.inf)
+        peaks = np.array([rate.peak_per_s for rate in self.asked])
+        held = np.where(self.rates < self.wanted, self.rates, peaks)
+        found = []
+        for row, place in enumerate(self.stations.places):
+            asked = dict(zip(self.traffic.source_names, demands[row].tolist(), strict=True))
+            use, peak = (_busy(demands[row], rates) / place.capacity for rates in (self.rates, held))
+            full = row in self.saturation.full and not self.traffic.endless
+            found.append(StationLoad(place.kind, place.name, place.capacity, asked, use, peak, full))
+        return tuple(sorted(found, key=lambda s: (-s.utilization, not s.limits, s.kind, s.capacity)))
+
+    def _endpoint(self, handler: Handler) -> EndpointLoad:
+        visits = self.traffic.visits[:, self.traffic.number[handler.name]]
+        return EndpointLoad(
+            name=handler.text,
+            visits=dict(zip(self.traffic.source_names, visits.tolist(), strict=True)),
+            rate_per_s=_busy(visits, self.rates),
+            failing=handler.failing.share,
+            cpu_s=handler.cpu_s,
+            residence_s=float(self._work[handler.name[0]] @ self.times.residence[handler.name].mean),
+        )
+
+    def _call(self, number: int, edge: Edge) -> CallLoad:
+        number_of = self.traffic.source_of(number)
+        if number_of is None:
+            seats, callers = self.times.seats[edge.client], self._work[edge.client]
+        else:
+            source = self.model.sources[number_of]
+            seats, callers = self.times.client(source), np.array([*source.sites.values()] or [1.0])
+        return CallLoad(
+            caller=edge.caller,
+            callee=f"{edge.service}.{edge.endpoint}",
+            filters=_filters(edge.policy),
+            balance=edge.policy.balance.policy,
+            calls_per_s=_busy(self.traffic.calls_per_request(number), self.rates),
+            attempts_per_s=_busy(self.traffic.per_request(number), self.rates),
+            attempt_s=float(callers @ self.times.attempt(seats, edge.callee, edge.policy).mean),
+            timeout_s=edge.policy.timeout_s,
+            hits=self.hits.get((edge.caller, edge.callee), 0.0),
+        )
+
+    def _placement(self) -> tuple[Placed, ...]:
+        zones = {node.name: node.zone for node in self.model.nodes}
+        found = []
+        for service in self.model.services:
+            low, high = self._spread(service.name, len(service.instances))
+            found += [
+                Placed(i.name, service.name, i.node, zones[i.node], i.cores, float(low[n]), float(high[n]))
+                for n, i in enumerate(service.instances)
+            ]
+        return tuple(found)
+
+    @cached_property
+    def _work(self) -> dict[str, np.ndarray]:
+        """By service, the share of each instance in what it does at low load."""
+        return {s.name: self._spread(s.name, len(s.instances))[0] for s in self.model.services}
+
+    def _spread(self, service: str, count: int) -> tuple[np.ndarray, np.ndarray]:
+        """Shares of a service's attempts at low load and at saturation, over all of its channels."""
+        low, high, total = np.zeros(count), np.zeros(count), 0.0
+        for number, channel in enumerate(self.stations.channels):
+            if channel.service == service:
+                weight = _busy(channel.attempts, self.rates)
+                even = self.stations.even_shares(channel)
+                if even.ndim > 1:
+                    by_source = np.nan_to_num(channel.attempts * self.rates)
+                    even = by_source @ even / max(by_source.sum(), 1e-300)
+                low += weight * even
+                high += weight * self.saturation.spread.get(number, even)
+                total += weight
+        if total == 0.0 or not np.isfinite(total):
+            return np.full(count, 1.0 / count), np.full(count, 1.0 / count)
+        return low / total, high / total
+
+
+def _busy(demands: np.ndarray, rates: np.ndarray) -> float:
+    """Σ rate · demand, where nothing times infinity is nothing, and sources without end ask for nothing."""
+    if math.isfinite(total := float((demands * rates).sum())):
+        return total
+    product = np.where((demands == 0.0) | (rates == 0.0) | np.isnan(demands) | np.isnan(rates), 0.0, demands * rates)
+    return float(product.sum())
+
+
+def _links(model: Model) -> tuple[Link, ...]:
+    found = []
+    for (sender, receiver), link in model.network.links.items():
+        latency_s = link.latency.mean() + (0.0 if link.jitter is None else link.jitter.mean())
+        found.append(Link(sender, receiver, latency_s, link.bandwidth_bps, link.loss))
+    same = model.network.same_node
+    return (*found, *([] if same is None else [Link(None, None, same.mean())]))
+
+
+def _filters(policy: CallPolicy) -> tuple[str, ...]:
+    names = {stage: [use.name for use in uses] for stage, uses in policy.filters.items()}
+    if policy.retry is not None:
+        names["retry"] = ["retry"]
+    deadline = () if policy.deadline_s is None else ("deadline",)
+    return deadline + tuple(
+        name if stage in (name, "filters") else f"{stage}: {name}" for stage in FILTERS for name in names.get(stage, ())
+    )

@@ -1,0 +1,152 @@
+"""What every answer says first: the saturation range, the unknowns, and the distance from the recorded load.
+
+The terminal, notebooks, the page and JSON documents all take these sentences from here.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from sim.core.traffic import Trace
+from sim.core.units import format_duration
+from sim.model import Model
+from sim.scenario.analysis import words
+from sim.scenario.analysis.ranges import SaturationRange, range_around, saturation_point
+from sim.scenario.unknowns import CORNERS, Unknown
+
+if TYPE_CHECKING:
+    from sim.scenario import Scenario
+
+CLEARLY_ABOVE = 1.2
+"""A load is called an extrapolation from this factor on the highest recorded load."""
+LABELS = ("Saturation", "Unknowns", "Extrapolated", "Replay")
+POINT_VALUES = "latencies and all other figures are those of the most plausible values"
+
+
+@dataclass(frozen=True, slots=True)
+class Outlook:
+    """What can be said about the limit of one variant without simulating. Rates are user requests a second."""
+
+    saturation: SaturationRange
+    is_contended: bool = False
+    """Whether a worker pool saturates below the bound of the utilization law, at the file's own values."""
+    unknowns: tuple[str, ...] = ()
+    """The phrase for each unknown that varies in the variant, the most influential first."""
+    skipped: tuple[str, ...] = ()
+    """The keys of unknowns with a value that the variant cannot take."""
+    recorded_per_s: float | None = None
+    recorded_peak_per_s: float | None = None
+    planned_peak_per_s: float = 0.0
+    """The highest rate of a ramp, a spike or a daily cycle; the mean rate of other traffic."""
+    replay: str = ""
+    """A warning if `run.load` plays a trace so fast that it ends well before the run does."""
+
+    @property
+    def saturation_sentence(self) -> str:
+        """Return the saturation range as a sentence, or "" if the variant has no unknowns."""
+        return self.saturation.sentence if self.unknowns else ""
+
+    @property
+    def unknowns_sentence(self) -> str:
+        """Return how many unknowns there are and which values the other figures assume, or ""."""
+        if not self.unknowns:
+            return ""
+        count = f"{len(self.unknowns):,} value{' is' if len(self.unknowns) == 1 else 's are'} not known"
+        return "; ".join(filter(None, (count, POINT_VALUES, self.skipped_sentence)))
+
+    @property
+    def skipped_sentence(self) -> str:
+        """Return which unknowns the range leaves out, or ""."""
+        return f"not varied, since a change conflicts with it: {words.short_list(self.skipped)}" if self.skipped else ""
+
+    @property
+    def unknowns_listed(self) -> str:
+        """Return the first few unknowns by name, or ""."""
+        return f"not known: {words.short_list(list(dict.fromkeys(self.unknowns)))}" if self.unknowns else ""
+
+    def extrapolation(self, rate_per_s: float) -> str:
+        """Return "3.1 times the recorded load (11.4/s)" for a rate clearly above all recorded loads, or else ""."""
+        if self.recorded_per_s is None:
+            return ""
+        if not CLEARLY_ABOVE * max(self.recorded_per_s, self.recorded_peak_per_s or 0.0) < rate_per_s < math.inf:
+            return ""
+        peak = f", peak {words.rate(self.recorded_peak_per_s)}" if self.recorded_peak_per_s else ""
+        factor = words.number(rate_per_s / self.recorded_per_s, 2)
+        return f"{factor} times the recorded load ({words.rate(self.recorded_per_s)}{peak})"
+
+    def lines(self, offered_per_s: float) -> dict[str, str]:
+        """Return the first lines of the answer to a run at this mean load, by label. Empty lines are left out."""
+        beyond = self.extrapolation(offered_per_s)
+        if self.planned_peak_per_s > CLEARLY_ABOVE * offered_per_s:
+            peak = self.extrapolation(self.planned_peak_per_s)
+            beyond = peak and f"the peak is {peak}"
+        texts = (self.saturation_sentence, self.unknowns_sentence, beyond, self.replay)
+        return {label: text for label, text in zip(LABELS, texts, strict=True) if text}
+
+    def sentences(self, offered_per_s: float) -> list[str]:
+        """Return the same as full sentences, with the unknowns named, for outputs that have no labelled lines."""
+        lines = self.lines(offered_per_s)
+        texts = [f"It {lines['Saturation']}", self.unknowns_listed, lines["Unknowns"]] if self.unknowns else []
+        if "Extrapolated" in lines:
+            texts.append(f"This is an extrapolation: {lines['Extrapolated']}")
+        return [f"{text[0].upper()}{text[1:]}." for text in texts]
+
+    def to_json(self) -> dict[str, Any]:
+        """Return plain data for a result folder. Rates are text, because JSON has no infinity."""
+        found = self.saturation
+        return {
+            "saturation": [repr(float(rate)) for rate in (found.value, found.low, found.high)],
+            "depends_on": [[u.key, u.pessimistic, u.optimistic, u.about, u.narrow] for u in found.depends_on],
+            "is_contended": self.is_contended,
+            "unknowns": self.unknowns,
+            "skipped": self.skipped,
+            "recorded_per_s": [self.recorded_per_s, self.recorded_peak_per_s],
+            "planned_peak_per_s": self.planned_peak_per_s,
+            "replay": self.replay,
+        }
+
+    @classmethod
+    def from_json(cls, data: Mapping[str, Any]) -> Outlook:
+        """Read what `to_json` returned. Raises: KeyError, TypeError or ValueError for damaged data."""
+        value, low, high = map(float, data["saturation"])
+        saturation = SaturationRange(value, low, high, tuple(Unknown(*entry) for entry in data["depends_on"]))
+        rate, peak = data["recorded_per_s"]
+        unknowns, skipped = tuple(data["unknowns"]), tuple(data["skipped"])
+        planned, replay = data["planned_peak_per_s"], data["replay"]
+        return cls(saturation, data["is_contended"], unknowns, skipped, rate, peak, planned, replay)
+
+
+def outlook(scenario: Scenario, variant: str) -> Outlook:
+    """Return the outlook of a variant. Raises: DsimError for an invalid value under `unknowns:`."""
+    point = saturation_point(scenario.resolve(variant))
+    saturation, recorded = range_around(scenario, variant, point), scenario.recorded
+    unknowns = dict.fromkeys((*saturation.depends_on, *scenario.unknowns_in(variant)))
+    skipped = {unknown.key: None for corner in CORNERS for unknown in scenario.at_corner(variant, corner).skipped}
+    return Outlook(
+        saturation,
+        point.is_contended,
+        tuple(unknown.subject for unknown in unknowns),
+        tuple(skipped),
+        recorded.rate if recorded else None,
+        recorded.peak if recorded else None,
+        point.planned_peak_per_s,
+        _replay(scenario.resolve(variant)),
+    )
+
+
+def _replay(model: Model) -> str:
+    """Return a warning about the first trace that leaves the end of the run idle because it is played faster."""
+    duration_s = model.run.duration_s
+    for source in model.sources:
+        if isinstance(trace := source.arrivals, Trace):
+            rate = trace.playing_rate(duration_s)
+            if rate > CLEARLY_ABOVE * trace.mean_rate(duration_s):
+                end = format_duration(float(trace.times_s[-1]), 3)
+                return (
+                    f"the trace of {source.name} is played at {words.rate(rate)} and ends after {end}, so load and "
+                    f"utilization below include idle time; --set run.duration={end} leaves that out"
+                )
+    return ""

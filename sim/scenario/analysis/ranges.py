@@ -1,0 +1,205 @@
+"""The load at which a variant saturates, across the unknowns of its scenario. Nothing is simulated."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from sim.core.names import Numbered
+from sim.core.traffic import Closed, Diurnal
+from sim.core.traffic.varying import Piecewise
+from sim.core.words import listed
+from sim.model import Model
+from sim.scenario.analysis import words
+from sim.scenario.analysis.contention import pool_limit
+from sim.scenario.analysis.operational import Analysis, analyse
+from sim.scenario.analysis.stations import NOWHERE
+from sim.scenario.unknowns import CORNERS, Corner, Unknown, key_path
+
+if TYPE_CHECKING:
+    from sim.scenario import Scenario
+
+MOST_CANDIDATES = 8
+MOST_PROBES = 16
+PROBED_SERVICES = 120
+"""The extra resolves that rank the unknowns are limited in number, and in their services taken together."""
+LEAST_INFLUENCE = 0.03
+"""An unknown that moves the saturation load by less than this share is not named."""
+MOST_NAMED = 2
+
+
+@dataclass(frozen=True, slots=True)
+class SaturationPoint:
+    """The saturation load of one model in user requests a second, all traffic together; inf if nothing limits it."""
+
+    rate_per_s: float
+    planned_peak_per_s: float
+    """The declared load, with ramps, spikes and daily cycles at their highest rate."""
+    services: tuple[str, ...] = ()
+    """The services whose settings decide the saturation load."""
+    is_contended: bool = False
+    """Whether a worker pool saturates below the bound of the utilization law."""
+
+
+@dataclass(frozen=True, slots=True)
+class SaturationRange:
+    """The saturation load in user requests a second, all traffic together; inf where there is no bound.
+
+    `value` belongs to the file's own values, and `low <= value <= high`. All are nan if requests never end.
+    """
+
+    value: float
+    low: float
+    high: float
+    depends_on: tuple[Unknown, ...] = ()
+    """The unknowns that the range depends on, the most influential first."""
+    ignores: str = ""
+    """An effect that a run showed and the analysis does not model, as a clause."""
+
+    @property
+    def is_wide(self) -> bool:
+        """Return whether the unknowns move the saturation load noticeably."""
+        return self.high > self.low * (1.0 + LEAST_INFLUENCE)
+
+    @property
+    def extent(self) -> str:
+        """Return the range in words: "saturates between 34 and 210 requests/s (most likely 36)"."""
+        return f"{self._bounds}, but this ignores that {self.ignores}" if self.ignores else self._bounds
+
+    @property
+    def _bounds(self) -> str:
+        value, low, high = (words.number(rate) for rate in (self.value, self.low, self.high))
+        if math.isnan(self.value):
+            return "has no saturation load, because requests call each other without end"
+        if math.isinf(self.low):
+            return "has no known saturation load: nothing in the scenario limits it"
+        if not self.is_wide:
+            return f"saturates at {value} requests/s"
+        if math.isinf(self.high):
+            likely = "" if math.isinf(self.value) else f" (most likely {value})"
+            return f"saturates at {low} requests/s or more{likely}; the data shows no upper bound"
+        return f"saturates between {low} and {high} requests/s (most likely {value})"
+
+    @property
+    def sentence(self) -> str:
+        """Return the range, what it depends on and what would narrow it, without a capital or a full stop."""
+        return "; ".join(filter(None, (self.extent, dependence(self.depends_on))))
+
+
+def dependence(unknowns: Sequence[Unknown]) -> str:
+    """Return "depends on …; add … to narrow this" for the first few unknowns, or "" if there are none."""
+    if not unknowns:
+        return ""
+    subjects = list(dict.fromkeys(unknown.subject for unknown in unknowns))
+    if len(subjects) > MOST_NAMED + 1:
+        subjects[MOST_NAMED:] = [f"{len(subjects) - MOST_NAMED} more unknowns"]
+    advice = next((f"; add {unknown.narrow} to narrow this" for unknown in unknowns if unknown.narrow), "")
+    return f"depends on {listed(subjects)}{advice}"
+
+
+def saturation_point(model: Model) -> SaturationPoint:
+    """Return the load at which the first station saturates, corrected for contention behind worker pools."""
+    with np.errstate(invalid="ignore", over="ignore"):  # means may be infinite
+        analysis = analyse(model)
+        offered = float(analysis.wanted.sum())
+        peak = _planned_peak(analysis)
+        if analysis.traffic.endless:
+            return SaturationPoint(math.nan, peak)
+        if analysis.saturation.factor == math.inf:
+            return SaturationPoint(math.inf, peak)
+        if limit := pool_limit(analysis):
+            return SaturationPoint(offered * limit.factor, peak, limit.services, is_contended=True)
+        return SaturationPoint(offered * analysis.saturation.factor, peak, _limiting_services(analysis))
+
+
+def saturation_range(scenario: Scenario, variant: str | None = None) -> SaturationRange:
+    """Return the saturation load of a variant (by default the baseline) at the file's values and at both corners.
+
+    Raises: DsimError for an unknown variant, or for an invalid value under `unknowns:`.
+    """
+    variant = variant or scenario.baseline
+    return range_around(scenario, variant, saturation_point(scenario.resolve(variant)))
+
+
+def range_around(scenario: Scenario, variant: str, point: SaturationPoint) -> SaturationRange:
+    """Return the saturation range of a variant whose saturation load at the file's own values is known."""
+    if not scenario.unknowns_in(variant) or math.isnan(point.rate_per_s):
+        return SaturationRange(point.rate_per_s, point.rate_per_s, point.rate_per_s)
+    corners = {corner: saturation_point(scenario.at_corner(variant, corner).model) for corner in CORNERS}
+    rates = [point.rate_per_s, *(end.rate_per_s for end in corners.values() if not math.isnan(end.rate_per_s))]
+    found = SaturationRange(point.rate_per_s, min(rates), max(rates))
+    if not found.is_wide:
+        return found
+    return SaturationRange(found.value, found.low, found.high, _influential(scenario, variant, point, corners))
+
+
+def _planned_peak(analysis: Analysis) -> float:
+    """Return the total open load at its planned peak. The bursts of random or replayed arrivals do not count."""
+    return sum(
+        rate.peak_per_s if isinstance(source.arrivals, Piecewise | Diurnal) else rate.mean_per_s
+        for source, rate in zip(analysis.model.sources, analysis.asked, strict=True)
+        if not isinstance(source.arrivals, Closed)
+    )
+
+
+def _limiting_services(analysis: Analysis) -> tuple[str, ...]:
+    """Return the services at the saturated stations, the busiest first, followed by the services that they call."""
+    full, stations = set(analysis.saturation.full) - {NOWHERE}, analysis.stations
+    work = dict.fromkeys(stations.seating, 0.0)
+    for channel in stations.channels:
+        work[channel.service] += float(channel.core_s @ analysis.wanted)
+    names = [
+        name
+        for name, seating in stations.seating.items()
+        if any(full.intersection(rows.tolist()) for rows in (seating.node, seating.own, seating.workers, seating.rate))
+    ]
+    names.sort(key=lambda name: -work[name])
+    places = {stations.places[row].name for row in full}
+    for edge in analysis.traffic.edges:
+        if any(f"{client} → {edge.service}" in places for client in (edge.client, edge.caller)):  # a caller's pool
+            names += [edge.client, edge.service]
+    if any(stations.places[row].kind in ("workers", "pool") for row in full):
+        names += [edge.service for edge in analysis.traffic.edges if edge.client in names]
+    return tuple(dict.fromkeys(names))
+
+
+def _influential(
+    scenario: Scenario, variant: str, point: SaturationPoint, corners: Mapping[Corner, SaturationPoint]
+) -> tuple[Unknown, ...]:
+    """Rank the unknowns by how far each moves a corner's saturation load when it alone takes its opposite value."""
+    unknowns, model = scenario.unknowns_in(variant), scenario.resolve(variant)
+    limiting = [name for end in (corners["pessimistic"], point, corners["optimistic"]) for name in end.services]
+    candidates = (_related(unknowns, limiting, model) or list(unknowns))[:MOST_CANDIDATES]
+    probed = candidates[: min(MOST_PROBES, PROBED_SERVICES // len(model.services)) // len(CORNERS)]
+    if len(candidates) == 1:
+        return tuple(candidates)
+    influence = dict.fromkeys(probed, 0.0)
+    for corner, opposite in (CORNERS, CORNERS[::-1]):
+        for unknown in probed:
+            values = {**dict.fromkeys(unknowns, corner), unknown: opposite}
+            rate = saturation_point(scenario.assigned(variant, values).model).rate_per_s
+            influence[unknown] += _relative_change(rate, corners[corner].rate_per_s)
+    ranked = sorted((u for u in probed if influence[u] >= LEAST_INFLUENCE), key=lambda u: -influence[u])
+    return (*ranked, *candidates[len(probed) :]) or tuple(candidates)
+
+
+def _related(unknowns: Iterable[Unknown], services: Sequence[str], model: Model) -> list[Unknown]:
+    """Return the unknowns about these services and their nodes, in the order of the services, then global ones."""
+    nodes = {service.name: {Numbered.read(i.node).group for i in service.instances} for service in model.services}
+    order: dict[tuple[str, ...], int] = {}
+    for name in services:
+        for subject in (("services", name), ("stores", name), *(("nodes", n) for n in sorted(nodes.get(name, ())))):
+            order.setdefault(subject, len(order))
+    paths = {unknown: key_path(unknown.key)[:2] for unknown in unknowns}
+    related = [u for u, path in paths.items() if path in order or path[0] not in ("services", "stores", "nodes")]
+    return sorted(related, key=lambda unknown: order.get(paths[unknown], len(order)))
+
+
+def _relative_change(first: float, second: float) -> float:
+    """Return a number from 0 (equal) to 1 (only one of the two is infinite)."""
+    low, high = sorted((first, second))
+    return 1.0 - low / high if low < high else 0.0

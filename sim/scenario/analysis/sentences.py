@@ -1,0 +1,352 @@
+"""What an explanation says in words: the verdict, and what was not counted."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+
+from sim.core.names import Endpoint
+from sim.core.numbers import declared_time
+from sim.core.traffic import Renewal
+from sim.core.traffic.keys import Keys
+from sim.core.words import listed
+from sim.model import Model, Tcp
+from sim.model.filters import FILTERS
+from sim.model.steps.step import EndpointName, calls_in
+from sim.scenario.analysis import connections, words
+from sim.scenario.analysis.explanation import Explanation, SourceLoad, StationLoad
+from sim.scenario.analysis.handlers import Handler
+from sim.scenario.analysis.spread import is_known
+from sim.systems.scaling import Autoscaling
+
+HOT_KEY = 0.05
+"""A key with this share of the requests makes its partition noticeably busier than the others."""
+
+MOST_OF_A_KIND = 4
+"""Sentences of one kind; more of them help nobody."""
+
+
+def verdict(found: Explanation) -> tuple[str, ...]:
+    """Where the load ends, and what is remarkable on the way there."""
+    return (*_saturation(found), *_steering(found), *_peaks(found), *_slow(found), *_circular(found))
+
+
+def _saturation(found: Explanation) -> Iterator[str]:
+    if math.isnan(found.factor):
+        yield "Requests go in circles for ever on average: no saturation load can be given."
+    elif found.factor == math.inf:
+        yield "Nothing limits the load: no request needs a core, and no pool of workers is bounded."
+    elif found.factor == 0.0:
+        yield f"{name_stations(found.bottleneck)} can carry no load for long: the mean demand is infinite."
+    else:
+        yield _first_full(found)
+        yield from _flat(found)
+
+
+def _first_full(found: Explanation) -> str:
+    limiting = found.bottleneck
+    busy = max(station.utilization for station in limiting)
+    kind, capacity = limiting[0].kind, limiting[0].capacity
+    is_one = kind not in ("node", "instance", "workers") or (kind == "workers" and capacity == 1)
+    verb, them = ("is", "it") if len(limiting) == 1 and is_one else ("are", "them")
+    subject = name_stations(limiting)
+    are_closed = all(source.users is not None for source in found.sources)
+    if are_closed and found.factor < 1.0 and not found.is_least:
+        return f"{subject} {verb} full: the declared users ask for more."
+    if found.factor < 1.0:
+        is_sure = found.most_factor < 1.0 or not found.is_least
+        at_most = "at most " if found.is_least else ""
+        return (
+            f"{subject} {verb if is_sure else 'may be'} overloaded: the declared load asks for "
+            f"{at_most}{words.percentage(busy)} of {them}."
+        )
+    at_most = "at most " if found.is_steered or found.is_least else ""
+    return f"Bottleneck: {_lower(subject)}, {at_most}{words.percentage(busy)} busy at the declared load."
+
+
+def _flat(found: Explanation) -> Iterator[str]:
+    or_more = " or more" if found.is_least else ""
+    opened = [source for source in found.sources if source.users is None and source.rate_per_s > 0.0]
+    if len(opened) == 1 and len(found.sources) == 1:
+        source = opened[0]
+        yield (
+            f"Throughput flattens at {words.rate(source.saturation_per_s)}{or_more}, {words.factor(found.factor)} "
+            f"the declared {words.rate(source.rate_per_s)}."
+        )
+    elif opened:
+        each = words.short_list([f"{source.name} at {words.rate(source.saturation_per_s)}" for source in opened])
+        total = words.rate(sum(source.saturation_per_s for source in opened))
+        times = f"{words.factor(found.factor)} the load{or_more}"
+        yield f"With all sources growing alike, throughput flattens at {total} in all, {times}: {each}."
+    for source in found.sources:
+        if source.users is not None:
+            yield _closed(source, alone=len(found.sources) == 1)
+
+
+def _closed(source: SourceLoad, alone: bool) -> str:
+    assert source.users is not None and source.knee_users is not None
+    users = "1 user asks" if source.users == 1 else f"{source.users:,} users ask"
+    most = "the most that can be served" if alone else "its most, all sources growing alike"
+    return (
+        f"{source.name}: {users} for at most {words.rate(source.rate_per_s)}; "
+        f"{words.rate(source.saturation_per_s)} is {most}. "
+        f"Beyond {words.number(source.knee_users, 2)} users, more of them only wait longer."
+    )
+
+
+def _steering(found: Explanation) -> Iterator[str]:
+    if found.is_steered:
+        yield (
+            "Balancers that look at the load send less to what is nearly full; without that, the first station would "
+            f"be full at {words.factor(found.even_factor)} the declared load."
+        )
+
+
+def _peaks(found: Explanation) -> Iterator[str]:
+    peaks = [s for s in found.sources if s.peak_per_s > s.rate_per_s * (1.0 + 1e-9)]
+    if not peaks or not found.stations:
+        return
+    busiest = max(found.stations, key=lambda station: station.peak_utilization)
+    when = words.short_list([f"{s.name} {s.what_peaks} ({words.rate(s.peak_per_s)})" for s in peaks])
+    share = words.percentage(busiest.peak_utilization)
+    after = ", so queues grow meanwhile" if busiest.peak_utilization >= 1.0 else ""
+    yield f"With {when}, {_lower(name_stations([busiest]))} would be {share} busy{after}."
+
+
+def _slow(found: Explanation) -> Iterator[str]:
+    """Times that are too long even without contention."""
+    for source in found.sources:
+        if source.slo_latency_s is not None and source.latency_s > source.slo_latency_s:
+            yield (
+                f"{source.name}: the mean latency is {declared_time(source.latency_s)} at no contention already, "
+                f"above the objective of {declared_time(source.slo_latency_s)}."
+            )
+    slow = [c for c in found.calls if c.timeout_s is not None and c.attempt_s > c.timeout_s and c.calls_per_s > 0.0]
+    for call in slow[:MOST_OF_A_KIND]:
+        assert call.timeout_s is not None
+        yield (
+            f"{call.caller} → {call.callee}: an attempt takes {declared_time(call.attempt_s)} on average at no "
+            f"contention, longer than its timeout of {declared_time(call.timeout_s)}."
+        )
+
+
+def _circular(found: Explanation) -> Iterator[str]:
+    """Calls that may wait for themselves (`sim.engine.deadlocks`, `sim.engine.unanswered`)."""
+    callees: dict[str, list[str]] = {}
+    for call in found.calls:
+        callees.setdefault(call.caller, []).append(call.callee)
+    service_of = {placed.instance: placed.service for placed in found.placement}
+    workers = {service_of.get(s.name, s.name): s.capacity for s in found.stations if s.kind == "workers"}
+    for call in found.calls:
+        reached, left = set[str](), [call.callee]
+        while left:
+            reached.add(name := left.pop())
+            left += [callee for callee in callees.get(name, ()) if callee not in reached]
+        service = Endpoint.read(call.caller).service
+        inner = sorted(name for name in reached if Endpoint.read(name).service == service)
+        if service in workers and inner and call.timeout_s is None:
+            many = f"{workers[service]:,.0f}"
+            yield (
+                f"{service}: a request holds one of its {many} workers while it waits for another one ({call.caller} → "
+                f"{inner[0]}). When {many} requests do so at once, all wait for ever. Only a timeout ends that."
+            )
+        if "cache: local" in call.filters and call.caller in reached:
+            yield (
+                f"{call.caller} → {call.callee}: if a request makes this call twice, the second one may wait for the "
+                "first in the cache, and the first for the second. Only a timeout ends that."
+            )
+
+
+def limits(
+    model: Model,
+    found: Explanation,
+    handlers: Mapping[EndpointName, Handler],
+    endless: Mapping[str, Sequence[EndpointName]],
+) -> tuple[str, ...]:
+    """What was not counted, or only approximately."""
+    return (
+        "Queueing, timeouts, full queues and crashes, and the retries that they cause, are not counted.",
+        *_spare(model),
+        *_probes(model),
+        *_buckets(model),
+        *_slowdowns(model),
+        *_hot_partitions(model),
+        *_quotas(model),
+        *_failing(handlers),
+        *_endless(model, endless),
+        *_handlers(handlers),
+        *_workers(found),
+        *_policies(model),
+        *_filters(found),
+        *(["Steering is taken as perfect: throughput flattens between the two loads."] if found.is_steered else []),
+        *_arrivals(model, found),
+        *_network(model, handlers),
+        *connections.caveats(model),
+    )
+
+
+def _spare(model: Model) -> Iterator[str]:
+    if names := [i.name for of in model.services for i in of.instances[len(of.instances) - of.stoppable :]]:
+        yield f"All instances are counted that an autoscaler may start: {words.several(names)}."
+    if names := [
+        of.service for of in model.components if isinstance(of, Autoscaling) and of.scaler.params.get("min") == 0
+    ]:
+        yield f"The wait for a first instance is not counted: {words.several(names)} may have none."
+    if names := [service.name for service in model.services if service.version is not None]:
+        yield f"Load and limits are those of the old version of {words.several(names)}."
+
+
+def _quotas(model: Model) -> Iterator[str]:
+    alike: dict[tuple[float, float], list[str]] = {}
+    for service in model.services:
+        if service.instances and (cgroup := service.instances[0].cgroup) and cgroup.limit is not None:
+            alike.setdefault((cgroup.limit, cgroup.period_s), []).append(service.name)
+    for (limit, period_s), names in alike.items():
+        quota = f"{declared_time(limit * period_s)} of CPU time in a period of {declared_time(period_s)}"
+        yield f"Throttling is not counted: after {quota}, an instance of {words.several(names)} waits for the next."
+
+
+def _probes(model: Model) -> Iterator[str]:
+    if names := [service.name for service in model.services if "liveness" in service.probes]:
+        yield f"Restarts by liveness probes are not counted: {words.several(names)} may lose instances when it is slow."
+    for service in model.services:
+        for runs, whose in ((service, service.name), (service.version, f"The new version of {service.name}")):
+            if runs is not None and runs.probes and runs.start is not None and runs.start.boot is not None:
+                kind = "startup" if "startup" in runs.probes else "liveness"
+                probe, boot_s = runs.probes[kind], runs.start.boot.mean()
+                least_s = probe.initial_delay_s + (probe.failures - 1) * probe.period_s
+                if boot_s > least_s:
+                    yield (
+                        f"{whose} boots for {declared_time(boot_s)}, but its {kind} probe gives up after "
+                        f"{declared_time(least_s)} to {declared_time(least_s + probe.period_s)}: it may never start."
+                    )
+
+
+def _buckets(model: Model) -> Iterator[str]:
+    if names := [of.name for of in model.services if any(limit.name == "limit_req" for limit in of.limits)]:
+        yield f"What limit_req refuses at {words.several(names)} is not counted."
+
+
+def _slowdowns(model: Model) -> Iterator[str]:
+    if names := [service.name for service in model.services if service.slowdown]:
+        yield f"Slowdowns are not counted: {words.several(names)} may be full much earlier."
+
+
+def _hot_partitions(model: Model) -> Iterator[str]:
+    groups = [
+        service.name
+        for service in model.services
+        if any(entry.how.group_of(service.name) for entry in service.consumes)
+    ]
+    ranges = (source.keys.ranges() for source in model.sources if groups and isinstance(source.keys, Keys))
+    if (hottest := max((float((rows[:, 0] / rows[:, 2]).max()) for rows in ranges), default=0.0)) > HOT_KEY:
+        yield (
+            f"Partitions are taken as equally loaded, but one key has {words.percentage(hottest)} of a source's "
+            f"requests: a consumer of {words.several(groups)} may saturate much earlier. `dsim run` measures that."
+        )
+
+
+def _failing(handlers: Mapping[EndpointName, Handler]) -> Iterator[str]:
+    if any(handler.failing.share > 0.0 for handler in handlers.values()):
+        yield "Failures that the scenario declares (fail) are counted, with their retries."
+
+
+def _endless(model: Model, endless: Mapping[str, Sequence[EndpointName]]) -> Iterator[str]:
+    for source, circle in endless.items():
+        names = words.several([".".join(name) for name in circle])
+        yield (
+            f"{source}: {names} call each other again at least once for each time, on average, until "
+            f"run.depth_limit ({model.run.depth_limit}); the source is left out."
+        )
+
+
+def _handlers(handlers: Mapping[EndpointName, Handler]) -> Iterator[str]:
+    """What steps say of themselves, once for all handlers of which it is true."""
+    whose: dict[str, list[str]] = {}
+    for handler in handlers.values():
+        for note in handler.notes:
+            whose.setdefault(note, []).append(handler.text)
+    for note, names in whose.items():
+        yield f"{words.several(names)}: {note}."
+
+
+def _workers(found: Explanation) -> Iterator[str]:
+    for kind, what in (("workers", "Workers"), ("pool", "Places in pools")):
+        if any(station.kind == kind for station in found.stations):
+            fewer = any(station.kind == kind for station in found.bottleneck)
+            end = "; they may be full at a lower load than this" if fewer else ""
+            yield f"{what} are held while their requests wait elsewhere: their utilization is a lower bound{end}."
+
+
+def _policies(model: Model) -> Iterator[str]:
+    policies = [source.policy for source in model.sources]
+    policies += [call.policy for service in model.services for call in calls_in(service.steps)]
+    unknown = sorted({p.balance.policy for p in policies if not is_known(p.balance)})
+    if unknown:
+        spread = "spreads" if len(unknown) == 1 else "spread"
+        yield f"How {listed(unknown)} {spread} requests is not known here; taken to be even."
+
+
+def _filters(found: Explanation) -> Iterator[str]:
+    used = {name for call in found.calls for name in call.filters}
+    hits = [f"{words.percentage(c.hits)} of the calls from {c.caller} to {c.callee}" for c in found.calls if c.hits]
+    if hits:
+        yield f"Caches are taken as full: they answer {words.short_list(hits)}. Latencies are those of the other calls."
+    if any(not call.hits and name.startswith("cache: ") for call in found.calls for name in call.filters):
+        others = "The other caches" if hits else "Caches"
+        yield f"{others} are taken as empty: once they are full, the services behind them get fewer calls than this."
+    pools = [f"limit: {name}" for name, limit in FILTERS["limit"].items() if limit.queues]
+    counted = "retry", "cache: ", "locality: envoy", *pools
+    names = sorted(name for name in used if not name.startswith(counted))
+    if names:
+        yield f"What {listed(names)} {'does' if len(names) == 1 else 'do'} with calls is not counted."
+
+
+def _arrivals(model: Model, found: Explanation) -> Iterator[str]:
+    if any(source.users is not None for source in found.sources):
+        yield "The rate of closed users is their upper bound, users / (latency at no contention + think time)."
+    for source in model.sources:
+        if isinstance(source.arrivals, Renewal) and math.isinf(source.arrivals.gap.mean()):
+            yield f"{source.name}: the gaps have an infinite mean, so the rate falls towards 0 for ever."
+
+
+def _network(model: Model, handlers: Mapping[EndpointName, Handler]) -> Iterator[str]:
+    links = model.network.links.values()
+    if any(link.loss > 0.0 for link in links):
+        yield "Messages that links lose, and the time until they are sent again, are not counted."
+    if any(link.bandwidth_bps is not None for link in links):
+        yield "Of bandwidths, only messages are counted: no headers, acknowledgements or set-up of connections."
+    policies = [source.policy for source in model.sources]
+    policies += [edge.policy for handler in handlers.values() for edge in handler.edges]
+    tcps = [policy.transport for policy in policies if isinstance(policy.transport, Tcp)]
+    if tcps:
+        yield "Of tcp, the set-up of connections and the growth of windows are not counted: latencies are lower bounds."
+
+
+def name_stations(stations: Sequence[StationLoad]) -> str:
+    """`The cores of db-1`."""
+    kinds: dict[str, list[StationLoad]] = {}
+    for station in stations:
+        kinds.setdefault(station.kind, []).append(station)
+    parts = [f"{_what(same)} of {words.several([station.name for station in same])}" for same in kinds.values()]
+    text = listed([f"the {part}" for part in parts])
+    return text[:1].upper() + text[1:]
+
+
+def _what(stations: Sequence[StationLoad]) -> str:
+    first, is_one = stations[0], len(stations) == 1
+    match first.kind:
+        case "event loop" | "disk" | "rate limit" | "pool":
+            return first.kind if is_one else f"{first.kind}s"
+        case "link":
+            return "bandwidth"
+        case "queue":
+            return words.capacity(first.kind, first.name)
+        case "workers":
+            count = f"{first.capacity:,.0f} workers" if first.capacity > 1 else "only worker"
+            return count if is_one else "workers"
+    return f"{words.number(first.capacity)} cores" if first.kind == "instance" and is_one else "cores"
+
+
+def _lower(text: str) -> str:
+    return text[:1].lower() + text[1:]

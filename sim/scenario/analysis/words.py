@@ -1,0 +1,63 @@
+"""Names and schedules as sentences give them. Numbers are formatted by `sim.core.numbers`, and re-exported here."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import groupby
+
+from sim.core.names import Backlog, Numbered
+from sim.core.numbers import factor as factor
+from sim.core.numbers import number as number
+from sim.core.numbers import percentage as percentage
+from sim.core.numbers import rate as rate
+from sim.core.units import format_duration
+from sim.core.words import first_few, listed
+from sim.model import Renewal, When
+
+MOST_NAMES, MOST_PARTS = 3, 4
+CAPACITIES = {
+    "node": "cores",
+    "instance": "share of cores",
+    "event loop": "event loop",
+    "workers": "workers",
+    "disk": "disk",
+    "link": "bandwidth",
+    "queue": "prefetch",
+    "rate limit": "requests a second",
+    "pool": "calls at once",
+}
+
+
+def capacity(kind: str, name: str) -> str:
+    """What a station has only so much of."""
+    return "consumers" if kind == "queue" and Backlog.read(name).group else CAPACITIES[kind]
+
+
+def short_list(parts: Sequence[str]) -> str:
+    """Return `a, b, c, d and 5 more`."""
+    return listed(first_few(parts, MOST_PARTS, least_hidden=2))
+
+
+def several(names: Sequence[str]) -> str:
+    """`app-1…9 and db-1`; where that would be long, `app-1 and 5 more`."""
+    kinds = groupby(names, key=lambda name: Numbered.read(name).group)
+    parts = [part for _, kind in kinds for part in _numbered(list(kind))]
+    return listed(parts) if len(parts) <= MOST_NAMES else f"{names[0]} and {len(names) - 1} more"
+
+
+def _numbered(names: Sequence[str]) -> Sequence[str]:
+    """Three or more names whose numbers follow each other as one."""
+    numbers = [Numbered.read(name).number for name in names]
+    if len(names) < 3 or numbers[0] is None:
+        return names
+    follow = list(range(numbers[0], numbers[0] + len(names)))
+    return [f"{names[0]}…{numbers[-1]}"] if numbers == follow else names
+
+
+def when(schedule: When) -> str:
+    """`at 40s for 20s`, `at random: after 10min, for 30s, on average`."""
+    if isinstance(schedule, Renewal):
+        after_s, for_s = schedule.mtbf.mean(), schedule.mttr.mean()
+        return f"at random: after {format_duration(after_s, 3)}, for {format_duration(for_s, 3)}, on average"
+    until = "" if schedule.for_s is None else f" for {format_duration(schedule.for_s)}"
+    return f"{'from' if schedule.for_s is None else 'at'} {format_duration(schedule.at_s)}{until or ' on'}"

@@ -1,0 +1,73 @@
+"""All notes of a scenario: lines that change nothing, and policies that never act in this system."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from sim.core.numbers import declared_time
+from sim.model import CallPolicy, Model
+from sim.model.steps.step import calls_in
+from sim.scenario import Scenario
+from sim.scenario.notes import Caveat, Note
+
+IDLE_WARM_UP = 0.25
+"""The share of a warm-up that has to pass without requests for a warning."""
+
+
+def notes(scenario: Scenario, variants: Sequence[str] = ()) -> tuple[Note, ...]:
+    """Those of some variants, by default of all that can run."""
+    chosen = [variant for variant in variants or scenario.variants if variant in scenario.models]
+    lines = [note for note in scenario.notes if not note.variants or set(note.variants) & set(chosen)]
+    having: dict[str, list[str]] = {}
+    for variant in chosen:
+        model = scenario.models[variant]
+        for sentence in ineffective_policies(model):
+            having.setdefault(sentence.rstrip("."), []).append(variant)
+    everywhere = len(chosen)
+    policies = [Note(text, "", variants=() if len(of) == everywhere else (*of,)) for text, of in having.items()]
+    return (*_caveats(scenario, chosen), *lines, *policies)
+
+
+def _caveats(scenario: Scenario, variants: Sequence[str]) -> Iterator[Caveat]:
+    affected: dict[str, list[str]] = {}
+    for variant in variants:
+        for text in dict.fromkeys(_idle_warm_ups(scenario.models[variant])):
+            affected.setdefault(text, []).append(variant)
+    advice = "A JIT compiler or a cache stays cold without requests; write e.g. warm_up: {requests: 5000, speed: 0.3}"
+    for text, names in affected.items():
+        yield Caveat(text, "", advice, variants=() if len(names) == len(variants) else tuple(names))
+
+
+def _idle_warm_ups(model: Model) -> Iterator[str]:
+    """Yield a sentence for each service that warms up by the clock while a probe keeps requests away from it."""
+    if not (model.faults or any(service.spare or service.probes or service.memory for service in model.services)):
+        return
+    for service in model.services:
+        for version in filter(None, (service, service.version)):
+            start = version.start
+            if start is None or start.warm_up is None or start.warm_up.for_s is None or start.warm_up.requests:
+                continue
+            startup, readiness = version.probes.get("startup"), version.readiness or service.readiness
+            ready_s = startup.initial_delay_s if startup else 0.0
+            if readiness is not None and readiness.endpoint is not None:
+                ready_s = max(ready_s, readiness.initial_delay_s)
+                ready_s += (readiness.successes - 1) * readiness.period_s if readiness.successes > 1 else 0.0
+            idle_s = min(ready_s - start.shortest_boot_s(version.all_instances[0].cores), start.warm_up.for_s.mean())
+            if idle_s >= IDLE_WARM_UP * start.warm_up.for_s.mean():
+                yield f"{service.name} warms up by the clock for {declared_time(idle_s)} before it gets any request"
+
+
+def ineffective_policies(model: Model) -> tuple[str, ...]:
+    """Return a sentence for each policy of the model that can never act."""
+    if not _is_guarded(model):
+        return ()
+    from sim.scenario.analysis import explain
+
+    return explain(model).idle
+
+
+def _is_guarded(model: Model) -> bool:
+    """Is it worth the time to look?"""
+    policies: list[CallPolicy] = [source.policy for source in model.sources]
+    policies += [call.policy for service in model.services for call in calls_in(service.steps)]
+    return any(of.filters or of.deadline_s for of in policies) or any(service.limits for service in model.services)

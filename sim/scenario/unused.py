@@ -1,0 +1,311 @@
+"""What a scenario says and nothing comes of: a policy towards a service that is never called, nodes on which nothing
+stands. The sentences complete "No effect, since …"; what follows the semicolon is advice."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any
+
+from sim.core.traffic import Cron, Every, Ramp, Spike, Steps, Trace
+from sim.core.traffic.varying import Piecewise
+from sim.core.units import format_duration
+from sim.core.words import listed
+from sim.model import CONNECT_TIMEOUT, CallPolicy, Fault, Ideal, Network, Service, Source, Tcp
+from sim.model.filters.clients import CLIENTS
+from sim.model.forms import CallPolicyForm
+from sim.model.steps.cached import Cached
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.io import Io
+from sim.model.steps.step import calls_in, walk
+from sim.scenario.calls import calls_of
+from sim.scenario.document import ScenarioForm
+from sim.scenario.findings import Findings
+from sim.scenario.placement import Placement
+from sim.scenario.services import EVERY_CALLEE, OF_CONNECTIONS
+from sim.systems.failures import Restart
+from sim.systems.failures.system import System
+
+AUTOSCALED = "autoscale: {kubernetes: {min: 2, max: 8, cpu: 60%}}"
+
+
+def weigh_all(
+    form: ScenarioForm,
+    placement: Placement,
+    services: Sequence[Service],
+    faults: Sequence[Fault],
+    system: System,
+    findings: Findings,
+) -> None:
+    """Ask of everything that may be idle whether it is, in this variant."""
+    sources = tuple(system.sources.values())
+    called = {service.name: frozenset(call.callee for call in calls_in(service.steps)) for service in services}
+    _weigh_calls(form, called, findings)
+    _weigh_defaults(form, called, findings)
+    _weigh_nodes(form, placement, findings)
+    _weigh_zones(form, findings)
+    _weigh_network(form, called, placement, findings)
+    _weigh_between(form, placement, findings)
+    _weigh_arrivals(form, sources, findings)
+    _weigh_caches(form, services, sources, findings)
+    _weigh_slowdowns(form, services, findings)
+    _weigh_scales(form, services, findings)
+    _weigh_spares(form, findings)
+    _weigh_starts(form, faults, placement, findings)
+    _weigh_drains(form, faults, system, placement, findings)
+    _weigh_sizes(form, system.network, services, sources, findings)
+    _weigh_timeouts(form, services, sources, findings)
+    _weigh_connections(form, services, sources, findings)
+
+
+def _weigh_connections(
+    form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> None:
+    """Only tcp has connections."""
+    calls = [(call.service, call.policy) for service in services for call in calls_in(service.steps)]
+    calls += [(target.service, source.policy) for source in sources for target in source.targets]
+    calls += [(policy.mirror.service, policy) for _, policy in calls if policy.mirror is not None]
+    dialled = {service for service, policy in calls if isinstance(policy.transport, Tcp)}
+    for name, service in form.services.items():
+        for key in OF_CONNECTIONS:
+            if getattr(service, key) is not None:
+                text = f"no client opens connections to {name}; remove it, or write transport: tcp in its callers"
+                findings.weigh(form, ("services", name, key), name in dialled, text)
+
+
+def _weigh_scales(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    """Note `cpu_scale`, `io_scale` and `cpu_share` in a service that has no step to apply them to."""
+    for service in services:
+        written = form.services[service.name]
+        for key, kind, kinds in (("cpu_scale", "cpu", Cpu), ("io_scale", "io", Io), ("cpu_share", "cpu or io", Cpu)):
+            if key in written.given:
+                wanted = kinds if written.cpu_share is None else (Cpu, Io)
+                applies = any(isinstance(step, wanted) for step in walk(service.steps))
+                text = f"{service.name} has no {kind} step; remove it"
+                findings.weigh(form, ("services", service.name, key), applies, text)
+
+
+def _weigh_slowdowns(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    """Only CPU work takes longer."""
+    for service in services:
+        if service.slowdown:
+            computes = any(isinstance(step, Cpu) for step in walk(service.steps))
+            text = f"{service.name} does no CPU work; remove it, or write e.g. cpu: 5ms"
+            findings.weigh(form, ("services", service.name, "slowdown"), computes, text)
+
+
+def _weigh_spares(form: ScenarioForm, findings: Findings) -> None:
+    """Spare instances and an autoscaler need each other."""
+    for name, service in form.services.items():
+        if service.spare:
+            text = f"nothing starts them; write e.g. {AUTOSCALED} instead"
+            findings.weigh(form, ("services", name, "spare"), service.autoscale is not None, text)
+        if service.autoscale is not None:
+            text = f"{name} has no spare instances that it could start; write e.g. spare: 4, or remove it"
+            findings.weigh(form, ("services", name, "autoscale"), service.is_elastic, text)
+
+
+def _weigh_starts(form: ScenarioForm, faults: Sequence[Fault], placement: Placement, findings: Findings) -> None:
+    """Something has to end for anything to start again: by a fault, or by a limit of memory."""
+    crashes = any(fault.kills for fault in faults)
+    for name, service in form.services.items():
+        begins = crashes or service.memory is not None or service.is_elastic or service.liveness_probe is not None
+        begins = begins or placement.seats.is_drained(service)
+        for key in ("start", "startup_probe"):
+            if getattr(service, key) is not None:
+                text = "nothing stops or crashes; remove it, or add failures"
+                findings.weigh(form, ("services", name, key), begins, text)
+
+
+def _weigh_drains(
+    form: ScenarioForm, faults: Sequence[Fault], system: System, placement: Placement, findings: Findings
+) -> None:
+    """Somebody has to tell a process to stop for it to serve on."""
+    told = {system.service_of[f.target] for f in faults if isinstance(f, Restart) and f.drain_s is not None}
+    for name, service in form.services.items():
+        stops = name in told or service.is_elastic or bool(service.probes) or placement.seats.is_drained(service)
+        for key in ("drain", "stop"):
+            if getattr(service, key) is not None:
+                text = f"nothing tells {name} to stop; remove it, or write e.g. restart: {name}-1 with graceful: true"
+                findings.weigh(form, ("services", name, key), stops, text)
+
+
+def _weigh_sizes(
+    form: ScenarioForm, network: Network, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> None:
+    """Sizes of messages tell where links are narrow or lose packets, where transports cut messages up, and where a
+    cache has room for so many bytes."""
+    policies = [policy for _, _, policy in calls_of(services, sources)]
+    tells = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
+    tells = tells or bool(form.failures or form.chaos) or not all(isinstance(p.transport, Ideal) for p in policies)
+    text = "no link has a bandwidth or loses packets, and no transport is tcp or udp; give a link a bandwidth"
+    door = "only traffic without from calls it, which crosses no network; write from: {zone: …} in traffic"
+    reached = {call.service for service in services for call in calls_in(service.steps)}
+    reached |= {target.service for source in sources if source.sites for target in source.targets}
+    kept = {step.call.service for service in services for step in walk(service.steps) if isinstance(step, Cached)}
+    kept |= {callee for _, (callee, _), policy in calls_of(services, sources) if _keeps_bytes(policy)}
+    for name, service in form.services.items():
+        places: list[tuple[str, ...]] = [(key,) for key in ("request", "response") if key in service.given]
+        for endpoint, given in service.given.get("endpoints", {}).items():
+            keys = [key for key in ("request", "response") if isinstance(given, Mapping) and key in given]
+            places += [("endpoints", endpoint, key) for key in keys]
+        for place in places:
+            why = text if not tells else door
+            useful = (tells and name in reached) or (place[-1] == "response" and name in kept)
+            findings.weigh(form, ("services", name, *place), useful, f"{why}, or remove it")
+
+
+def _keeps_bytes(policy: CallPolicy) -> bool:
+    return any(use.name == "local" and use.params["memory"] for use in policy.filters.get("cache", ()))
+
+
+def _weigh_caches(
+    form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> None:
+    """A cache answers only where several requests are about the same thing."""
+    work = {service.name: tuple(step for workers in service.workers for step in workers.steps) for service in services}
+    handlers = {(s.name, endpoint.name): (*endpoint.steps, *work[s.name]) for s in services for endpoint in s.endpoints}
+    keyed = {
+        source.name
+        for source in sources
+        if source.keys or (isinstance(source.arrivals, Trace) and source.arrivals.keys is not None)
+    }
+    pending = [
+        (target.service, target.endpoint) for source in sources if source.name in keyed for target in source.targets
+    ]
+    reached: dict[tuple[str, str], frozenset[tuple[str, str]]] = {}
+    while pending:
+        handler = pending.pop()
+        if handler not in reached:
+            reached[handler] = frozenset(call.callee for call in calls_in(handlers.get(handler, ())))
+            pending += reached[handler]
+    text = "every request is about something of its own; write e.g. key: zipf(10000) in traffic, or remove it"
+    for name, service in form.services.items():
+        callees = {callee for (caller, _), callees in reached.items() if caller == name for callee in callees}
+        names = _keys_for(callees)
+        for reference, policy in service.calls.items():
+            if policy.cache:
+                findings.weigh(form, ("services", name, "calls", reference, "cache"), reference in names, text)
+    for name, traffic in form.traffic.items():
+        if traffic.cache:
+            findings.weigh(form, ("traffic", name, "cache"), name in keyed, text)
+    if form.defaults.calls.cache:
+        findings.weigh(form, ("defaults", "calls", "cache"), any(reached.values()), text)
+
+
+def _weigh_timeouts(
+    form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
+) -> None:
+    """Somebody has to stop waiting for `on_timeout` to matter; a deadline travels with the request. Without
+    connections, nobody waits for one."""
+    policies = [policy for _, _, policy in calls_of(services, sources)]
+    ends = any(policy.timeout_s is not None or policy.deadline_s is not None for policy in policies)
+    dials = any(isinstance(policy.transport, Tcp) for policy in policies)
+    places: list[tuple[tuple[str, ...], CallPolicyForm]] = [(("defaults", "calls"), form.defaults.calls)]
+    places += [(("traffic", name), traffic) for name, traffic in form.traffic.items()]
+    places += [
+        (("services", s, "calls", to), of) for s, service in form.services.items() for to, of in service.calls.items()
+    ]
+    for place, policy in places:
+        if policy.on_timeout is not None:
+            text = "every call waits for ever; remove it, or add timeout: 250ms"
+            findings.weigh(form, (*place, "on_timeout"), ends, text)
+        for below in _places_of(policy.given, CONNECT_TIMEOUT):
+            text = "no call waits for a connection; remove it, or write transport: tcp"
+            findings.weigh(form, (*place, *below), dials, text)
+
+
+def _places_of(given: Any, word: str) -> Iterator[tuple[str | int, ...]]:
+    """Where a word stands in the lists of `retry` and `hedge`."""
+    if isinstance(given, Mapping):
+        for key, value in given.items():
+            if key == "on" and isinstance(value, list) and word in value:
+                yield key, value.index(word)
+            elif key in ("retry", "hedge", *CLIENTS):
+                yield from ((key, *below) for below in _places_of(value, word))
+
+
+def _weigh_calls(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
+    for name, service in form.services.items():
+        callees = called[name]
+        names = _keys_for(callees)
+        whom = listed(sorted({s for s, _ in callees})) or "nobody"
+        for reference in service.calls:
+            what = f"never calls {reference}; it calls {whom}" if callees else "calls nobody"
+            callee = "NAME" if reference == EVERY_CALLEE else reference
+            way = f"add {{call: {callee}}} to its steps" if service.steps or service.endpoints else ""
+            way = way or f"write e.g. steps: [{{cpu: 1ms}}, {{call: {callee}}}]"
+            text = f"{name} {what}; {way}, or remove this"
+            findings.weigh(form, ("services", name, "calls", reference), reference in names, text)
+
+
+def _keys_for(callees: Collection[tuple[str, str]]) -> set[str]:
+    """The keys of `calls` that hold for some of these endpoints."""
+    return {key for service, endpoint in callees for key in (EVERY_CALLEE, service, f"{service}.{endpoint}")}
+
+
+def _weigh_defaults(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
+    if form.defaults.calls.model_fields_set:
+        text = "no service calls another, and traffic does not use them; put them beside traffic's to:, or remove it"
+        findings.weigh(form, ("defaults", "calls"), any(called.values()), text)
+
+
+def _weigh_nodes(form: ScenarioForm, placement: Placement, findings: Findings) -> None:
+    used = placement.lent | {pool for service in form.services.values() for pool in service.nodes or ()}
+    clients = {source.from_.zone for source in form.traffic.values() if source.from_}
+    for name, pool in form.nodes.items():
+        text = f"nothing stands on these nodes; write nodes: {name} in a service, or remove them"
+        findings.weigh(form, ("nodes", name), name in used or bool(clients & set(pool.zones)), text)
+
+
+def _weigh_zones(form: ScenarioForm, findings: Findings) -> None:
+    for name, pool in form.nodes.items():
+        for i in range(len(pool.zones) if "zones" in pool.given else 0):
+            nodes = f"{pool.most} node{'s' if pool.most > 1 else ''}"
+            text = f"{name} has only {nodes}; write count: {len(pool.zones)}, or remove it"
+            findings.weigh(form, ("nodes", name, "zones", i), i < pool.most, text)
+
+
+def _weigh_network(
+    form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], placement: Placement, findings: Findings
+) -> None:
+    """Messages have a way to go between services and registries, and from clients that stand somewhere."""
+    if form.network.model_fields_set:
+        crossed = (
+            any(called.values())
+            or len(placement.instances) > len(form.services)
+            or any(source.from_ for source in form.traffic.values())
+        )
+        text = "no service calls another, and no traffic has from; write from: {zone: …} in traffic, or remove it"
+        findings.weigh(form, ("network",), crossed, text)
+
+
+def _weigh_between(form: ScenarioForm, placement: Placement, findings: Findings) -> None:
+    zone_of = {node.name: node.zone for node in placement.nodes.values()}
+    inhabited = {zone_of.get(i.node, "") for group in placement.instances.values() for i in group}
+    inhabited |= {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
+    for i, between in enumerate(form.network.between):
+        for zone in dict.fromkeys(zone for pair in between.pairs() for zone in pair):
+            text = f"zone {zone} has no instance and no client; remove it, or put something there"
+            findings.weigh(form, ("network", "between", i, *between.location_of(zone)), zone in inhabited, text)
+
+
+def _weigh_arrivals(form: ScenarioForm, sources: Sequence[Source], findings: Findings) -> None:
+    end_s = form.run.duration
+    for source in sources:
+        place = ("traffic", source.name, "arrivals")
+        if isinstance(source.arrivals, Piecewise | Trace | Every | Cron):
+            text = f"no request is sent before the run ends at {format_duration(end_s)}; remove it, or give it a rate"
+            findings.weigh(form, place, source.arrivals.mean_rate(end_s) > 0, text)
+        for below, at_s in _changes(source):
+            text = f"the run ends at {format_duration(end_s)}; write an earlier time, or a longer run"
+            findings.weigh(form, (*place, *below), at_s < end_s, text)
+
+
+def _changes(source: Source) -> Iterator[tuple[tuple[str | int, ...], float]]:
+    """Where a source says when its rate changes, and when."""
+    match source.arrivals:
+        case Steps():
+            for i, at_s in enumerate(source.arrivals.starts_s):
+                yield ("steps", "steps", i, "at"), at_s
+        case Ramp() | Spike() if source.arrivals.at_s > 0:
+            yield (source.arrivals.name, "at"), source.arrivals.at_s

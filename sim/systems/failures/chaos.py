@@ -1,0 +1,177 @@
+"""`chaos`: faults at random from a mix, with a seed that replays them exactly.
+
+As in chaos engineering (Basiri et al., Chaos Engineering, IEEE Software 33(3), 2016) and in Jepsen's nemeses: a stream
+of faults of several kinds, each with a beginning and an end. They are drawn when the scenario is read, so that a run
+knows of no chaos: what was drawn can be shown, written down as entries of `failures`, and played again without it.
+Kind, place and length of fault number n depend on the seed and n only; so do the times between them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Annotated, Any, NamedTuple
+
+from sim.core.units import format_duration
+from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion
+from sim.model.forms.base import Mistake, read_as, unknown
+from sim.model.forms.declared import PositiveDistribution
+from sim.model.forms.fields import Seed, declare, read_by, read_number, require
+from sim.model.forms.schemas import WEIGHT, any_of, choices_schema, part, some_keys
+from sim.systems.failures.form import FAULT_FORMS, FaultForm, Strike
+from sim.systems.failures.overlaps import Dead
+from sim.systems.failures.random_draws import Dice, Places, draws
+from sim.systems.failures.system import Group, System
+from sim.systems.failures.targets import GroupField
+
+MIXES: dict[str, dict[str, float]] = {
+    "everything": {
+        "crash": 3.0,
+        "restart": 2.0,
+        "outage": 1.0,
+        "pause": 2.0,
+        "slow": 2.0,
+        "partition": 2.0,
+        "loss": 1.0,
+        "latency": 1.0,
+    },
+    "fail_stop": {"crash": 3.0, "restart": 2.0, "outage": 1.0},
+    "gray": {"pause": 2.0, "slow": 2.0, "latency": 1.0, "loss": 1.0},
+    "network": {"partition": 2.0, "loss": 1.0, "latency": 1.0, "link_down": 1.0, "link_slow": 1.0, "dns_outage": 1.0},
+}
+"""Weights of kinds of faults, by the name of the mix."""
+MOST_TRIES = 20
+"""Places that are drawn for one fault until it can happen."""
+NO_TARGET = "there is no possible target for {}; remove it"
+MOST_FAULTS = 10_000
+
+
+class Mix(NamedTuple):
+    """`name` is empty where the weights were written down."""
+
+    name: str
+    weights: Mapping[str, float]
+
+
+class Drawn(NamedTuple):
+    """One fault: its name, its entry as one would write it, and what comes of it."""
+
+    name: str
+    entry: Mapping[str, Any]
+    strikes: tuple[Strike, ...]
+
+
+def drawable() -> list[str]:
+    """Kinds that may be drawn."""
+    return [kind for kind, form in FAULT_FORMS.items() if "drawn" in form.__dict__]
+
+
+def _read_mix(value: Any) -> Mix:
+    if isinstance(value, str):
+        if value not in MIXES:
+            raise MistakeError(unknown("mix", value, MIXES, "or weights of kinds of faults"))
+        return Mix(value, MIXES[value])
+    if not isinstance(value, Mapping) or not value:
+        raise MistakeError(
+            f"got {show(value)}; must be a mix by name ({', '.join(MIXES)}), or weights of kinds of faults"
+        )
+    weights = {}
+    for kind, weight in value.items():
+        if kind not in drawable():
+            text = (
+                f"got {show(kind)}, which is no kind of fault that may be drawn; must be among {', '.join(drawable())}"
+            )
+            raise MistakesError([Mistake((kind,), text + suggestion(str(kind), drawable()))])
+        with inside(kind):
+            try:
+                weights[kind] = read_number(weight)
+            except MistakeError as error:
+                raise MistakeError(f"{error.text}; write e.g. {kind}: 3") from None
+    return Mix("", weights)
+
+
+_MIX = part("FaultMix", lambda: any_of(choices_schema(*MIXES), some_keys(dict.fromkeys(drawable(), WEIGHT))))
+MixField = Annotated[Mix, *read_by(_read_mix, _MIX)]
+
+
+class ChaosForm(Form):
+    shape = "a mapping such as {mix: everything, every: exponential(30s), lasting: exponential(5s), seed: 7}"
+
+    mix: MixField = declare("which kinds of faults, and how often each", "{crash: 3, pause: 1}", "everything")
+    every: PositiveDistribution = require(
+        "a distribution: from the start of one fault to the start of the next", "exponential(30s)"
+    )
+    lasting: PositiveDistribution = require("a distribution: how long each lasts", "exponential(5s)")
+    seed: Seed | None = declare("of the faults that are drawn", 7, left_out="`run.seed`")
+    targets: GroupField | None = declare(
+        "a group of places: only things on its nodes are hit", "{nodes: app}", left_out="everywhere"
+    )
+
+    def draw(self, seed: int, duration_s: float, system: System, before: Dead) -> list[Drawn]:
+        """The faults of a run. Those that cannot happen beside each other and those `before` are drawn again.
+
+        Raises MistakeError or MistakesError.
+        """
+        expected = duration_s / self.every.mean()
+        if expected > MOST_FAULTS:
+            with inside("every"):
+                text = f"makes about {expected:,.0f} faults in a run of {format_duration(duration_s)}"
+                raise MistakeError(f"{text}; must make at most {MOST_FAULTS:,}")
+        places = self._places(system)
+        impossible = self.impossible(seed, system)
+        weights = {kind: weight for kind, weight in self.mix.weights.items() if kind not in impossible}
+        if not weights and self.mix.name:
+            with inside("mix"):
+                raise MistakeError(f"got {self.mix.name}, whose faults are all impossible here; write another mix")
+        if not weights:
+            raise MistakesError([Mistake(("mix", kind), NO_TARGET.format(kind)) for kind in impossible])
+        times = draws(self.every, seed, "every")
+        lengths = draws(self.lasting, seed, "lasting")
+        found: list[Drawn] = []
+        at_s = next(times)
+        number = 0
+        while round(at_s, 3) < duration_s:
+            for_s = max(next(lengths), 1e-3)
+            when = {"at": format_duration(round(at_s, 3)), "for": format_duration(round(for_s, 3))}
+            if drawn := _one(number, seed, weights, when, places, before):
+                found.append(drawn)
+            number, at_s = number + 1, at_s + next(times)
+        return found
+
+    def impossible(self, seed: int, system: System) -> list[str]:
+        """The kinds of its mix that cannot strike here."""
+        places = self._places(system)
+        return [kind for kind in self.mix.weights if FAULT_FORMS[kind].drawn(Dice(seed, "possible"), places) is None]
+
+    def _places(self, system: System) -> Places:
+        return Places(system, frozenset(system.nodes) if self.targets is None else _nodes(self.targets, system))
+
+
+def _nodes(group: Group, system: System) -> frozenset[str]:
+    with inside("targets"):
+        nodes = system.members(group) & frozenset(system.nodes)
+        if not nodes & system.occupied:
+            raise MistakeError("got places in which nothing runs; must have nodes with instances")
+    return nodes
+
+
+def _one(
+    number: int, seed: int, weights: Mapping[str, float], when: Mapping[str, str], places: Places, dead: Dead
+) -> Drawn | None:
+    """Fault number `number`, or nothing where all tries could not happen."""
+    kind = Dice(seed, "kind", number).choice(list(weights), list(weights.values()))
+    name = f"chaos {number + 1}, {kind}"
+    dice = Dice(seed, "where", number)
+    for _ in range(MOST_TRIES):
+        keys = FAULT_FORMS[kind].drawn(dice, places)
+        assert keys is not None
+        entry = {"at": when["at"], **keys, "for": when["for"]}
+        form: FaultForm = read_as(FAULT_FORMS[kind], entry, {})
+        strikes = form.strikes(name, places.system)
+        if any(strike.idle for strike in strikes):
+            continue
+        if any(dead.idles(strike.fault) for strike in strikes):
+            continue
+        for strike in strikes:
+            dead.add(strike.fault)
+        return Drawn(name, entry, tuple(strikes))
+    return None

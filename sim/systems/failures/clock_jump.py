@@ -1,0 +1,70 @@
+"""`clock_jump`: a node's wall clock jumps forward or back, and is corrected at the end.
+
+As by a step of NTP (RFC 5905, section 11.3: offsets above 128 ms are stepped, not slewed), a leap second, or a virtual
+machine that was moved. Monotonic clocks do not jump, so timeouts stay what they are: only processes that read the wall
+clock see it: behaviours (through `request.clock.wall()`), and the servers of the registries `eureka` and `redis` and of
+`redlock`, whose leases and keys lapse by it.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from sim.core.parameters import needed
+from sim.core.units import format_duration
+from sim.core.words import listed
+from sim.model import Fault, Undo
+from sim.model.steps.behaviour import Behaviour
+from sim.systems.failures.form import fault
+from sim.systems.failures.random_draws import Dice, Places
+from sim.systems.failures.system import System
+from sim.systems.failures.targets import NodesForm
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+@fault("clock_jump", NodesForm, "its wall clock jumps, and jumps back at the end", "app-2")
+@dataclass(frozen=True, slots=True)
+class ClockJump(Fault):
+    """A node's wall clock is `by_s` ahead of what it was (below 0: behind); several add up."""
+
+    by_s: float = needed("offset", "how far ahead")
+
+    @property
+    def condition(self) -> str:
+        return f"set {format_duration(abs(self.by_s))} {'ahead' if self.by_s > 0.0 else 'back'}"
+
+    @property
+    def subject(self) -> str:
+        return f"the wall clock of {self.target}"
+
+    def start(self, cluster: Cluster) -> Undo:
+        clock = cluster.clock(self.target)
+        clock.jump(self.by_s)
+        return lambda: clock.jump(-self.by_s)
+
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
+        """By up to a second, either way."""
+        seen = [node.name for node in places.nodes if _is_seen(node.name, places.system)]
+        if not seen:
+            return None
+        return {"clock_jump": dice.choice(seen), "by": f"{dice.choice((-1, 1)) * (1 + int(999 * dice.number()))}ms"}
+
+    def idle(self, system: System) -> str:
+        if _is_seen(self.target, system):
+            return ""
+        readers = f"behaviours and servers of {listed(system.clock_readers)}"
+        return f"nothing on {self.target} reads a wall clock, as {readers} do; name another, or remove it"
+
+
+def _is_seen(node: str, system: System) -> bool:
+    reading = (
+        name
+        for name, service in system.services.items()
+        if name in system.wall_clocks
+        or any(isinstance(step, Behaviour) for endpoint in service.endpoints for step in endpoint.steps)
+    )
+    return any(instance.node == node for name in reading for instance in system.instances[name])

@@ -1,0 +1,67 @@
+"""`dns_outage`: clients cannot look up the address of a service.
+
+As in the outage of Dyn of 21 October 2016: what is connected stays so, who has to dial asks a resolver first and hears
+nothing. The resolver asks again after 5 s, and gives up after 10 s (resolv.conf(5): timeout 5, attempts 2): the request
+that the connection was for is `unavailable`. Only `tcp` dials; addresses are not cached.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Annotated, Any
+
+from sim.core.words import listed
+from sim.model import Fault, Undo
+from sim.model.forms import MistakeError
+from sim.model.forms.base import unknown
+from sim.model.forms.fields import read_by, read_identifier, require
+from sim.model.forms.parameters import IDENTIFIER_SCHEMA
+from sim.model.forms.schemas import one_or_several
+from sim.systems.failures.form import ON_THE_NETWORK, TargetsForm
+from sim.systems.failures.random_draws import Dice, Places
+from sim.systems.failures.system import System
+from sim.systems.failures.targets import list_of
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+@dataclass(frozen=True, slots=True)
+class DnsOutage(Fault):
+    """Nobody finds out where a service is."""
+
+    condition = "not found by its name"
+
+    def start(self, cluster: Cluster) -> Undo:
+        return cluster.hide_address(self.target)
+
+
+Services = Annotated[tuple[str, ...], *read_by(list_of(read_identifier, "service"), one_or_several(IDENTIFIER_SCHEMA))]
+
+
+class DnsOutageForm(TargetsForm):
+    kind = "dns_outage"
+    example = "{at: 40s, dns_outage: db, for: 20s}"
+    needs = ON_THE_NETWORK
+
+    dns_outage: Services = require("with `tcp`, dials get no address", "db")
+
+    @classmethod
+    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+        names = sorted(places.system.dialled)
+        return {"dns_outage": dice.choice(names)} if names else None
+
+    def fault(self, target: str, system: System, cause: str) -> DnsOutage:
+        if target not in system.services:
+            raise MistakeError(unknown("service", target, system.services))
+        return DnsOutage(cause, cause, "service", target, self.when)
+
+    def idle(self, fault: Fault, system: System) -> str:
+        if fault.target in system.dialled:
+            return ""
+        if system.dialled:
+            names = listed(sorted(system.dialled), "or")
+            return f"no client looks up the address of {fault.target}; name one of {names}; or remove it"
+        return (
+            f"no client looks up {fault.target}, because only transport: tcp does that; use it in network, or remove it"
+        )

@@ -1,0 +1,41 @@
+"""`latency`: messages take longer, everywhere or between some places.
+
+A fail-slow network (Gunawi et al., Fail-Slow at Scale, FAST 2018): a detour, a congested uplink, a failing optic. Each
+message takes a time drawn for it more than it would have taken.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from sim.core.distributions import Distribution
+from sim.core.parameters import needed
+from sim.core.units import format_duration
+from sim.systems.failures.form import fault
+from sim.systems.failures.impairment import Impairment, WaysForm
+from sim.systems.failures.random_draws import Dice, Places
+
+
+@fault("latency", WaysForm)
+@dataclass(frozen=True, slots=True)
+class Latency(Impairment):
+    """Each message takes `extra` longer, in s."""
+
+    extra: Distribution = needed("distribution", "each takes so much longer", key="latency", above=0, example="50ms")
+
+    @property
+    def condition(self) -> str:
+        average = "" if self.extra.variance() == 0.0 else " on average"
+        return f"slower by {format_duration(self.extra.mean(), 3)}{average}"
+
+    def harm(self) -> Mapping[str, Any]:
+        return {"latency": self.extra}
+
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
+        """Between two groups, or in one case of three everywhere."""
+        groups = places.apart(dice)
+        extra = {"latency": f"exponential({dice.between(5, 200):.0f}ms)"}
+        return extra if groups is None or dice.number() < 1 / 3 else {**extra, "between": groups}

@@ -1,0 +1,92 @@
+"""What links suffer: the base of `link_down` and `link_slow`."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Mapping
+from dataclasses import dataclass
+from itertools import product
+from typing import Annotated, Any, ClassVar
+
+from sim.core.words import listed
+from sim.model import Fault, TargetKind, Undo, all_of
+from sim.model.forms import MistakeError, inside
+from sim.model.forms.base import read_as, unknown
+from sim.model.forms.fields import declare, read_by
+from sim.model.forms.names import EndsForm, Vertex, Vertices, ends_rules
+from sim.model.forms.schemas import one_or_several
+from sim.systems.failures.form import ON_THE_NETWORK, TargetsForm
+from sim.systems.failures.system import System
+from sim.systems.failures.targets import list_of
+
+MOST_LINKS_NAMED = 6
+
+
+@dataclass(frozen=True, slots=True)
+class LinkFault(Fault):
+    """Links suffer: `pairs` of a sender's and a receiver's site, each one direction."""
+
+    touches_network: ClassVar[bool] = True
+
+    pairs: tuple[tuple[str, str], ...]
+
+    @abstractmethod
+    def change(self) -> Mapping[str, Any]:
+        """What `Cluster.change_link` is told of it."""
+
+    def start(self, cluster: Any) -> Undo:
+        return all_of(cluster.change_link(*pair, **self.change()) for pair in self.pairs)
+
+
+class LinkNameForm(EndsForm):
+    shape = "a mapping such as {between: [a, b]}"
+    ends_are = "sites"
+    rules = ends_rules("between")
+
+    between: Vertices | None = declare("both ways", "[a, b]")
+    from_: Vertex | None = declare("one way: the sender", "a", alias="from")
+    to: Vertex | None = declare("one way: the receiver", "b")
+
+    def __str__(self) -> str:
+        return f"{self.from_} → {self.to}" if self.between is None else " ↔ ".join(self.between)
+
+
+_read_links = list_of(lambda value: read_as(LinkNameForm, value), "link")
+LinksField = Annotated[tuple[LinkNameForm, ...], *read_by(_read_links, one_or_several(LinkNameForm.schema_part()))]
+
+
+def _links_between(ends: tuple[str, str], system: System) -> list[tuple[str, str]]:
+    """The links from one end to the other: several, where a zone has racks."""
+    return [pair for pair in product(*map(system.sites_of, ends)) if pair in system.network.links]
+
+
+class LinksForm(TargetsForm):
+    """Strikes links."""
+
+    needs = ON_THE_NETWORK
+    whom = LinksField
+
+    def fault(self, target: LinkNameForm, system: System, cause: str) -> LinkFault:
+        links = system.network.links
+        sites = {site for pair in links for site in pair}
+        for site in dict.fromkeys(site for pair in target.pairs() for site in pair):
+            if not sites.intersection(system.sites_of(site)):
+                with inside(*target.location_of(site)):
+                    raise MistakeError(unknown("site of a link", site, sites, "links come from network:"))
+        for pair in target.pairs():
+            if not _links_between(pair, system):
+                ends = sorted(f"{sender} → {receiver}" for sender, receiver in links if pair[0] in (sender, receiver))
+                there = listed(ends[:MOST_LINKS_NAMED]) + (" …" if len(ends) > MOST_LINKS_NAMED else "")
+                raise MistakeError(f"got {pair[0]} → {pair[1]}, between which there is no link; there are {there}")
+        pairs = tuple(link for pair in target.pairs() for link in _links_between(pair, system))
+        return self.made("link", str(target), system, cause, pairs=tuple(dict.fromkeys(pairs)))
+
+    def idle(self, fault: Fault, system: System) -> str:
+        """Ways in a graph may lead over any link."""
+        assert isinstance(fault, LinkFault)
+        if system.network.routed or any(system.exchange(*map(system.at_site, pair)) for pair in fault.pairs):
+            return ""
+        return f"no message goes over the link {fault.target}; name another link, or remove it"
+
+    @abstractmethod
+    def made(self, target_kind: TargetKind, target: str, system: System, cause: str, **more: Any) -> LinkFault: ...

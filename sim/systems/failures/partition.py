@@ -1,0 +1,83 @@
+"""`partition`: messages between parts of the network are lost.
+
+The parts need not hold every place: those in no part reach everybody (a partial partition), and one that says `from`
+and `to` cuts one direction only (Alquraan et al., An Analysis of Network-Partitioning Failures in Cloud Systems, OSDI
+2018, section 2, which calls them complete, partial and simplex). Nobody is told: what is sent, and what is on its way,
+does not arrive.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Annotated, Any
+
+from pydantic import ValidationInfo
+
+from sim.model.forms import Form, MistakeError, show
+from sim.model.forms.base import read_as
+from sim.model.forms.fields import read_by, require
+from sim.model.forms.schemas import any_of
+from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, Strike
+from sim.systems.failures.impairment import Impairment, between, one_way
+from sim.systems.failures.random_draws import Dice, Places
+from sim.systems.failures.system import Group, System
+from sim.systems.failures.targets import GROUPS_SCHEMA, GroupField, read_groups
+
+
+@dataclass(frozen=True, slots=True)
+class Partition(Impairment):
+    """No message passes."""
+
+    condition = "cut"
+
+    def harm(self) -> Mapping[str, Any]:
+        return {"loss": 1.0}
+
+
+class OneWayForm(Form):
+    """One direction: what the ones send does not reach the others."""
+
+    shape = "a mapping such as {from: {zone: a}, to: {zone: b}}"
+
+    from_: GroupField = require("whose messages are lost", "{zone: a}", alias="from")
+    to: GroupField = require("who does not get them", "{zone: b}")
+
+
+def _read_parts(value: Any, info: ValidationInfo) -> tuple[Group, ...] | OneWayForm:
+    if isinstance(value, list):
+        return read_groups(value)
+    if isinstance(value, Mapping) and ("from" in value or "to" in value):
+        return read_as(OneWayForm, value, info.context)
+    text = f"got {show(value)}; must be groups such as [{{zone: a}}, {{zone: b}}]"
+    raise MistakeError(f"{text}, or for one direction; write e.g. {{from: {{zone: a}}, to: {{zone: b}}}}")
+
+
+Parts = Annotated[
+    tuple[Group, ...] | OneWayForm, *read_by(_read_parts, any_of(GROUPS_SCHEMA, OneWayForm.schema_part()))
+]
+
+
+class PartitionForm(RandomFaultForm):
+    kind = "partition"
+    example = "{at: 40s, partition: [{zone: a}, {zone: b}], for: 20s}"
+    needs = ON_THE_NETWORK
+
+    partition: Parts = require("no message passes between the groups", "[{zone: a}, {zone: b}]")
+
+    @classmethod
+    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+        """Both ways, or in one case of three one way."""
+        groups = places.apart(dice)
+        if groups is None:
+            return None
+        return {"partition": dict(zip(("from", "to"), groups, strict=True)) if dice.number() < 1 / 3 else groups}
+
+    def strikes(self, cause: str, system: System) -> list[Strike]:
+        if isinstance(self.partition, OneWayForm):
+            ends = self.partition
+            text, ways = one_way(ends.from_, ends.to, system, (self.kind,), apart=True)
+        else:
+            text, ways = between(self.partition, system, self.kind)
+        fault = Partition(cause, cause, "traffic", text, self.when, ways)
+        return [Strike((self.kind,), fault, fault.idle(system))]

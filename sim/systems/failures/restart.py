@@ -1,0 +1,106 @@
+"""`restart`: a process is killed and started again.
+
+It is a crash of the process (callers are reset, then refused) that ends after `for`, or at once where the service says
+how it starts (`start:`), which then decides how long it serves nobody. As `systemctl restart` of a service that
+does not drain (systemd.service(5), Type=simple).
+
+With `graceful` the process is told first (SIGTERM): it leaves its registry and serves on for the service's `drain`,
+whoever still comes, before it ends; then what is still in flight is reset. As a Kubernetes pod with a preStop hook that
+sleeps (Kubernetes documentation, Container Lifecycle Hooks), or lame duck mode (Beyer et al., Site Reliability
+Engineering, 2016, chapter 20).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from sim.model import Fault, Once, TargetKind, Undo, When
+from sim.model.forms import MistakeError
+from sim.model.forms.base import Mistake
+from sim.model.forms.fields import Flag, declare, require
+from sim.model.forms.schemas import Rules
+from sim.systems.failures.random_draws import Dice, Places
+from sim.systems.failures.system import System
+from sim.systems.failures.targets import InstancesField, MachinesForm
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+@dataclass(frozen=True, slots=True)
+class Restart(Fault):
+    """An instance is killed, and started at the end. With `drain_s` it is told to stop, and dies that much later."""
+
+    drain_s: float | None = None
+
+    kills = True
+
+    @property
+    def condition(self) -> str:
+        return "restarted" if self.drain_s is None else "gracefully restarted"
+
+    @property
+    def takes_down(self) -> tuple[tuple[TargetKind, str], ...]:
+        return (("instance", self.target),)
+
+    def start(self, cluster: Cluster) -> Undo:
+        if self.drain_s is not None and cluster.stops.has_rules(self.target):
+            cluster.stops.delete(self.target, lambda: self._ended(cluster))
+            return lambda: None
+        if self.drain_s is not None:
+            cluster.terminate_instance(self.target)
+        if self.drain_s:
+            cluster.env.call_later(self.drain_s, cluster.crash_instance, self.target)
+        else:
+            cluster.crash_instance(self.target)
+        return lambda: cluster.restore_instance(self.target)
+
+    def _ended(self, cluster: Cluster) -> None:
+        """The process took its own time to end; it is down for as long as planned from now on."""
+        assert isinstance(self.when, Once)
+        down_s = (self.when.for_s or 0.0) - (self.drain_s or 0.0)
+        cluster.env.call_later(down_s, cluster.crash("instance", self.target))
+
+
+def down_s(for_s: float | None, service: str, system: System) -> float:
+    """How long a process is down before it is started. Raises MistakeError where nothing says it."""
+    if for_s is not None:
+        return for_s
+    if system.services[service].start is None:
+        raise MistakeError(f"got {service}, but not how long a restart takes; add for: 5s, or give the service start:")
+    return 0.0
+
+
+class RestartForm(MachinesForm):
+    kind = "restart"
+    example = "{at: 40s, restart: api-1, for: 5s}"
+    target_kinds = ("instance",)
+
+    rules: ClassVar[Rules] = (
+        *MachinesForm.rules,
+        {"if": {"required": ["graceful"]}, "then": {"required": ["at"]}},
+    )
+
+    restart: InstancesField = require("the process is killed and started again", "api-1")
+    graceful: Flag = declare("each instance is told to stop first", "true", False)
+
+    def problems(self) -> Iterator[Mistake]:
+        yield from super().problems()
+        if self.graceful and self.at is None and self.mtbf is not None:
+            text = "got a graceful restart at random; must be on a schedule; write at: 40s"
+            yield Mistake(("graceful",), text)
+
+    @classmethod
+    def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:
+        return {"restart": dice.choice(places.instances)} if places.instances else None
+
+    def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> Restart:
+        when: When = self.when
+        drain_s = None
+        if isinstance(when, Once):
+            service = system.service_of[target]
+            drain_s = system.services[service].serves_on_s if self.graceful else None
+            when = Once(when.at_s, (drain_s or 0.0) + down_s(when.for_s, service, system))
+        return Restart(cause, cause, target_kind, target, when, drain_s)

@@ -1,0 +1,56 @@
+"""`slow`: a node's CPU, or a whole service, is slow, without any error message.
+
+A gray failure (Huang et al., Gray Failure: The Achilles' Heel of Cloud-Scale Systems, HotOS 2017; Gunawi et al.,
+Fail-Slow at Scale, FAST 2018): thermal throttling, a noisy neighbour, a failing fan. Of a slow node only core time is
+slower: `io` waits and messages take what they took. A slow service or instance does everything more slowly, as a
+provider that answers late.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from sim.model import Fault, Undo, all_of
+from sim.systems.failures.form import fault
+from sim.systems.failures.random_draws import Dice, Places
+from sim.systems.failures.slowness import Slowness, drawn_factor
+from sim.systems.failures.system import LeaderName, System, TargetName
+from sim.systems.failures.targets import MachinesForm
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+class MachinesOrServicesForm(MachinesForm):
+    """Strikes whole services too."""
+
+    def fault(self, target: TargetName | LeaderName, system: System, cause: str) -> Fault:
+        """`db` alone is the only node of that group, or else the service."""
+        if isinstance(target, TargetName) and target.kind is None:
+            if target.name in system.nodes or len(system.pools.get(target.name, ())) == 1:
+                return super().fault(target._replace(kind="node"), system, cause)
+            if target.name in system.instances:
+                return self.made("service", target.name, system, cause)
+        return super().fault(target, system, cause)
+
+
+@fault("slow", MachinesOrServicesForm, "its cores are slow: a gray failure", "app-2")
+@dataclass(frozen=True, slots=True)
+class Slow(Slowness):
+    """A node, an instance or all of a service runs at `factor` times its speed, in (0, 1); factors of faults that
+    overlap multiply."""
+
+    @property
+    def condition(self) -> str:
+        return f"slowed to {self.factor:g} of its speed"
+
+    def start(self, cluster: Cluster) -> Undo:
+        if self.target_kind == "node":
+            return cluster.slow_node(self.target, self.factor)
+        names = cluster.instances_of(self.target) if self.target_kind == "service" else [self.target]
+        return all_of([cluster.slow_instance(name, self.factor) for name in names])
+
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
+        return {"slow": dice.choice(places.nodes).name, "factor": drawn_factor(dice)} if places.nodes else None

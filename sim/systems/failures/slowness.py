@@ -1,0 +1,26 @@
+"""What is common to faults that let a part of a node work at a fraction of its speed."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from sim.core.parameters import needed
+from sim.model import Fault
+from sim.model.forms.fields import fields_of, form_with
+from sim.systems.failures.random_draws import Dice
+from sim.systems.failures.targets import NodesForm
+
+
+@dataclass(frozen=True, slots=True)
+class Slowness(Fault):
+    """Something of a node runs at `factor` times its speed, in (0, 1); factors of faults that overlap multiply."""
+
+    factor: float = needed("number", "the fraction of its speed that is left", above=0.0, below=1.0, example="0.2")
+
+
+SlownessForm = form_with(fields_of(Slowness), "SlownessForm", NodesForm, {"__module__": __name__})
+"""With the key `factor`."""
+
+
+def drawn_factor(dice: Dice) -> float:
+    return round(dice.between(0.05, 0.5), 2)

@@ -1,0 +1,42 @@
+"""`stress`: another program takes cores from the node's instances.
+
+As `stress-ng --cpu` beside a service, or another tenant's load (Leitner & Cito, Patterns in the Chaos, ACM Transactions
+on Internet Technology 16(3), 2016): the node divides its cores fairly over its instances and the neighbour, which
+always wants as many as it says.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from sim.core.parameters import needed
+from sim.model import Fault, Undo
+from sim.systems.failures.form import fault
+from sim.systems.failures.random_draws import Dice, Places
+from sim.systems.failures.targets import NodesForm
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+@fault("stress", NodesForm, "a neighbour takes CPU time", "app-2")
+@dataclass(frozen=True, slots=True)
+class Stress(Fault):
+    """Somebody else on a node wants `cores` all the time; those of several such faults add up."""
+
+    cores: float = needed("cores", "how many cores it wants", above=0.0, example="2")
+
+    @property
+    def condition(self) -> str:
+        return f"shared with a neighbour that wants {self.cores:g} core{'s' if self.cores != 1.0 else ''}"
+
+    def start(self, cluster: Cluster) -> Undo:
+        return cluster.stress_node(self.target, self.cores)
+
+    @staticmethod
+    def drawn(dice: Dice, places: Places) -> dict[str, Any] | None:
+        if not places.nodes:
+            return None
+        node = dice.choice(places.nodes)
+        return {"stress": node.name, "cores": node.cores}

@@ -1,0 +1,142 @@
+"""How a fault names what it strikes: nodes and instances, areas that fail as one, and groups of places."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Callable, Mapping
+from typing import Annotated, Any, ClassVar
+
+from sim.core.words import listed
+from sim.model import Fault, TargetKind
+from sim.model.forms import MistakeError, inside, show
+from sim.model.forms.base import not_one, read_each
+from sim.model.forms.fields import read_by, read_identifier
+from sim.model.forms.names import VERTEX_SCHEMA, read_vertex
+from sim.model.forms.parameters import IDENTIFIER_SCHEMA
+from sim.model.forms.schemas import Schema, any_of, list_schema, one_key, one_or_several, part
+from sim.systems.failures.form import TargetsForm
+from sim.systems.failures.leader import AtLeader
+from sim.systems.failures.system import AREAS, GROUP_KINDS, Group, GroupName, LeaderName, System, TargetName
+
+MOST_GROUPS = 32
+
+
+def list_of(read: Callable[[Any], Any], what: str) -> Callable[[Any], tuple[Any, ...]]:
+    """One, or a list of at least one."""
+
+    def read_list(value: Any) -> tuple[Any, ...]:
+        if not isinstance(value, list):
+            return (read(value),)
+        if not value:
+            raise MistakeError(f"got an empty list; must name at least one {what}")
+        return tuple(read_each(value, read))
+
+    return read_list
+
+
+def _read_target(value: Any) -> TargetName | LeaderName:
+    if isinstance(value, Mapping):
+        if len(value) != 1 or next(iter(value)) not in ("node", "instance", "leader"):
+            way = f"outage: {{zone: {value['zone']}}} for a whole zone" if "zone" in value else "e.g. {node: app-2}"
+            raise MistakeError(not_one(value, f"a node, an instance or a leader; write {way}"))
+        [(kind, name)] = value.items()
+        with inside(kind):
+            return LeaderName(read_identifier(name)) if kind == "leader" else TargetName(kind, read_identifier(name))
+    if not isinstance(value, str):
+        raise MistakeError(f"got {show(value)}; must name a node or an instance, or list some")
+    return TargetName(None, read_identifier(value))
+
+
+def _read_area(value: Any) -> GroupName:
+    if not isinstance(value, Mapping) or len(value) != 1 or next(iter(value)) not in AREAS:
+        raise MistakeError(not_one(value, "a zone, a rack or a region; write e.g. {zone: a}"))
+    [(kind, name)] = value.items()
+    with inside(kind):
+        return GroupName(kind, read_identifier(name))
+
+
+def _read_areas(value: Any) -> Any:
+    """`{zone: [a, b]}` is a list too."""
+    if isinstance(value, Mapping) and len(value) == 1 and isinstance(names := next(iter(value.values())), list):
+        value = [dict.fromkeys(value, name) for name in names]
+    return list_of(_read_area, "zone, rack or region")(value)
+
+
+def read_group(value: Any) -> Group:
+    """One or several names of places, which stand together."""
+    if isinstance(value, list) and value:
+        return tuple(name for group in read_each(value, read_group) for name in group)
+    if not isinstance(value, Mapping) or len(value) != 1 or next(iter(value)) not in GROUP_KINDS:
+        raise MistakeError(not_one(value, f"a group of places: {listed(GROUP_KINDS, 'or')}; write e.g. {{zone: a}}"))
+    [(kind, names)] = value.items()
+    read = read_vertex if kind == "vertex" else read_identifier
+    with inside(kind):
+        if not isinstance(names, list):
+            return (GroupName(kind, read(names)),)
+        if not names:
+            raise MistakeError("got an empty list; must have at least one name; write e.g. {zone: [a, b]}")
+        return tuple(GroupName(kind, name) for name in read_each(names, read))
+
+
+def read_groups(value: Any) -> tuple[Group, ...]:
+    """At least two, which then are apart."""
+    if not isinstance(value, list) or len(value) < 2:
+        got = "one group" if isinstance(value, list) and value else show(value)
+        example = "[{zone: a}, {zone: b}]"
+        raise MistakeError(f"got {got}; must be a list of two groups or more; write e.g. {example}")
+    if len(value) > MOST_GROUPS:
+        raise MistakeError(
+            f"got {len(value)} groups; must be at most {MOST_GROUPS}; put some into one: {{zone: [a, b]}}"
+        )
+    return tuple(read_each(value, read_group))
+
+
+def _targets_field(name: str, *kinds: str) -> Any:
+    one = any_of(IDENTIFIER_SCHEMA, one_key(dict.fromkeys((*kinds, "leader"), IDENTIFIER_SCHEMA)))
+    return read_by(list_of(_read_target, "node or instance"), part(name, lambda: one_or_several(one)))
+
+
+def _group_schema() -> Schema:
+    names = {str(of): one_or_several(VERTEX_SCHEMA if of == "vertex" else IDENTIFIER_SCHEMA) for of in GROUP_KINDS}
+    return any_of(one_key(names), list_schema(_GROUP))
+
+
+_GROUP = part("Group", _group_schema)
+_AREAS = one_or_several(one_key(dict.fromkeys(AREAS, IDENTIFIER_SCHEMA)))
+GROUPS_SCHEMA = list_schema(_GROUP, minItems=2, maxItems=MOST_GROUPS)
+TargetsField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Targets", "node", "instance")]
+NodesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Nodes", "node")]
+InstancesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Instances", "instance")]
+AreasField = Annotated[tuple[GroupName, ...], *read_by(_read_areas, _AREAS)]
+GroupField = Annotated[Group, *read_by(read_group, _GROUP)]
+GroupsField = Annotated[tuple[Group, ...], *read_by(read_groups, GROUPS_SCHEMA)]
+
+
+class MachinesForm(TargetsForm):
+    """Strikes nodes or instances."""
+
+    target_kinds: ClassVar[tuple[TargetKind, ...]] = ("node", "instance")
+    whom = TargetsField
+
+    def fault(self, target: TargetName | LeaderName, system: System, cause: str) -> Fault:
+        if isinstance(target, TargetName):
+            return self.made(*system.find(target, self.target_kinds), system, cause)
+        component, members = system.cluster(target)
+        part = None
+        if members:
+            kind: TargetKind = "instance" if "instance" in self.target_kinds else "node"
+            member = members[0] if kind == "instance" else system.node_of[members[0]]
+            part = self.made(kind, member, system, cause)
+        when = self.when if part is None else part.when
+        return AtLeader(cause, cause, "several", f"the leader of {target.cluster}", when, component, part)
+
+    @abstractmethod
+    def made(self, target_kind: TargetKind, target: str, system: System, cause: str) -> Fault:
+        """The machine form for a target that exists. Raises MistakeError for one that cannot feel it."""
+
+
+class NodesForm(MachinesForm):
+    """Strikes nodes."""
+
+    target_kinds: ClassVar[tuple[TargetKind, ...]] = ("node",)
+    whom = NodesField

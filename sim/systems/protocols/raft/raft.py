@@ -1,0 +1,309 @@
+"""How Raft elects a leader and keeps it, in the order in which its paper tells it.
+
+Numbers are sections and figures of Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX
+ATC 2014; with a T, sections of Ongaro's thesis, "Consensus: Bridging Theory and Practice", Stanford 2014. The shape is
+that of etcd-io/raft: messages in, messages out, no clock and no sockets. The log is elsewhere
+(`sim.kernel.replication.log`); what an election needs to know of it comes from `Entries`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any, Literal, Protocol
+
+from sim.systems.protocols.raft.config import Config
+from sim.systems.protocols.raft.messages import (
+    FromLeader,
+    HardState,
+    Heartbeat,
+    HeartbeatReply,
+    Message,
+    Outbox,
+    Promise,
+    Ready,
+    TimeoutNow,
+    VoteReply,
+    VoteRequest,
+)
+
+
+class Entries(Protocol):
+    """The logs of a group."""
+
+    def last_entry(self, member: str) -> tuple[int, int]:
+        """(term, index) of the last entry in a member's log."""
+
+    def match_of(self, leader: str, follower: str) -> int:
+        """The last entry that a leader knows a follower to hold."""
+
+
+@dataclass(slots=True)
+class Progress:
+    """What a leader has heard of a follower: when its last message came, and when the last heartbeat that it answered
+    had left."""
+
+    heard_tick: int
+    acknowledged_tick: int = -1
+
+
+class Raft:
+    """One member of a group.
+
+    Its host calls `tick` when time has passed, `step` for each message that arrives, and `transfer_leadership` before
+    it stops; then it does what `ready` says, and calls `advance`.
+    """
+
+    def __init__(self, config: Config, on_disk: HardState, random: Callable[[int], int], entries: Entries) -> None:
+        """Begin as a follower with what the disk holds. `random(n)` draws a number of 0 … n − 1."""
+        self.config, self.id, self.random, self.entries = config, config.id, random, entries
+        self.now = 0  # the tick that it is, by the member's own clock
+        self.term, self.vote = on_disk.term, on_disk.vote
+        self.outbox = Outbox(self.id, on_disk)
+        self.role: Literal["follower", "precandidate", "candidate", "leader"] = "follower"
+        self.leader: str | None = None
+        self.reset(self.term)
+        self.restart_timeout()
+        self.receivers: dict[type[Message], Callable[[Any], object]] = {
+            VoteRequest: self.received_vote_request,
+            VoteReply: self.received_vote_reply,
+            Heartbeat: self.received_heartbeat,
+            HeartbeatReply: self.received_heartbeat_reply,
+            TimeoutNow: self.received_timeout_now,
+        }
+
+    @property
+    def is_leader(self) -> bool:
+        return self.role == "leader"
+
+    # --- 5.1 Terms ---------------------------------------------------------------------------------------------------
+
+    def step(self, message: Message) -> None:
+        """Take a message. A newer term makes any member a follower in it; but a pre-vote only asks about one."""
+        if message.term > self.term:
+            if isinstance(message, VoteRequest) and self.shields_leader_from(message):
+                return
+            if not (isinstance(message, (VoteRequest, VoteReply)) and message.pre):
+                self.become_follower(message.term, message.sender if isinstance(message, FromLeader) else None)
+        if message.term >= self.term:
+            self.receivers[type(message)](message)
+        elif isinstance(message, VoteRequest):
+            self.send(VoteReply(self.id, message.sender, self.term, granted=False))
+        elif isinstance(message, FromLeader):
+            self.send(HeartbeatReply(self.id, message.sender, self.term))
+
+    def become_follower(self, term: int, leader: str | None) -> None:
+        """A follower that only hears of a newer term goes on waiting (figure 2; etcd begins its timeout anew)."""
+        if self.role != "follower":
+            self.role = "follower"
+            self.restart_timeout()
+        self.reset(term)
+        self.leader = leader
+
+    def reset(self, term: int) -> None:
+        """Begin a term, or another role in it, and forget what only a candidate or a leader knows."""
+        assert term >= self.term, f"term {term} after term {self.term}: terms never go back"
+        if term != self.term:
+            self.term, self.vote = term, None
+        self.leader = None
+        self.granted: set[str] = set()
+        self.progress: dict[str, Progress] = {}
+        self.transfer_target: str | None = None
+
+    # --- 5.2 Leader election ------------------------------------------------------------------------------------------
+
+    def tick(self, now: int) -> None:
+        """Let time pass up to tick `now` of the member's own clock, and do what falls due meanwhile."""
+        while (due := self.due_tick) <= now:
+            self.now = due
+            if not self.is_leader:
+                self.stand_for_election()
+                continue
+            if (due - self.checks_since_tick) % self.config.quorum_ticks == 0:
+                self.end_quorum_period()
+            if self.is_leader and self.last_beat(due) == due:
+                self.send_heartbeats()
+        self.now = now
+
+    @property
+    def due_tick(self) -> int:
+        """When something happens unless a message comes before; always later than `now`."""
+        if self.is_leader:
+            next_beat = self.last_beat(self.now) + self.config.heartbeat_ticks
+            to_check = (self.checks_since_tick - self.now) % self.config.quorum_ticks or self.config.quorum_ticks
+            return min(next_beat, self.now + to_check)
+        return max(self.waits_since_tick + self.timeout_ticks, self.now + 1)
+
+    def restart_timeout(self) -> None:
+        """Timeouts are drawn anew each time, so that split votes are rare."""
+        self.timeout_ticks = self.config.election_ticks + self.random(self.config.election_spread_ticks)
+        self.waits_since_tick = self.now
+
+    def note_contact(self, tick: int) -> None:
+        """The present leader was heard (figure 2, followers)."""
+        self.waits_since_tick = tick
+
+    def note_vote(self) -> None:
+        """A vote was given away (figure 2, followers)."""
+        self.restart_timeout()
+
+    def last_beat(self, now: int) -> int:
+        """The tick at which a leader last sent heartbeats, up to tick `now`."""
+        return now - (now - self.leads_since_tick) % self.config.heartbeat_ticks
+
+    def skip_to(self, now: int) -> None:
+        """Let quiet time pass at once: until `now` all of the leader's heartbeats were heard and answered."""
+        if not self.is_leader:
+            self.note_contact(now)
+            self.tick(now)
+        self.now = now
+        for progress in self.progress.values():
+            progress.heard_tick = progress.acknowledged_tick = now
+
+    def stand_for_election(self) -> None:
+        """The timeout has passed. With PreVote a member first asks whether it would win, and keeps its term (T9.6)."""
+        self.ask_for_votes(pre=self.config.pre_vote)
+
+    def ask_for_votes(self, pre: bool = False, transfer: bool = False) -> None:
+        """Become a candidate. One that cannot win any more waits for its timeout; etcd makes it a follower."""
+        assert not self.is_leader, "a leader does not stand for election"
+        term = self.term + 1
+        self.role = "precandidate" if pre else "candidate"
+        self.reset(self.term if pre else term)
+        self.restart_timeout()
+        if not pre:
+            self.vote = self.id
+        last_term, last_index = self.entries.last_entry(self.id)
+        for voter in sorted(self.config.members):
+            if voter == self.id:
+                self.send(VoteReply(self.id, self.id, term, granted=True, pre=pre))
+            else:
+                self.send(VoteRequest(self.id, voter, term, last_index, last_term, pre, transfer))
+
+    def received_vote_reply(self, reply: VoteReply) -> None:
+        if not reply.granted or self.role != ("precandidate" if reply.pre else "candidate"):
+            return
+        self.granted.add(reply.sender)
+        if self.config.has_quorum(self.granted):
+            if reply.pre:
+                self.ask_for_votes()
+            else:
+                self.become_leader()
+
+    def become_leader(self) -> None:
+        assert self.role == "candidate", f"{self.role} cannot become leader: only a candidate is elected"
+        self.role = "leader"
+        self.reset(self.term)
+        self.leader = self.id
+        self.leads_since_tick = self.checks_since_tick = self.now
+        self.progress = {member: Progress(self.now - 1) for member in sorted(self.config.members) if member != self.id}
+        self.assert_leadership()
+
+    def assert_leadership(self) -> None:
+        """A new leader speaks to all at once. The entry with which it begins its term is the log's affair (8)."""
+        self.send_heartbeats()
+
+    def received_vote_request(self, request: VoteRequest) -> None:
+        granted = self.vote_is_free_for(request) and self.candidate_is_current(request)
+        if granted and not request.pre:
+            self.vote = request.sender
+            self.note_vote()
+        term = request.term if granted else self.term
+        self.send(VoteReply(self.id, request.sender, term, granted, granted and request.pre))
+
+    def vote_is_free_for(self, request: VoteRequest) -> bool:
+        """One vote a term, first come. A pre-vote for a later term takes nothing away from anybody."""
+        return self.vote in (None, request.sender) or (request.pre and request.term > self.term)
+
+    def candidate_is_current(self, request: VoteRequest) -> bool:
+        """Its last entry has a later term than the voter's, or the same term and no lower index (5.4.1)."""
+        return (request.last_term, request.last_index) >= self.entries.last_entry(self.id)
+
+    def shields_leader_from(self, request: VoteRequest) -> bool:
+        """A member that heard its leader within the least election timeout ignores candidates, terms and all (T4.2.3;
+        pre-votes: T9.6), unless the leader asked them to stand."""
+        if request.transfer or not (self.config.check_quorum or (self.config.pre_vote and request.pre)):
+            return False
+        heard_lately = self.now - self.waits_since_tick < self.config.election_ticks
+        return self.is_leader or (self.leader is not None and heard_lately)
+
+    # --- 5.2 Heartbeats ----------------------------------------------------------------------------------------------
+
+    def send_heartbeats(self) -> None:
+        for follower in self.progress:
+            self.send(Heartbeat(self.id, follower, self.term, self.now))
+
+    def received_heartbeat(self, heartbeat: Heartbeat) -> None:
+        self.hear_leader(heartbeat.sender)
+        self.send(HeartbeatReply(self.id, heartbeat.sender, self.term, heartbeat.sent_tick))
+
+    def hear_leader(self, leader: str) -> None:
+        """A message of this term's leader: a candidate gives up, a follower starts its timeout anew."""
+        assert not self.is_leader, f"two leaders in term {self.term}: {self.id} and {leader}"
+        if self.role != "follower":
+            self.become_follower(self.term, leader)
+        if self.leader != leader:
+            self.leader = leader
+            self.restart_timeout()
+        self.note_contact(self.now)
+
+    def received_heartbeat_reply(self, reply: HeartbeatReply) -> None:
+        if progress := self.progress.get(reply.sender):
+            progress.heard_tick = self.now
+            progress.acknowledged_tick = max(progress.acknowledged_tick, reply.sent_tick)
+            self.continue_transfer(reply.sender)
+
+    # --- T6.2 and T3.10 How leadership ends --------------------------------------------------------------------------
+
+    def end_quorum_period(self) -> None:
+        """Every `quorum_ticks`: check the quorum, and give up what has waited too long."""
+        self.transfer_target = None
+        if self.config.check_quorum and not self.hears_quorum():
+            self.become_follower(self.term, None)
+
+    def hears_quorum(self) -> bool:
+        """Whether a quorum has said anything within `quorum_ticks`."""
+        heard = {follower: progress.heard_tick for follower, progress in self.progress.items()}
+        return self.now - self.config.reached_by_quorum(heard | {self.id: self.now}) <= self.config.quorum_ticks
+
+    def transfer_leadership(self, to: str) -> bool:
+        """Let `to` stand as soon as it holds all. Meanwhile, for a quorum period at most, no proposals are taken."""
+        if to not in self.progress:
+            return False
+        self.transfer_target, self.has_let_go = to, False
+        self.checks_since_tick = self.now
+        self.continue_transfer(to)
+        return True
+
+    def continue_transfer(self, follower: str) -> None:
+        if follower != self.transfer_target or self.has_let_go:
+            return
+        if self.entries.match_of(self.id, follower) == self.entries.last_entry(self.id)[1]:
+            self.has_let_go = True
+            self.send(TimeoutNow(self.id, follower, self.term))
+
+    def received_timeout_now(self, message: TimeoutNow) -> None:
+        """Stand at once and without PreVote: the leader itself lets go."""
+        if self.role == "follower":
+            self.ask_for_votes(transfer=True)
+
+    # --- The host's work ---------------------------------------------------------------------------------------------
+
+    def send(self, message: Message) -> None:
+        self.outbox.put(message, at_once=not isinstance(message, Promise))
+
+    def ready(self) -> Ready | None:
+        """What the host has to do, if anything. The next one waits for `advance`: a slow disk holds up heartbeats."""
+        return None if self.outbox.is_waiting or not self.has_news() else self.outbox.take(self.hard_state)
+
+    def has_news(self) -> bool:
+        return self.outbox.has_news(self.hard_state)
+
+    @property
+    def hard_state(self) -> HardState:
+        return HardState(self.term, self.vote)
+
+    def advance(self) -> None:
+        """The last `Ready` is on the disk and its messages have been sent."""
+        for message in self.outbox.advance():
+            self.step(message)

@@ -1,0 +1,8 @@
+"""SWIM, with memberlist's and Lifeguard's extensions."""
+
+from sim.systems.protocols.swim.config import LAN, SERF, Config
+from sim.systems.protocols.swim.member import Member
+from sim.systems.protocols.swim.messages import Outgoing, Packet, Record
+from sim.systems.protocols.swim.roster import Beginning
+
+__all__ = ["LAN", "SERF", "Beginning", "Config", "Member", "Outgoing", "Packet", "Record"]

@@ -1,0 +1,9 @@
+"""How clients learn where services are. A new registry is one file, and a name in the first import here."""
+
+from __future__ import annotations
+
+from sim.core.parameters import setting
+from sim.systems.registries import consul, dns, etcd, eureka, go_micro, kubernetes, redis, static  # noqa: F401
+from sim.systems.registries.form import REGISTRIES, STORES, Registry, RegistryField, RegistryScope, StoreField
+
+__all__ = ["REGISTRIES", "STORES", "Registry", "RegistryField", "RegistryScope", "StoreField", "setting"]

@@ -1,0 +1,210 @@
+"""A client agent: the services of its node, their checks, and what it tells the servers of them.
+
+Source: Consul 1.17, `agent/agent.go` (registration; `persistService`, `purgeService`: on disk before the answer;
+reaping of critical services), `agent/checks/check.go` (HTTP and TCP checks: the first after a random part of the
+interval, the next an interval after the last ended), `agent/ae/ae.go` and `agent/local/state.go` (a change goes to the
+servers at once; all is compared every interval and a random part of it, which grows with the cluster; a failed
+synchronization is made again after 15 s and as long at random).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from math import inf
+from typing import TYPE_CHECKING, Any
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Daemon
+from sim.engine.timers import Timer
+from sim.systems.protocols.swim.config import spread_s
+from sim.systems.registries.consul.calls import Failed, Servers
+from sim.systems.registries.consul.catalog import Deregister, Entry, Register, Status
+from sim.systems.registries.consul.server import KeyQuery, Listing, Query, RenewSession, Write
+from sim.systems.registries.gossip_member import GossipMember, Pool
+from sim.systems.registries.probing import Verdict
+
+if TYPE_CHECKING:
+    from sim.systems.registries.consul import Consul
+
+
+DEFINITION_BYTES = 1000.0
+"""Of a service, as JSON in a file of its own."""
+SYNC_RETRY_S = 15.0
+"""After a synchronization that failed: so long, and as long again at random."""
+SYNC_SCALE_THRESHOLD = 128
+
+
+@dataclass(eq=False, slots=True)
+class Local:
+    """An instance as its agent knows it."""
+
+    entry: Entry
+    check: Verdict
+    """Its first result counts at once, as the source's counters begin at their thresholds."""
+    critical_since_s: float | None = None
+    in_sync: bool = True
+    is_gone: bool = False
+
+
+class Agent(Daemon):
+    """`old`: what is registered here at time 0."""
+
+    def __init__(
+        self, cluster: Cluster, host: str, node: str, settings: Consul, pool: Pool, old: Sequence[Entry]
+    ) -> None:
+        self.gossip = GossipMember(cluster, host, pool, settings.hosts)  # which starts first
+        super().__init__(cluster, host, f"{settings.name}.agent")
+        self.node, self.settings = node, settings
+        self.kept["services"] = {entry.instance: entry for entry in old}
+
+    # Life
+
+    def started(self) -> None:
+        self.locals: dict[str, Local] = {}
+        self._deregistering: dict[str, Deregister] = {}
+        self._retry: Timer | None = None
+        self.servers = Servers(self, self.settings.addresses)
+        for entry in self.kept["services"].values():
+            self._begin(entry, "passing" if self.is_old else "critical", in_sync=self.is_old)
+        self._plan_full_sync(self.uniform() if self.is_old else 1.0)
+        reap_s = self.settings.reap_interval_s
+        self.every(reap_s, self._reap, reap_s * self.uniform(), self._reap_due_s)
+        if not self.is_old:
+            self._sync_full()
+
+    def _begin(self, entry: Entry, status: Status, in_sync: bool) -> None:
+        if not self.settings.check:
+            status = "passing"
+        limits = self.settings.success_before_passing, self.settings.failures_before_critical
+        local = Local(entry._replace(status=status), Verdict.at_first(*limits, status == "passing"), in_sync=in_sync)
+        local.critical_since_s = self.clock_s if status == "critical" else None
+        self.locals[entry.instance] = local
+        if self.settings.check:
+            self.after(self.settings.interval_s * self.uniform(), self._check, local)
+
+    # Processes of the node
+
+    def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
+        match message:
+            case Register(entry):
+                self._announce(entry)
+                self._keep(lambda services: services.update({entry.instance: entry}), lambda: reply(True))
+            case Deregister(_, instance):
+                self._withdraw(instance, lambda: reply(True))
+            case Query() | KeyQuery():
+                self.servers.call(message, reply, message.wait_s)
+            case Write() | RenewSession():
+                self.servers.call(message, reply)
+            case _:
+                raise AssertionError(f"{self.address} was asked {message}")
+
+    def _announce(self, entry: Entry) -> None:
+        """Of one that is known its check goes on as it was."""
+        if entry.instance not in self.locals:
+            self._begin(entry, "critical", in_sync=False)
+        self._sync_changes()
+
+    def _withdraw(self, instance: str, then: Callable[[], None] = lambda: None) -> None:
+        local = self.locals.pop(instance, None)
+        self._keep(lambda services: services.pop(instance, None), then)
+        if local is not None:
+            local.is_gone = True
+            self._deregistering[instance] = Deregister(self.node, instance)
+            self._sync_changes()
+
+    def _keep(self, change: Callable[[dict[str, Entry]], object], then: Callable[[], None]) -> None:
+        """Change what the data folder has, and go on once it is there."""
+
+        def written() -> None:
+            change(self.kept["services"])
+            then()
+
+        self.flush(DEFINITION_BYTES, written)
+
+    # Checks
+
+    def _check(self, local: Local) -> None:
+        if local.is_gone:
+            return
+
+        def ended(outcome: str, taken_s: float) -> None:
+            if local.is_gone:
+                return
+            self.after(self.settings.interval_s, self._check, local)
+            if local.check.saw(outcome == "ok"):
+                self._turned(local)
+
+        self.issue(self.settings.probe_name(local.entry.service), ended, local.entry.instance)
+
+    def _turned(self, local: Local) -> None:
+        passes = local.check.is_healthy
+        local.entry, local.in_sync = local.entry._replace(status="passing" if passes else "critical"), False
+        local.critical_since_s = None if passes else self.clock_s
+        self.cluster.record(self.settings.name, "healthy" if passes else "unhealthy", local.entry.instance, "check")
+        self._sync_changes()
+
+    def _reap_due_s(self) -> float:
+        """No instance has to be removed before this time, even if one turns critical now."""
+        after_s = self.settings.deregister_critical_after_s
+        since_s = [local.critical_since_s for local in self.locals.values() if local.critical_since_s is not None]
+        return inf if after_s is None else min(since_s, default=self.clock_s) + after_s
+
+    def _reap(self) -> None:
+        """Services that have been critical for too long are deregistered."""
+        after_s = self.settings.deregister_critical_after_s
+        if after_s is None:
+            return
+        for instance, local in list(self.locals.items()):
+            if local.critical_since_s is not None and self.clock_s - local.critical_since_s > after_s:
+                self._withdraw(instance)
+
+    # Anti-entropy
+
+    def _sync_changes(self) -> None:
+        for local in self.locals.values():
+            if not local.in_sync:
+                local.in_sync = True
+                self.servers.call(Write(Register(local.entry)), lambda answer, one=local: self._synced(one, answer))  # type: ignore[misc]
+        deregistering, self._deregistering = self._deregistering, {}
+        for command in deregistering.values():
+            self.servers.call(Write(command), lambda answer, one=command: self._dropped(one, answer))  # type: ignore[misc]
+
+    def _synced(self, local: Local, answer: Any) -> None:
+        if isinstance(answer, Failed):
+            local.in_sync = False
+            self._try_again()
+
+    def _dropped(self, command: Deregister, answer: Any) -> None:
+        if isinstance(answer, Failed) and command.instance not in self.locals:
+            self._deregistering[command.instance] = command
+            self._try_again()
+
+    def _try_again(self) -> None:
+        if self._retry is None:
+            self._retry = self.after(SYNC_RETRY_S + self._stagger(SYNC_RETRY_S), self._sync_full)
+
+    def _sync_full(self) -> None:
+        self._retry = None
+        self.servers.call(Listing(self.node), self._listed)
+
+    def _listed(self, answer: Any) -> None:
+        if isinstance(answer, Failed):
+            self._try_again()
+            return
+        for local in self.locals.values():
+            local.in_sync = answer.get(local.entry.instance) == local.entry
+        for instance in sorted(answer.keys() - self.locals.keys()):
+            self._deregistering[instance] = Deregister(self.node, instance)
+        self._sync_changes()
+
+    def _plan_full_sync(self, share: float = 1.0) -> None:
+        interval_s = self.settings.sync_interval_s
+        self.after(share * (interval_s + self._stagger(interval_s)), self._full_sync_is_due)
+
+    def _full_sync_is_due(self) -> None:
+        self._plan_full_sync()
+        self._sync_full()
+
+    def _stagger(self, interval_s: float) -> float:
+        return self.uniform() * spread_s(interval_s, len(self.gossip.member.roster), SYNC_SCALE_THRESHOLD)

@@ -1,0 +1,188 @@
+"""A Consul datacenter as it runs: servers, an agent on each node, and a client in each process.
+
+Source: Consul 1.17, `api/watch/plan.go`: a query that ended is made again at once, with the index of the last; one
+that failed after 5 s times the square of the failures in a row, 180 s at most. Until then the last answer stays valid.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+from sim.core.names import SOURCE
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.model.checks.events import Registration
+from sim.systems.protocols.swim import SERF
+from sim.systems.registries.consul.agent import Agent
+from sim.systems.registries.consul.calls import JITTER_FRACTION, Failed, Servers, Then
+from sim.systems.registries.consul.catalog import Catalog, Command, Deregister, Entry, NodeHealth, Register
+from sim.systems.registries.consul.locks import ConsulLocks
+from sim.systems.registries.consul.server import Found, Query, Server
+from sim.systems.registries.gossip_member import Pool
+from sim.systems.registries.locks import users_of
+from sim.systems.registries.raft_group import RaftGroup, hashicorp_timers
+
+if TYPE_CHECKING:
+    from sim.systems.registries.consul import Consul
+
+
+RETRY_S, RETRY_MOST_S = 5.0, 180.0
+REGISTER_TIMEOUT_S = 10.0
+AGENT_TIMEOUT_S = 70.0
+"""Beyond what a request waits: the agent gives up its servers before."""
+REGISTER_RETRY_S = 1.0
+"""After a registration that failed. Consul leaves this to the process."""
+
+
+class Datacenter:
+    """At time 0 it is old: it has a leader, everyone knows everyone, and every instance passes."""
+
+    def __init__(self, cluster: Cluster, consul: Consul) -> None:
+        self.cluster, self.consul = cluster, consul
+        nodes = {cluster.node_of(agent): agent for agent in consul.agents}
+        pool = Pool(cluster, f"{consul.name}.serf", (*consul.hosts, *nodes.values()), SERF)
+        self.raft = RaftGroup(cluster, consul.name, consul.hosts, hashicorp_timers(consul.raft_multiplier))
+        self.leader = self.raft.leader
+        by_agent = {agent: node for node, agent in nodes.items()}
+        self.servers = {
+            host: Server(cluster, host, self.raft, pool, consul, by_agent, self._record) for host in consul.hosts
+        }
+        entries = {
+            instance: Entry(instance, service, cluster.node_of(instance), "passing")
+            for service in consul.registered
+            for instance in cluster.instances_of(service)
+        }
+        self._entries = {instance: entry for instance, entry in entries.items() if cluster.is_up(instance)}
+        self.agents = {
+            node: Agent(
+                cluster, agent, node, consul, pool, [entry for entry in self._entries.values() if entry.node == node]
+            )
+            for node, agent in nodes.items()
+        }
+        self._make_clients(entries)
+        self.locks = ConsulLocks(self)
+        for entry in self._entries.values():
+            cluster.observe(Registration(0.0, entry.service, entry.instance))
+        health: list[Command] = [NodeHealth(node, "passing") for node in nodes]
+        self.raft.found([*health, *(Register(entry) for entry in self._entries.values())])
+
+    def _make_clients(self, entries: Mapping[str, Entry]) -> None:
+        consul, cluster = self.consul, self.cluster
+        watched = {host: tuple(called) for host, _, called in consul.parties(cluster)}
+        for user in users_of(consul.name, cluster):
+            watched.setdefault(user, ())
+        self.clients = {}
+        for host, services in watched.items():
+            near = None if host.startswith(SOURCE) else self.agents.get(cluster.node_of(host))
+            agent = None if near is None else near.address
+            self.clients[host] = Client(self, host, agent, entries.get(host), services)
+
+    def first_index(self, service: str) -> int:
+        return self.servers[self.consul.hosts[0]].catalog.changed(service)
+
+    def _record(self, index: int, command: Command, catalog: Catalog) -> None:
+        """What the servers have agreed on goes into the log once, when the first applies it."""
+        if not self.raft.is_first_to_apply(index) or self.cluster.env.now == 0.0:
+            return
+        for freed in catalog.freed:
+            holder = freed.session.partition("/")[0]
+            self.locks.record("expired" if freed.ended else "released", holder, freed.key, freed.lock_index)
+        match command:
+            case Register(entry) if entry.instance not in self._entries:
+                self._entries[entry.instance] = entry
+                self.cluster.record(self.consul.name, "registered", entry.instance)
+                self.cluster.observe(Registration(self.cluster.env.now, entry.service, entry.instance))
+            case Deregister(_, instance):
+                if self._entries.pop(instance, None) is not None:
+                    self.cluster.record(self.consul.name, "deregistered", instance)
+            case NodeHealth(node, status):
+                self._record_node(node, status, catalog)
+
+    def _record_node(self, node: str, status: str | None, catalog: Catalog) -> None:
+        """An instance whose own check fails is not healthy because its node is."""
+        event = {"passing": "healthy", "critical": "unhealthy", None: "deregistered"}[status]
+        for instance in [entry.instance for entry in self._entries.values() if entry.node == node]:
+            known = catalog.entries.get(instance)
+            if status == "passing" and (known is None or known.status != "passing"):
+                continue
+            self.cluster.record(self.consul.name, event, instance, "serfHealth")
+            if status is None:
+                del self._entries[instance]
+
+
+class Client(Daemon):
+    """A process that uses Consul: it registers with the agent of its node, and follows services by blocking queries.
+    `agent`: the address of the agent of its node; None: it has none, and asks `servers` themselves."""
+
+    def __init__(
+        self, datacenter: Datacenter, host: str, agent: str | None, entry: Entry | None, watched: Sequence[str]
+    ) -> None:
+        self.settings, self._datacenter = datacenter.consul, datacenter
+        super().__init__(datacenter.cluster, host, f"{self.settings.name}.client")
+        self._agent, self._entry, self._watched = agent, entry, watched
+
+    def started(self) -> None:
+        if self._agent is None:
+            self._servers = Servers(self, self.settings.addresses)
+        if self._entry is not None and not self.is_old:
+            self._register()
+        self._sessions = 0
+        self._failures = dict.fromkeys(self._watched, 0)
+        for service in self._watched:
+            if self.is_old:
+                self._query(service, self._datacenter.first_index(service), self.settings.wait_s * self.uniform())
+            else:
+                self._query(service, 0, self.settings.wait_s)
+
+    def stopping(self) -> None:
+        if self._entry is not None:
+            assert self._agent is not None
+            self.ask(self._agent, Deregister(self._entry.node, self.host), lambda _: None, REGISTER_TIMEOUT_S)
+
+    def new_session(self) -> str:
+        self._sessions += 1
+        return f"{self._life}{self._sessions}"
+
+    @property
+    def _life(self) -> str:
+        return f"{self.address}#{self._at.incarnation}."
+
+    def owns(self, session: str) -> bool:
+        """Has this life of the process made the session?"""
+        return session.startswith(self._life)
+
+    def request(self, message: Any, then: Then, wait_s: float = 0.0) -> None:
+        """Ask the servers, through the agent of the node if there is one. `then` gets the answer, or Failed."""
+        if self._agent is None:
+            self._servers.call(message, then, wait_s)
+            return
+
+        def ended(answer: Answer) -> None:
+            then(answer.message if answer.outcome == "ok" else Failed(answer.outcome))
+
+        self.ask(self._agent, message, ended, wait_s * (1 + 1 / JITTER_FRACTION) + AGENT_TIMEOUT_S)
+
+    def _register(self) -> None:
+        assert self._agent is not None and self._entry is not None
+
+        def then(answer: Answer) -> None:
+            if answer.outcome != "ok":
+                self.after(REGISTER_RETRY_S, self._register)
+
+        self.ask(self._agent, Register(self._entry), then, REGISTER_TIMEOUT_S)
+
+    def _query(self, service: str, index: int, wait_s: float) -> None:
+        query = Query(service, index, wait_s, self.settings.consistency)
+        self.request(query, lambda found: self._found(service, index, found), wait_s)
+
+    def _found(self, service: str, asked: int, found: Any) -> None:
+        if not isinstance(found, Found):
+            self._failures[service] += 1
+            wait_s = min(RETRY_S * self._failures[service] ** 2, RETRY_MOST_S)
+            self.after(wait_s, self._query, service, 0, self.settings.wait_s)
+            return
+        self._failures[service] = 0
+        if found.last_index != asked:
+            self.cluster.publish(self.host, service, found.instances)
+        self._query(service, found.last_index if found.last_index >= asked else 0, self.settings.wait_s)

@@ -1,0 +1,139 @@
+"""`dns`: clients look services up by name, and cache the answer.
+
+Authoritative servers answer with the records of a service; resolvers with caches stand between (RFC 1034, RFC 2308 for
+answers that there is nothing). Nobody registers: records follow health checks by a provider (as Amazon Route 53 does
+it), if they change at all, perhaps by the hand of an operator.
+
+A version is a client. Go 1.22 keeps nothing, so that the resolver's cache decides. Java 21 keeps answers for 30 s and
+failures for 10 s, whatever their time to live (`networkaddress.cache.ttl`, `networkaddress.cache.negative.ttl`). Java 8
+under a security manager, and nginx 1.24 with names in `upstream`, never ask again.
+
+A client with `transport: tcp` waits for a lookup before each dial, unless it keeps the answer. glibc 2.36 asks
+`attempts` times and waits `timeout` each time (res_send.c); musl 1.2 asks as often within one `timeout` (res_msend.c).
+Names have two dots, as `api.example.com`. With a larger `ndots` they are first tried in each domain of the search list,
+of which a pod of Kubernetes has three. If one of these gets no answer, glibc goes on with the name itself, and musl
+gives up.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from sim.core.parameters import choice, setting, words
+from sim.model import HealthCheck, Probe, Service
+from sim.systems.registries.dns.constants import DOTS, FOR_EVER_S, SEARCH_DOMAINS
+from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+@dataclass(frozen=True)
+class Dns(Registry):
+    """Servers, resolvers and the part of each client that looks names up."""
+
+    kind = "dns"
+    versions: ClassVar = {
+        "go-1.22": {},
+        "java-21": {"keep_s": 30.0, "negative_keep_s": 10.0},
+        "java-8-secured": {"keep_s": FOR_EVER_S, "negative_keep_s": 10.0},
+        "nginx-1.24": {"keep_s": FOR_EVER_S},
+    }
+    looks_up_names = True
+
+    members: int = setting("integer", "authoritative servers", 1, at_least=1, at_most=MOST_SERVERS)
+    nodes: tuple[str, ...] | None = setting("names", "where they and a shared resolver run", None)
+    ttl_s: float = setting("duration", "time to live of a record", 60.0, above=0)
+    negative_ttl_s: float = setting("duration", "time to live of an empty answer (RFC 2308)", 60.0, at_least=0)
+    minimum_ttl_s: float = setting("duration", "resolvers keep every answer for at least this time", 0.0, at_least=0)
+    cache: Literal["node", "shared"] | None = setting(
+        "word",
+        "a resolver on each `node`, or one `shared` by all",
+        None,
+        words=words("node", "shared"),
+        left_out="`node`, but dials ask the servers",
+    )
+    keep_s: float | None = setting(
+        "duration",
+        "how long clients keep an answer",
+        None,
+        above=0,
+        words={"ttl": None, "forever": FOR_EVER_S},
+        example="30s",
+    )
+    negative_keep_s: float = setting("duration", "how long clients keep an empty answer", 0.0, at_least=0)
+    health: HealthCheck | None = setting(
+        "health", "how the zone's provider probes instances; without it, records never change", None
+    )
+    operator_s: float = setting(
+        "duration",
+        "time from the provider's verdict to the change of the zone",
+        0.0,
+        above=0,
+        example="10min",
+        needs="health",
+    )
+    resolver: Literal["glibc", "musl"] = choice("the library by which clients look up before a dial", "glibc", "musl")
+    timeout_s: float = setting("duration", "how long it waits for an answer", 5.0, above=0)
+    attempts: int = setting("integer", "how often it asks", 2, at_least=1, at_most=5)
+    ndots: int = setting(
+        "integer", "above 2, it asks for three other names first", 1, at_least=0, at_most=15, example="5"
+    )
+
+    @property
+    def try_s(self) -> float:
+        """From one question of a client to the next."""
+        return self.timeout_s / (self.attempts if self.resolver == "musl" else 1)
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        servers = scope.servers(self.members, self.nodes)
+        if self.cache != "shared":
+            return servers, scope.agents("cache")
+        return servers, scope.servers(1, self.nodes, role="resolver")
+
+    def probes(self, scope: RegistryScope, services: tuple[Service, ...]) -> tuple[Probe, ...]:
+        if self.health is None or self.health.endpoint is None:
+            return ()
+        return self.probes_from(scope, services[0], self.health.timeout_s, self.health.endpoint)
+
+    def start(self, cluster: Cluster) -> None:
+        from sim.systems.registries.dns.lookups import Client, Monitor, Operator, Regions, Resolver, Server
+
+        regions = Regions(cluster)
+        servers = [Server(cluster, host, self, regions) for host in self.hosts]
+        servers[0].others = list(self.addresses[1:])
+        resolvers = [Resolver(cluster, host, self, regions) for host in self.agents]
+        checked = self.registered if self.health is not None else ()
+        monitors = {service: Monitor(cluster, servers[0], service, self) for service in checked}
+        Operator(cluster, servers[0], regions, monitors)
+        by_node = {cluster.node_of(resolver.host): resolver.address for resolver in resolvers}
+        shared = [resolver.address for resolver in resolvers]
+        in_regions = {crowd.name for crowd, _ in cluster.env.tables.model.crowds if crowd.region}
+        for service in self.registered:
+            for client in cluster.clients_of(service):
+                cluster.publish(client, service, regions.nearest(client, service, cluster.published(client, service)))
+                asked = [] if client in in_regions else shared  # those ask from where they are
+                if self.cache != "shared":
+                    asked = [by_node[cluster.node_of(client)]] if ":" not in client else []
+                Client(cluster, client, self, service, asked or self.addresses, not asked)
+                self._before_dials(cluster, client, service, asked if self.cache else [])
+        cluster.components[self.name] = servers
+
+    def _before_dials(self, cluster: Cluster, client: str, service: str, caches: list[str]) -> None:
+        """Let a client's dials wait for lookups: at the addresses of some caches, else at the servers."""
+        from sim.engine.connection_rows import add_resolver
+
+        add_resolver(
+            cluster.env.tables,
+            client,
+            service,
+            [cluster.daemon(address).host for address in caches] or self.hosts,
+            is_cache=bool(caches),
+            names=1 + (SEARCH_DOMAINS if self.ndots > DOTS else 0),
+            tries=self.attempts,
+            try_for=self.try_s,
+            goes_on=self.resolver == "glibc",
+            keep=self.keep_s or 0.0,
+            known_until=FOR_EVER_S if self.keep_s == FOR_EVER_S else 0.0,
+        )

@@ -1,0 +1,104 @@
+"""`etcd`: each instance renews a lease, members agree by Raft, and clients watch for changes.
+
+An instance puts a key under a lease and keeps it alive; the leader ends leases that nobody kept alive, through the log;
+clients read the keys once and then hear of changes by a watch at one of the members. A new leader does not know when
+leases were last kept alive, and extends all of them. Without a quorum nothing changes any more, and clients go on with
+what they have.
+
+Versions 3.4 and 3.5, read in their sources, which the modules of this folder name. They differ in `pre_vote`
+(`embed/config.go`: off in 3.4, on since 3.5.0), and since 3.5 members ask again for the index of a linearizable read
+that has not come within 500 ms (`v3_server.go`; here, once the connection on which it was lost is given up).
+CheckQuorum is on in both (`etcdserver/raft.go`). Defaults are those of `etcd`'s flags and of clientv3; there is none
+for a lease (10 s here).
+
+A member that is told to stop ends a heartbeat later: so often a leader that hands over looks whether it has
+(`server.go`: `MoveLeader`). Departs from it where that takes longer (etcd waits up to `ReqTimeout`) and where a
+follower stops (at once).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, ClassVar, Literal
+
+from sim.core.parameters import NEVER, choice, setting
+from sim.core.units import format_duration
+from sim.model import Endpoint, ReplicatedLog, Service
+from sim.model.forms.base import Mistake
+from sim.model.steps.replicate import Replicate
+from sim.systems.registries.etcd.state import minimum_ttl_s
+from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+LONGEST_ELECTION_S = 50.0
+ELECTION_OVER_HEARTBEAT = 5
+"""Limits that etcd sets (`embed/config.go`: `maxElectionMs`, and the election at least five heartbeats)."""
+VALUE_BYTES = 1000.0
+"""Of a key and its value, as a request is where nothing else is said."""
+
+
+@dataclass(frozen=True)
+class Etcd(Registry):
+    kind = "etcd"
+    versions: ClassVar = {"3.5": {}, "3.4": {"pre_vote": False, "asks_again": False}}
+    is_store = True
+    of_discovery = ("lease", "reads", "retry")
+    has_locks = True
+    keeps_alive = True
+    checks = ("raft", "linearizable", "fencing", "views")
+    has_leader = True
+    uses_disk = True
+
+    members: int = setting("integer", "members of the Raft group", 3, at_least=1, at_most=MOST_SERVERS)
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
+    lease_s: float = setting("duration", "time to live of an instance's key", 10.0, above=0)
+    heartbeat_s: float = setting("duration", "the leader's period", 0.1, above=0)
+    election_s: float = setting("duration", "silence after which members start an election", 1.0, above=0)
+    pre_vote: bool = setting("flag", "a member first asks whether it could win", True)
+    reads: Literal["linearizable", "serializable"] = choice("how clients read", "linearizable", "serializable")
+    keep_alive_s: float | None = setting(
+        "duration", "silence after which clients ping a connection", None, above=0, words=NEVER, example="2s"
+    )
+    keep_alive_timeout_s: float = setting(
+        "duration", "silence after a ping that ends a connection", 6.0, above=0, needs="keep_alive"
+    )
+    request_timeout_s: float = setting("duration", "how long clients wait for an answer", 5.0, above=0)
+    retry_s: float = setting("duration", "how long clients wait after a request that failed", 1.0, above=0)
+    asks_again: bool = True
+    """A member whose question for the index of a read was lost asks again."""
+
+    @property
+    def minimum_ttl_s(self) -> float:
+        """An election is in whole heartbeats, rounded down (`embed/config.go`: `ElectionTicks`)."""
+        return minimum_ttl_s(int(self.election_s / self.heartbeat_s + 1e-9), self.heartbeat_s)
+
+    @property
+    def server_request_s(self) -> float:
+        """How long a member works on a request (`ReqTimeout`)."""
+        return 5.0 + 2.0 * self.election_s
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        least_s = ELECTION_OVER_HEARTBEAT * self.heartbeat_s
+        got = f"got {format_duration(self.election_s)}; must be"
+        if self.election_s < least_s:
+            yield Mistake(("election",), f"{got} at least {format_duration(least_s)}, five heartbeats, as etcd demands")
+        elif self.election_s > LONGEST_ELECTION_S:
+            yield Mistake(("election",), f"{got} at most {format_duration(LONGEST_ELECTION_S)}, as etcd demands")
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        log = ReplicatedLog(self.heartbeat_s, self.server_request_s, asks_again=self.asks_again)
+        return (replace(scope.servers(self.members, self.nodes), drain_s=self.heartbeat_s, log=log),)
+
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """Writes of 1 kB, linearizable and serializable reads. They take no CPU time: etcd's own work on a request is
+        not modelled."""
+        put, get = (Replicate(VALUE_BYTES),), (Replicate(None),)
+        return Endpoint("put", put), Endpoint("get", get), Endpoint("get_stale", ())
+
+    def start(self, cluster: Cluster) -> None:
+        from sim.systems.registries.etcd.group import Group
+
+        cluster.components[self.name] = Group(cluster, self)

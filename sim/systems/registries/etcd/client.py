@@ -1,0 +1,229 @@
+"""A process that uses etcd: its requests, its leases, its watches.
+
+Source: etcd's `clientv3` 3.4 and 3.5: `watch.go` (a broken stream is opened anew at another member, from the revision
+after the last that was heard), `retry_interceptor.go`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.systems.registries.etcd.connections import Connection, MemberStream
+from sim.systems.registries.etcd.renewals import Renewals
+from sim.systems.registries.etcd.server import Changed, Failed, Range, Stop, Watch, Write
+from sim.systems.registries.etcd.state import Event, Grant, Result, Revoke
+
+if TYPE_CHECKING:
+    from sim.systems.registries.etcd import Etcd
+
+
+Then = Callable[[Any], object]
+"""Gets what a member answered, or Failed."""
+FOR_EVER_S = 1e9
+WATCH_RETRY_S = 0.1
+"""Before a broken watch is opened anew (`clientv3/watch.go`: at most)."""
+AGAIN_S = 0.025
+"""Between two tries of a request that no member had taken (`backoffWaitBetween`)."""
+
+
+@dataclass(slots=True)
+class Watched:
+    prefix: str
+    revision: int
+    """The next to be heard of."""
+    heard: Callable[[tuple[Event, ...]], None]
+    number: int = 0
+    """Of the stream's watch, new each time that it is opened."""
+
+
+class Client(Daemon):
+    """`begin(client)` starts what the process does with etcd, once in each of its lives. At time 0 all connections are
+    open, as if the process had run for long."""
+
+    def __init__(self, cluster: Cluster, host: str, settings: Etcd, begin: Callable[[Client], None]) -> None:
+        super().__init__(cluster, host, settings.name)
+        self.settings = settings
+        self._members, self._begin = settings.addresses, begin
+        self.life = 0
+        """Which of the process's lives this is."""
+
+    def started(self) -> None:
+        self.life += 1
+        self._leases = self._turn = self._watches = 0
+        self._watched: list[Watched] = []
+        self._waiting: list[Callable[[Connection | None], None]] = []
+        self._watching = MemberStream(self, WATCH_RETRY_S, self._open_watches, self._forget_watches)
+        self._farewells: list[Callable[[], None]] = []
+        self._connections = [Connection(self, member, self.settings, self._ready) for member in self._members]
+        self._turn = int(self.uniform() * len(self._members))
+        for connection in self._connections:
+            if self.is_old:
+                connection.open(is_old=True)
+            else:
+                connection.dial()
+        self.renewals = Renewals(self)
+        self._begin(self)
+
+    def stopping(self) -> None:
+        for act in self._farewells:
+            act()
+
+    def on_stop(self, act: Callable[[], None]) -> None:
+        self._farewells.append(act)
+
+    def new_lease(self) -> str:
+        self._leases += 1
+        return f"{self.address}#{self.life}.{self._leases}"
+
+    # Requests
+
+    def write(self, command: Any, then: Then) -> None:
+        """Send a write. It is sent again only if no member has taken it."""
+        self._request(Write(command), then, self.clock_s + self.settings.request_timeout_s, is_repeatable=False)
+
+    def read(self, prefix: str, then: Then, is_serializable: bool | None = None) -> None:
+        """Read all keys that begin with `prefix`; if that fails, again until the request times out. `is_serializable`:
+        None stands for the setting `reads`."""
+        default = self.settings.reads == "serializable"
+        question = Range(prefix, default if is_serializable is None else is_serializable)
+        self._request(question, then, self.clock_s + self.settings.request_timeout_s, is_repeatable=True)
+
+    def _request(self, message: Any, then: Then, until_s: float, is_repeatable: bool) -> None:
+        left_s = until_s - self.clock_s
+        if left_s <= 0.0:
+            then(Failed("timed out"))
+            return
+
+        def go(connection: Connection | None) -> None:
+            if connection is None:
+                self.after(AGAIN_S, self._request, message, then, until_s, is_repeatable)
+                return
+            self.ask(connection.address, message, lambda answer: ended(connection, answer), until_s - self.clock_s)
+
+        def ended(connection: Connection, answer: Answer) -> None:
+            connection.heard(answer)
+            if answer.outcome == "ok" and not (is_repeatable and isinstance(answer.message, Failed)):
+                then(answer.message)
+            elif answer.outcome in ("ok", "refused") or (answer.outcome == "reset" and is_repeatable):
+                self.after(AGAIN_S, self._request, message, then, until_s, is_repeatable)
+            else:
+                then(Failed("timed out" if answer.outcome == "timeout" else "connection lost"))
+
+        self.with_connection(go)
+
+    def with_connection(self, go: Callable[[Connection | None], None]) -> None:
+        """Call `go` with the next connection that is ready. If there is none, `go` waits for one that is being dialled;
+        if none is, it gets None."""
+        for _ in self._connections:
+            self._turn = (self._turn + 1) % len(self._connections)
+            if self._connections[self._turn].state == "ready":
+                go(self._connections[self._turn])
+                return
+        if any(connection.state == "dialling" for connection in self._connections):
+            self._waiting.append(go)
+        else:
+            go(None)
+
+    def _ready(self) -> None:
+        waiting, self._waiting = self._waiting, []
+        for go in waiting:
+            self.with_connection(go)
+
+    # Watches
+
+    def watch(self, prefix: str, revision: int, heard: Callable[[tuple[Event, ...]], None]) -> Watched:
+        """Call `heard` with all changes of keys that begin with `prefix`, from a revision on."""
+        watched = Watched(prefix, revision, heard)
+        self._watched.append(watched)
+        if self._watching.on is not None:
+            self._open_watch(watched, self._watching.on)
+        self._watching.begin()
+        return watched
+
+    def unwatch(self, watched: Watched) -> None:
+        if watched in self._watched:
+            self._watched.remove(watched)
+            if self._watching.on is not None:
+                self.tell(self._watching.on.address, Stop(watched.number))
+
+    def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
+        assert isinstance(message, Changed), message
+        watched = next((known for known in self._watched if known.number == message.number), None)
+        reply(watched is not None)
+        if watched is not None:
+            watched.revision = message.events[-1].revision + 1
+            watched.heard(message.events)
+
+    def _open_watches(self, connection: Connection) -> None:
+        for watched in self._watched:
+            self._open_watch(watched, connection)
+
+    def _open_watch(self, watched: Watched, connection: Connection) -> None:
+        self._watches += 1
+        watched.number = self.life * 1_000_000 + self._watches
+
+        def ended(answer: Answer) -> None:
+            self._watching.heard(connection, answer, goes_on=False)
+
+        self.ask(connection.address, Watch(watched.number, watched.prefix, watched.revision), ended, FOR_EVER_S)
+
+    def _forget_watches(self) -> None:
+        for watched in self._watched:
+            watched.number = 0
+
+
+class Session:
+    """A lease that is kept alive. `opened` is called when it is granted, `lost` if it is not granted or ends by itself.
+    `close` ends it."""
+
+    def __init__(
+        self,
+        client: Client,
+        ttl_s: float,
+        opened: Callable[[Session], None],
+        lost: Callable[[Session], None],
+        kept: Callable[[float], None] | None = None,
+    ) -> None:
+        self.client, self.lease, self.life = client, client.new_lease(), client.life
+        self.is_closed = False
+        self.asked_s = client.now
+        """When its grant was asked for."""
+        self._ttl_s, self._opened, self._lost, self._kept = ttl_s, opened, lost, kept
+
+    @property
+    def least_s(self) -> float:
+        """How long it lasts at least after a keep-alive."""
+        return max(self._ttl_s, self.client.settings.minimum_ttl_s)
+
+    def open(self) -> None:
+        self.asked_s = self.client.now
+        self.client.write(Grant(self.lease, self._ttl_s), self._granted)
+
+    def resume(self, lease: str, confirmed_ago_s: float) -> None:
+        """It was opened long ago."""
+        self.lease = lease
+        self.client.renewals.keep(lease, self._ttl_s, self._end, confirmed_ago_s)
+
+    def close(self) -> None:
+        """Revoke it; its keys go with it."""
+        if self.is_closed:
+            return
+        self.is_closed = True
+        self.client.renewals.forget(self.lease)
+        self.client.write(Revoke(self.lease), lambda _: None)
+
+    def _granted(self, result: Any) -> None:
+        if self.is_closed:
+            return
+        if isinstance(result, Result) and not result.error:
+            self.client.renewals.keep(self.lease, self._ttl_s, self._end, kept=self._kept)
+            self._opened(self)
+        else:
+            self._end()
+
+    def _end(self) -> None:
+        self._lost(self)

@@ -1,0 +1,190 @@
+"""An etcd cluster and the processes that use it, as they run, to be found and to find others.
+
+Source: the way that etcd's documentation gives for service discovery (a key under a lease that its owner keeps alive,
+a read and then a watch: `clientv3/naming`). What a process does when its lease is gone is its own affair, not etcd's:
+here it registers anew, as most libraries do, and tries again after the settings' `retry_s`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from math import floor
+from typing import TYPE_CHECKING, Any
+
+from sim.engine.cluster import Cluster
+from sim.model.checks.events import Registration as Known
+from sim.systems.registries.etcd.client import Client, Session
+from sim.systems.registries.etcd.locks import PREFIX as LOCKS
+from sim.systems.registries.etcd.locks import EtcdLocks
+from sim.systems.registries.etcd.renewals import LOOK_EVERY_S
+from sim.systems.registries.etcd.server import Ranged, Server
+from sim.systems.registries.etcd.state import Command, Event, Grant, Put, Result, Revoke
+from sim.systems.registries.locks import users_of
+from sim.systems.registries.raft_group import RaftGroup, etcd_timers
+
+if TYPE_CHECKING:
+    from sim.systems.registries.etcd import Etcd
+
+
+PREFIX = "services"
+
+
+def service_key(service: str, instance: str = "") -> str:
+    """Without an instance, what all keys of the service begin with."""
+    return f"{PREFIX}/{service}/{instance}"
+
+
+class Group:
+    """A cluster that runs. At time 0 it has run for long: it has a leader, and knows every instance."""
+
+    def __init__(self, cluster: Cluster, etcd: Etcd) -> None:
+        self.cluster, self.etcd = cluster, etcd
+        self._service_of = {name: service for service in etcd.registered for name in cluster.instances_of(service)}
+        self._called = {host: tuple(called) for host, _, called in etcd.parties(cluster)}
+        self._ago_s: dict[str, float] = {}
+        self._ttl_s = max(etcd.lease_s, etcd.minimum_ttl_s)
+        renewed_every_s = LOOK_EVERY_S * (floor(self._ttl_s / 3.0 / LOOK_EVERY_S) + 1)  # at the next look after a third
+        timers = etcd_timers(self.etcd.heartbeat_s, self.etcd.election_s, self.etcd.pre_vote)
+        self.raft = RaftGroup(cluster, etcd.name, etcd.hosts, timers)
+        self.leader = self.raft.leader
+        self.servers = {
+            host: Server(cluster, host, self.raft, self.etcd, self._ago_s, self._record) for host in etcd.hosts
+        }
+        self.clients: dict[str, Client] = {}
+        self.locks = EtcdLocks(cluster, etcd.name, self.clients)
+        for host in dict.fromkeys([*self._called, *users_of(etcd.name, cluster)]):
+            client = self.clients[host] = Client(cluster, host, etcd, self._begin)
+            if host in self._service_of and client.is_up:
+                self._ago_s[self._first_lease(host)] = renewed_every_s * client.uniform()
+        self.raft.found(self._first_commands())
+        self._first_revision = self.servers[etcd.hosts[0]].store.revision
+
+    def _first_lease(self, host: str) -> str:
+        return f"{host}/{self.etcd.name}#0"
+
+    def _first_commands(self) -> list[Command]:
+        """The commands that have registered all instances before time 0."""
+        commands: list[Command] = []
+        for host, service in self._service_of.items():
+            if not self.cluster.is_up(host):
+                continue
+            lease = self._first_lease(host)
+            commands += [Grant(lease, self._ttl_s), Put(service_key(service, host), host, lease)]
+            self.cluster.observe(Known(0.0, service, host))
+        return commands
+
+    def _begin(self, client: Client) -> None:
+        """What a process does with the cluster in one life."""
+        host = client.host
+        if host in self._service_of:
+            registration = Registration(client, self.etcd.lease_s, service_key(self._service_of[host], host))
+            if client.is_old:
+                lease = self._first_lease(host)
+                registration.resume(lease, self._ago_s[lease])
+            else:
+                registration.begin()
+        for service in self._called.get(host, ()):
+            view = View(client, service)
+            if client.is_old:
+                view.resume(self.cluster.instances_of(service, spare=False), self._first_revision + 1)
+            else:
+                view.begin()
+
+    def _record(self, index: int, command: Command, events: Iterable[Event]) -> None:
+        """Write a change to the journal once, when the first member applies it."""
+        if self.raft.is_first_to_apply(index) and self.cluster.env.now > 0.0:
+            for event in events:
+                self._record_event(event, isinstance(command, Revoke) and command.is_over)
+
+    def _record_event(self, event: Event, is_over: bool) -> None:
+        root, _, rest = event.key.partition("/")
+        if root == LOCKS and event.after is None:
+            self.locks.ended(event, is_over)
+        if root != PREFIX:
+            return
+        service, _, instance = rest.partition("/")
+        if event.after is None:
+            self.cluster.record(self.etcd.name, "expired" if is_over else "deregistered", instance)
+        elif event.before is None:
+            self.cluster.record(self.etcd.name, "registered", instance)
+            self.cluster.observe(Known(self.cluster.env.now, service, instance))
+
+
+class Registration:
+    """Keeps the key of an instance in etcd for as long as its process lives."""
+
+    def __init__(self, client: Client, ttl_s: float, key: str) -> None:
+        self._client, self._ttl_s, self._key = client, ttl_s, key
+        self._session: Session | None = None
+        self._is_over = False
+        client.on_stop(self._stop)
+
+    def begin(self) -> None:
+        if not self._is_over:
+            self._session = Session(self._client, self._ttl_s, self._put, self._again)
+            self._session.open()
+
+    def resume(self, lease: str, confirmed_ago_s: float) -> None:
+        self._session = Session(self._client, self._ttl_s, self._put, self._again)
+        self._session.resume(lease, confirmed_ago_s)
+
+    def _put(self, session: Session) -> None:
+        def then(result: Any) -> None:
+            if not isinstance(result, Result) or result.error:
+                self._client.renewals.forget(session.lease)
+                self._again(session)
+
+        self._client.write(Put(self._key, self._client.host, session.lease), then)
+
+    def _again(self, session: Session) -> None:
+        if session is self._session and not self._is_over:
+            self._session = None
+            self._client.after(self._client.settings.retry_s, self.begin)
+
+    def _stop(self) -> None:
+        """The process was told to end: remove it from the lists of its callers."""
+        self._is_over = True
+        if self._session is not None:
+            self._session.close()
+
+
+class View:
+    """The instances of one service, as one client knows them."""
+
+    def __init__(self, client: Client, service: str) -> None:
+        self._client, self._service = client, service
+        self._prefix = service_key(service)
+        self._members: set[str] = set()
+
+    def resume(self, members: Sequence[str], revision: int) -> None:
+        """It was read long ago, and nothing has changed since."""
+        self._members = set(members)
+        self._client.watch(self._prefix, revision, self._heard)
+
+    def begin(self) -> None:
+        """A new process knows nothing."""
+        self._publish()
+        self._read()
+
+    def _read(self) -> None:
+        self._client.read(self._prefix, self._was_read)
+
+    def _was_read(self, answer: Any) -> None:
+        if isinstance(answer, Ranged):
+            self._members = {found.value for found in answer.key_values}
+            self._publish()
+            self._client.watch(self._prefix, answer.revision + 1, self._heard)
+        else:
+            self._client.after(self._client.settings.retry_s, self._read)
+
+    def _heard(self, events: Sequence[Event]) -> None:
+        for event in events:
+            if event.after is not None:
+                self._members.add(event.after.value)
+            elif event.before is not None:
+                self._members.discard(event.before.value)
+        self._publish()
+
+    def _publish(self) -> None:
+        members = sorted(self._members, key=lambda name: (len(name), name))
+        self._client.cluster.publish(self._client.host, self._service, members)

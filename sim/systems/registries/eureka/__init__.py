@@ -1,0 +1,82 @@
+"""`eureka`: each instance renews a lease at equal servers, and clients fetch the whole list periodically.
+
+An instance that dies without a word stays known until its lease is over, the eviction task comes round, the response
+cache is filled again, the client fetches and its balancer refreshes: minutes, by the defaults. Where too many die at
+once the servers take the network for broken, and keep them (self-preservation). A client that reaches no server goes on
+with what it has.
+
+Eureka 1.10 with Ribbon 2.3, whose sources the modules of this folder name, and `spring-4.1`: Spring Cloud Netflix 4.1
+(`EurekaServerConfigBean`, `EurekaClientConfigBean`, `EurekaAutoServiceRegistration`) with Spring Cloud LoadBalancer
+(cache ttl 35 s). Departures: clients fetch whole registries where real ones fetch deltas (same cache, same times);
+servers do not register with each other; a client keeps to its server for as long as it answers, where a real one
+looks for another every 20 minutes or so; zones play no part.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from sim.core.parameters import NEVER, setting
+from sim.model import Service
+from sim.model.forms.base import Mistake
+from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope, too_short
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+SPRING = {"register_after_s": 0.0, "balancer_refresh_s": 35.0, "wait_when_empty_s": 0.0, "open_for": 1}
+"""It registers when its web server is up (`onDemandUpdate`), and a server that starts alone expects one client."""
+
+
+@dataclass(frozen=True)
+class Eureka(Registry):
+    """Servers, and a client in each instance of a registered service and in each of their callers."""
+
+    kind = "eureka"
+    versions: ClassVar = {"1.10": {}, "spring-4.1": SPRING}
+    reads_wall_clocks = True
+
+    servers: int = setting("integer", "equal servers that inform each other", 3, at_least=1, at_most=MOST_SERVERS)
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
+    renew_s: float = setting("duration", "how often an instance renews its lease", 30.0, above=0)
+    lease_s: float = setting("duration", "how long a renewal is said to hold", 90.0, above=0)
+    fetch_s: float = setting("duration", "how often clients fetch the registry", 30.0, above=0)
+    register_after_s: float = setting("duration", "from an instance's start to its registration", 40.0, at_least=0)
+    balancer_refresh_s: float = setting("duration", "how often a client's balancer copies the list", 30.0, above=0)
+    evict_s: float = setting("duration", "how often servers look for expired leases", 60.0, above=0)
+    response_cache_s: float | None = setting(
+        "duration", "how often the cache that servers answer from is filled", 30.0, above=0, words=NEVER
+    )
+    self_preservation: bool = setting("flag", "servers keep all leases when many expire at once", True)
+    threshold: float = setting(
+        "percentage", "share of expected renewals below which they do", 0.85, at_least=0, at_most=1
+    )
+    threshold_update_s: float = setting("duration", "how often they update what they expect", 900.0, above=0)
+    expected_renewal_s: float = setting("duration", "how often they expect each instance to renew", 30.0, above=0)
+    wait_when_empty_s: float = setting(
+        "duration", "how long a server that started alone answers no fetch", 300.0, at_least=0
+    )
+    open_for: int = 0
+    """How many clients a server that starts alone and empty expects."""
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        yield from too_short("lease", self.lease_s, "renew", self.renew_s)
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        return (scope.servers(self.servers, self.nodes),)
+
+    def start(self, cluster: Cluster) -> None:
+        from sim.systems.registries.eureka.client import Client
+        from sim.systems.registries.eureka.server import NAME, Server
+
+        addresses = [f"{host}/{NAME}" for host in self.hosts]
+        clients = [Client(cluster, self, addresses, party) for party in self.parties(cluster)]
+        first = {one.host: self.renew_s - one.renew_phase_s for one in clients if one.registers and one.is_up}
+        peers = [Server(cluster, host, self, first) for host in self.hosts]
+        cache_phase_s = peers[0].uniform() * (self.response_cache_s or 0.0)
+        for peer in peers:
+            peer.peers = tuple(address for address in addresses if address != peer.address)
+            peer.cache_phase_s = cache_phase_s
+        cluster.components[self.name] = peers

@@ -1,0 +1,152 @@
+"""A Eureka client: it keeps its instance registered, fetches the registry, and its balancer copies what was fetched.
+
+Read in Eureka 1.10: `DiscoveryClient` (HeartbeatThread, CacheRefreshThread, shutdown), `InstanceInfoReplicator`,
+`TimedSupervisorTask`, `RetryableEurekaHttpClient`; Ribbon 2.3 `PollingServerListUpdater`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.systems.registries.eureka.server import READ_TIMEOUT_S, Act, Fetch, Members, Status
+from sim.systems.registries.form import Party
+
+if TYPE_CHECKING:
+    from sim.systems.registries.eureka import Eureka
+
+
+NAME = "eureka-client"
+CLIENT_TRIES = 3
+QUARANTINE_SHARE = 0.66
+"""`RetryableEurekaHttpClient`: servers that a request tries, and the share of all that may be avoided at once."""
+REPLICATE_INFO_S = 30.0
+"""`instanceInfoReplicationIntervalSeconds`: a registration that failed is tried again after it."""
+
+Then = Callable[[Status | None], None]
+
+
+class Transport:
+    """Requests to whichever server answers: the one that did last, else the next that is not in quarantine."""
+
+    def __init__(self, client: Client, servers: Sequence[str]) -> None:
+        self._client, self._servers = client, tuple(servers)
+        self._current: str | None = None
+        self._quarantine: set[str] = set()
+
+    def request(
+        self, message: Act | Fetch, then: Then, left: list[str] | None = None, tries: int = CLIENT_TRIES
+    ) -> None:
+        """`then` gets the answer, or None where no server gave one."""
+        if self._current is None and left is None:
+            left = self._candidates()
+        if tries == 0 or (self._current is None and not left):
+            then(None)
+            return
+        server = self._current or left.pop(0)  # type: ignore[union-attr]
+
+        def ended(answer: Answer) -> None:
+            if answer.outcome == "ok" and answer.message.code < 500:
+                self._current = server
+                then(answer.message)
+                return
+            self._current = None if self._current == server else self._current
+            self._quarantine.add(server)
+            self.request(message, then, left, tries - 1)
+
+        self._client.ask(server, message, ended, READ_TIMEOUT_S)
+
+    def _candidates(self) -> list[str]:
+        if len(self._quarantine) >= max(1, int(len(self._servers) * QUARANTINE_SHARE)):
+            self._quarantine.clear()
+        return [server for server in self._servers if server not in self._quarantine]
+
+
+class Client(Daemon):
+    """A process that is registered, or that calls services that are."""
+
+    def __init__(self, cluster: Cluster, settings: Eureka, servers: Sequence[str], party: Party) -> None:
+        super().__init__(cluster, party.host, NAME)
+        self.settings, self.registers, self.wanted = settings, party.service is not None, party.wanted
+        self.servers = self._shuffled(servers)
+        self.renew_phase_s = settings.renew_s * self.uniform()
+        """When it renews for the first time."""
+
+    def started(self) -> None:
+        settings = self.settings
+        self._transports = Transport(self, self.servers), Transport(self, self.servers)
+        """For registrations, for fetches."""
+        self._is_stopping = False
+        self.fetched: Members = ()
+        if self.registers:
+            self.after(self.renew_phase_s if self.is_old else settings.renew_s, self._renew)
+            if not self.is_old:
+                self.after(settings.register_after_s, self._register)
+        if not self.wanted:
+            return
+        if self.is_old:
+            running = [self.cluster.instances_of(service, spare=False) for service in self.wanted]
+            self.fetched = tuple(name for names in running for name in names)
+            self.after(settings.fetch_s * self.uniform(), self._fetch)
+            self.after(settings.balancer_refresh_s * self.uniform(), self._refresh)
+        else:
+            self._show()
+            self._fetch()
+            self.after(settings.balancer_refresh_s, self._refresh)
+
+    def stopping(self) -> None:
+        """It cancels its lease and renews no more."""
+        if self.registers:
+            self._is_stopping = True
+            self._transports[0].request(Act("cancel", self.host), lambda status: None)
+
+    # Registration
+
+    def _register(self) -> None:
+        if self._is_stopping:
+            return
+
+        def ended(status: Status | None) -> None:
+            if status is None:
+                self.after(REPLICATE_INFO_S, self._register)
+
+        self._transports[0].request(Act("register", self.host), ended)
+
+    def _renew(self) -> None:
+        """The next renewal is due an interval after this one has ended. Who is not known registers."""
+        if self._is_stopping:
+            return
+
+        def ended(status: Status | None) -> None:
+            self.after(self.settings.renew_s, self._renew)
+            if status is not None and status.code == 404:
+                self._transports[0].request(Act("register", self.host), lambda status: None)
+
+        self._transports[0].request(Act("renew", self.host), ended)
+
+    # Discovery
+
+    def _fetch(self) -> None:
+        def ended(status: Status | None) -> None:
+            self.after(self.settings.fetch_s, self._fetch)
+            if status is not None:
+                is_first, self.fetched = not self.fetched, status.members
+                if is_first:
+                    self._show()
+
+        self._transports[1].request(Fetch(), ended)
+
+    def _refresh(self) -> None:
+        self.after(self.settings.balancer_refresh_s, self._refresh)
+        self._show()
+
+    def _show(self) -> None:
+        for service, names in self.wanted.items():
+            self.cluster.publish(self.host, service, [name for name in names if name in self.fetched])
+
+    def _shuffled(self, servers: Sequence[str]) -> tuple[str, ...]:
+        """Each client has an order of its own, as `ResolverUtils.randomize` gives it by its address."""
+        left = list(servers)
+        return tuple(left.pop(int(self.uniform() * len(left))) for _ in servers)

@@ -1,0 +1,207 @@
+"""The registry process of go-micro, with instances that have a time to live and with watchers; and a process that
+registers again and again, and finds others through a cache of the registry.
+
+go-micro v2 and v5, `registry/memory.go`: a registration that was not renewed is pruned within a second of its end, and
+nobody is told, where registries such as etcd tell their watchers; a renewal is no event either. `server/rpc_server.go`
+(Start, Register), `registry/cache/cache.go` (get, set, update, run): a cache that is over is asked for at the next
+call; here a client is taken to call all the time.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.engine.timers import Timer
+from sim.systems.registries.form import Party
+
+if TYPE_CHECKING:
+    from sim.systems.registries.go_micro import GoMicro
+
+
+REGISTRY, CLIENT = "registry", "go-micro"
+"""Names of daemons."""
+PRUNE_S = 1.0
+WATCH_JITTER_S = 0.1
+WATCH_TRIES = 3
+FOREVER_S = 1e8
+Action = Literal["update", "delete"]
+
+
+class Change(NamedTuple):
+    """What a process tells of itself, and the registry its watchers."""
+
+    action: Action
+    service: str
+    node: str
+
+
+class GetService(NamedTuple):
+    service: str
+
+
+class Watch(NamedTuple):
+    """Never answered: its end is the end of the watch."""
+
+
+class Registry(Daemon):
+    """One process, whose memory is all that it has."""
+
+    def __init__(self, cluster: Cluster, host: str, settings: GoMicro) -> None:
+        super().__init__(cluster, host, REGISTRY)
+        self.settings = settings
+        self.order = {service: cluster.instances_of(service) for service in settings.registered}
+        self.first: dict[str, dict[str, float]] = {}
+        """What `seen` is at time 0."""
+
+    def started(self) -> None:
+        self.seen = {service: dict(nodes) for service, nodes in self.first.items()} if self.is_old else {}
+        """By service and node, when it registered last."""
+        self._watchers: set[str] = set()
+        self.every(PRUNE_S, self._prune, PRUNE_S * self.uniform() if self.is_old else PRUNE_S)
+
+    def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
+        match message:
+            case Watch():
+                self._watchers.add(sender)
+            case GetService(service):
+                known = self.seen.get(service)
+                reply(None if known is None else tuple(name for name in self.order[service] if name in known))
+            case Change("update"):
+                self._register(message)
+                reply(True)
+            case Change("delete", service, node):
+                if self.seen.get(service, {}).pop(node, None) is not None:
+                    self.cluster.record(self.settings.name, "deregistered", node)
+                if not self.seen.get(service, True):
+                    del self.seen[service]
+                self._tell(message)
+                reply(True)
+
+    def _register(self, change: Change) -> None:
+        nodes = self.seen.setdefault(change.service, {})
+        is_new = change.node not in nodes
+        nodes[change.node] = self.clock_s
+        if is_new:
+            self.cluster.record(self.settings.name, "registered", change.node)
+            self._tell(change)
+
+    def _prune(self) -> None:
+        for service, nodes in self.seen.items():
+            for node in [node for node, seen_s in nodes.items() if self.clock_s - seen_s > self.settings.ttl_s]:
+                del nodes[node]
+                self.cluster.record(self.settings.name, "expired", node)
+                if self.settings.expiry_events:
+                    self._tell(Change("delete", service, node))
+
+    def _tell(self, change: Change) -> None:
+        for watcher in sorted(self._watchers):
+            self.tell(watcher, change)
+
+
+class Cached:
+    """The nodes of one service, and until when each is good."""
+
+    def __init__(self, order: Sequence[str]) -> None:
+        self.order = tuple(order)
+        self.until: dict[str, float] = {}
+        self.list_until = -inf
+
+    def due_s(self, node_times: bool) -> float:
+        return min([self.list_until, *self.until.values()]) if node_times else self.list_until
+
+    def fetched(self, nodes: Sequence[str], until_s: float) -> None:
+        self.until, self.list_until = dict.fromkeys(nodes, until_s), until_s
+
+    def changed(self, node: str, is_there: bool, until_s: float) -> None:
+        """An event renews the list, and the node that it is about."""
+        if is_there:
+            self.until[node] = until_s
+        else:
+            self.until.pop(node, None)
+        self.list_until = until_s
+
+    @property
+    def nodes(self) -> list[str]:
+        return [node for node in self.order if node in self.until]
+
+
+class Client(Daemon):
+    """A process that is registered, or that calls services that are."""
+
+    def __init__(self, cluster: Cluster, settings: GoMicro, party: Party) -> None:
+        super().__init__(cluster, party.host, CLIENT)
+        self.settings, self.service, self.wanted = settings, party.service, party.wanted
+        self._server = f"{settings.hosts[0]}/{REGISTRY}"
+        self.register_phase_s = settings.interval_s * self.uniform()
+
+    def started(self) -> None:
+        self._timers: dict[str, Timer] = {}
+        self.caches = {service: Cached(members) for service, members in self.wanted.items()}
+        if self.service is not None:
+            first_s = self.register_phase_s if self.is_old else 0.0
+            self._registering = self.every(self.settings.interval_s, partial(self._tell, "update"), first_s)
+        for service, cache in self.caches.items():
+            if self.is_old:
+                running = self.cluster.instances_of(service, spare=False)
+                cache.fetched(running, self.clock_s + self.settings.cache_s * self.uniform())
+                self._plan(service)
+            else:
+                self._show(service)
+                self._get(service)
+        if self.wanted:
+            self._watch(0, 0.0 if self.is_old else WATCH_JITTER_S)
+
+    def stopping(self) -> None:
+        if self.service is not None:
+            self._registering.cancel()
+            self._tell("delete")
+
+    def _tell(self, action: Action) -> None:
+        assert self.service is not None
+        self.ask(self._server, Change(action, self.service, self.host), lambda _: None, self.settings.timeout_s)
+
+    # The cache
+
+    def _plan(self, service: str, wait_s: float | None = None) -> None:
+        """Ask again when the cache is over."""
+        if service in self._timers:
+            self._timers[service].cancel()
+        due_s = self.caches[service].due_s(self.settings.node_times) - self.clock_s
+        self._timers[service] = self.after(due_s if wait_s is None else wait_s, self._get, service)
+
+    def _get(self, service: str) -> None:
+        def ended(answer: Answer) -> None:
+            if answer.outcome != "ok" or answer.message is None:
+                self._plan(service, self.settings.retry_s)
+                return
+            self.caches[service].fetched(answer.message, self.clock_s + self.settings.cache_s)
+            self._plan(service)
+            self._show(service)
+
+        self.ask(self._server, GetService(service), ended, self.settings.timeout_s)
+
+    def received(self, sender: str, message: Any) -> None:
+        cache = self.caches.get(message.service)
+        if cache is not None and cache.list_until > -inf:
+            cache.changed(message.node, message.action == "update", self.clock_s + self.settings.cache_s)
+            self._plan(message.service)
+            self._show(message.service)
+
+    def _show(self, service: str) -> None:
+        self.cluster.publish(self.host, service, self.caches[service].nodes)
+
+    # Watching
+
+    def _watch(self, attempt: int, jitter_s: float) -> None:
+        """After a failure at once, then after 10 ms, 100 ms, 1 s, and from the beginning; each time a little more."""
+
+        def ended(answer: Answer) -> None:
+            wait_s = 10.0**attempt / 1000.0 if attempt else 0.0
+            self.after(wait_s, self._watch, attempt + 1 if attempt < WATCH_TRIES else 0, WATCH_JITTER_S)
+
+        self.after(jitter_s * self.uniform(), self.ask, self._server, Watch(), ended, FOREVER_S)

@@ -1,0 +1,127 @@
+"""`kubernetes`: a kubelet on each node probes its instances, and a proxy on each node forwards to those that are ready.
+
+API servers keep all in an etcd cluster, of which each has a member in its process (kubeadm's stacked topology): they
+write and read through it, and tell watchers what their member has applied. Without a quorum nothing is written, and an
+API server that is cut off with some clients goes on serving them what it has.
+
+Controllers keep the lists. An instance leaves them when its process has died, when its readiness probe has failed three
+times, when it is told to stop, or with its node, whose lease nobody renews for a grace period (40 s up to 1.31, 50 s
+since 1.32: kubernetes/kubernetes#126287). While nothing can be written the lists stand still, and kubelets go on
+probing and report later. Controllers stand beside each API server and act where they hold a lease in the store (15 s,
+as `--leader-elect-lease-duration` has it), wherever the etcd member that leads may be.
+
+A kubelet lists its containers every second (`relist`, `genericPlegRelistPeriod` in pkg/kubelet/kubelet.go), so an
+instance whose process has died leaves the lists at once. With `relist: none` what dies is a process behind the one that
+the runtime watches, as under a supervisor, and only probes notice it. A `crash` keeps a process down for as long as it
+says, where a kubelet would start it again.
+
+Departures: an API server, its etcd member and its controllers are one process, which talks to itself in no time;
+kubelets and proxies choose API servers themselves and leave one that cannot write, as a balancer in front that looks
+at `/readyz` would make them; pods are never evicted to other nodes (after 300 s they would be); clients outside all
+nodes have a proxy of their own; API servers see requests at once, without priority and fairness; a pod without a
+readiness probe is ready when its process is up, where a real one gets requests while it boots.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from sim.core.parameters import NEVER, setting
+from sim.model import Probe, ReplicatedLog, Service
+from sim.model.forms.base import Mistake
+from sim.model.machines import ReadinessProbe
+from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope, too_short
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+@dataclass(frozen=True)
+class Kubernetes(Registry):
+    """API servers on etcd, and on each node a kubelet and a proxy."""
+
+    kind = "kubernetes"
+    also = ("k8s",)
+    versions: ClassVar = {"1.32": {}, "1.31": {"grace_s": 40.0}}
+    checks = ("raft",)
+    has_leader = True
+    uses_disk = True
+    probed_as = "readiness of "
+
+    servers: int = setting("integer", "API servers", 3, at_least=1, at_most=MOST_SERVERS)
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that they run on", None)
+    period_s: float = setting("duration", "from one readiness probe to the next", 10.0, above=0)
+    timeout_s: float = setting("duration", "how long a probe waits for an answer", 1.0, above=0)
+    failures: int = setting("integer", "failures in a row that make an instance unready", 3, at_least=1)
+    successes: int = setting("integer", "successes in a row that make it ready", 1, at_least=1)
+    relist_s: float | None = setting(
+        "duration", "how often kubelets check that containers are alive", 1.0, above=0, words=NEVER
+    )
+    status_sync_s: float = setting("duration", "how often a kubelet repeats a report that failed", 10.0, above=0)
+    lease_s: float = setting("duration", "how often a node renews its lease", 10.0, above=0)
+    monitor_s: float = setting("duration", "how often the controller checks the nodes' leases", 5.0, above=0)
+    grace_s: float = setting("duration", "how long a node without renewal counts as ready", 50.0, above=0)
+    endpoint_batch_s: float = setting("duration", "how long changes of endpoints are collected", 0.0, at_least=0)
+    proxy_sync_s: float = setting(
+        "duration", "least time from one change of a proxy's rules to the next", 1.0, at_least=0
+    )
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        yield from too_short("grace", self.grace_s, "lease", self.lease_s)
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        servers = replace(scope.servers(self.servers, self.nodes), log=ReplicatedLog())
+        return servers, scope.agents("node")
+
+    def probes(self, scope: RegistryScope, services: tuple[Service, ...]) -> tuple[Probe, ...]:
+        found = []
+        for probe in self.probes_from(scope, services[1], self.timeout_s):
+            own = self.readiness_of(scope.readiness(probe.service))
+            if own.endpoint is not None:
+                policy = replace(probe.policy, timeout_s=own.timeout_s)
+                found.append(replace(probe, endpoint=own.endpoint or probe.endpoint, policy=policy))
+        return tuple(found)
+
+    def readiness_of(self, own: ReadinessProbe | None) -> ReadinessProbe:
+        """A service's own probe takes the place of the registry's, as a whole."""
+        return own or ReadinessProbe(self.period_s, self.timeout_s, self.failures, self.successes)
+
+    def start(self, cluster: Cluster) -> None:
+        from sim.systems.registries.kubernetes.api import ApiServer, Controllers
+        from sim.systems.registries.kubernetes.node import Kubelet, Pod
+        from sim.systems.registries.kubernetes.store import Store
+        from sim.systems.registries.raft_group import RaftGroup, etcd_timers
+
+        services = {service: tuple(cluster.instances_of(service)) for service in self.registered}
+        nodes = {pod: cluster.node_of(pod) for pods in services.values() for pod in pods}
+        agents = {cluster.node_of(agent): agent for agent in self.agents}
+        founding = Store.founding(services, nodes, self.hosts[0], [pod for pod in nodes if not cluster.is_up(pod)])
+        group = cluster.components[self.name] = RaftGroup(cluster, self.name, self.hosts, etcd_timers())
+        servers = [ApiServer(cluster, host, group, founding) for host in self.hosts]
+        for server in servers:
+            Controllers(cluster, server.host, self, server)
+        group.found()
+        own = {service.name: service.readiness for service in cluster.env.tables.model.services}
+        pods: dict[str, dict[str, tuple[str, ReadinessProbe]]] = {node: {} for node in agents}
+        for service, names in services.items():
+            for pod in names:
+                pods[nodes[pod]][pod] = self.probe_name(service), self.readiness_of(own[service])
+        for node, agent in agents.items():
+            kubelet = Kubelet(cluster, agent, node, self, pods[node])
+            for pod in pods[node]:
+                Pod(cluster, pod, kubelet)
+        self._make_proxies(cluster, agents)
+
+    def _make_proxies(self, cluster: Cluster, agents: Mapping[str, str]) -> None:
+        from sim.core.names import SOURCE
+        from sim.systems.registries.kubernetes.node import Proxy
+
+        clients: dict[str, dict[str, list[str]]] = {}
+        for service in self.registered:
+            for client in cluster.clients_of(service):
+                host = client if client.startswith(SOURCE) else agents[cluster.node_of(client)]
+                clients.setdefault(host, {}).setdefault(service, []).append(client)
+        for host, called in clients.items():
+            Proxy(cluster, host, self, called)

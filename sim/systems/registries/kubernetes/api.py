@@ -1,0 +1,267 @@
+"""API servers over etcd members: each writes and reads through its own, and serves watches from what that has applied.
+
+Kubernetes 1.31: `staging/src/k8s.io/apiserver/pkg/storage/cacher` (watch cache), `pkg/kubelet/status` (a kubelet
+watches its pods; where one differs from its own result, it reads the pod linearizably and patches it). The topology is
+kubeadm's stacked one.
+
+Of the controller managers beside them one acts: `pkg/controller/nodelifecycle` (tryUpdateNodeHealth,
+markPodsNotReady), `pkg/controller/endpointslice`, client-go `leaderelection`. They talk to their own API server alone,
+in no time, and know what it knows.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Daemon
+from sim.engine.timers import Timer
+from sim.systems.registries.kubernetes.store import Command, Delete, Endpoints, Lead, Lose, Renew, Report, Store
+from sim.systems.registries.raft_group import Done, RaftGroup, Then
+from sim.systems.registries.raft_member import RaftMember, StateMachine
+
+if TYPE_CHECKING:
+    from sim.systems.registries.kubernetes import Kubernetes
+
+
+Reply = Callable[[Any], None]
+Waiting = tuple[int, Reply]
+API = "api"
+"""The name of the daemon."""
+WATCH_BEHIND_S = 3.0
+"""Who is asked for later than what it has waits so long (`blockTimeout` of the watch cache), then refuses ("Too large
+resource version")."""
+RELIST_FIRST_S = 0.8
+"""A reflector whose watch broke waits so long at first."""
+CONFLICT_RETRY_S = 1.0
+"""The endpoint slice controller tries again after an error (`defaultSyncBackOff`)."""
+LEADER_LEASE_S, LEADER_DEADLINE_S, LEADER_RETRY_S = 15.0, 10.0, 2.0
+"""`--leader-elect-lease-duration`, `-renew-deadline`, `-retry-period`."""
+
+
+class Watch(NamedTuple):
+    """A proxy asks for endpoints that are newer than what it has. The answer is None where an API server has none.
+    `idle_s`: after which it is answered with what it has."""
+
+    version: int
+    idle_s: float
+
+
+class ApiServer(Daemon, StateMachine):
+    """Answers kubelets and proxies. `founding`: what the store is where its log begins. `changed` is told when pods may
+    have become ready, or not."""
+
+    def __init__(self, cluster: Cluster, host: str, group: RaftGroup, founding: Store) -> None:
+        super().__init__(cluster, host, API)
+        self._founding = founding
+        self.store = founding.copy()
+        self.changed: Callable[[], None] = lambda: None
+        self._watches: list[Waiting] = []
+        self.is_filled = False
+        """Has its watch cache been filled by a linearizable read? Until then it serves no watch."""
+        self.member = RaftMember(cluster, host, group, self)
+
+    def started(self) -> None:
+        self._watches = []
+        self.is_filled = self.is_old
+        if not self.is_old:
+            self.after(0.0, self._fill)
+
+    def _fill(self) -> None:
+        def filled(done: Done) -> None:
+            self.is_filled = done.outcome == "ok"
+            if not self.is_filled:
+                self.after(RELIST_FIRST_S, self._fill)
+
+        self.member.read(filled)
+
+    # The state machine
+
+    def apply(self, index: int, data: Command) -> bool:
+        known = self.store.endpoints
+        accepted, events = self.store.apply(data)
+        for event in events if self.member.group.is_first_to_apply(index) else ():
+            self.cluster.record(self.member.group.name, *event)
+        if self.store.endpoints is not known:
+            self._tell_watchers()
+        elif not isinstance(data, Renew | Lead):
+            self.changed()
+        return accepted
+
+    def snapshot(self) -> Store:
+        return self.store.copy()
+
+    def restore(self, snapshot: Store | None) -> None:
+        self.store = (snapshot or self._founding).copy()
+        self._tell_watchers()
+        self.changed()
+
+    # Requests
+
+    def asked(self, sender: str, message: Any, reply: Reply) -> None:
+        match message:
+            case Watch():
+                self._watch(message, reply)
+            case Report():
+                self._report(message, reply)
+            case Renew() | Delete():
+                self.write(message, lambda done: reply(done.outcome == "ok"))
+            case _:
+                raise AssertionError(f"{self.address} was asked {message}")
+
+    def write(self, command: Command, then: Then) -> None:
+        self.member.propose(command, then)
+
+    def _report(self, report: Report, reply: Reply) -> None:
+        if self.is_filled and not self.store.is_news(report):  # the kubelet's watch tells it so
+            reply(True)
+            return
+
+        def read(done: Done) -> None:
+            if done.outcome == "ok" and self.store.is_news(report):
+                self.write(report, lambda done: reply(done.outcome == "ok"))
+            elif done.outcome == "leader changed":
+                self._report(report, reply)
+            else:
+                reply(done.outcome == "ok")
+
+        self.member.read(read)
+
+    # Watches
+
+    def _watch(self, watch: Watch, reply: Reply) -> None:
+        known, version = self.store.endpoints, watch.version
+        if not self.is_filled:
+            reply(None)
+        elif version < known.version:
+            reply(known)
+        else:
+            waiting = version, reply
+            self._watches.append(waiting)
+            self.after(watch.idle_s if version == known.version else WATCH_BEHIND_S, self._give_up, waiting)
+
+    def _give_up(self, waiting: Waiting) -> None:
+        """Nothing has come: what the watcher has is still the last, or this server is behind it."""
+        if waiting in self._watches:
+            self._watches.remove(waiting)
+            version, reply = waiting
+            reply(self.store.endpoints if version <= self.store.endpoints.version else None)
+
+    def _tell_watchers(self) -> None:
+        endpoints: Endpoints = self.store.endpoints
+        watches = self._watches
+        self._watches = [waiting for waiting in watches if waiting[0] >= endpoints.version]
+        for version, reply in watches:
+            if version < endpoints.version:
+                reply(endpoints)
+
+
+class Controllers(Daemon):
+    """The controller manager beside an API server. `acts`: it holds the lease, which it renews through the store. Who
+    has not seen it renewed for a whole lease time of its own clock may take it; the holder that has not managed to
+    renew it acts no more a while before that."""
+
+    def __init__(self, cluster: Cluster, host: str, settings: Kubernetes, api: ApiServer) -> None:
+        super().__init__(cluster, host, "controllers")
+        self.settings, self._api = settings, api
+        api.changed = self._changed
+        self._forget()
+
+    def _forget(self) -> None:
+        self.acts = self._is_asking = self._is_batching = self._is_publishing = False
+        self._seen: Lead | None = None
+        self._seen_s = self._renewed_s = self.clock_s
+        self._probed: dict[str, tuple[int, float]] = {}
+        """By node: the last renewal that the monitor saw, and when it saw it."""
+        self._monitoring: Timer | None = None
+
+    def started(self) -> None:
+        self._forget()
+        phase = self.uniform() if self.is_old else 1.0
+        if self.is_old:
+            self._seen = self._api.store.leader
+            self._seen_s = self._renewed_s = self.clock_s - (1.0 - phase) * LEADER_RETRY_S
+            if self._seen.holder == self.host:
+                nodes = self._api.store.renewals
+                self._probed = {node: (0, self.clock_s - self.uniform() * self.settings.lease_s) for node in nodes}
+                self._act(self.uniform() * self.settings.monitor_s)
+        self.every(LEADER_RETRY_S, self._campaign, first_s=phase * LEADER_RETRY_S)
+
+    def crashed(self) -> None:
+        self.acts = False
+
+    # The lease
+
+    def _campaign(self) -> None:
+        leader = self._api.store.leader
+        if self.acts:
+            self.acts = self.clock_s - self._renewed_s < LEADER_DEADLINE_S
+        elif leader != self._seen:
+            self._seen, self._seen_s = leader, self.clock_s
+        may_have = self.acts or self.clock_s - self._seen_s >= LEADER_LEASE_S
+        if may_have and self._api.is_filled and not self._is_asking:
+            self._is_asking = True
+            self._api.write(Lead(self.host, leader.renewals + 1), self._answered_lease)
+
+    def _answered_lease(self, done: Done) -> None:
+        self._is_asking = False
+        if done.outcome != "ok":
+            return
+        if not done.result:
+            self.acts = False
+            return
+        self._renewed_s = self.clock_s
+        if not self.acts:
+            self.cluster.record(self.settings.name, "controls", self.host)
+            self._probed = {}
+            self._act(0.0)
+            self._changed()
+
+    def _act(self, monitor_s: float) -> None:
+        self.acts = True
+        if self._monitoring is not None:
+            self._monitoring.cancel()
+        self._monitoring = self.after(monitor_s, self._monitor)
+
+    # Nodes
+
+    def _monitor(self) -> None:
+        """A node whose lease has not changed since the round that was a grace period ago takes its pods with it. The
+        comparison holds at equality: a real round comes a little more than its period after the last."""
+        if not self.acts:
+            return
+        self._monitoring = self.after(self.settings.monitor_s, self._monitor)
+        for node, renewed in self._api.store.renewals.items():
+            renewals, since_s = self._probed.get(node, (-1, 0.0))
+            if renewed != renewals:
+                self._probed[node] = renewed, self.clock_s
+            elif self.clock_s - since_s >= self.settings.grace_s - 1e-6:
+                self._lose(node)
+
+    def _lose(self, node: str) -> None:
+        store = self._api.store
+        if any(store.ready[pod] for pod, at in store.nodes.items() if at == node):
+            self._api.write(Lose(node), lambda done: None)
+
+    # Endpoint slices
+
+    def _changed(self) -> None:
+        if self.acts and not self._is_batching:
+            self._is_batching = True
+            self.after(self.settings.endpoint_batch_s, self._reconcile)
+
+    def _reconcile(self) -> None:
+        self._is_batching = False
+        store = self._api.store
+        selected = store.selected()
+        if self.acts and not self._is_publishing and selected != store.endpoints.ready:
+            self._is_publishing = True
+            self._api.write(Endpoints(store.endpoints.version + 1, selected), self._published)
+
+    def _published(self, done: Done) -> None:
+        self._is_publishing = False
+        if done.outcome == "ok":
+            self._changed()
+        else:
+            self.after(CONFLICT_RETRY_S, self._changed)

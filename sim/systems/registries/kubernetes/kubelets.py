@@ -1,0 +1,47 @@
+"""Liveness and startup probes as a part of a model; `sim.systems.registries.kubernetes.probes` has their rules."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from sim.model import Balance, CallPolicy, Component, Probe, Service
+from sim.systems.registries.form import RegistryScope
+from sim.systems.registries.kubernetes.names import KUBELETS
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+
+@dataclass(frozen=True)
+class Kubelets(Component):
+    """`agents` probe the instances of their nodes."""
+
+    agents: tuple[str, ...]
+    name: str = KUBELETS
+
+    def start(self, cluster: Cluster) -> None:
+        from sim.systems.registries.kubernetes.probes import Container, Prober
+
+        probers = {cluster.node_of(agent): Prober(cluster, agent) for agent in self.agents}
+        containers = cluster.components[self.name] = {}
+        for service in cluster.env.tables.model.services:
+            for runs, instance in service.seats:
+                if runs.probes:
+                    requests = {kind: _request_name(service, runs, kind) for kind in runs.probes}
+                    containers[instance.name] = Container(probers[instance.node], instance.name, runs.probes, requests)
+
+
+def requests_of(service: Service, agents: str, scope: RegistryScope) -> Iterator[Probe]:
+    """What the service `agents` sends to the instances of a service, and to those of its new version."""
+    for runs in filter(None, (service, service.version)):
+        for kind, probe in runs.probes.items():
+            if probe.endpoint is not None:
+                endpoint = probe.endpoint or scope.health_endpoint(service.name)
+                policy = CallPolicy(Balance("round_robin"), probe.timeout_s)
+                yield Probe(_request_name(service, runs, kind), agents, service.name, endpoint, policy)
+
+
+def _request_name(service: Service, runs: Service, kind: str) -> str:
+    return f"{KUBELETS}: {kind} of {'' if runs is service else 'the new '}{service.name}"

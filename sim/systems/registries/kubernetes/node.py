@@ -1,0 +1,266 @@
+"""What runs on each node: a kubelet with readiness probes and the node's lease, a process in each pod, and a proxy. The
+proxy sends the requests of the node's clients to the instances that the endpoint slices list.
+
+Kubernetes 1.31: `pkg/kubelet/prober` (worker.doProbe), `pkg/kubelet/status` (syncBatch), `pkg/kubelet/pleg` (Relist),
+`pkg/proxy/iptables` (syncProxyRules behind a `BoundedFrequencyRunner`), client-go `reflector`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.engine.timers import Beat, Timer
+from sim.model.machines import UNPROBED, ReadinessProbe
+from sim.systems.registries.kubernetes.api import API, RELIST_FIRST_S, Watch
+from sim.systems.registries.kubernetes.names import KUBELETS
+from sim.systems.registries.kubernetes.probes import Container
+from sim.systems.registries.kubernetes.store import Delete, Endpoints, Renew, Report
+from sim.systems.registries.probing import Verdict
+
+if TYPE_CHECKING:
+    from sim.systems.registries.kubernetes import Kubernetes
+
+
+KUBELET, POD = "kubelet", "pod"
+"""Names of daemons."""
+REQUEST_TIMEOUT_S = 10.0
+"""Of a request to an API server (its lease: a quarter of 40 s)."""
+WATCH_IDLE_S, WATCH_PING_S = 30.0, 15.0
+"""A watch on which nothing came for 30 s is pinged, and given up 15 s later (`http2.Transport` in client-go:
+ReadIdleTimeout, PingTimeout)."""
+RELIST_MOST_S = 30.0
+"""A reflector whose watch broke again waits twice as long, up to this, times U(1, 2)."""
+SYNC_BURST = 2
+"""It may write its rules so often at once before `proxy_sync` holds it up (`BoundedFrequencyRunner`)."""
+SEEN_S = 1.0
+"""Within this time a kubelet sees that a container runs (relistPeriod of its pod lifecycle event generator)."""
+
+
+class Life(NamedTuple):
+    """What a pod's process tells its kubelet: that it begins, or was asked to end."""
+
+    instance: str
+    begins: bool
+    age_s: float = 0.0
+    """How long its container has run."""
+
+
+class Caller(Daemon):
+    """Somebody who talks to one API server, and to the next when that one does not answer, or cannot do it."""
+
+    def __init__(self, cluster: Cluster, host: str, name: str, settings: Kubernetes) -> None:
+        super().__init__(cluster, host, name)
+        self.settings = settings
+        self._server = int(self.uniform() * len(settings.hosts))
+
+    @property
+    def server(self) -> str:
+        return f"{self.settings.hosts[self._server]}/{API}"
+
+    def leave_server(self, server: str) -> None:
+        """It was of no use. Of several requests that failed there only the first moves on."""
+        if server == self.server:
+            self._server = (self._server + 1) % len(self.settings.hosts)
+
+
+class Kubelet(Caller):
+    """Probes the pods of its node and reports them."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        host: str,
+        node: str,
+        settings: Kubernetes,
+        pods: Mapping[str, tuple[str, ReadinessProbe]],
+    ) -> None:
+        super().__init__(cluster, host, KUBELET, settings)
+        self.node, self._requests = node, {pod: request for pod, (request, _) in pods.items()}
+        self._probes = {pod: probe for pod, (_, probe) in pods.items()}
+        """`pods`: instances of the node, each with the name of its probe's requests, and that probe."""
+
+    def started(self) -> None:
+        settings = self.settings
+        self._containers: Mapping[str, Container] = self.cluster.components.get(KUBELETS, {})
+        """Of pods with other probes. Those with a startup probe are asked only once it has passed, and then at once."""
+        self._beats: dict[str, Timer] = {}
+        self._asked_from_s: dict[str, float] = {}
+        self.readiness: dict[str, Verdict] = {}
+        """Of pods that were not told to end."""
+        for pod in self._probes:
+            if not self.is_old or self.cluster.is_up(pod):  # a spare process will tell when it begins
+                self.readiness[pod] = self._verdict(pod, self.is_old)
+            self._probe_from(pod, self._period_s(pod) * self.uniform())
+            if pod in self._containers:
+                self._containers[pod].on_started = partial(self._probe, pod)
+        phase = self.uniform() if self.is_old else 0.0
+        self.every(settings.lease_s, lambda: self._call(Renew(self.node)), settings.lease_s * phase)
+        self.every(settings.status_sync_s, self._sync, settings.status_sync_s * self.uniform())
+        self._exited: set[str] = set()
+        """Pods whose process has died since the kubelet listed its containers last."""
+        self._relists: Beat | None = None
+        if settings.relist_s is not None:
+            first_s = settings.relist_s * self.uniform()
+            self._relists = self.every(settings.relist_s, self._relist, first_s, self._relist_due_s)
+
+    def _verdict(self, pod: str, is_ready: bool) -> Verdict:
+        return Verdict(self._probes[pod].successes, self._probes[pod].failures, is_ready)
+
+    def _period_s(self, pod: str) -> float:
+        return SEEN_S if self._probes[pod] == UNPROBED else self._probes[pod].period_s
+
+    def received(self, sender: str, message: Any) -> None:
+        pod = message.instance
+        if not message.begins:
+            self.readiness.pop(pod, None)
+            self._call(Delete(pod))
+        elif pod not in self.readiness or self.settings.relist_s is not None:
+            self._end(pod)
+            self._exited.discard(pod)
+            self.readiness[pod] = self._verdict(pod, False)
+            self._beats[pod].cancel()
+            self._asked_from_s[pod] = self.now - message.age_s + self._probes[pod].initial_delay_s
+            self._probe_from(pod, (SEEN_S * self.uniform() - message.age_s) % self._period_s(pod))
+
+    def _probe_from(self, pod: str, first_s: float) -> None:
+        """A new container is probed as soon as it is seen (`manualTriggerCh`), and a period after that again."""
+        if self._probes[pod] == UNPROBED:
+            self._beats[pod] = self.after(first_s, self._probe, pod)
+        else:
+            self._beats[pod] = self.every(self._probes[pod].period_s, partial(self._probe, pod), first_s)
+
+    def _probe(self, pod: str) -> None:
+        verdict = self.readiness.get(pod)
+        if verdict is None or (pod in self._containers and not self._containers[pod].has_started):
+            return
+        if self.now < self._asked_from_s.get(pod, 0.0):
+            return
+
+        def ended(outcome: str, taken_s: float) -> None:
+            if self.readiness.get(pod) is verdict and verdict.saw(outcome == "ok"):
+                self._turned(pod, verdict.is_healthy)
+
+        if self._probes[pod].endpoint is None:  # the machine accepts a connection for any process that listens
+            ended("ok" if self.cluster.hosts.find(pod).up else "refused", 0.0)
+        else:
+            self.issue(self._requests[pod], ended, pod)
+
+    def _turned(self, pod: str, is_ready: bool) -> None:
+        self.cluster.record(self.settings.name, "healthy" if is_ready else "unhealthy", pod)
+        self._call(Report(((pod, is_ready),)))
+
+    def exited(self, pod: str) -> None:
+        """The container runtime has seen that a process died. The kubelet learns of it when it next asks."""
+        if self._relists is not None and self.is_up:
+            self._exited.add(pod)
+            self._relists.hurry()
+
+    def _relist_due_s(self) -> float:
+        return 0.0 if self._exited else inf
+
+    def _relist(self) -> None:
+        exited, self._exited = self._exited, set()
+        for pod in self._probes:
+            if pod in exited:
+                self._end(pod)
+
+    def _end(self, pod: str) -> None:
+        """A pod whose container has ended is not ready."""
+        verdict = self.readiness.get(pod)
+        if verdict is not None and verdict.is_healthy:
+            self.readiness[pod] = self._verdict(pod, False)
+            self._turned(pod, False)
+
+    def _sync(self) -> None:
+        """What the API servers have missed, or was changed there meanwhile, is put right."""
+        ready = {pod for pod, verdict in self.readiness.items() if verdict.is_healthy}
+        self._call(Report(tuple((pod, pod in ready) for pod in self._probes)))
+
+    def _call(self, message: Report | Renew | Delete) -> None:
+        server = self.server
+
+        def ended(answer: Answer) -> None:
+            if answer.outcome != "ok" or not answer.message:
+                self.leave_server(server)
+
+        self.ask(server, message, ended, REQUEST_TIMEOUT_S)
+
+
+class Pod(Daemon):
+    """The process of an instance, as its node sees it. A pod is deleted at an API server, which the kubelet there
+    learns: here the kubelet is told first, and tells the API server at once, while the process goes on to its end."""
+
+    is_of_pod = True
+
+    def __init__(self, cluster: Cluster, host: str, kubelet: Kubelet) -> None:
+        super().__init__(cluster, host, POD)
+        self._kubelet = kubelet
+
+    def started(self) -> None:
+        if not self.is_old:
+            self.tell(self._kubelet.address, Life(self.host, True, self.cluster.boot_s(self.host)))
+
+    def crashed(self) -> None:
+        self._kubelet.exited(self.host)
+
+    def stopping(self) -> None:
+        self.tell(self._kubelet.address, Life(self.host, False))
+
+
+class Proxy(Caller):
+    """Watches one API server. What it wrote last stands while it hears nothing, and while it is down."""
+
+    def __init__(self, cluster: Cluster, host: str, settings: Kubernetes, clients: Mapping[str, Sequence[str]]) -> None:
+        super().__init__(cluster, host, "proxy", settings)
+        self._sync_s, self._clients = settings.proxy_sync_s, clients
+        """`clients`: who on this node calls which services."""
+
+    def started(self) -> None:
+        self._known = Endpoints(0 if self.is_old else -1, ())
+        self._is_due = False
+        self._tokens, self._filled_s = float(SYNC_BURST), self.clock_s
+        self._watch(RELIST_FIRST_S, WATCH_IDLE_S * (self.uniform() if self.is_old else 1.0))
+
+    def _watch(self, wait_s: float, idle_s: float = WATCH_IDLE_S) -> None:
+        server = self.server
+
+        def ended(answer: Answer) -> None:
+            if answer.outcome == "ok" and answer.message is not None:
+                self._heard(answer.message)
+                self._watch(RELIST_FIRST_S)
+            else:
+                self.leave_server(server)
+                later_s = min(2.0 * wait_s, RELIST_MOST_S)
+                self.after(wait_s * (1.0 + self.uniform()), self._watch, later_s)
+
+        self.ask(server, Watch(self._known.version, idle_s), ended, idle_s + WATCH_PING_S)
+
+    def _heard(self, endpoints: Endpoints) -> None:
+        if endpoints.version != self._known.version:
+            self._known = endpoints
+            self._run()
+
+    def _run(self) -> None:
+        """Write the rules now, or when there is a token again."""
+        if self._is_due:
+            return
+        if self._sync_s > 0.0:
+            self._tokens = min(SYNC_BURST, self._tokens + (self.clock_s - self._filled_s) / self._sync_s)
+            self._filled_s = self.clock_s
+            if self._tokens < 1.0 - 1e-9:
+                self._is_due = True
+                self.after((1.0 - self._tokens) * self._sync_s, self._run_late)
+                return
+            self._tokens -= 1.0
+        for service, ready in self._known.ready:
+            for client in self._clients.get(service, ()):
+                self.cluster.publish(client, service, ready)
+
+    def _run_late(self) -> None:
+        self._is_due = False
+        self._run()

@@ -1,0 +1,106 @@
+"""A kubelet's liveness and startup probes, which restart a container that does not answer.
+
+Kubernetes 1.35: `worker.doProbe` in `pkg/kubelet/prober`, `computePodActions` in `pkg/kubelet/kuberuntime`. Each probe
+has a ticker of its own, which goes on across restarts. A container runs from the beginning of its boot, so one that
+boots for too long is killed too. It is stopped as a pod is, but stays in the endpoints until it is no longer ready.
+
+Departures: a new container's failures count from 0; a probe has no grace period of its own.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from functools import partial
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Daemon
+from sim.engine.observed.journal import RESTARTED
+from sim.model.machines import ContainerProbe
+from sim.systems.registries.kubernetes.names import KUBELETS
+
+LIVENESS, STARTUP = "liveness", "startup"
+
+
+class Prober(Daemon):
+    """The part of a node's kubelet that runs these probes."""
+
+    def __init__(self, cluster: Cluster, host: str) -> None:
+        super().__init__(cluster, host, "prober")
+        self.containers: list[Container] = []
+
+    def started(self) -> None:
+        for container in self.containers:
+            container.watch()
+
+
+class Container:
+    """What the kubelet knows of one instance. `requests`: the name of each probe's requests."""
+
+    def __init__(
+        self, prober: Prober, name: str, probes: Mapping[str, ContainerProbe], requests: Mapping[str, str]
+    ) -> None:
+        self._prober, self._cluster, self._name = prober, prober.cluster, name
+        self._probes, self._requests = probes, requests
+        self.on_started: Callable[[], None] = lambda: None
+        """Told when a startup probe has passed."""
+        self._passed_s = self._began_s
+        """When the last container began that passed its startup probe. At time 0 all have."""
+        self._condemned_s: float | None = None
+        """And the last one that failed a probe too often."""
+        prober.containers.append(self)
+
+    @property
+    def _began_s(self) -> float:
+        """When the present container began, which tells it from the others."""
+        return self._cluster.starts.began_s(self._name)
+
+    @property
+    def has_started(self) -> bool:
+        """May liveness and readiness probes ask it?"""
+        return STARTUP not in self._probes or self._passed_s == self._began_s
+
+    def watch(self) -> None:
+        """The kubelet begins."""
+        self._failures: dict[str, tuple[float, int]] = {}
+        """By kind: of which container, and how many in a row."""
+        self._ticks = dict.fromkeys(self._probes, 0)
+        """By kind, those that are not done with: 1 while a probe is under way, 2 if the next is due too."""
+        for kind, probe in self._probes.items():
+            self._prober.every(probe.period_s, partial(self._tick, kind), probe.period_s * self._prober.uniform())
+
+    def _is_probed(self, kind: str) -> bool:
+        host, began_s = self._cluster.hosts.find(self._name), self._began_s
+        runs = host.is_wanted and (host.up or self._cluster.starts.is_booting(self._name))
+        is_due = self._prober.now - began_s >= self._probes[kind].initial_delay_s
+        is_ending = self._condemned_s == began_s or self._cluster.stops.is_stopping(self._name)
+        return runs and is_due and not is_ending and self.has_started == (kind == LIVENESS)
+
+    def _tick(self, kind: str) -> None:
+        if self._ticks[kind]:
+            self._ticks[kind] = 2
+        elif self._is_probed(kind):
+            self._ticks[kind] = 1
+            ended = partial(self._ended, kind, self._began_s)
+            if self._probes[kind].endpoint is None:  # the machine accepts a connection for any process that listens
+                ended("ok" if self._cluster.hosts.find(self._name).up else "refused", 0.0)
+            else:
+                self._prober.issue(self._requests[kind], ended, self._name)
+
+    def _ended(self, kind: str, began_s: float, outcome: str, _: float) -> None:
+        is_late, self._ticks[kind] = self._ticks[kind] > 1, 0
+        if began_s == self._began_s and self._is_probed(kind):
+            self._judge(kind, began_s, outcome == "ok")
+        if is_late:
+            self._tick(kind)
+
+    def _judge(self, kind: str, began_s: float, passed: bool) -> None:
+        of_s, before = self._failures.get(kind, (began_s, 0))
+        failures = 0 if passed else 1 + (before if of_s == began_s else 0)
+        self._failures[kind] = began_s, failures
+        if passed and kind == STARTUP:
+            self._passed_s = began_s
+            self.on_started()
+        elif failures >= self._probes[kind].failures:
+            self._condemned_s = began_s
+            self._cluster.record(KUBELETS, RESTARTED, self._name, kind)
+            self._cluster.stops.restart(self._name)

@@ -1,0 +1,205 @@
+"""What a store offers to the application: locks that are held under leases, and elections by them.
+
+A store is a component whose runtime object (`cluster.component(name)`) has an attribute `locks`. The task that wants a
+lock takes it by a generator of SimPy events (`sim.model.steps.lock`). It learns only what the store's client in its
+process has heard.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Generator
+from dataclasses import dataclass, field
+from math import inf
+from typing import TYPE_CHECKING, Any
+
+from sim.core.moved import keep_old_classes
+from sim.model.checks.events import UNKNOWN, Lease, Operation
+from sim.model.steps.lock import locks_in
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+    from sim.engine.daemons import Daemon
+
+Steps = Generator[Any, Any, Any]
+
+
+@dataclass(slots=True)
+class Holding(ABC):
+    """A lock that a process has taken. The process may have lost it without knowing.
+
+    `order` numbers the holders of a key, in the order in which the store gave them the lock. It is the `token` if the
+    store gives fencing tokens. If not (`token` is None), `order` is only for the journal.
+    """
+
+    holder: str
+    key: str
+    order: int
+    token: int | None
+    is_over: bool = field(default=False, init=False)
+    """True once the process has begun to give it back."""
+    _is_lost: bool = field(default=False, init=False)
+    _told: Callable[[], object] | None = field(default=None, init=False)
+
+    def when_lost(self, then: Callable[[], object]) -> None:
+        """Call a function when the process learns that it has lost the lock; at once, if it knows already."""
+        self._told = then
+        if self._is_lost:
+            then()
+
+    def lose(self) -> None:
+        """The process has learned that it has lost the lock (with stores that keep locks alive)."""
+        self._is_lost = True
+        if self._told is not None:
+            self._told()
+
+    @abstractmethod
+    def released(self) -> Steps:
+        """Give the lock back. Ends when the store has answered, or has taken too long."""
+
+    @abstractmethod
+    def abandon(self) -> None:
+        """The task that held the lock has ended early: give it back without waiting, if the process lives and has
+        it."""
+
+
+class Locks(ABC):
+    @abstractmethod
+    def acquire(self, host: str, key: str, lease_s: float, wait_s: float | None) -> Steps:
+        """Wait for a lock, at most `wait_s` of the node's clock (None: for ever). Returns a Holding, or None if the
+        process did not get the lock."""
+
+
+class SessionLocks(Locks):
+    """Locks of stores whose keys end with the session of their owner. `store`: its name in the journal."""
+
+    def __init__(self, cluster: Cluster, store: str) -> None:
+        self.cluster, self.store = cluster, store
+
+    @abstractmethod
+    def attempt(self, host: str, name: str, lease_s: float) -> Attempt:
+        """Make an attempt of a process to take a lock."""
+
+    def acquire(self, host: str, key: str, lease_s: float, wait_s: float | None) -> Steps:
+        attempt = self.attempt(host, key, lease_s)
+        try:
+            attempt.begin(wait_s)
+            return (yield attempt.done)
+        finally:
+            if not attempt.done.triggered:
+                attempt.give_up()
+
+    def record(self, event: str, holder: str, name: str, token: int) -> None:
+        self.cluster.record(self.store, event, holder, f"{name} {token}")
+
+
+class Attempt(ABC):
+    """An attempt of one process to take the lock `name`, with a session of its own. `done` gets a Holding, or None."""
+
+    def __init__(self, locks: SessionLocks, host: Daemon, name: str) -> None:
+        self.name = name
+        self.done = locks.cluster.env.event()
+        self.holding: SessionHolding | None = None
+        self.is_over = False
+        self.called_s = host.now
+        """When the request that may give it the lock was sent. For the safety checks."""
+        self._locks, self._host = locks, host
+
+    @abstractmethod
+    def open(self) -> None:
+        """Begin the session."""
+
+    @abstractmethod
+    def close(self) -> None:
+        """End the session, if the process lives that made it: the key goes with it."""
+
+    @abstractmethod
+    def release(self, then: Callable[[Any], object]) -> None:
+        """Give the key back. `then` gets whether it had it, or UNKNOWN."""
+
+    @abstractmethod
+    def lease(self) -> Lease:
+        """The lease of the session, as far as its holder knows."""
+
+    def begin(self, wait_s: float | None) -> None:
+        if wait_s is not None:
+            self._host.after(wait_s, self.fail)
+        self.open()
+
+    def succeed(self, token: int) -> None:
+        self.record("acquired", token)
+        self.holding = SessionHolding(self._host.host, self.name, token, token, self)
+        self._end(self.holding)
+
+    def fail(self) -> None:
+        if not self.is_over:
+            self.give_up()
+
+    def give_up(self) -> None:
+        """End the attempt: it took too long, or its task was cancelled, or died with its process."""
+        self._end(None)
+        self.close()
+
+    def lose(self) -> None:
+        """The session is over. The holder learns it if it asks; nothing stops the steps of a `lock`."""
+        if self.holding is None:
+            self.fail()
+        elif not self.holding.is_over:
+            self.record("lost", self.holding.order)
+            self.holding.lose()
+
+    def _end(self, holding: SessionHolding | None) -> None:
+        if self.is_over:
+            return
+        self.is_over = True
+        self.observe("acquire", UNKNOWN if holding is None else holding.token, self.called_s)
+        self.done.succeed(holding)
+
+    def record(self, event: str, token: int) -> None:
+        self._locks.record(event, self._host.host, self.name, token)
+
+    def observe(self, kind: str, output: Any, called_s: float) -> None:
+        cluster = self._locks.cluster
+        if cluster.checks:
+            lease, key = self.lease(), f"{self._locks.store}/{self.name}"
+            returned_s = inf if output is UNKNOWN else self._host.now
+            cluster.observe(Operation(lease.name, key, kind, lease, output, called_s, returned_s))
+
+    def released(self) -> Steps:
+        released, called_s = self._locks.cluster.env.event(), self._host.now
+        self.release(released.succeed)
+        outcome: Any = UNKNOWN
+        try:
+            outcome = yield released
+        finally:
+            self.observe("release", outcome, called_s)  # who dies meanwhile may have given it back
+        self.close()
+
+
+@dataclass(slots=True)
+class SessionHolding(Holding):
+    """By a key that goes with its session."""
+
+    attempt: Attempt
+
+    def released(self) -> Steps:
+        self.is_over = True
+        yield from self.attempt.released()
+
+    def abandon(self) -> None:
+        if not self.is_over:
+            self.is_over = True
+            self.attempt.close()
+
+
+def users_of(store: str, cluster: Cluster) -> list[str]:
+    """The instances whose handlers or workers take locks of a store, in any version, or that elect a leader by it."""
+    return [
+        instance.name
+        for service in cluster.env.tables.model.services
+        if any(lock.store == store for of in (service, service.version) if of for lock in locks_in(of.steps))
+        for instance in service.all_instances
+    ]
+
+
+keep_old_classes(__name__)

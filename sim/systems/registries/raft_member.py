@@ -1,0 +1,362 @@
+"""A Raft member as a process on a host. It elects; its entries are in the kernel's log (`sim.kernel.replication.log`).
+
+Source: etcd 3.5, `server/etcdserver/raft.go` and `v3_server.go` (3.4: `etcdserver/`). Terms and votes are on the node's
+disk before they are told. Peers talk over streams (TCP).
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from functools import partial
+from math import inf
+from typing import Any
+
+from sim.engine.cluster import Cluster
+from sim.engine.commands import Checkpoint
+from sim.engine.daemons import Daemon
+from sim.engine.timers import Timer
+from sim.systems.protocols.raft import HardState, Message, Raft, Ready
+from sim.systems.protocols.raft.messages import HeartbeatReply
+from sim.systems.registries.raft_group import ENDS, MESSAGE_BYTES, Done, RaftGroup, Record, Then, Ticker
+
+ENTRY_BYTES = 256.0
+"""Of an entry, where `StateMachine.size_bytes` does not say otherwise."""
+
+
+class StateMachine(ABC):
+    """What a group replicates. The same entries in the same order give the same state and results everywhere."""
+
+    @abstractmethod
+    def apply(self, index: int, data: Any) -> Any:
+        """Take in a committed entry; the result goes to who proposed it."""
+
+    @abstractmethod
+    def snapshot(self) -> Any:
+        """All of the state, as a value that later entries do not change."""
+
+    @abstractmethod
+    def restore(self, snapshot: Any) -> None:
+        """Be what a snapshot says; of None: empty, as a process is that begins."""
+
+    def leads(self) -> None:  # noqa: B027
+        """This member leads, and has applied all of earlier terms."""
+
+    def deposed(self) -> None:  # noqa: B027
+        """This member leads no more. (A crash is no deposition: the process is gone.)"""
+
+    def size_bytes(self, data: Any) -> float:
+        """Of an entry's data."""
+        return ENTRY_BYTES
+
+
+class RaftMember(Daemon):
+    """One member of `group` at `host`, at the address `HOST/GROUP.raft`.
+
+    Other daemons of the same process call `propose` and `read`, which end after the patience of the group's log at the
+    latest.
+    """
+
+    def __init__(self, cluster: Cluster, host: str, group: RaftGroup, state_machine: StateMachine) -> None:
+        super().__init__(cluster, host, f"{group.name}.raft")
+        self.broken_after_s = group.timers.broken_after_s
+        self.group, self.state_machine = group, state_machine
+        self.log = cluster.groups.join(host, self)
+        self.taken = 0
+        """How many of the group's commands the state machine has applied."""
+        self.kept["raft"] = HardState()
+        self._raft: Raft | None = None
+        self._is_old = False
+        self._record = Record(self) if cluster.checks else None
+        self._forget()
+        group.members[host] = self
+
+    @property
+    def raft(self) -> Raft:
+        assert self._raft is not None, f"{self.address} is down"
+        return self._raft
+
+    @property
+    def is_leader(self) -> bool:
+        """Whether this member believes that it leads."""
+        return self._raft is not None and self._raft.is_leader
+
+    @property
+    def leader(self) -> str | None:
+        """The host of the leader that this member follows, its own if it leads; None while it knows no leader."""
+        return None if self._raft is None else self._follows
+
+    # Life
+
+    def begin(self) -> None:
+        """Make the Raft machine from what the disk holds."""
+        config = self.group.timers.config(self.host, self.group.hosts)
+        machine = self.group.timers.machine
+        self._raft = machine(config, self.kept["raft"], lambda n: int(self.uniform() * n), self.cluster.groups)
+
+    def founded(self) -> None:
+        """Begin as a member of a group that has run for long."""
+        self.state_machine.restore(None)
+        self.applied(self.cluster.groups.committed(self.host)[1])
+        tick_s = self.group.timers.tick_s
+        self._ticker = Ticker(self.clock_s - self.uniform() * tick_s, tick_s, self.raft.now)
+
+    def started(self) -> None:
+        self.group.found()
+        groups = self.cluster.groups
+        if self._is_old:
+            self._forget()
+            self.begin()
+            self._ticker = Ticker(self.clock_s, self.group.timers.tick_s)
+            self.state_machine.restore(self.state_machine.snapshot())
+            groups.follows(self.host, None, self.raft.term)
+        self._is_old = True
+        if self._record is not None:
+            self._record.restarted()
+        self.heard_term(groups.term(self.host), None)
+        self.work()
+
+    def crashed(self) -> None:
+        if self.is_leader:
+            self.group.lost(self)
+        self._raft = None
+
+    def _forget(self) -> None:
+        self._timer: Timer | None = None
+        self._armed_s = inf
+        self._waiting: dict[int, Then] = {}
+        self._role = "follower"
+        self._term = 0
+        self._follows: str | None = None
+        self.leader_lost_s = self.clock_s
+        """Since when it has known no leader, if it knows none."""
+        self._hands_over = self._hangs = False
+        self.is_ready = self._woke = False
+        """`is_ready`: it leads, and has applied an entry of its term: all that its predecessors committed."""
+        self.heard_s: dict[str, float] = {}
+
+    # Clients, in the same process
+
+    def propose(self, data: Any, then: Then) -> None:
+        """Have `data` committed. `then` is called once this member has applied it. While no leader is known, the
+        command waits. A command that was passed on to a leader that dies is lost, and times out."""
+        if self.is_up:
+            number = self._wait(then)
+            self.cluster.groups.propose(self.host, number, data, self.state_machine.size_bytes(data))
+
+    def read(self, then: Then) -> None:
+        """`then` is called once this member has applied all that was committed before (a linearizable read)."""
+        if self.is_up:
+            self.cluster.groups.read(self.host, self._wait(then))
+
+    def _wait(self, then: Then) -> int:
+        number = self.cluster.groups.number()
+        self._waiting[number] = then
+        return number
+
+    def transfer_leadership(self, to: str) -> bool:
+        self.group.end_rest()
+        began = self.raft.transfer_leadership(to)
+        self.work()
+        return began
+
+    def hand_over(self) -> None:
+        """A leader that is about to stop hands over to the most up-to-date follower that it still hears; of several, to
+        the one that it heard last."""
+        since = self.raft.now - self.raft.config.election_ticks
+        heard = {host: known.heard_tick for host, known in self.raft.progress.items() if known.heard_tick > since}
+        if heard:
+            match_of = self.cluster.groups.match_of
+            self.transfer_leadership(max(heard, key=lambda host: (match_of(self.host, host), heard[host])))
+
+    # The log
+
+    def applied(self, index: int) -> None:
+        if self.taken < self.log.discarded:
+            if index < self.log.checkpoint.index:
+                return
+            self.taken = self.log.checkpoint.position
+            self.state_machine.restore(self.log.checkpoint.state)
+        for command in self.log.between(self.taken, index):
+            self.taken += 1
+            result = self.state_machine.apply(command.index, command.data)
+            then = self._waiting.pop(command.number, None)
+            if then is not None:
+                then(Done("ok", result))
+        if self._is_old:
+            self._look_whether_ready()
+        if len(self.log.committed) >= self.group.timers.snapshot_entries + self.group.timers.keep_entries:
+            checkpoint = Checkpoint(self.taken, index, self.state_machine.snapshot())
+            self.log.compact(checkpoint, self.group.timers.keep_entries)
+
+    def answered(self, number: int, outcome: str) -> None:
+        then = self._waiting.pop(number, None)
+        if then is not None:
+            then(ENDS[outcome])
+
+    def heard_term(self, term: int, leader: str | None) -> None:
+        if term > self.raft.term:
+            self.group.end_rest()
+            self._let_time_pass()
+            self.raft.become_follower(term, leader)
+            self.work()
+
+    def hangs(self, does: bool) -> None:
+        self.group.end_rest()
+        self._hangs = does
+        self.work()
+
+    def caught_up(self, follower: str) -> None:
+        if follower == self.raft.transfer_target:
+            self.raft.continue_transfer(follower)
+            self.work()
+
+    # Messages, time and the disk
+
+    def received(self, sender: str, message: Message) -> None:
+        self.group.end_rest()
+        self._let_time_pass()
+        if isinstance(message, HeartbeatReply) and message.term == self.raft.term:
+            self.heard_s[message.sender] = self.now
+        self.raft.step(message)
+        self.work()
+
+    def _wake(self) -> None:
+        self._armed_s = inf
+        if self.is_leader and self.group.begins_rest(self):
+            return
+        self._woke = True
+        self._let_time_pass()
+        self.work()
+
+    def _let_time_pass(self) -> None:
+        self.raft.tick(self.tick)
+
+    def work(self) -> None:
+        """Tell the log who leads, and send messages, up to those that have to wait for the disk."""
+        self._look()
+        while not self._hangs and (ready := self.raft.ready()) is not None:
+            self._send(ready.messages)
+            if ready.hard_state is not None:
+                self.flush(MESSAGE_BYTES, partial(self._persisted, ready))
+                break
+            self._finish(ready)
+            self._look()
+        self._arm()
+
+    def _persisted(self, ready: Ready) -> None:
+        self._let_time_pass()
+        self._finish(ready)
+        self.work()
+
+    def _finish(self, ready: Ready) -> None:
+        self._save(ready)
+        self._send(ready.messages_after_persist)
+        self.raft.advance()
+
+    def _save(self, ready: Ready) -> None:
+        if ready.hard_state is not None:
+            self.kept["raft"] = ready.hard_state
+
+    def work_at_once(self) -> list[Message]:
+        """The same while the group is being founded: disks take no time, and the messages are returned."""
+        sent: list[Message] = []
+        while (ready := self.raft.ready()) is not None:
+            self._save(ready)
+            sent += [*ready.messages, *ready.messages_after_persist]
+            self.raft.advance()
+        return sent
+
+    def _send(self, messages: Sequence[Message]) -> None:
+        for message in messages:
+            self.tell(self.group.address(message.receiver), message, MESSAGE_BYTES)
+
+    def _arm(self) -> None:
+        due_s = self._ticker.due_s(self.raft.due_tick)
+        if due_s < self._armed_s:
+            if self._timer is not None:
+                self._timer.cancel()
+            self._armed_s = due_s
+            self._timer = self.at_clock(due_s, self._wake)
+
+    # Rest
+
+    @property
+    def is_running(self) -> bool:
+        return self._at.is_running and not self._hangs
+
+    @property
+    def tick(self) -> int:
+        return self._ticker.tick(self.clock_s, self._at.pauses)
+
+    def time_s(self, ticks: Any) -> Any:
+        """When a tick comes, or each of an array of ticks, in simulated time."""
+        return self._at.clock.times_s(self._ticker.due_s(ticks))
+
+    def disarm(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+        self._timer, self._armed_s = None, inf
+
+    def go_on(self, since_s: float | None) -> None:
+        """End the rest. All heartbeats before `since_s`, in simulated time, count as answered; None: none was left
+        out."""
+        if since_s is not None:
+            self.raft.skip_to(self._ticker.tick(since_s * self._at.clock.rate, self._at.pauses))
+            self.heard_s = dict.fromkeys(self.heard_s, since_s)
+        self._armed_s, self._timer = self._ticker.due_s(self.raft.due_tick), Timer(self._wake)
+        self._call_at(self._at.clock.time_s(self._armed_s), self._timer.ring)
+
+    # What is told of it
+
+    def _look(self) -> None:
+        """Report a change of role or leader, and for the journal whether a quorum answers."""
+        raft = self.raft
+        if (self._role, self._term, self._follows) != (raft.role, raft.term, raft.leader):
+            self._role_changed(raft)
+        if self._hands_over != (raft.transfer_target is not None):
+            self._hands_over = not self._hands_over
+            self.cluster.groups.hands_over(self.host, self._hands_over)
+        if self.is_ready and (self._woke or self.group.is_unwritable):
+            self._woke = False
+            silent_s = self.now - self.served_until_s
+            if silent_s > self.group.timers.election_s:
+                self.group.lost(self)
+            elif silent_s < self.group.timers.heartbeat_s:
+                self.group.served(self)
+
+    def _role_changed(self, raft: Raft) -> None:
+        self.cluster.calm.disturb()
+        led, was_term, followed = self._role == "leader", self._term, self._follows
+        self._role, self._term, self._follows = raft.role, raft.term, raft.leader
+        if led and (not raft.is_leader or was_term != raft.term):
+            self.group.record("stepped_down", self.host, was_term)
+            self.group.lost(self)
+            self.is_ready = False
+            self.state_machine.deposed()
+        if raft.leader is None and followed is not None:
+            self.leader_lost_s = self.clock_s
+        if not raft.is_leader:
+            self.cluster.groups.follows(self.host, raft.leader, raft.term)
+        elif not led or was_term != raft.term:
+            self.heard_s = {}
+            self.group.elected(self, raft.term)
+            self.cluster.groups.leads(self.host, raft.term)
+        self._look_whether_ready()
+
+    def _look_whether_ready(self) -> None:
+        """A leader is ready once an entry of its term is committed."""
+        if self._record is not None:
+            self._record.changed()
+        leads_unready = not self.is_ready and self.raft.is_leader
+        if leads_unready and self.cluster.groups.committed(self.host)[0] == self.raft.term:
+            self.cluster.calm.disturb()
+            self.is_ready = True
+            self.group.record("ready", self.host, self.raft.term)
+            self.group.served(self)
+            self.state_machine.leads()
+
+    @property
+    def served_until_s(self) -> float:
+        """When a quorum last answered this leader. For the journal."""
+        return self.raft.config.reached_by_quorum(self.heard_s | {self.host: self.now})

@@ -1,0 +1,106 @@
+"""What instances and their callers do with Redis: keys that are set again and again, and lists that are read now and
+then.
+
+A client asks a sentinel where the primary is (redis.io, Guidelines for Redis clients with support for Sentinel), keeps
+to it, and asks again when a command fails or is refused as on a replica. It does not listen for what sentinels publish.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import TYPE_CHECKING
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.systems.registries.form import Party
+from sim.systems.registries.redis import sentinel, server
+from sim.systems.registries.redis.server import Command, Delete, Put, Scan, Value
+
+if TYPE_CHECKING:
+    from sim.systems.registries.redis import Redis
+
+
+NAME = "redis-client"
+
+
+def key_of(service: str, instance: str) -> str:
+    return f"{service}/{instance}"
+
+
+class Client(Daemon):
+    """A process that is registered, or that calls such. `key`: the one that it sets again and again, if registered."""
+
+    def __init__(self, cluster: Cluster, settings: Redis, party: Party) -> None:
+        super().__init__(cluster, party.host, NAME)
+        self.settings, self.wanted = settings, party.wanted
+        self.key = None if party.service is None else key_of(party.service, party.host)
+        self._primary = settings.hosts[0]
+        self.refresh_phase_s = settings.refresh_s * self.uniform()
+        self._replica = int(self.uniform() * len(self._replicas))
+
+    def started(self) -> None:
+        settings = self.settings
+        if self.key is not None:
+            refresh = partial(self._request, Put(self.key, settings.ttl_s))
+            self._refreshing = self.every(settings.refresh_s, refresh, self.refresh_phase_s if self.is_old else 0.0)
+        if self.wanted:
+            self.every(settings.poll_s, self._poll, settings.poll_s * self.uniform() if self.is_old else 0.0)
+            if not self.is_old:
+                for service in self.wanted:
+                    self.cluster.publish(self.host, service, ())
+
+    def stopping(self) -> None:
+        if self.key is not None:
+            self._refreshing.cancel()
+            self._request(Delete(self.key))
+
+    def _poll(self) -> None:
+        for service in self.wanted:
+            self._request(Scan(key_of(service, "")), partial(self._read, service))
+
+    def _read(self, service: str, value: Value) -> None:
+        found = set(value.keys)
+        self.cluster.publish(self.host, service, [n for n in self.wanted[service] if key_of(service, n) in found])
+
+    def _request(self, command: Command, then: Callable[[Value], object] = lambda _: None, tries: int = 2) -> None:
+        """Once more where a sentinel names another primary."""
+        at = self._server(command)
+
+        def ended(answer: Answer) -> None:
+            if answer.outcome == "ok" and not answer.message.read_only:
+                then(answer.message)
+            elif isinstance(command, Scan) and self.settings.read_from == "replica":
+                self._leave(at)
+            else:
+                self._ask_primary(lambda: self._request(command, then, tries - 1) if tries > 1 else None, at)
+
+        self.ask(f"{at}/{server.NAME}", command, ended, self.settings.timeout_s)
+
+    def _server(self, command: Command) -> str:
+        if isinstance(command, Scan) and self.settings.read_from == "replica":
+            return self._replicas[self._replica]
+        return self._primary
+
+    @property
+    def _replicas(self) -> list[str]:
+        """Those that it reads from: the primary too, where it is alone."""
+        return [host for host in self.settings.hosts if host != self._primary] or [self._primary]
+
+    def _leave(self, replica: str) -> None:
+        """It did not answer. Of several requests that failed there only the first moves on."""
+        if replica == self._replicas[self._replica]:
+            self._replica = (self._replica + 1) % len(self._replicas)
+
+    def _ask_primary(self, again: Callable[[], object], failed: str, number: int = 0) -> None:
+        if number == len(self.settings.agents):
+            return
+
+        def ended(answer: Answer) -> None:
+            if answer.outcome != "ok":
+                self._ask_primary(again, failed, number + 1)
+            elif answer.message != failed:
+                self._primary = answer.message
+                again()
+
+        self.ask(f"{self.settings.agents[number]}/{sentinel.NAME}", "primary", ended, self.settings.timeout_s)

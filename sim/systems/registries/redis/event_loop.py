@@ -1,0 +1,234 @@
+"""The event loop of a sentinel, which does one thing at a time, and nothing while it writes its configuration; and its
+connections to servers and other sentinels, with what it knows of them.
+
+Redis 7.0: `ae.c`, `ae_epoll.c`, `serverCron`; `sentinel.c`: sentinelFlushConfig, instanceLink,
+sentinelReconnectInstance, sentinelSendPing, sentinelPingReplyCallback, sentinelCheckSubjectivelyDown. All times of
+connections are in whole milliseconds, as `mstime()` gives them.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections import deque
+from collections.abc import Callable
+from math import ceil
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.systems.registries.redis.server import CONFIG_BYTES, Info
+
+if TYPE_CHECKING:
+    from sim.systems.registries.redis.sentinel import Sentinel
+
+CONFIG_WRITES = 2
+"""fsyncs of a change of the configuration: of the new file, and again after it has its name."""
+PING_MS = 1000
+MIN_RECONNECT_MS = 15_000
+COMMAND_TIMEOUT_S = 15.0
+FOREVER_S = 1e8
+MOST_PENDING = 100
+
+
+class EventLoop(Daemon, ABC):
+    """Subclasses have a timer, `tick`, and a configuration that is kept."""
+
+    def __init__(self, cluster: Cluster, host: str, name: str) -> None:
+        super().__init__(cluster, host, name)
+        self.reset_loop()
+
+    @abstractmethod
+    def tick(self) -> None:
+        """The timer runs. Plans its next run."""
+
+    @abstractmethod
+    def config(self) -> tuple[Any, ...]:
+        """What is on the disk after `save`, as `kept["config"]`."""
+
+    def reset_loop(self) -> None:
+        self._waiting: deque[Callable[[], None]] = deque()
+        self._outbox: list[Callable[[], object]] = []
+        self._writes = 0
+        self._is_busy = False
+        self._due_s = 0.0
+        """When the timer runs, by the monotonic clock."""
+        self._look_at_clock()
+
+    def _look_at_clock(self) -> None:
+        """`ms` is `mstime()` of what is being done; an hour at time 0, so that 0 is long ago."""
+        self.ms = int(1000.0 * (3600.0 + self._at.clock.wall()) + 1e-6)
+
+    def loop(self, act: Callable[[], None]) -> None:
+        """Do something as soon as nothing else is being done; what it sends leaves when it is through."""
+        self._waiting.append(act)
+        self._turn()
+
+    def post(self, send: Callable[[], object]) -> None:
+        self._outbox.append(send)
+
+    def save(self) -> None:
+        """sentinelFlushConfig"""
+        self._writes += CONFIG_WRITES
+
+    def _turn(self) -> None:
+        while self._waiting and not self._is_busy:
+            self._is_busy = True
+            self._look_at_clock()
+            self._waiting.popleft()()
+            self.settle()
+
+    def settle(self) -> None:
+        if self._writes:
+            self._writes -= 1
+            self.flush(CONFIG_BYTES, self._saved)
+            return
+        outbox, self._outbox = self._outbox, []
+        for send in outbox:
+            send()
+        self._is_busy = False
+        self._sleep()
+
+    def _sleep(self) -> None:
+        """Until the timer is due, in whole milliseconds rounded up, as `ae_epoll.c` waits."""
+        left_s = self._due_s - self.clock_s
+        if left_s > 0.0:
+            self._due_s = self.clock_s + ceil(1000.0 * left_s - 1e-6) / 1000.0
+
+    def plan_tick(self, wait_s: float) -> None:
+        self._due_s = self.clock_s + wait_s
+        self.after(wait_s, self._ring)
+
+    def _ring(self) -> None:
+        if (left_s := self._due_s - self.clock_s) > 1e-9:
+            self.after(left_s, self._ring)
+        else:
+            self.loop(self.tick)
+
+    def _saved(self) -> None:
+        self.kept["config"] = self.config()
+        self.settle()
+        self._turn()
+
+
+class IsDown(NamedTuple):
+    """Is the primary down, and (with `candidate`) would you vote for me in this epoch?"""
+
+    primary: str
+    epoch: int
+    candidate: str | None
+
+
+class Opinion(NamedTuple):
+    is_down: bool
+    leader: str | None = None
+    leader_epoch: int = 0
+
+
+class Hello(NamedTuple):
+    """What a sentinel believes."""
+
+    epoch: int
+    primary: str
+    config_epoch: int
+
+
+class Link:
+    """Commands and their answers, in the sentinel's event loop."""
+
+    def __init__(self, owner: Sentinel, host: str, name: str) -> None:
+        self.owner, self.host, self.to = owner, host, f"{host}/{name}"
+        self.is_connected = False
+        self.pending = self._generation = 0
+        self.act_ping = owner.ms
+        """When the ping was sent that is still unanswered; 0: none. It begins before there is a connection."""
+        self.last_ping = self.last_pong = self.last_available = owner.ms
+        self.last_hello = owner.ms
+        self.dialled_at = 0
+
+    def reconnect(self) -> None:
+        """Dial, at most once a second, and send a ping at once. A refusal comes after the ping was sent, which counts
+        from then on."""
+        if self.is_connected or self.owner.ms - self.dialled_at < PING_MS:
+            return
+        self.dialled_at = self.owner.ms
+        self.open()
+        self.ping()
+
+    def open(self) -> None:
+        self.is_connected, self.pending = True, 0
+        self._generation += 1
+        self._ask("hold", lambda _: None, FOREVER_S)
+
+    def close(self) -> None:
+        self.is_connected = False
+        self._generation += 1
+
+    def command(self, message: Any, then: Callable[[Any], None] = lambda _: None) -> None:
+        if self.is_connected and self.pending < MOST_PENDING:
+            self.pending += 1
+            self._ask(message, then, COMMAND_TIMEOUT_S)
+
+    def ping(self) -> None:
+        self.command("ping", self._pong)
+        self.last_ping = self.owner.ms
+        self.act_ping = self.act_ping or self.last_ping
+
+    def ping_if_due(self, down_after_ms: int) -> None:
+        now, period = self.owner.ms, min(down_after_ms, PING_MS)
+        if now - self.last_pong > period and now - self.last_ping > period // 2:
+            self.ping()
+
+    def elapsed_ms(self, down_after_ms: int) -> int:
+        """For how long nothing was heard. A connection that seems to be dead is closed, so that it is made anew."""
+        now, elapsed = self.owner.ms, 0
+        if self.act_ping:
+            elapsed = now - self.act_ping
+        elif not self.is_connected:
+            elapsed = now - self.last_available
+        half = down_after_ms // 2
+        is_old = self.is_connected and now - self.dialled_at > MIN_RECONNECT_MS
+        if is_old and self.act_ping and now - self.act_ping > half and now - self.last_pong > half:
+            self.close()
+        return elapsed
+
+    def _pong(self, _: Any) -> None:
+        self.last_available = self.last_pong = self.owner.ms
+        self.act_ping = 0
+
+    def _ask(self, message: Any, then: Callable[[Any], None], timeout_s: float) -> None:
+        generation = self._generation
+
+        def ended(answer: Answer) -> None:
+            self.owner.loop(lambda: self._ended(generation, answer, then))
+
+        self.owner.post(lambda: self.owner.ask(self.to, message, ended, timeout_s))
+
+    def _ended(self, generation: int, answer: Answer, then: Callable[[Any], None]) -> None:
+        if generation != self._generation:
+            return
+        self.pending -= 1
+        if answer.outcome == "ok":
+            then(answer.message)
+        else:
+            self.close()
+
+
+class Watched(Link):
+    """A server. `info_at`, `role_at`, `primary_at`: when INFO came last, told another role, and another primary."""
+
+    is_down = is_promoted = False
+    info_at = reconf_at = 0
+    reconf = ""
+    """`sent`, `in progress`, `done`: on its way to the new primary."""
+
+    def __init__(self, owner: Sentinel, host: str, name: str, is_replica: bool) -> None:
+        super().__init__(owner, host, name)
+        self.is_replica = is_replica
+        self.info = Info(not is_replica, owner.primary, 0)
+        self.role_at = self.primary_at = self.down_since = owner.ms
+
+
+class Peer(Link):
+    says_down = False
+    replied_at = leader_epoch = 0
+    leader: str | None = None

@@ -1,0 +1,114 @@
+"""`flagger@1.44`: a canary gets more and more requests while its metrics are good, and none after too many bad checks.
+
+Flagger 1.44.0 (`pkg/controller/scheduler.go`) with Istio. It looks once an interval. First it starts as many canaries
+as there are old pods. When they are ready, they get the first share of the requests. From then on each look begins with
+a check: if it passes, the share grows by a step; if it fails, the share stays. A look compares the number of failed
+checks with `threshold` before it makes its own check. So the last failed check only counts, and the next look rolls
+back: a bad version keeps its requests for `threshold` + 1 intervals. (Flagger's documentation forgets the last one.)
+When a check passes at the highest share, the old pods get the new version by a rolling update. After it all requests go
+to them again, and the canaries end.
+
+With `match` instead of `step` it is an A/B test: all requests with a label go to the canaries, and no others.
+"""
+
+from __future__ import annotations
+
+import math
+import operator
+from typing import TYPE_CHECKING
+
+from sim.core.distributions import Parameter
+from sim.systems.rollouts.kubernetes import SURGE, UNAVAILABLE, RollingUpdate
+from sim.systems.rollouts.prometheus import MEASURES, Scrapes
+from sim.systems.rollouts.strategy import Strategy, register
+
+if TYPE_CHECKING:
+    from sim.engine.clock import Process
+
+DEADLINE_S = 600.0
+"""After which pods that are not ready end the roll-out (progressDeadlineSeconds)."""
+HOLDS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
+
+
+@register
+class Flagger(Strategy):
+    """Progressive traffic shifting, or an A/B test."""
+
+    name = "flagger@1.44"
+    has_canaries = True
+    one_of = ("step", "match")
+    parameters = {
+        "while": Parameter("claims", "what has to hold at the canaries"),
+        "step": Parameter(
+            "percentage", "requests that they get more each time", default=0.0, at_most=1.0, above=0.0, example="10%"
+        ),
+        "max": Parameter("percentage", "the highest share that is checked", default=1.0, above=0.0, at_most=1.0),
+        "interval": Parameter("duration", "time between two checks", default=60.0, at_least=10.0),
+        "threshold": Parameter("integer", "failed checks after which it rolls back", default=1, at_least=1),
+        "window": Parameter("duration", "how far back a check looks", default=60.0, at_least=10.0),
+        "match": Parameter("label", "requests with this label go to the canaries", default=0, above=0, example="beta"),
+        "iterations": Parameter(
+            "integer", "checks of an A/B test that have to pass", default=10, at_least=1, needs="match"
+        ),
+    }
+
+    def run(self) -> Process:
+        for name in self.canaries:
+            self.cluster.start_instance(name)
+        self._scrapes = Scrapes(self.cluster, self.canaries, self.params["window"])
+        is_good = yield from self._analyse()
+        self._scrapes.is_needed = False
+        if is_good:
+            yield from self._promote()
+        else:
+            self.cluster.route(self.service, 0.0)
+        for name in self.canaries:
+            self.cluster.stop_instance(name)
+
+    def _analyse(self) -> Process:
+        """Send requests to the canaries, and check them. Returns whether the new version is good."""
+        share, passed, failed, unready_s = 0.0, 0, 0, 0.0
+        while True:
+            yield self.cluster.env.timeout(self.params["interval"])
+            if not self.are_ready([*self.old, *self.canaries]):
+                unready_s += self.params["interval"]
+                if unready_s > DEADLINE_S:
+                    self.record("rolled_back", "pods are not ready")
+                    return False
+                continue
+            unready_s = 0.0
+            if failed >= self.params["threshold"]:
+                self.record("rolled_back", f"after {failed} failed check{'s' if failed > 1 else ''}")
+                return False
+            if passed and (complaint := self._complaint()):
+                failed += 1
+                self.record("check_failed", complaint)
+                continue
+            if share >= self.params["max"] or (self.params["match"] and passed >= self.params["iterations"]):
+                return True
+            passed += 1
+            share = min(round(share + self.params["step"], 9), 1.0)
+            self.cluster.route(self.service, share, self.params["match"])
+            self.record("canary", f"{100.0 * share:g} %" if share else f"with the label, look {passed}")
+
+    def _complaint(self) -> str:
+        """The first claim that the metrics do not bear out, with what they say."""
+        increase = self._scrapes.increase()
+        for claim in self.params["while"]:
+            value = MEASURES[claim.metric](increase)
+            if math.isnan(value):
+                return f"{claim.text}: no values"
+            if not HOLDS[claim.op](value, claim.limit):
+                return f"{claim.text}: got {value:.4g}"
+        return ""
+
+    def _promote(self) -> Process:
+        """Bring the new version to the old pods, then send all requests there."""
+        self.record("promoting")
+        update = RollingUpdate(self, SURGE, UNAVAILABLE)
+        self.cluster.env.process(update.run())
+        while not (update.is_done and self.are_ready(self.canaries)):
+            yield self.cluster.env.timeout(self.params["interval"])
+        self.cluster.route(self.service, 0.0)
+        yield self.cluster.env.timeout(self.params["interval"])
+        self.record("completed")

@@ -1,0 +1,117 @@
+"""`kubernetes@1.35`: a rolling update of a Deployment, which replaces some pods at a time as the new ones get ready."""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING
+
+from sim.core.distributions import Parameter
+from sim.systems.rollouts.strategy import Strategy, register
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+    from typing import Any
+
+    from sim.engine.clock import Process
+
+LOOK_S = 1.0
+"""How often the kubelet looks whether its pods are ready (relistPeriod of its pod lifecycle event generator)."""
+SURGE = UNAVAILABLE = 0.25
+
+
+def fenceposts(surge: int | float, unavailable: int | float, pods: int) -> tuple[int, int]:
+    """How many pods there may be too many, and too few (`ResolveFenceposts`). A whole number is one of pods, any other
+    a share of them."""
+    more = surge if isinstance(surge, int) else math.ceil(round(surge * pods, 9))
+    fewer = unavailable if isinstance(unavailable, int) else math.floor(round(unavailable * pods, 9))
+    return more, min(fewer, pods) if more or fewer else 1
+
+
+class RollingUpdate:
+    """The Deployment controller of Kubernetes 1.35 (`pkg/controller/deployment/rolling.go`).
+
+    An autoscaler only says how many pods there should be (`resize`); the controller starts and stops them.
+    Pods that were told to end no longer count. Without `registry: kubernetes` there are no readiness probes: a pod is
+    ready when its process is up.
+    """
+
+    def __init__(self, strategy: Strategy, surge: int | float, unavailable: int | float) -> None:
+        self._cluster, self._service = strategy.cluster, strategy.service
+        self._fences = surge, unavailable
+        self._old, self._waiting = list(strategy.old), list(strategy.new)
+        self._new: list[str] = []
+        self.resize(len(self._old))
+
+    def resize(self, pods: int) -> None:
+        """Aim at so many pods from now on."""
+        self.pods = pods
+        self._surge, self._unavailable = fenceposts(*self._fences, pods)
+
+    @property
+    def is_done(self) -> bool:
+        return not self._old and len(self._ready(self._new)) == len(self._new) >= self.pods
+
+    def run(self) -> Process:
+        self._cluster.spares.begin_update(self._service, self)
+        yield from self._replace()
+        self._cluster.spares.end_update(self._service)
+
+    def _replace(self) -> Process:
+        while True:
+            while self.start_some() or self.stop_some():
+                pass
+            if self.is_done:
+                return
+            yield self._cluster.env.timeout(LOOK_S)
+
+    def start_some(self) -> bool:
+        """Start as many new pods as there is room for (`NewRSNewReplicas`). False: none."""
+        room = min(self.pods + self._surge - len(self._old), self.pods) - len(self._new)
+        chosen, self._waiting = self._waiting[: max(room, 0)], self._waiting[max(room, 0) :]
+        for name in chosen:
+            self._cluster.start_instance(name)
+        self._new += chosen
+        return bool(chosen)
+
+    def stop_some(self) -> bool:
+        """Stop old pods: first dead ones, then as many as leave enough that are ready (`reconcileOldReplicaSets`)."""
+        least = self.pods - self._unavailable
+        unready = len(self._new) - len(self._ready(self._new))
+        room = len(self._old) + len(self._new) - least - unready
+        if room <= 0:
+            return False
+        ready = self._ready(self._old)
+        dead = [name for name in self._old if name not in ready][:room]
+        too_many = len(ready) + len(self._ready(self._new)) - least
+        chosen = [*dead, *ready[::-1][: max(too_many, 0)]]
+        for name in chosen:
+            self._old.remove(name)
+            self._cluster.stop_instance(name)
+        return bool(chosen)
+
+    def _ready(self, names: Sequence[str]) -> list[str]:
+        return [name for name in names if self._cluster.spares.is_ready(name)]
+
+
+@register
+class Kubernetes(Strategy):
+    """Nobody looks at how the new version does: a bad one that starts replaces them all."""
+
+    name = "kubernetes@1.35"
+    parameters = {
+        "surge": Parameter("pods", "pods that it may run too many (`maxSurge`)", default=SURGE, also=("maxSurge",)),
+        "unavailable": Parameter(
+            "pods", "pods that may be missing (`maxUnavailable`)", default=UNAVAILABLE, also=("maxUnavailable",)
+        ),
+    }
+
+    @classmethod
+    def mistake(cls, params: Mapping[str, Any]) -> str:
+        if params["surge"] == params["unavailable"] == 0:
+            return "got surge: 0 and unavailable: 0, so no pod could ever be replaced; give one of them more"
+        return ""
+
+    def run(self) -> Process:
+        update = RollingUpdate(self, self.params["surge"], self.params["unavailable"])
+        yield from update.run()
+        self.record("completed")

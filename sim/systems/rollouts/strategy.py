@@ -1,0 +1,86 @@
+"""What a strategy of roll-outs is, and where strategies are registered."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from sim.core.errors import PluginError
+from sim.kernel.rpc.hooked import Hooked, enter
+from sim.model import Component, Service, Use
+
+if TYPE_CHECKING:
+    from sim.engine.clock import Process
+    from sim.engine.cluster import Cluster
+
+STRATEGIES: dict[str, type[Strategy]] = {}
+ROLLOUTS = "rollouts"
+"""The component of its lines in the journal."""
+
+
+class Strategy(Hooked):
+    """Brings a new version of one service. Its parameters are in `params`.
+
+    `run()` is a SimPy process that begins when the version is released. It starts and stops instances: `old` run at
+    first; `new` have the new version and are off, and so are the `canaries`, to which `cluster.route` sends requests.
+    """
+
+    noun = "strategy"
+    has_canaries: ClassVar[bool] = False
+
+    def __init__(self, cluster: Cluster, service: Service, params: Mapping[str, Any]) -> None:
+        self.cluster, self.service, self.params = cluster, service.name, params
+        new = [instance.name for instance in service.new_instances]
+        of_old = service.all_instances[: len(service.all_instances) - len(new)]
+        self.old = [instance.name for instance in of_old if cluster.hosts.find(instance.name).is_wanted]
+        self.canaries, self.new = new[: service.canaries], new[service.canaries :]
+
+    @classmethod
+    def mistake(cls, params: Mapping[str, Any]) -> str:
+        """What is wrong with parameters that are fine one by one."""
+        return ""
+
+    @abstractmethod
+    def run(self) -> Process:
+        """Replace the old version by the new one."""
+
+    def record(self, event: str, detail: str = "") -> None:
+        """Add a line to the journal."""
+        self.cluster.record(ROLLOUTS, event, self.service, detail)
+
+    def are_ready(self, instances: list[str]) -> bool:
+        """Are all of them ready?"""
+        return all(self.cluster.spares.is_ready(name) for name in instances)
+
+
+def register(kind: type[Strategy]) -> type[Strategy]:
+    """Make a strategy known by its name. Raises PluginError where the class is not a usable one."""
+    if kind.run is Strategy.run:
+        raise PluginError(f"strategy {kind.__name__}: needs `run(self)`, which replaces the old version")
+    return enter(kind, STRATEGIES)
+
+
+@dataclass(frozen=True)
+class Rollout(Component):
+    """An entry of `rollouts`, as a part of a model."""
+
+    name: str
+    service: str
+    at_s: float
+    by: Use
+
+    def start(self, cluster: Cluster) -> None:
+        cluster.env.process(self._run(cluster))
+
+    def _run(self, cluster: Cluster) -> Process:
+        yield cluster.env.at(self.at_s)
+        service = next(known for known in cluster.env.tables.model.services if known.name == self.service)
+        strategy = STRATEGIES[self.by.name](cluster, service, self.by.params)
+        cluster.components[self.name] = strategy
+        place = len(cluster.episodes)
+        cluster.episodes.append((self.name, self.at_s, float("inf")))
+        strategy.record("released", self.name)
+        yield from strategy.run()
+        cluster.episodes[place] = (self.name, self.at_s, cluster.env.now)

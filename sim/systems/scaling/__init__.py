@@ -1,0 +1,8 @@
+"""Autoscalers: who starts and stops a service's spare instances. One file each, registered by name."""
+
+from sim.systems.scaling import keda as keda
+from sim.systems.scaling import knative as knative
+from sim.systems.scaling import kubernetes as kubernetes
+from sim.systems.scaling.scaler import SCALERS, Autoscaling, Scaler, register
+
+__all__ = ["SCALERS", "Autoscaling", "Scaler", "register"]

@@ -1,0 +1,105 @@
+"""`behavior` of a Horizontal Pod Autoscaler: how long it hesitates, and how fast it may grow and shrink.
+
+Source: `stabilizeRecommendationWithBehaviors` and `convertDesiredReplicasWithBehaviorRate` in
+`pkg/controller/podautoscaler/horizontal.go` of Kubernetes 1.35; the defaults are in `pkg/apis/autoscaling/v2`.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from math import ceil, floor
+
+from sim.core.parameters import Settings, choice, needed, setting, words
+
+LONGEST_S = 3600.0
+"""No window and no period is longer."""
+SAME_S = 1e-6
+"""What happened a whole period ago no longer counts, however the times were rounded."""
+
+
+@dataclass(frozen=True, slots=True)
+class ScalingPolicy(Settings):
+    """A change that is allowed within a period."""
+
+    type: str = needed("word", "what `value` counts", words=words("pods", "percent"), example="pods")
+    value: int = needed("integer", "so many instances, or per cent of them", at_least=1, example="4")
+    period_s: float = needed(
+        "duration", "within this time", above=0, at_most=1800.0, example="1min", also=("period seconds",)
+    )
+
+    def reach(self, start: int, sign: int) -> int:
+        """How many there may be at the end of a period that began with so many. `sign`: 1 to grow, -1 to shrink."""
+        if self.type == "pods":
+            return start + sign * self.value
+        return (ceil if sign > 0 else floor)(start * (100 + sign * self.value) / 100)
+
+
+@dataclass(frozen=True, slots=True)
+class ScalingRules(Settings):
+    """Of one direction. What is None is as Kubernetes has it for this direction."""
+
+    window_s: float | None = setting(
+        "duration",
+        "a change must have been called for during all this time",
+        None,
+        at_least=0,
+        at_most=LONGEST_S,
+        example="1min",
+        also=("stabilization", "stabilization window", "stabilization window seconds"),
+        left_out="`0s` up, `5min` down",
+    )
+    policies: tuple[ScalingPolicy, ...] | None = setting(
+        "list[settings]", "how fast it may change", None, of=ScalingPolicy, left_out="100 % in 15 s; up also 4 pods"
+    )
+    select_policy: str = choice("the policy that allows most, or least, or no change at all", "max", "min", "disabled")
+    tolerance: float | None = setting(
+        "ratio", "of this direction", None, at_least=0, at_most=10, example="5%", left_out="the autoscaler's"
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class Behavior(Settings):
+    scale_up: ScalingRules = setting("settings", "how it grows", ScalingRules(), of=ScalingRules, also=("up",))
+    scale_down: ScalingRules = setting("settings", "how it shrinks", ScalingRules(), of=ScalingRules, also=("down",))
+
+
+ALL = ScalingPolicy("percent", 100, 15.0)
+UP, DOWN = ScalingRules(0.0, (ScalingPolicy("pods", 4, 15.0), ALL)), ScalingRules(300.0, (ALL,))
+
+
+class Pace:
+    """What an autoscaler remembers of its wishes and changes, and what they allow now."""
+
+    def __init__(self, behavior: Behavior) -> None:
+        self._rules = {1: (behavior.scale_up, UP), -1: (behavior.scale_down, DOWN)}
+        self._wishes: list[tuple[float, int]] = []
+        self._changes: list[tuple[float, int]] = []
+
+    def wished(self, now_s: float, count: int) -> None:
+        self._wishes = [*_since(self._wishes, now_s - LONGEST_S), (now_s, count)]
+
+    def changed(self, now_s: float, by: int) -> None:
+        if by:
+            self._changes = [*_since(self._changes, now_s - LONGEST_S), (now_s, by)]
+
+    def allowed(self, now_s: float, running: int, wish: int) -> int:
+        """How many instances should run: as near to the wish as earlier wishes and the policies allow."""
+        sign = 1 if wish > running else -1
+        rules, usual = self._rules[sign]
+        if rules.select_policy == "disabled":
+            return running
+        window_s = (usual.window_s or 0.0) if rules.window_s is None else rules.window_s
+        steps = [sign * (count - running) for _, count in [*_since(self._wishes, now_s - window_s), (now_s, wish)]]
+        reaches = [
+            sign * (policy.reach(running - self._change_since(now_s - policy.period_s), sign) - running)
+            for policy in rules.policies or usual.policies or ()
+        ]
+        most = max(reaches) if rules.select_policy == "max" else min(reaches)
+        return running + sign * max(min(*steps, most), 0)
+
+    def _change_since(self, time_s: float) -> int:
+        return sum(by for _, by in _since(self._changes, time_s))
+
+
+def _since(events: list[tuple[float, int]], time_s: float) -> list[tuple[float, int]]:
+    return [event for event in events if event[0] > time_s + SAME_S]

@@ -1,0 +1,92 @@
+"""KEDA: starts the first consumer of a queue and stops the last one. A Horizontal Pod Autoscaler does the rest.
+
+Source: `RequestScale` in `pkg/scaling/executor/scale_scaledobjects.go` of KEDA 2.17, and its RabbitMQ scaler with
+`protocol: http`, which counts messages that consumers have too. Its Kafka scaler reads the lag behind the
+committed offsets, and asks for no more consumers than there are partitions. At time 0 the queue has just been active.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from sim.core.distributions import Parameter
+from sim.systems.scaling.kubernetes import HorizontalPodAutoscaler
+from sim.systems.scaling.scaler import register
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+    from sim.model import Service
+    from sim.model.messaging import Consumption
+
+_OF_HPA = HorizontalPodAutoscaler.parameters
+
+
+@register
+class Keda(HorizontalPodAutoscaler):
+    """Scales consumers by the length of their queues, down to none."""
+
+    name = "keda@2.17"
+    parameters = {
+        "min": replace(_OF_HPA["min"], default=0, at_least=0, also=("minReplicaCount",)),
+        "max": replace(_OF_HPA["max"], also=("maxReplicaCount",)),
+        "queue": Parameter(
+            "number",
+            "messages for each instance",
+            above=0,
+            example="30",
+            also=("queue length", "value", "lag threshold"),
+        ),
+        "activation": Parameter(
+            "integer",
+            "so many messages start no instance",
+            0,
+            at_least=0,
+            also=("activation value", "activation lag threshold"),
+        ),
+        "polling": Parameter(
+            "duration", "how often it looks for messages", 30.0, at_least=0.1, also=("polling interval",)
+        ),
+        "cooldown": Parameter(
+            "duration",
+            "from the last look that found some to the stop of all",
+            300.0,
+            at_least=0,
+            also=("cooldown period",),
+        ),
+        "behavior": _OF_HPA["behavior"],
+    }
+    shown = ("min", "max", "queue")
+    activation: int
+    polling: float
+    cooldown: float
+
+    @classmethod
+    def objection(cls, params: Mapping[str, Any], service: Service) -> str:
+        return "" if service.consumes else f"{service.name} consumes no queue; add consume:, or write knative instead"
+
+    def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
+        super().__init__(cluster, service, params)
+        self._active_s = 0.0
+        self.repeat(self.poll, self.polling, "keda")
+
+    def messages_in(self, consumed: Consumption) -> int:
+        """At most so many that each instance has work (`allowIdleConsumers: false`)."""
+        most = self.cluster.env.tables.broker(consumed.broker)[0].most_at_once(consumed.queue) * self.queue
+        return int(min(super().messages_in(consumed), max(most, self.activation + 1)))
+
+    def poll(self) -> None:
+        messages, now_s = self.messages, self.cluster.env.now
+        if messages is None:
+            return
+        if messages > self.activation:
+            self._active_s = now_s
+            if not self.running:
+                self.scale_to(1)
+        elif not self.min and now_s > self._active_s + self.cooldown + 1e-6:
+            self.scale_to(0)
+
+    def look(self) -> None:
+        if self.running:
+            super().look()

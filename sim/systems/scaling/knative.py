@@ -1,0 +1,162 @@
+"""Knative's Pod Autoscaler: by the requests in flight, down to none. While there is no instance, requests wait for one.
+
+Source: `Scale` in `pkg/autoscaler/scaling/autoscaler.go` of Knative Serving 1.18, with the defaults of
+`pkg/autoscaler/config`, and `handleScaleToZero` in `pkg/reconciler/autoscaling/kpa`.
+
+Departures: means are over samples of 2 s, not of 1 s, and of all instances, not of some. The activator stands at each
+client: it holds attempts only while the client knows no instance, and their `timeout` begins again when they go on.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Mapping
+from math import ceil, inf
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import numpy as np
+
+from sim.core.distributions import Parameter
+from sim.core.parameters import words
+from sim.systems.scaling.kubernetes import aim
+from sim.systems.scaling.scaler import Scaler, register
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+    from sim.model import Service
+
+USUAL_TARGETS = {"concurrency": 100.0, "rps": 200.0}
+PANIC_WINDOW, PANIC_THRESHOLD = 0.1, 2.0
+"""The share of the window, and how many times the ready instances it must call for."""
+MOST_UP, MOST_DOWN = 1000, 2
+"""At one look the ready instances are multiplied, or divided, by so much at most."""
+TO_ZERO_S = 30.0
+"""`scale-to-zero-grace-period`: the last instance stays for so long after none was wanted."""
+HOLDS_FOR_S = 300.0
+"""`revision-timeout-seconds`"""
+WAKE_S = 0.1
+"""The activator reports the first request at once. Here the autoscaler looks for it so often."""
+
+
+@register
+class Knative(Scaler):
+    """Every 2 s it compares the requests in flight with the target. After a sudden rise it panics, and only grows."""
+
+    name = "knative@1.18"
+    also = ("kpa",)
+    every_s = 2.0
+    parameters = {
+        "min": Parameter("integer", "how many instances run at least", 0, at_least=0, also=("min scale",)),
+        "max": Parameter("integer", "how many instances run at most", at_least=1, example="16", also=("max scale",)),
+        "metric": Parameter("word", "requests in flight, or a second", "concurrency", words=words(*USUAL_TARGETS)),
+        "target": aim("number", "for each instance; 100 requests in flight, or 200 a second, if left out", "10"),
+        "utilization": Parameter(
+            "percentage",
+            "the share of the target to aim at",
+            0.7,
+            at_least=0.01,
+            at_most=1.0,
+            also=("target utilization",),
+        ),
+        "window": Parameter("duration", "of its mean", 60.0, at_least=6.0, at_most=3600.0, also=("stable window",)),
+    }
+    min: int
+    max: int
+    metric: str
+    target: float
+    utilization: float
+    window: float
+
+    @classmethod
+    def objection(cls, params: Mapping[str, Any], service: Service) -> str:
+        sleeps = service.consumes and not params["min"]
+        return f"no message would start an instance of {service.name}; write min: 1, or keda instead" if sleeps else ""
+
+    def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
+        super().__init__(cluster, service, params)
+        self._law = Law(self.utilization * (self.target or USUAL_TARGETS[self.metric]), self.window)
+        self._row = cluster.hold_requests(service, HOLDS_FOR_S)
+        tables = cluster.env.tables
+        number = [of.name for of in tables.model.services].index(service)
+        to_it = np.flatnonzero(tables.state["edge"]["service"][: len(tables.edges)] == number)
+        self._edges = [edge for edge in to_it if edge not in tables.probe_row.values()]
+        """Of its callers: probes do not count as requests."""
+        self._instances = [tables.instance_row[name] for name in cluster.instances_of(service)]
+        self._before, self._wanted_s = self._count(), 0.0
+        self._is_asleep = False
+
+    def look(self) -> None:
+        now, before = self._count(), self._before
+        if self._is_asleep or now.at_s <= before.at_s:
+            return
+        self._before = now
+        more = now.sent - before.sent if self.metric == "rps" else now.spent_s - before.spent_s
+        self._law.saw(more / (now.at_s - before.at_s) if now.was_used_since(before) else 0.0)
+        wish = self._law.wish(now.at_s, sum(map(self.cluster.spares.is_ready, self.names)))
+        if wish or now.held_s > before.held_s:
+            self._wanted_s = now.at_s
+        last = int(now.at_s - self._wanted_s <= TO_ZERO_S)
+        self.scale_to(min(max(wish, self.min, last), self.max))
+        if not self.running:
+            self._is_asleep = True
+            self._wake()
+
+    def _wake(self) -> None:
+        """Without instances there are no samples: the window begins with the first request."""
+        env = self.cluster.env
+        sent = env.tables.state["edge"]["started"][self._edges].sum()  # by clients that still know an instance
+        if self._row.held_area == self._before.held_s and sent == self._before.sent:
+            env.call_later(WAKE_S, self._wake)
+        else:
+            self._is_asleep, self._wanted_s = False, env.now
+            self._before = self._count()._replace(held_s=self._before.held_s)
+            self._law.forget()
+            self.scale_to(1)
+
+    def _count(self) -> Counters:
+        state, now_s = self.cluster.env.tables.state, self.cluster.env.now
+        of, edges, held_s = state["instance"][self._instances], state["edge"][self._edges], float(self._row.held_area)
+        served_s = float((of["in_system_area"] + of["in_system"] * (now_s - of["settled"])).sum())
+        return Counters(now_s, int(edges["started"].sum()), int(edges["attempt"].sum()), held_s, held_s + served_s)
+
+
+class Counters(NamedTuple):
+    """Of the attempts to a service up to a time: how many, and the seconds that they were held, and spent in all."""
+
+    at_s: float
+    sent: int
+    ended: int
+    held_s: float
+    spent_s: float
+
+    def was_used_since(self, before: Counters) -> bool:
+        return self.sent > before.ended or self.held_s > before.held_s
+
+
+class Law:
+    """How many instances are right, by a metric of all together with a target for each."""
+
+    def __init__(self, each: float, window_s: float) -> None:
+        self._each, self._window_s = each, window_s
+        self._samples: deque[float] = deque(maxlen=ceil(window_s / Knative.every_s))
+        self._short = ceil(round(PANIC_WINDOW * window_s / Knative.every_s, 9))
+        self._panic_s, self._most = -inf, 0
+        """When it last had reason to panic, and the most that it has wished for since it began to."""
+
+    def saw(self, value: float) -> None:
+        self._samples.append(value)
+
+    def forget(self) -> None:
+        self._samples.clear()
+
+    def wish(self, now_s: float, ready: int) -> int:
+        ready, samples = max(ready, 1), list(self._samples)
+        stable, sudden = (ceil(round(sum(of) / len(of) / self._each, 9)) for of in (samples, samples[-self._short :]))
+        if sudden >= PANIC_THRESHOLD * ready:
+            self._panic_s = now_s
+        stable, sudden = (min(max(count, ready // MOST_DOWN), MOST_UP * ready) for count in (stable, sudden))
+        if now_s > self._panic_s + self._window_s + 1e-6:
+            self._most = 0
+            return stable
+        self._most = max(self._most, stable, sudden)
+        return self._most

@@ -1,0 +1,116 @@
+"""Kubernetes' Cluster Autoscaler: nodes are added for pods that are pending, and taken away when they are empty.
+
+Source: Cluster Autoscaler 1.33, its FAQ ("How does scale-up work?", "How does scale-down work?") and
+`estimator/binpacking_estimator.go`. At each scan it packs the pending pods, the largest first, into the nodes that are
+on their way, and then into new ones. It does not move pods to empty a node, and keeps the nodes of time 0.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from sim.core.compiled.draws import draw, stream_key
+from sim.core.distributions import draw_many
+from sim.engine.observed.journal import NODE_ADDED, NODE_SCALER
+from sim.model import Component, Node, Service
+from sim.model.machines import SLACK, Growth
+
+if TYPE_CHECKING:
+    import numpy as np
+
+    from sim.engine.clock import Process
+    from sim.engine.cluster import Cluster
+
+
+def nodes_for(requests: Iterable[float], cores: float) -> int:
+    """How many empty nodes of so many cores hold these pods: first fit, decreasing. Too large ones get none."""
+    free: list[float] = []
+    for request in sorted((request for request in requests if request <= cores + SLACK), reverse=True):
+        place = next((place for place, left in enumerate(free) if request <= left + SLACK), len(free))
+        if place == len(free):
+            free.append(cores)
+        free[place] -= request
+    return len(free)
+
+
+@dataclass(frozen=True)
+class NodeScaling(Component):
+    """The autoscaler of all groups of nodes, as a part of a model."""
+
+    name: str
+    groups: tuple[Group, ...]
+
+    def start(self, cluster: Cluster) -> None:
+        cluster.components[self.name] = ClusterAutoscaler(cluster, self.groups)
+
+
+@dataclass(frozen=True)
+class Group:
+    """The `nodes` of a group that are not there at first, and the `services` that may run on them."""
+
+    name: str
+    nodes: tuple[Node, ...]
+    services: tuple[str, ...]
+    growth: Growth
+
+
+class ClusterAutoscaler:
+    """Of several groups that could take a pod, the first grows that is not at its `max`."""
+
+    def __init__(self, cluster: Cluster, groups: tuple[Group, ...]) -> None:
+        self._cluster, self._env, self._pods, self._groups = cluster, cluster.env, cluster.pods, groups
+        self._coming: set[str] = set()
+        self._asked: Counter[str] = Counter()
+        self._asked_s = float("-inf")
+        self._empty_s: dict[str, float] = {}
+        """Since when nodes that it added hold no pod."""
+        for group in groups:
+            self._pods.absent.update(node.name for node in group.nodes)
+            self._env.process(self._run(group))
+
+    def _key(self, name: str) -> np.uint64:
+        tables = self._env.tables
+        return stream_key(tables.model.run.seed, tables.replication, f"cluster autoscaler:{name}")
+
+    def _run(self, group: Group) -> Process:
+        yield self._env.timeout(group.growth.scan_s * draw(self._key("scan"), 0))
+        while True:
+            self._grow(group)
+            self._shrink(group)
+            yield self._env.timeout(group.growth.scan_s)
+
+    def _grow(self, group: Group) -> None:
+        requests = [of.request_cores for of in self._pods.pending if self._group_for(of) is group]
+        absent = [node.name for node in group.nodes if node.name in self._pods.absent]
+        more = nodes_for(requests, group.nodes[0].cores) - len(self._coming.intersection(absent))
+        for name in [name for name in absent if name not in self._coming][: max(more, 0)]:
+            self._coming.add(name)
+            self._env.process(self._add(name, group.growth))
+
+    def _group_for(self, service: Service) -> Group | None:
+        able = (of for of in self._groups if service.name in of.services)
+        able = (of for of in able if service.request_cores <= of.nodes[0].cores + SLACK)
+        return next((of for of in able if any(node.name in self._pods.absent for node in of.nodes)), None)
+
+    def _add(self, node: str, growth: Growth) -> Process:
+        self._asked_s = self._env.now
+        self._asked[node] += 1
+        self._cluster.record(NODE_SCALER, "node_requested", node)
+        yield self._env.timeout(float(draw_many(growth.provision, self._key(node), 1, self._asked[node])[0]))
+        self._coming.remove(node)
+        self._pods.absent.remove(node)
+        self._cluster.record(NODE_SCALER, NODE_ADDED, node)
+        self._pods.schedule()
+
+    def _shrink(self, group: Group) -> None:
+        """Not within `unneeded` of its last growth either (`--scale-down-delay-after-add`)."""
+        now_s = self._env.now
+        for name in (node.name for node in group.nodes):
+            if name in self._pods.absent or self._pods.held(name):
+                self._empty_s.pop(name, None)
+            elif now_s - max(self._empty_s.setdefault(name, now_s), self._asked_s) >= group.growth.unneeded_s - 1e-9:
+                self._pods.absent.add(name)
+                self._cluster.record(NODE_SCALER, "node_removed", name)

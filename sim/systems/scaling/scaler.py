@@ -1,0 +1,134 @@
+"""What an autoscaler is, and where autoscalers are registered."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from sim.core.compiled.draws import draw, stream_key
+from sim.core.errors import PluginError
+from sim.kernel.rpc.hooked import Hooked, enter
+from sim.model import Component, Service, Use
+
+if TYPE_CHECKING:
+    from sim.engine.clock import Process
+    from sim.engine.cluster import Cluster
+    from sim.model.messaging import Consumption
+
+SCALERS: dict[str, type[Scaler]] = {}
+
+
+class Scaler(Hooked):
+    """An autoscaler of one service. Its parameters are its attributes.
+
+    Where `min` and `max` are among them, they say how many instances there may be, and the service needs no `spare:`.
+
+    `look()` is called every `every_s`, from a time on that is drawn. It may ask what a monitor knows
+    (`self.cluster.load(self.service)`), and say how many instances should run (`self.scale_to(5)`).
+    """
+
+    noun = "scaler"
+    every_s: float = 15.0
+
+    def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
+        self.cluster, self.service = cluster, service
+        vars(self).update(params)
+        cluster.load(service)
+        self.repeat(self.look, self.every_s, "autoscaler")
+
+    @classmethod
+    def objection(cls, params: Mapping[str, Any], service: Service) -> str:
+        """Why it cannot scale this service, and what to write; empty if it can."""
+        return ""
+
+    def look(self) -> None:
+        """Look at the service, and scale it."""
+
+    @property
+    def names(self) -> list[str]:
+        """Instances that run, or are about to. Canaries, and those that were told to stop, are not among them."""
+        names = [name for name in self.cluster.instances_of(self.service) if name not in self.cluster.spares.canaries]
+        return [name for name in names if self.cluster.hosts.find(name).is_wanted]
+
+    @property
+    def running(self) -> int:
+        """How many these are, with pending ones; during a roll-out, how many there should be, as more may run."""
+        update = self.cluster.spares.updates.get(self.service)
+        return len(self.names) + self.pending if update is None else update.pods
+
+    @property
+    def pending(self) -> int:
+        """How many wait for a node."""
+        return self.cluster.pods.waiting(self.service)
+
+    @property
+    def queues(self) -> list[tuple[str, str]]:
+        """The broker and the name of each queue that the service consumes."""
+        service = next(of for of in self.cluster.env.tables.model.services if of.name == self.service)
+        return [(one.broker, one.queue) for one in service.consumes]
+
+    @property
+    def messages(self) -> int | None:
+        """How many are in these queues now, with those that consumers have; None while a broker does not answer."""
+        cluster, tables = self.cluster, self.cluster.env.tables
+        for broker, _ in self.queues:
+            if not any(cluster.hosts.find(name).is_running for name in cluster.instances_of(broker)):
+                return None
+        service = next(of for of in tables.model.services if of.name == self.service)
+        return sum(self.messages_in(one) for one in service.consumes if one.broker in tables.of_brokers)
+
+    def messages_in(self, consumed: Consumption) -> int:
+        """Of one queue, as its broker counts them."""
+        tables, name = self.cluster.env.tables, consumed.backlog(self.service)
+        rules, own = tables.broker(consumed.broker)
+        lag = rules.lag(own, list(tables.queue_row).index(name))
+        return int(tables.state["instance"]["in_system"][tables.queue_row[name]]) if lag is None else lag
+
+    def scale_to(self, count: int) -> None:
+        """Let so many instances run, or as near to that as there are spare ones. The last of them stop first."""
+        if self.service in self.cluster.spares.updates:
+            self.cluster.spares.updates[self.service].resize(count)
+            return
+        if self.service in self.cluster.pods.services:
+            self.cluster.pods.resize(self.service, count)
+            return
+        more = count - self.running
+        for name in self._spares(on=False)[: max(more, 0)]:
+            self.cluster.start_instance(name)
+        for name in self._spares(on=True)[::-1][: max(-more, 0)]:
+            self.cluster.stop_instance(name)
+
+    def _spares(self, *, on: bool) -> list[str]:
+        return self.cluster.spares.of(self.service, on=on)
+
+    def repeat(self, act: Callable[[], None], every_s: float, name: str) -> None:
+        """Do something every so often, from a time on that is drawn from the stream of this name."""
+        self.cluster.env.process(self._run(act, every_s, name))
+
+    def _run(self, act: Callable[[], None], every_s: float, name: str) -> Process:
+        tables = self.cluster.env.tables
+        key = stream_key(tables.model.run.seed, tables.replication, f"{name}:{self.service}")
+        yield self.cluster.env.timeout(every_s * draw(key, 0))
+        while True:
+            act()
+            yield self.cluster.env.timeout(every_s)
+
+
+def register(kind: type[Scaler]) -> type[Scaler]:
+    """Make an autoscaler known by its name. Raises PluginError where the class is not a usable one."""
+    if kind.look is Scaler.look:
+        raise PluginError(f"scaler {kind.__name__}: needs `look(self)`, which says how many instances should run")
+    return enter(kind, SCALERS)
+
+
+@dataclass(frozen=True)
+class Autoscaling(Component):
+    """The autoscaler of a service, as a part of a model."""
+
+    name: str
+    service: str
+    scaler: Use
+
+    def start(self, cluster: Cluster) -> None:
+        cluster.components[self.name] = SCALERS[self.scaler.name](cluster, self.service, self.scaler.params)

@@ -1,0 +1,9 @@
+"""Ready-made servers, for the section `stores`. A new one is a folder here, with a subclass of `Store`."""
+
+from sim.core.plugins import import_all
+from sim.systems.registries import STORES
+from sim.systems.stores.store import BrokerStore, CacheStore, Store, consuming_keys, consuming_kinds, names_of, usual
+
+import_all(__name__)
+
+__all__ = ["STORES", "BrokerStore", "CacheStore", "Store", "consuming_keys", "consuming_kinds", "names_of", "usual"]

@@ -1,0 +1,145 @@
+"""`kafka`: brokers that keep topics as replicated logs in partitions, which groups of consumers read at their own pace.
+
+Apache Kafka 3.9 to 4.3 with KRaft, and its Java clients. 3.9 differs in `linger.ms` (KIP-1030) and in how soon a silent
+broker is fenced, and has no `consumer` protocol for production. 4.1 adds eligible leader replicas (KIP-966); 4.2 and
+4.3 are taken to be the same. Each part names its source. The CPU times of a broker are assumed.
+
+Not modelled: transactions, compaction, compression, quotas, share groups, reading from followers, and reads from disks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, MutableMapping, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from sim.core.distributions import Constant
+from sim.core.parameters import needed, setting
+from sim.model import Endpoint, Service
+from sim.model.forms.base import Mistake
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.enqueue import Enqueue
+from sim.systems.registries.form import MOST_SERVERS, RegistryScope
+from sim.systems.stores.kafka import properties
+from sim.systems.stores.kafka.lowering import Leaders, Logs
+from sim.systems.stores.kafka.settings import DELIVERY_S, Poll, Topic
+from sim.systems.stores.store import BrokerStore
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+STAND_IN_PARTITIONS = 12
+OWN = "hosts of their own"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Kafka(BrokerStore):
+    kind = "kafka"
+    versions: ClassVar = {
+        "4.0": {},
+        **{version: {"has_eligible": True} for version in ("4.1", "4.2", "4.3")},
+        "3.9": {"linger_s": 0.0, "fence_check_share": 0.0},
+    }
+    traced_as = "kafka"
+    queue_tag = "kafka.topic"
+    images = r"(cp-|kafka-)?kafka(-native)?|cp-server"
+    tools, workloads = "kafka-ui|kafdrop|akhq", "(.*-)?kafka"
+    has_leader = finds_its_servers = uses_disk = True
+    consuming = Poll
+
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that its brokers run on", None, left_out=OWN)
+    brokers: int = setting("integer", "how many brokers it has", 3, at_least=1, at_most=MOST_SERVERS)
+    topics: Mapping[str, Topic] = needed("named", "its topics", of=Topic, example="{orders: {partitions: 6}}")
+    controller_nodes: tuple[str, ...] | None = setting("names", "where its three controllers run", None, left_out=OWN)
+    cpu_s: float = setting("duration", "CPU time of each message at each replica", 2e-6, above=0, example="2us")
+    batch_cpu_s: float = setting("duration", "that of each batch", 30e-6, at_least=0, example="30us")
+    session_timeout_s: float = setting(
+        "duration",
+        "a silent broker loses its partitions after this",
+        9.0,
+        above=0,
+        also=("broker.session.timeout.ms",),
+    )
+    replica_lag_s: float = setting(
+        "duration",
+        "a replica that is behind for so long is out of sync",
+        30.0,
+        at_least=0.01,
+        also=("replica.lag.time.max.ms",),
+    )
+    flush_s: float = setting(
+        "duration", "how often a host writes its page cache to the disk", 30.0, at_least=0.01, also=("flush.ms",)
+    )
+    retention_check_s: float = setting(
+        "duration",
+        "how often brokers look for segments to delete",
+        300.0,
+        at_least=0.01,
+        also=("log.retention.check.interval.ms",),
+    )
+    has_eligible: bool = False
+    linger_s: float = 0.005
+    fence_check_share: float = 1 / 8
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "members", self.brokers)
+
+    @classmethod
+    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[Mistake]:
+        return properties.adopt(given, properties.BROKER)
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        for name, topic in self.topics.items():
+            replicas = self._complete(topic).replicas or 0
+            if replicas > self.brokers:
+                text = f"got {replicas}; must be at most brokers, which is {self.brokers}"
+                yield Mistake(("topics", name, "replicas"), text)
+            elif topic.min_insync > replicas:
+                text = f"got {topic.min_insync}; must be at most replicas, which is {replicas}"
+                yield Mistake(("topics", name, "min_insync"), text)
+
+    def _complete(self, topic: Topic) -> Topic:
+        linger_s = self.linger_s if topic.linger_s is None else topic.linger_s
+        delivery_s = topic.delivery_timeout_s or max(DELIVERY_S, topic.request_timeout_s + linger_s)
+        replicas = topic.replicas or min(3, self.brokers)
+        return replace(topic, replicas=replicas, linger_s=linger_s, delivery_timeout_s=delivery_s)
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        brokers = scope.servers(self.brokers, self.nodes)
+        return brokers, scope.servers(3, self.controller_nodes, role="controller", key="controller_nodes")
+
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The rules answer at the first step. The second tells `explain` what they take of the brokers' CPU."""
+        found = []
+        for name, topic in self.topics.items():
+            replicas = self._complete(topic).replicas or 0
+            work_s = replicas * (self.cpu_s + self.batch_cpu_s / topic.batch_records)
+            note = "batches are taken to be full, and brokers to have equal parts; waits are not counted"
+            steps = Enqueue(uncounted=note, copies=replicas), Cpu(Constant(work_s))
+            found.append(Endpoint(name, steps, topic.size_bytes))
+        return tuple(found)
+
+    def serving(self, servers: Service) -> Service:
+        topics = {name: self._complete(topic) for name, topic in self.topics.items()}
+        times = self.cpu_s, self.batch_cpu_s, self.session_timeout_s, self.replica_lag_s, self.flush_s
+        checks = self.retention_check_s, self.fence_check_share * self.session_timeout_s
+        return replace(super().serving(servers), broker=Logs(topics, *times, *checks, self.has_eligible))
+
+    def objections(self, services: Sequence[Service]) -> Iterator[str]:
+        assignors: dict[str, str] = {}
+        for service in services:
+            own = [(one, one.how) for one in service.consumes if one.broker == self.name and isinstance(one.how, Poll)]
+            if len({how.window for _, how in own} - {None}) > 1:
+                yield f"{service.name} joins its topics in different windows; make them alike"
+            for one, how in own:
+                if assignors.setdefault(one.backlog(service.name), how.assignor) != how.assignor:
+                    yield f"the group {how.group_of(service.name)} has different assignors; make them alike"
+                if how.assignor == "consumer" and self.version == "3.9":
+                    yield f"{service.name} has assignor: consumer, which came with 4.0; write {self.kind}@4.0"
+
+    def start(self, cluster: Cluster) -> None:
+        cluster.components[self.name] = Leaders(cluster, self.name)
+
+    @classmethod
+    def stand_in(cls, queues: Sequence[str], is_busy: bool) -> dict[str, Any]:
+        return {cls.kind: {"topics": {queue: {"partitions": STAND_IN_PARTITIONS} for queue in queues}}}

@@ -1,0 +1,130 @@
+"""How a producer's batches end: confirmed, given up, lost, or put back to be sent again (`producers.py`)."""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import i8, kernel, void
+from sim.kernel.messaging.completion import release_origin
+from sim.kernel.metrics.measure import count_offered, count_outcome
+from sim.kernel.rpc.admission import NO_SLO
+from sim.kernel.rpc.responses import answer
+from sim.kernel.state import codes, traces
+from sim.kernel.state.codes import NONE, OK
+from sim.kernel.state.lists import first_in_first_out
+from sim.kernel.state.tables import STATE
+from sim.systems.stores.kafka import log, tables
+from sim.systems.stores.kafka.environment import at, following, tell
+from sim.systems.stores.kafka.tables import KAFKA, UNSENT
+
+BACKOFF_S, MOST_BACKOFF_S = 0.1, 1.0
+"""`retry.backoff.ms`, which doubles up to `retry.backoff.max.ms` (KIP-580)."""
+ORPHANS = tables.TABLES["orphan"][1]
+append_batch, take_batch = first_in_first_out("first", "last", "next")
+
+
+@kernel()
+def topic_of(K, lane):
+    return K.topic[K.partition[lane.partition].topic]
+
+
+@kernel(i8, KAFKA, i8, inline=True)
+def buffer_of(K, n):
+    """The first lane of the same producer and topic, which keeps count of their buffer."""
+    return n - K.lane[n].partition + topic_of(K, K.lane[n]).first_partition
+
+
+@kernel(void, STATE, KAFKA, i8, i8)
+def confirm(S, K, b, outcome):
+    """The publishers of a batch hear what became of it, if they have not yet. It is counted at its leader."""
+    lane, m = K.lane[K.batch[b].lane], b
+    at_broker = outcome if outcome in (OK, codes.ERROR) else codes.KILLED if outcome == codes.RESET else codes.LOST
+    while m != NONE:
+        row, S.message[m].task, m = S.message[m].task, NONE, S.message[m].log_next
+        if row != NONE:
+            task = S.task[row]
+            if lane.leader != NONE:
+                task.instance = K.broker[K.replica[lane.leader].broker].instance
+                task.stat = S.instance[task.instance].stats + S.edge[task.edge].endpoint
+                traces.note(S, traces.MOVED, row, task.instance)
+            count_offered(S, task.stat, task.measured)
+            count_outcome(S, task.stat, at_broker, task.measured, S.now - task.sent, NO_SLO, -1)
+            traces.note(S, traces.ENDED, row, at_broker)
+            answer(S, row, outcome)
+
+
+@kernel(void, KAFKA, i8)
+def disown(K, b):
+    """Nobody will be told of what a batch has left in the log."""
+    batch = K.batch[b]
+    if batch.end != NONE:
+        orphan = K.orphan[K.orphans % ORPHANS]
+        orphan.partition, orphan.count, orphan.end = K.lane[batch.lane].partition, batch.count, batch.end
+        K.orphans += 1
+
+
+@kernel(void, STATE, KAFKA, i8, i8)
+def end_batch(S, K, n, outcome):
+    """The oldest batch of a lane is over. If it was confirmed and is in no log, it is lost."""
+    lane = K.lane[n]
+    m = b = take_batch(lane, K.batch)
+    batch = K.batch[b]
+    if batch.state == UNSENT:
+        lane.unsent = batch.next
+    else:
+        lane.flying -= 1 if topic_of(K, lane).acks else batch.count
+    batch.stamp = following(batch.stamp)
+    K.lane[buffer_of(K, n)].batches -= 1
+    if K.lane[buffer_of(K, n)].first_blocked != NONE:
+        at(S, K, S.now, tables.ROOM, buffer_of(K, n), 0)
+    is_lost = batch.end == NONE and (outcome == OK or S.message[b].task == NONE)
+    if is_lost:
+        tell(S, K, tables.LOST, lane.partition, batch.count)
+    elif outcome != OK:
+        disown(K, b)
+    confirm(S, K, b, outcome)
+    while m != NONE:
+        ended, m = m, S.message[m].log_next
+        S.message[ended].command = 0
+        release_origin(S, ended, not is_lost)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def back_off(S, K, n):
+    """Ask who leads, and wait before the next try, unless the leader has changed (`shouldBackoff`, KIP-951)."""
+    lane = K.lane[n]
+    K.producer[lane.producer].refreshed = S.now
+    if lane.backs_off == 0:
+        lane.backs_off = 1
+        leader = K.partition[lane.partition].leader
+        has_moved = leader != NONE and leader != lane.leader
+        wait_s = 0.0 if has_moved else min(BACKOFF_S * (1 << min(lane.failures, 8)), MOST_BACKOFF_S)
+        at(S, K, S.now + wait_s, tables.BACKED_OFF, n, 0)
+        lane.failures += 1
+
+
+@kernel(void, STATE, KAFKA, i8)
+def take_answers(S, K, n):
+    """Answers that have left the broker come, whatever happens to it now. Here they come at once."""
+    while K.lane[n].first != NONE and K.batch[K.lane[n].first].state == tables.ANSWERING:
+        end_batch(S, K, n, OK)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def break_off(S, K, n):
+    """The connection has failed: all that was under way waits to be sent again, if it has retries left
+    (`Sender.canRetry`). With `acks: 0` it is gone."""
+    lane = K.lane[n]
+    take_answers(S, K, n)
+    while lane.flying > 0 and topic_of(K, lane).acks == 0:
+        end_batch(S, K, n, codes.RESET)
+    b = lane.first
+    while b != lane.unsent:
+        batch = K.batch[b]
+        if batch.state == tables.COMMITTING:
+            log.remove_waiting(K.partition[lane.partition], K.batch, b)
+        batch.state, batch.stamp, b = UNSENT, following(batch.stamp), batch.next
+    lane.unsent, lane.served = lane.first, NONE
+    lane.flying = lane.stalled = 0
+    lane.returns = 0.0
+    while lane.first != NONE and K.batch[lane.first].tries > topic_of(K, lane).retries:
+        end_batch(S, K, n, codes.ERROR)
+    back_off(S, K, n)

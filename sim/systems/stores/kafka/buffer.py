@@ -1,0 +1,160 @@
+"""`send()`: a message finds its partition, and room in its producer's buffer.
+
+Read in `RecordAccumulator.java` and `BufferPool.java`. A batch takes its full size from `buffer.memory` until it is
+answered, however few records it has. A send that needs a new batch and finds no room blocks, first come, first served.
+Meanwhile no batch lingers. After `max.block.ms` the send fails; `KafkaProducer.doSend` tells that by its result only.
+
+Departure: each topic has its own buffer in a producer.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.draws import derive
+from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.kernel.messaging.completion import release_origin
+from sim.kernel.state import codes, traces
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.events import schedule
+from sim.kernel.state.lists import first_in_first_out
+from sim.kernel.state.requests import key_of
+from sim.kernel.state.tables import ATTEMPTS, STATE
+from sim.systems.stores.kafka import tables
+from sim.systems.stores.kafka.batches import append_batch, buffer_of, confirm, topic_of
+from sim.systems.stores.kafka.environment import at, chance
+from sim.systems.stores.kafka.producers import append_lingering, send_ready, watch_time
+from sim.systems.stores.kafka.tables import KAFKA, UNSENT
+
+append_blocked, take_blocked = first_in_first_out("first_blocked", "last_blocked", "next")
+
+
+@kernel(i8, STATE, KAFKA, i8, i8)
+def choose_lane(S, K, m, producer):
+    """By the hash of the request's key. The sticky partitioner fills a batch's worth, then picks another partition that
+    has a leader (KIP-794)."""
+    message = S.message[m]
+    topic = K.topic[K.group[message.queue - K.first_queue].topic]
+    first = producer * K.lanes_each + topic.first_partition
+    if topic.sticky == 0:
+        hashed = derive(np.uint64(0), key_of(S, message.source, message.index))
+        return first + np.int64(hashed % np.uint64(topic.partitions))
+    lane = K.lane[first]
+    if lane.stuck_for == 0:
+        lane.stuck_to, lane.stuck_for = int(chance(K) * topic.partitions), topic.batch_records
+        for _ in range(topic.partitions):
+            if K.partition[topic.first_partition + lane.stuck_to].leader == NONE:
+                lane.stuck_to = (lane.stuck_to + 1) % topic.partitions
+    lane.stuck_for -= 1
+    return first + lane.stuck_to
+
+
+@kernel(b1, KAFKA, i8, inline=True)
+def has_open_batch(K, n):
+    lane = K.lane[n]
+    if lane.unsent == NONE:
+        return False
+    return K.batch[lane.last].sent < 0.0 and K.batch[lane.last].count < topic_of(K, lane).batch_records
+
+
+@kernel(b1, KAFKA, i8, inline=True)
+def is_full(K, first):
+    """Does a send block that needs a new batch? `first` is the first lane of its producer and topic."""
+    lane = K.lane[first]
+    return lane.first_blocked != NONE or lane.batches >= topic_of(K, lane).most_batches
+
+
+@kernel(void, STATE, KAFKA, i8)
+def free_sender(S, K, m):
+    """A task that does not wait for the answer has waited for room."""
+    if K.batch[m].sender != NONE:
+        schedule(S, S.now, codes.DATA, codes.STEP, K.batch[m].sender, K.batch[m].generation)
+
+
+@kernel(void, STATE, KAFKA, i8, i8)
+def gather(S, K, m, n):
+    """A message joins the newest batch of its lane, or begins one."""
+    lane = K.lane[n]
+    topic = topic_of(K, lane)
+    if has_open_batch(K, n):
+        batch = K.batch[lane.last]
+        S.message[batch.last].log_next = m
+        batch.last, batch.count = m, batch.count + 1
+        return
+    batch = K.batch[m]
+    batch.lane, batch.last, batch.count, batch.state, batch.end = n, m, 1, UNSENT, NONE
+    batch.born, batch.sent, batch.tries = S.now, -1.0, 0
+    append_batch(lane, K.batch, m)
+    K.lane[buffer_of(K, n)].batches += 1
+    lane.unsent = m if lane.unsent == NONE else lane.unsent
+    if topic.linger > 0.0:
+        at(S, K, S.now + topic.linger, tables.LINGERED, n, 0)
+        if lane.lingers == 0:
+            lane.lingers = 1
+            append_lingering(K.producer[lane.producer], K.lane, n)
+    if lane.timed == 0:
+        watch_time(S, K, n)
+
+
+@kernel(void, STATE, KAFKA, i8, i8)
+def turn_away(S, K, first, outcome):
+    """The send that has blocked longest fails."""
+    m = take_blocked(K.lane[first], K.batch)
+    free_sender(S, K, m)
+    confirm(S, K, m, outcome)
+    S.message[m].command = 0
+    release_origin(S, m, True)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def make_room(S, K, first):
+    """Blocked sends go on as far as there is room, or fail if their time is over."""
+    lane = K.lane[first]
+    topic, has_gone_on = topic_of(K, lane), False
+    while lane.first_blocked != NONE:
+        m = lane.first_blocked
+        ends = K.record[m].published + topic.max_block
+        if lane.batches < topic.most_batches:
+            free_sender(S, K, m)
+            gather(S, K, take_blocked(lane, K.batch), K.batch[m].lane)
+            has_gone_on = True
+        elif ends <= S.now:
+            turn_away(S, K, first, codes.TIMEOUT)
+        else:
+            if lane.block_ends <= S.now:
+                lane.block_ends = ends
+                at(S, K, ends, tables.ROOM, first, 0)
+            break
+    for n in range(first, first + topic.partitions * has_gone_on):
+        send_ready(S, K, n)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def drop_blocked(S, K, producer):
+    """A producer has died."""
+    for n in range(producer * K.lanes_each, (producer + 1) * K.lanes_each):
+        while K.lane[n].first_blocked != NONE:
+            turn_away(S, K, n, codes.RESET)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def produce(S, K, m):
+    """A publisher gives its producer a message."""
+    message, task = S.message[m], S.task[S.message[m].task]
+    traces.note(S, traces.ARRIVED, message.task, 0)
+    client = ATTEMPTS + task.source if task.client_instance == NONE else task.client_instance
+    n = choose_lane(S, K, m, K.producer_of[client])
+    first = buffer_of(K, n)
+    message.command, message.log_next, K.record[m].published = tables.BUFFERED, NONE, S.now
+    if has_open_batch(K, n) or not is_full(K, first):
+        gather(S, K, m, n)
+        send_ready(S, K, n)
+        return
+    K.batch[m].lane, K.batch[m].sender = n, K.sending
+    if K.sending != NONE:
+        K.batch[m].generation, S.task[K.sending].state = S.task[K.sending].generation, codes.IN_IO
+    append_blocked(K.lane[first], K.batch, m)
+    if K.lane[first].first_blocked == m:
+        for other in range(first, first + topic_of(K, K.lane[n]).partitions):
+            send_ready(S, K, other)
+        make_room(S, K, first)

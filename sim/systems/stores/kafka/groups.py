@@ -1,0 +1,280 @@
+"""Consumer groups: who is a member, who reads which partition, and how that changes.
+
+`range` is eager: in a rebalance every member gives up all its partitions at its next poll, and nobody gets any before
+the last one has (`ConsumerCoordinator.onJoinPrepare`; `GroupMetadataManager.maybeCompleteJoinPhase`). `cooperative`
+members read on meanwhile. They give up only the partitions that move, and a second rebalance hands those over
+(KIP-429). With `consumer` the broker assigns, and each partition moves as soon as its two members have heard of it
+(KIP-848). Members hear of a rebalance by their heartbeats, and act when they poll.
+
+A member that dies stays in its group until its session expires, and a classic rebalance waits for it. Its successor is
+a new member, unless it is static (KIP-345).
+
+Departures: a group reads one topic; heartbeats are not sent, but taken to pass where messages can; what a member says
+to its coordinator arrives at once.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.lists import linked
+from sim.kernel.state.tables import STATE
+from sim.systems.stores.kafka import tables
+from sim.systems.stores.kafka.environment import NEVER, SHORT, at, following, place_of, tell, travel
+from sim.systems.stores.kafka.records import drop_before
+from sim.systems.stores.kafka.tables import AUTO, BY_BROKER, COOPERATIVE, IDLE, KAFKA, RANGE
+
+INITIAL_DELAY_S = 3.0
+"""`group.initial.rebalance.delay.ms`: the first member of an empty group waits for others, and again if some came."""
+append_cursor, remove_cursor = linked("first", "last", "after", "before")
+
+# Partitions of a member -----------------------------------------------------------------------------------------------
+
+
+@kernel(void, KAFKA, i8)
+def rewind(K, c):
+    """Reading goes on at the committed offset."""
+    K.cursor[c].position = K.cursor[c].head
+    K.cursor[c].read = 0
+
+
+@kernel(void, KAFKA, i8)
+def rewind_all(K, u):
+    c = K.member[u].first
+    while c != NONE:
+        rewind(K, c)
+        c = K.cursor[c].after
+
+
+@kernel(void, KAFKA, i8, i8)
+def hand_to(K, c, u):
+    """A partition gets another owner, or none."""
+    cursor = K.cursor[c]
+    if cursor.owner != NONE:
+        remove_cursor(K.member[cursor.owner], K.cursor, c)
+        K.member[cursor.owner].cursors -= 1
+    cursor.owner = u
+    rewind(K, c)
+    if u != NONE:
+        append_cursor(K.member[u], K.cursor, c)
+        K.member[u].cursors += 1
+
+
+@kernel(void, STATE, KAFKA, i8)
+def commit(S, K, u):
+    """A member commits what it has polled of the partitions that are still its own."""
+    K.member[u].uncommitted = 0
+    c = K.member[u].first
+    while c != NONE:
+        drop_before(S, K, c, K.cursor[c].read)
+        c = K.cursor[c].after
+
+
+# Assignors ------------------------------------------------------------------------------------------------------------
+
+
+@kernel(i8, KAFKA, i8)
+def count_listed(K, g):
+    group, listed = K.group[g], 0
+    for u in range(group.first_member, group.first_member + group.members):
+        listed += K.member[u].listed
+        K.member[u].share = 0
+    return listed
+
+
+@kernel(void, KAFKA, i8, i8)
+def deal(K, g, most):
+    """Free partitions go round the members that have fewer than so many (`AbstractStickyAssignor.assignRoundRobin`)."""
+    group, turn = K.group[g], 0
+    for c in range(group.first_cursor, group.first_cursor + K.topic[group.topic].partitions):
+        for _ in range(group.members if K.cursor[c].target == NONE else 0):
+            u, turn = group.first_member + turn, (turn + 1) % group.members
+            if K.member[u].listed and K.member[u].share < most:
+                K.member[u].share += 1
+                K.cursor[c].target = u
+                break
+
+
+@kernel(void, KAFKA, i8)
+def assign(K, g):
+    """Give each partition its `target`, evenly. `range` goes by the order of members (`RangeAssignor`); the others
+    move as few as can be."""
+    group, listed = K.group[g], count_listed(K, g)
+    partitions = K.topic[group.topic].partitions
+    each, more = partitions // max(listed, 1), partitions % max(listed, 1)
+    for c in range(group.first_cursor, group.first_cursor + partitions):
+        u, K.cursor[c].target = K.cursor[c].target, NONE
+        if group.assignor != RANGE and u != NONE and K.member[u].listed and K.member[u].share < each + min(more, 1):
+            more -= K.member[u].share == each
+            K.member[u].share += 1
+            K.cursor[c].target = u
+    if group.assignor == COOPERATIVE:
+        deal(K, g, each)
+        deal(K, g, each + 1)
+        return
+    c = group.first_cursor
+    for u in range(group.first_member, group.first_member + group.members):
+        member = K.member[u]
+        while member.listed and member.share < each + min(more, 1):
+            while K.cursor[c].target != NONE:
+                c += 1
+            more -= member.share == each
+            member.share += 1
+            K.cursor[c].target = u
+
+
+# Rebalances -----------------------------------------------------------------------------------------------------------
+
+
+@kernel(f8, STATE, KAFKA, i8)
+def last_beat(S, K, u):
+    member = K.member[u]
+    return member.beat + np.floor((S.now - member.beat) / member.heartbeat) * member.heartbeat
+
+
+@kernel(void, STATE, KAFKA, i8)
+def notify(S, K, u):
+    """A member hears of a change with its next heartbeat."""
+    member = K.member[u]
+    at(S, K, max(last_beat(S, K, u) + member.heartbeat, S.now), tables.TOLD, u, K.group[member.group].stamp)
+
+
+@kernel(void, STATE, KAFKA, i8, i8)
+def hear(S, K, u, stamp):
+    member, group = K.member[u], K.group[K.member[u].group]
+    if member.listed and not member.joined and (group.assignor == BY_BROKER or stamp == group.stamp):
+        member.told = 1
+        at(S, K, S.now, tables.POLLED, u, 0)
+
+
+@kernel(f8, STATE, KAFKA, i8)
+def round_trip(S, K, u):
+    """Seconds from a member to its coordinator and back."""
+    here = S.instance[K.member[u].instance].node
+    there = place_of(S, K, K.partition[K.group[K.member[u].group].coordinator].serving)
+    time_s = travel(S, K, here, there, SHORT) + travel(S, K, there, here, SHORT)
+    return time_s if time_s < NEVER else 0.0
+
+
+@kernel(void, STATE, KAFKA, i8)
+def complete(S, K, g):
+    """End a classic rebalance, if all members have joined."""
+    group = K.group[g]
+    for u in range(group.first_member, group.first_member + group.members):
+        if K.member[u].listed and not K.member[u].joined:
+            return
+    if group.gathering == 0 or S.now < group.not_before:
+        return
+    group.gathering, group.stamp = 0, following(group.stamp)
+    assign(K, g)
+    for c in range(group.first_cursor, group.first_cursor + K.topic[group.topic].partitions):
+        cursor = K.cursor[c]
+        if cursor.owner == NONE:
+            hand_to(K, c, cursor.target)
+        elif cursor.owner != cursor.target:
+            K.member[cursor.owner].told = 1
+    for u in range(group.first_member, group.first_member + group.members):
+        member = K.member[u]
+        if member.listed:
+            member.joined, member.beat = 0, S.now
+            member.commit_due = S.now + member.commit_interval  # `ConsumerCoordinator.onJoinComplete`
+            member.uncommitted = min(member.uncommitted, 1)
+            member.state = tables.WOKEN if member.state == IDLE else member.state
+            at(S, K, S.now + 2.0 * round_trip(S, K, u), tables.POLLED, u, 0)  # JoinGroup, SyncGroup
+    tell(S, K, tables.REBALANCED, g, count_listed(K, g))
+
+
+@kernel(void, STATE, KAFKA, i8)
+def rebalance(S, K, g):
+    """The members of a group have changed."""
+    group = K.group[g]
+    if group.gathering == 0:
+        group.rebalances += 1
+        tell(S, K, tables.REBALANCING, g, 0)
+        for u in range(group.first_member, group.first_member + group.members):
+            if K.member[u].listed:
+                notify(S, K, u)
+    if group.assignor == BY_BROKER:
+        assign(K, g)
+    else:
+        group.gathering = 1
+        complete(S, K, g)
+
+
+@kernel(void, STATE, KAFKA, i8, i8)
+def expel(S, K, u, why):
+    """A member is out of its group, and its partitions are nobody's. A successor that waits takes its place."""
+    member = K.member[u]
+    while member.first != NONE:
+        hand_to(K, member.first, NONE)
+    member.listed = member.ghost == 2
+    member.joined = member.listed and K.group[member.group].assignor != BY_BROKER
+    member.ghost = member.told = member.timed = 0
+    member.stamp = following(member.stamp)
+    tell(S, K, why, member.group, member.instance)
+    rebalance(S, K, member.group)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def revoke(S, K, u):
+    """A member commits, and gives up the partitions that it has to."""
+    member, assignor = K.member[u], K.group[K.member[u].group].assignor
+    if member.commit == AUTO:
+        commit(S, K, u)
+    c = member.first
+    while c != NONE:
+        cursor, given_up, c = K.cursor[c], c, K.cursor[c].after
+        if assignor == RANGE or cursor.target != u:
+            hand_to(K, given_up, NONE)
+            if assignor == BY_BROKER and cursor.target != NONE:
+                notify(S, K, cursor.target)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def wait_for_others(S, K, u):
+    """A new member prolongs the first rebalance of a group (`tryCompleteInitialRebalanceElseSchedule`)."""
+    g = K.member[u].group
+    group = K.group[g]
+    if count_listed(K, g) == 0:
+        group.opened, delays = S.now, 1.0
+    elif S.now < group.not_before:
+        delays = 2.0 + (S.now - group.opened) // INITIAL_DELAY_S
+    else:
+        return
+    group.not_before = group.opened + min(delays * INITIAL_DELAY_S, max(K.member[u].max_poll, INITIAL_DELAY_S))
+    at(S, K, max(group.not_before, S.now), tables.GATHERED, g, 0)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def take_part(S, K, u):
+    """A member that polls is not in its group, or has heard of a change."""
+    member, g = K.member[u], K.member[u].group
+    group, is_new = K.group[g], member.listed == 0
+    revoke(S, K, u)
+    if group.assignor != BY_BROKER and is_new:
+        wait_for_others(S, K, u)
+    member.listed, member.told, member.joined = 1, 0, group.assignor != BY_BROKER
+    if is_new:
+        member.beat = S.now
+    if is_new or group.assignor != BY_BROKER:
+        rebalance(S, K, g)
+    if group.assignor == BY_BROKER:
+        for c in range(group.first_cursor, group.first_cursor + K.topic[group.topic].partitions):
+            if K.cursor[c].target == u and K.cursor[c].owner == NONE:
+                hand_to(K, c, u)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def succeed(S, K, u):
+    """A new process asks to join while its predecessor is still a member."""
+    member = K.member[u]
+    if member.static:
+        member.ghost, member.timed, member.stamp = 0, 0, following(member.stamp)
+        group = K.group[member.group]
+        member.told = member.told or group.gathering or group.assignor == BY_BROKER
+    elif member.ghost == 1:
+        member.ghost = 2
+        if K.group[member.group].assignor != BY_BROKER:
+            rebalance(S, K, member.group)

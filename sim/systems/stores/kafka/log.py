@@ -1,0 +1,207 @@
+"""A partition's log: its leader appends, followers fetch, and consumers see what all replicas in sync have.
+
+Read in Kafka 4.0, `Partition.scala`. The high watermark is the least end of the replicas in sync, and stands still
+while they are fewer than `min_insync` (`maybeIncrementLeaderHW`). A follower is out of sync when it has not been at the
+leader's end for `replica_lag` (`isFollowerOutOfSync`), and in sync again when it reaches the high watermark. Both
+changes need the controller. Nothing is flushed before it is confirmed.
+
+Departures: each partition has its own fetches; what a new leader lacks is cut off all replicas at once; the page cache
+takes bytes no faster than the disk does.
+"""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.lists import linked
+from sim.kernel.state.rows import is_up
+from sim.kernel.state.tables import STATE
+from sim.systems.stores.kafka import tables
+from sim.systems.stores.kafka.consumers import wake_reader
+from sim.systems.stores.kafka.environment import (
+    NEVER,
+    SHORT,
+    at,
+    following,
+    place_of,
+    runs,
+    save,
+    serves,
+    tell,
+    travel,
+    work,
+)
+from sim.systems.stores.kafka.records import add_record
+from sim.systems.stores.kafka.tables import COPYING, KAFKA, PARKED, STALLED
+from sim.systems.stores.kafka.transfers import ship
+
+FETCH_BYTES = 2**20
+"""`replica.fetch.max.bytes`."""
+append_waiting, remove_waiting = linked("first", "last", "after", "before")
+
+
+@kernel(i8, KAFKA, i8, i8, inline=True)
+def cursor_of(K, g, p):
+    return K.group[g].first_cursor + p - K.topic[K.partition[p].topic].first_partition
+
+
+@kernel(b1, STATE, KAFKA, i8)
+def is_joining(S, K, r):
+    """Does the high watermark wait for a replica that is not in sync? Otherwise steady writes would keep it out."""
+    replica = K.replica[r]
+    return (
+        replica.state != STALLED and K.broker[replica.broker].fenced == 0 and S.now <= replica.caught_up + K.replica_lag
+    )
+
+
+@kernel(void, STATE, KAFKA, i8)
+def advance(S, K, p):
+    """Move the high watermark. Tell the consumers, and the producers that wait for it."""
+    partition, topic = K.partition[p], K.topic[K.partition[p].topic]
+    high = partition.end
+    for r in range(partition.first_replica, partition.first_replica + partition.replicas):
+        if r != partition.serving and (K.replica[r].in_sync or is_joining(S, K, r)):
+            high = min(high, K.replica[r].known)
+    if high > partition.high and partition.in_sync >= topic.min_insync and K.replica[partition.serving].leads:
+        partition.high = high
+        for g in range(topic.first_group, topic.first_group + topic.groups):
+            wake_reader(S, K, cursor_of(K, g, p))
+    waiting = partition.first
+    while waiting != NONE:
+        b, waiting = waiting, K.batch[waiting].after
+        if K.batch[b].end <= partition.high:
+            remove_waiting(partition, K.batch, b)
+            K.batch[b].state = tables.IN_WORK
+            at(S, K, S.now, tables.COMMITTED, b, K.batch[b].stamp)
+
+
+@kernel(void, STATE, KAFKA, i8, i8)
+def set_in_sync(S, K, r, in_sync):
+    replica = K.replica[r]
+    if replica.in_sync != in_sync:
+        partition = K.partition[replica.partition]
+        partition.in_sync += in_sync - replica.in_sync
+        replica.in_sync = in_sync
+        if K.has_eligible and partition.deserted == 0:
+            replica.eligible = 1 - in_sync
+            for other in range(partition.first_replica, partition.first_replica + partition.replicas):
+                K.replica[other].eligible &= partition.in_sync < K.topic[partition.topic].min_insync
+        if replica.partition < K.lanes_each:
+            tell(S, K, tables.GROWN if in_sync else tables.SHRUNK, replica.partition, K.broker[replica.broker].instance)
+
+
+# Followers ------------------------------------------------------------------------------------------------------------
+
+
+@kernel(void, STATE, KAFKA, i8)
+def answer_fetch(S, K, r):
+    """The leader sends a follower what it lacks. If that is nothing, the fetch waits."""
+    replica, partition = K.replica[r], K.partition[K.replica[r].partition]
+    if replica.known == partition.end:
+        replica.state, replica.caught_up = PARKED, S.now
+        return
+    if replica.left == 0:
+        replica.coming, replica.left, replica.answered = partition.end, partition.end - replica.known, S.now
+    topic, here, there = K.topic[partition.topic], place_of(S, K, partition.serving), place_of(S, K, r)
+    replica.piece = min(replica.left, max(int(FETCH_BYTES / topic.bytes), topic.batch_records))
+    is_sent = ship(S, K, here, there, replica.piece * topic.bytes, tables.RECEIVED, r, replica.stamp)
+    replica.state = COPYING if is_sent else STALLED
+
+
+@kernel(void, STATE, KAFKA, i8)
+def work_on(S, K, r):
+    work(S, K, K.replica[r].broker, K.replica[r].piece, tables.STORED, r, K.replica[r].stamp)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def receive(S, K, r):
+    replica = K.replica[r]
+    size_bytes = replica.piece * K.topic[K.partition[replica.partition].topic].bytes
+    if not is_up(S, K.broker[replica.broker].instance):
+        replica.state = STALLED
+    elif not save(S, K, replica.broker, size_bytes, tables.COPIED, r, replica.stamp):
+        work_on(S, K, r)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def fetch(S, K, r):
+    """A follower asks its leader for more, and so tells how much it has."""
+    replica = K.replica[r]
+    time_s = travel(S, K, place_of(S, K, r), place_of(S, K, K.partition[replica.partition].serving), SHORT)
+    replica.state = COPYING if time_s < NEVER else STALLED
+    if time_s < NEVER:
+        at(S, K, S.now + time_s, tables.FETCHED, r, replica.stamp)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def store(S, K, r):
+    """A follower has written what a fetch brought. That counts with the last piece, so that no log ends in a batch."""
+    replica = K.replica[r]
+    replica.left -= replica.piece
+    if replica.left == 0:
+        replica.end = replica.coming
+    fetch(S, K, r)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def hear_fetch(S, K, r):
+    replica, p = K.replica[r], K.replica[r].partition
+    partition = K.partition[p]
+    if not serves(S, K, p, place_of(S, K, r)):
+        replica.state = STALLED
+        return
+    replica.known = replica.end
+    if replica.end >= replica.coming:
+        replica.caught_up = max(replica.caught_up, replica.answered)
+    may_change = K.broker[K.replica[partition.serving].broker].in_touch and K.broker[replica.broker].fenced == 0
+    if replica.in_sync == 0 and replica.known >= partition.high and may_change:
+        replica.caught_up = S.now
+        set_in_sync(S, K, r, 1)
+    advance(S, K, p)
+    answer_fetch(S, K, r)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def review_follower(S, K, r):
+    """One whose fetch has failed tries again, if it can; so does one that waits to be in sync."""
+    replica, broker = K.replica[r], K.broker[K.replica[r].broker]
+    is_stuck = replica.state == STALLED or (replica.state == PARKED and replica.in_sync == 0)
+    can_follow = replica.leads == 0 and broker.unregistered == 0 and runs(S, broker.instance)
+    if is_stuck and can_follow and serves(S, K, replica.partition, place_of(S, K, r)):
+        replica.stamp, replica.left = following(replica.stamp), 0
+        fetch(S, K, r)
+
+
+@kernel(void, STATE, KAFKA, i8)
+def shrink(S, K, p):
+    """The leader looks for followers that are behind (`maybeShrinkIsr`)."""
+    partition = K.partition[p]
+    if K.replica[partition.serving].leads == 0 or K.broker[K.replica[partition.serving].broker].in_touch == 0:
+        return
+    for r in range(partition.first_replica, partition.first_replica + partition.replicas):
+        replica = K.replica[r]
+        if r != partition.serving and replica.known != partition.end and replica.caught_up + K.replica_lag < S.now:
+            set_in_sync(S, K, r, 0)
+    advance(S, K, p)
+
+
+# The leader -----------------------------------------------------------------------------------------------------------
+
+
+@kernel(void, STATE, KAFKA, i8, i8)
+def append(S, K, p, b):
+    """Write a batch, into a new segment if the last one is too old or too large (`LogSegment.shouldRoll`)."""
+    partition, topic, m = K.partition[p], K.topic[K.partition[p].topic], b
+    records = partition.end - partition.segment
+    if records <= 0 or records + K.batch[b].count > topic.segment_records or S.now > partition.rolled + topic.segment:
+        partition.segment, partition.rolled = partition.end, S.now
+    while m != NONE:
+        for g in range(topic.first_group, topic.first_group + topic.groups):
+            add_record(S, K, m, cursor_of(K, g, p), partition.end)
+        partition.end += 1
+        m = S.message[m].log_next
+    K.batch[b].end = K.replica[partition.serving].end = partition.end
+    for r in range(partition.first_replica, partition.first_replica + partition.replicas):
+        if r != partition.serving and K.replica[r].state == PARKED:
+            K.replica[r].caught_up = S.now
+            answer_fetch(S, K, r)

@@ -1,0 +1,306 @@
+"""From a scenario's topics and consumers to Kafka's tables, and from these to what a run tells.
+
+At time 0 all replicas are in sync, the preferred ones lead, and each group has given out its partitions.
+"""
+
+from __future__ import annotations
+
+import mmap
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from math import ceil, inf
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from sim.core.compiled.addresses import address_in_python
+from sim.core.errors import DsimError
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import ATTEMPTS, NODES
+from sim.model.messaging import BrokerRules, Consumption
+from sim.systems.stores.kafka import groups, tables
+from sim.systems.stores.kafka.controller import BALANCE_S
+from sim.systems.stores.kafka.environment import at, chance
+from sim.systems.stores.kafka.rules import RULES, rules
+from sim.systems.stores.kafka.settings import Poll, Topic
+from sim.systems.stores.kafka.tables import KAFKA, TABLES
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+SOCKET_BYTES = 128 * 1024
+"""`send.buffer.bytes`: with `acks: 0`, so much may have left a producer that the broker has not read."""
+OFFSETS_REPLICAS = 3
+"""`offsets.topic.replication.factor`."""
+EVENTS = (
+    *("lost_writes", "partition_leader", "out_of_sync", "in_sync"),
+    *("rebalancing", "rebalanced", "member_silent", "member_slow", "member_left"),
+)
+"""Of the journal, by `tables.LOST` …"""
+
+
+@dataclass(frozen=True, slots=True)
+class Group:
+    """The services that share the messages of a topic, each with its settings."""
+
+    topic: str
+    name: str
+    services: Mapping[str, Poll]
+
+
+@dataclass(frozen=True, slots=True)
+class Logs(BrokerRules):
+    queues: Mapping[str, Topic]
+    cpu_s: float
+    batch_cpu_s: float
+    session_timeout_s: float
+    replica_lag_s: float
+    flush_s: float
+    retention_check_s: float
+    fence_check_s: float
+    has_eligible: bool
+    groups: tuple[Group, ...] = ()
+    """Those of a topic stand together."""
+
+    has_library = True
+
+    def read_by(self, consumers: Sequence[tuple[str, Consumption]]) -> Logs:
+        found: list[Group] = []
+        for topic in self.queues:
+            named: dict[str, dict[str, Poll]] = {}
+            for service, one in consumers:
+                if one.queue == topic and isinstance(one.how, Poll):
+                    named.setdefault(one.how.group_of(service), {})[service] = one.how
+            found += [Group(topic, name, services) for name, services in (named or {"": {}}).items()]
+        return replace(self, groups=tuple(found))
+
+    def backlogs(self, broker: str) -> list[str]:
+        return [f"{broker}.{group.topic}/{group.name}".rstrip("/") for group in self.groups]
+
+    def most_at_once(self, queue: str) -> float:
+        return self.queues[queue].partitions
+
+    def deliveries(self, queue: str, consumers: Sequence[tuple[int, Poll]]) -> list[tuple[float, int]]:
+        """Each group gets all messages."""
+        counts = [count * how.consumers for count, how in consumers]
+        named = [how.group or number for number, (_, how) in enumerate(consumers)]
+        everybody = [sum(count for count, other in zip(counts, named, strict=True) if other == of) for of in named]
+        return [(counts[n] / everybody[n], how.tries) for n, (_, how) in enumerate(consumers)]
+
+    def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> Any:
+        from sim.engine.devices import store  # reading a scenario needs no engine
+
+        K = np.frombuffer(mmap.mmap(-1, KAFKA.itemsize), KAFKA, 1)[0]  # pages are taken as they are touched
+        K.row, K.first_queue, K.key, K.spare = row, min(queues.values()), key, NONE
+        K.cpu, K.batch_cpu, K.session = self.cpu_s, self.batch_cpu_s, self.session_timeout_s
+        K.replica_lag, K.flush, K.fence_check = self.replica_lag_s, self.flush_s, self.fence_check_s
+        K.retention_check, K.has_eligible, K.sending = self.retention_check_s, self.has_eligible, NONE
+        S.broker[row].own = store(S, np.array([address_in_python(K)], np.int64))
+        S.broker[row].rules = RULES.address(rules)
+        S.reserve = max(S.reserve, len(self.groups) * max(topic.batch_records for topic in self.queues.values()))
+        _Lowering(S, K, self).fill()
+        return K
+
+    def lag(self, own: Any, row: int) -> int:
+        return int(own.group[row - own.first_queue].lag)
+
+    def counts(self, own: Any, row: int) -> dict[str, int]:
+        group = own.group[row - own.first_queue]
+        counted = {name: int(group[name]) for name in ("out_of_order", "late", "rebalances")}
+        first = int(group["first_cursor"])
+        cursors = [own.cursor[first + number] for number in range(own.topic[group["topic"]]["partitions"])]
+        messages = [int(own.partition[cursor["partition"]]["end"]) for cursor in cursors]
+        by_consumer = Counter[int]()
+        for cursor, count in zip(cursors, messages, strict=True):
+            if cursor["owner"] != NONE:
+                by_consumer[int(cursor["owner"])] += count
+        return counted | {
+            "partitions": len(messages),
+            "partition_messages": sum(messages),
+            "hottest_partition": messages.index(max(messages)),
+            "hottest_partition_messages": max(messages),
+            "active_consumers": len(by_consumer),
+            "busiest_consumer_messages": max(by_consumer.values(), default=0),
+        }
+
+    def news(self, own: Any, what: int, subject: int, detail: int, instances: Sequence[str]) -> tuple[str, str, str]:
+        if what < tables.REBALANCING:
+            topic = own.partition[subject].topic
+            name = f"{list(self.queues)[topic]}-{subject - own.topic[topic].first_partition}"
+        else:
+            name = f"{self.groups[subject].topic}/{self.groups[subject].name}"
+        if what in (tables.LOST, tables.REBALANCED):
+            return EVENTS[what], name, str(detail)
+        return EVENTS[what], name, "" if what == tables.REBALANCING or detail == NONE else instances[detail]
+
+
+class Leaders:
+    """For `crash: {leader: …}`."""
+
+    def __init__(self, cluster: Cluster, name: str) -> None:
+        self._cluster, self._name = cluster, name
+
+    def leader(self) -> str | None:
+        """Of the first partition of the first topic."""
+        K = self._cluster.env.tables.of_brokers.get(self._name)
+        if K is None or not K.replica[K.partition[0].serving].leads:
+            return None
+        return self._cluster.instances_of(self._name)[int(K.replica[K.partition[0].serving].broker)]
+
+
+def _put(row: Any, **fields: Any) -> None:
+    for name, value in fields.items():
+        row[name] = value
+
+
+def _check(table: str, count: int) -> None:
+    if count > TABLES[table][1]:
+        most = f"{count:,} rows of its table `{table}`; at most {TABLES[table][1]:,}"
+        raise DsimError(f"Kafka needs {most}. Give it fewer partitions, clients or max_poll_records")
+
+
+class _Lowering:
+    def __init__(self, S: Any, K: Any, logs: Logs) -> None:
+        self.S, self.K, self.logs = S, K, logs
+        self.service = int(S.instance[S.broker[K.row].instance].service)
+        self.cursors = self.slots = 0
+        self.joins: dict[str, int] = {}
+
+    def fill(self) -> None:
+        S, K = self.S, self.K
+        brokers = S.service[self.service]
+        K.brokers, K.first_controller = brokers.instance_count, S.service[self.service + 1].first_instance
+        K.controller = K.first_controller
+        for b in range(K.brokers):
+            _put(K.broker[b], instance=brokers.first_instance + b, in_touch=1)
+            at(S, K, self._phases(1)[0] * K.flush, tables.FLUSHING, b, 0)
+        at(S, K, self._phases(1)[0] * K.replica_lag / 2.0, tables.CHECKED, 0, 0)
+        at(S, K, K.retention_check, tables.CLEANED, 0, 0)
+        at(S, K, BALANCE_S, tables.BALANCED, 0, 0)
+        _check("topic", len(self.logs.queues) + 1)
+        for t, (name, topic) in enumerate(self.logs.queues.items()):
+            self._topic(t, name, topic)
+        K.lanes_each = K.partitions
+        self._producers()
+        for g, group in enumerate(self.logs.groups):
+            self._group(g, group)
+
+    def _phases(self, count: int) -> np.ndarray:
+        """Where some periodic things are in their period at time 0."""
+        with np.errstate(over="ignore"):
+            return np.array([chance(self.K) for _ in range(count)])
+
+    def _topic(self, t: int, name: str, topic: Topic) -> None:
+        own = [g for g, group in enumerate(self.logs.groups) if group.topic == name]
+        _put(
+            self.K.topic[t],
+            first_partition=self.K.partitions,
+            partitions=topic.partitions,
+            first_group=own[0],
+            groups=len(own),
+            min_insync=topic.min_insync,
+            unclean=topic.unclean_election,
+            acks=topic.acks,
+            idempotent=topic.is_idempotent,
+            sticky=topic.partitioner == "sticky",
+            batch_records=topic.batch_records,
+            most_flying=topic.in_flight if topic.acks else ceil(SOCKET_BYTES / topic.size_bytes),
+            most_batches=min(topic.buffer_bytes // topic.batch_room_bytes, TABLES["batch"][1]),
+            retries=topic.retries,
+            segment_records=topic.segment_size_bytes // topic.size_bytes,
+            segment=topic.segment_s,
+            max_block=topic.max_block_s,
+            bytes=topic.size_bytes,
+            linger=topic.linger_s,
+            request_timeout=topic.request_timeout_s,
+            delivery_timeout=topic.delivery_timeout_s,
+            retention=topic.retention_s or inf,
+        )
+        for _ in range(topic.partitions):
+            self._partition(t, topic.replicas or 1)
+
+    def _partition(self, t: int, replicas: int) -> int:
+        """Leaders go round the brokers, and so do the first followers of each (`StripedReplicaPlacer`)."""
+        K = self.K
+        p, first, brokers = int(K.partitions), int(K.replicas), int(K.brokers)
+        _check("partition", p + 1)
+        _check("replica", first + replicas)
+        K.partitions, K.replicas = p + 1, first + replicas
+        _put(K.partition[p], topic=t, first_replica=first, replicas=replicas, in_sync=replicas)
+        _put(K.partition[p], leader=first, serving=first, first=NONE, last=NONE)
+        for n in range(replicas):
+            shift = 1 + (p // brokers + n - 1) % (brokers - 1) if n else 0
+            _put(K.replica[first + n], partition=p, broker=(p + shift) % brokers, in_sync=1, leads=n == 0)
+        return p
+
+    def _producers(self) -> None:
+        """One for each process that calls the brokers, and for the clients of each source that do."""
+        S, K = self.S, self.K
+        clients = []
+        for row in range(S.instances):
+            instance = S.instance[row]
+            count = 0 if instance.service == NONE else S.service[instance.service].channel_count
+            if self.service in S.channel["service"][instance.channels : instance.channels + count]:
+                clients.append((row, row, instance.node))
+        for row in np.flatnonzero(S.source["target_count"]).tolist():
+            targets = S.branch["pc"][S.source[row].targets :][: S.source[row].target_count]
+            if self.service in S.edge["service"][targets]:
+                clients.append((ATTEMPTS + row, NONE, NODES + row))
+        _check("producer", len(clients))
+        _check("lane", len(clients) * K.lanes_each)
+        K.producers = len(clients)
+        for number, (client, row, place) in enumerate(clients):
+            K.producer_of[client] = number
+            _put(K.producer[number], instance=row, place=place, first=NONE, last=NONE)
+            lanes = K.lane[number * K.lanes_each : (number + 1) * K.lanes_each]
+            _put(lanes, producer=number, partition=np.arange(len(lanes)), leader=K.partition["leader"][: len(lanes)])
+            _put(lanes, first=NONE, last=NONE, unsent=NONE, served=NONE, first_blocked=NONE)
+
+    def _group(self, g: int, group: Group) -> None:
+        S, K = self.S, self.K
+        t, q = list(self.logs.queues).index(group.topic), K.first_queue + g
+        partitions = K.topic[t].first_partition + np.arange(K.topic[t].partitions)
+        coordinator = self._partition(len(self.logs.queues), min(OFFSETS_REPLICAS, K.brokers))
+        K.groups = g + 1
+        _put(S.queue[q], ready_head=NONE, ready_tail=NONE, returned_head=NONE, dead_letters=NONE)
+        _put(K.group[g], topic=t, coordinator=coordinator, first_cursor=self.cursors, first_member=K.members, join=NONE)
+        _check("cursor", self.cursors + len(partitions))
+        cursors = range(self.cursors, self.cursors + len(partitions))
+        self.cursors = cursors.stop
+        _put(K.cursor[cursors.start : cursors.stop], group=g, partition=partitions)
+        _put(K.cursor[cursors.start : cursors.stop], head=NONE, tail=NONE, position=NONE, owner=NONE, target=NONE)
+        rows = np.flatnonzero(S.consumer["queue"][: S.consumers] == q)
+        edges = S.consumer["edge"][rows]
+        for edge, (service, how) in zip(dict.fromkeys(edges), group.services.items(), strict=True):
+            K.group[g].assignor = ("range", "cooperative", "consumer").index(how.assignor)
+            self._join(g, service, how)
+            for c in rows[edges == edge]:
+                self._members(g, int(c), how)
+        K.group[g].members = K.members - K.group[g].first_member
+        groups.assign(K, g)
+        for c in cursors:
+            groups.hand_to(K, c, K.cursor[c].target)
+
+    def _join(self, g: int, service: str, how: Poll) -> None:
+        if (window := how.window) is not None:
+            self.K.group[g].join = j = self.joins.setdefault(service, len(self.joins))
+            _put(self.K.join[j], head=NONE, size=window.size_s, grace=window.grace_s, idle=window.idle_s or inf)
+
+    def _members(self, g: int, c: int, how: Poll) -> None:
+        """The consumers of one instance."""
+        K, consumer = self.K, self.S.consumer[c]
+        consumer.first, consumer.last = K.members, K.members + how.consumers - 1
+        _check("member", K.members + how.consumers)
+        _check("polled", self.slots + how.consumers * how.max_poll_records)
+        members = K.member[K.members : K.members + how.consumers]
+        _put(members, group=g, consumer=c, instance=consumer.instance, first=NONE, last=NONE, call=NONE)
+        _put(members, state=tables.IDLE if consumer.up else tables.OFF, heard=consumer.up, listed=consumer.up)
+        _put(members, slots=self.slots + how.max_poll_records * np.arange(len(members)))
+        _put(members, max_records=how.max_poll_records, max_poll=how.max_poll_interval_s, tries=how.tries)
+        _put(members, session=how.session_timeout_s, heartbeat=how.beat_s, static=how.static)
+        _put(members, commit=("auto", "after", "before").index(how.commit), skips=how.reset == "latest")
+        _put(members, commit_interval=how.commit_interval_s, beat=-how.beat_s * self._phases(len(members)))
+        _put(members, commit_due=how.commit_interval_s * self._phases(len(members)))
+        K.members += how.consumers
+        self.slots += how.consumers * how.max_poll_records

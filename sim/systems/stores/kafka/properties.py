@@ -1,0 +1,92 @@
+"""Lines of Kafka's own configuration files that are no key here under another name: what each comes to."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, MutableMapping
+from typing import Any
+
+from sim.model.forms.base import Mistake, show
+
+BROKER = "a broker; put it beside topics"
+TOPIC = "a topic or its producers; put it into each topic: topics: {orders: {…}}"
+CONSUMER = "a consumer; put it under consume in its service"
+PLACES = {
+    BROKER: r"broker\.session\.timeout\.ms|replica\.lag\.time\.max\.ms|flush\.ms|log\.retention\.check\.interval\.ms",
+    TOPIC: r"acks|num\.partitions|(default\.)?replication\.factor|min\.insync\.replicas|enable\.idempotence"
+    r"|unclean\.leader\.election\.enable|(log\.)?(retention|roll|segment)\.(ms|minutes|hours)|(log\.)?segment\.bytes"
+    r"|(linger|max\.block|(delivery|request)\.timeout)\.ms|batch\.size|buffer\.memory"
+    r"|max\.in\.flight\.requests\.per\.connection",
+    CONSUMER: r"group\.(id|instance\.id|protocol)|partition\.assignment\.strategy|max\.poll\.(records|interval\.ms)"
+    r"|(group\.consumer\.)?(session\.timeout|heartbeat\.interval)\.ms|enable\.auto\.commit|auto\.commit\.interval\.ms"
+    r"|auto\.offset\.reset",
+}
+"""Whose setting each is that has an effect."""
+UNITS = {"hours": "h", "minutes": "min"}
+IDLE = {
+    r"bootstrap\.servers|(advertised\.)?listeners|.*listener\..*|(client|broker|node|cluster)\.id|log\.dirs?"
+    r"|process\.roles|controller\.quorum\.(voters|bootstrap\.servers)|zookeeper\..*|client\.dns\.lookup"
+    r"|schema\.registry\.url": "dsim needs no addresses and names",
+    r"(key|value)\.(de)?serializer|interceptor\.classes|(security|ssl|sasl)\..*|check\.crcs": (
+        "encoding and encryption take no time by themselves; add their time to a cpu step"
+    ),
+    r"compression\..*": "size is that of a message as it is stored; write the size after compression",
+    r"transaction(al)?\..*|isolation\.level": "transactions are not modelled",
+    r"(log\.)?(cleanup\.policy|cleaner\..*|retention\.bytes)|.*compaction\.lag\.ms|min\.cleanable\.dirty\.ratio"
+    r"|delete\.retention\.ms": "messages are deleted by their age only, and never compacted",
+    r"max\.request\.size|max\.message\.bytes|message\.max\.bytes": "no message is refused for its size",
+    r"fetch\.(min\.bytes|max\.(bytes|wait\.ms))|max\.partition\.fetch\.bytes": (
+        "a fetch is answered as soon as there is a message, and only max_poll_records limits a poll"
+    ),
+    r"num\.(\w+\.)?(threads.*|fetchers)|num\.recovery\..*|queued\.max\.requests": (
+        "a broker uses all cores of its node; write cores of its nodes"
+    ),
+    r"(socket\.)?(send|receive)\.buffer\.bytes|socket\..*|connections\.max\.idle\.ms|reconnect\.backoff\..*"
+    r"|default\.api\.timeout\.ms": "the connections of Kafka's clients are not modelled one by one",
+    r"(allow\.)?auto\.create\.topics(\.enable)?|delete\.topic\.enable": "all topics are there from the start",
+    r"(broker|client)\.rack|replica\.selector\.class": "replicas go round the brokers, and consumers read from leaders",
+    r"partitioner\..*": "only partitioner says where a message goes; write partitioner: key or sticky",
+    r"(log\.)?flush\.(interval\.)?messages|log\.flush\.interval\.ms": "only flush says when a host writes to its disk",
+    r"(log\.)?message\.timestamp\.type": "a message has the time at which its request arrived",
+    r"retry\.backoff(\.max)?\.ms": "a producer always waits for 100 ms, doubling up to 1 s",
+    r"metadata\.max\.age\.ms": "a producer always asks who leads every 5 min, and after errors",
+    r"group\.initial\.rebalance\.delay\.ms": "an empty group always waits for 3 s",
+    r"offsets\..*": "offsets always have three replicas, or all brokers, and are kept",
+    r"auto\.leader\.rebalance\.enable|leader\.imbalance\..*": "preferred leaders always return every 5 min",
+    r"controlled\.shutdown\..*": "a broker that is told to stop always hands over; write crash for one that does not",
+    r"broker\.heartbeat\.interval\.ms": "a broker's heartbeat is always 2 s, or 2/9 of a shorter session",
+    r"controller\.quorum\..*\.ms": "controllers always elect a new one after 2 s",
+    r"replica\.fetch\..*": "a follower always fetches up to 1 MiB, as soon as there is a message",
+}
+"""Why each changes nothing."""
+STRATEGY = "partition.assignment.strategy"
+
+
+def adopt(given: MutableMapping[str, Any], here: str) -> Iterator[Mistake]:
+    """Of the keys of a broker, a topic or a consumer."""
+    for key, value in list(given.items()):
+        place = next((place for place, keys in PLACES.items() if re.fullmatch(keys, key)), None)
+        if key == "request.timeout.ms" and here == CONSUMER:
+            yield Mistake((key,), "a consumer learns of a new leader at once", is_idle=True)
+        elif place not in (None, here):
+            yield Mistake((key,), f"is a setting of {place}")
+        elif place and (unit := UNITS.get(key.rpartition(".")[2])) and re.fullmatch("[0-9]+|-1", str(value)):
+            given[key] = "none" if str(value) == "-1" else f"{value}{unit}"
+        elif key == "group.instance.id":
+            given[key] = True
+        elif key == "group.protocol" and value == "classic" and given.keys() & {STRATEGY, "assignor"}:
+            yield Mistake((key,), "range and cooperative are the classic protocol", is_idle=True)
+        elif key == STRATEGY:
+            yield from _strategy(given, value)
+        elif reason := next((reason for keys, reason in IDLE.items() if re.fullmatch(keys, key)), ""):
+            yield Mistake((key,), reason, is_idle=True)
+
+
+def _strategy(given: MutableMapping[str, Any], value: Any) -> Iterator[Mistake]:
+    """Of several assignors, a group takes the first."""
+    first = str(value[0] if isinstance(value, list) and value else value).split(",")[0].strip()
+    if re.fullmatch(r"(.*\.)?(roundrobin|sticky)(assignor)?", first.lower()):
+        text = f"got {show(first.rpartition('.')[2])}, which is not modelled; write range, which stops the group too"
+        yield Mistake((STRATEGY,), text)
+    else:
+        given[STRATEGY] = first

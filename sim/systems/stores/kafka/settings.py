@@ -1,0 +1,264 @@
+"""What a scenario says of topics and of their consumers. Keys are also read as Kafka spells them.
+
+Defaults: `ProducerConfig.java`, `ConsumerConfig.java` and `GroupCoordinatorConfig.java` of Kafka 4.0. Kafka's consumer
+leaves failures to the application; here it treats them as Spring for Apache Kafka 3.3 does (`DefaultErrorHandler`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, MutableMapping
+from dataclasses import dataclass
+from math import inf
+from typing import Any, Literal
+
+from sim.core.parameters import NEVER, SIZE, Settings, choice, needed, setting, words
+from sim.model.forms.base import Mistake
+from sim.model.messaging import Consuming
+from sim.systems.registries.form import MOST_SERVERS, too_short
+from sim.systems.stores.kafka import properties
+
+ALL = -1
+"""`acks: all`."""
+MOST_PARTITIONS = 4096
+MOST_AT_ONCE = 10_000
+"""Records of a batch, or of a poll."""
+MOST_RETRIES = 2**31 - 1
+DELIVERY_S = 120.0
+ASSIGNORS = words("range", "cooperative", "consumer") | {
+    "classic": "range",
+    "RangeAssignor": "range",
+    "cooperative-sticky": "cooperative",
+    "CooperativeStickyAssignor": "cooperative",
+    "org.apache.kafka.clients.consumer.RangeAssignor": "range",
+    "org.apache.kafka.clients.consumer.CooperativeStickyAssignor": "cooperative",
+}
+
+
+def _time(meaning: str, default: float | None, *also: str, **rule: Any) -> Any:
+    rule.setdefault("above", 0)
+    return setting("duration", meaning, default, also=also, **rule)
+
+
+@dataclass(frozen=True, slots=True)
+class Topic(Settings):
+    """A topic, and how its producers write to it. None: as the store has it."""
+
+    partitions: int = setting(
+        "integer", "logs that it is split into", 1, at_least=1, at_most=MOST_PARTITIONS, also=("num.partitions",)
+    )
+    replicas: int | None = setting(
+        "integer",
+        "brokers that have each partition",
+        None,
+        at_least=1,
+        at_most=MOST_SERVERS,
+        example="3",
+        left_out="3, or all brokers",
+        also=("replication.factor", "default.replication.factor", "replication factor"),
+    )
+    min_insync: int = setting(
+        "integer", "replicas that have to be in sync", 1, at_least=1, also=("min.insync.replicas",)
+    )
+    unclean_election: bool = setting(
+        "flag",
+        "a replica that is not in sync may lead if no other can",
+        False,
+        also=("unclean.leader.election.enable",),
+    )
+    retention_s: float | None = _time(
+        "how long it keeps a message, at least",
+        7 * 86400.0,
+        "retention.ms",
+        "log.retention.ms",
+        "log.retention.minutes",
+        "log.retention.hours",
+        words=NEVER,
+    )
+    segment_s: float = _time(
+        "after this a partition begins a new segment", 7 * 86400.0, "segment.ms", "log.roll.ms", "log.roll.hours"
+    )
+    segment_size_bytes: float = setting(
+        "size", "it does so at this size too", 2.0**30, also=("segment.bytes", "log.segment.bytes"), **SIZE
+    )
+    size_bytes: float = setting("size", "size of a message", 1000.0, **SIZE)
+    acks: int = setting(
+        "integer", "who has a message before its publisher goes on", ALL, at_least=ALL, at_most=1, words={"all": ALL}
+    )
+    idempotent: bool = setting(
+        "flag", "a batch that is sent again is not written twice", True, also=("enable.idempotence",)
+    )
+    partitioner: Literal["key", "sticky"] = choice("how a message finds its partition", "key", "sticky")
+    linger_s: float | None = _time(
+        "how long a batch waits for more messages",
+        None,
+        "linger.ms",
+        above=None,
+        at_least=0,
+        example="5ms",
+        left_out="`5ms` (3.9: `0s`)",
+    )
+    batch_bytes: float = setting("size", "a batch of this size is full", 16384.0, also=("batch.size",), **SIZE)
+    in_flight: int = setting(
+        "integer",
+        "batches of a partition that a producer may have under way",
+        5,
+        at_least=1,
+        at_most=1000,
+        also=("max.in.flight.requests.per.connection",),
+    )
+    request_timeout_s: float = _time("after this a producer sends a batch again", 30.0, "request.timeout.ms")
+    delivery_timeout_s: float | None = _time(
+        "after this it gives the batch up",
+        None,
+        "delivery.timeout.ms",
+        example="2min",
+        left_out="`2min`, or `request_timeout` + `linger` if that is more",
+    )
+    retries: int = setting(
+        "integer",
+        "how often a producer sends a batch again",
+        MOST_RETRIES,
+        at_least=0,
+        at_most=MOST_RETRIES,
+        example="3",
+        left_out="unlimited",
+    )
+    buffer_bytes: float = setting("size", "memory of a producer for batches", 2.0**25, also=("buffer.memory",), **SIZE)
+    max_block_s: float = _time(
+        "a `publish` that finds no room in the buffer fails after this", 60.0, "max.block.ms", above=None, at_least=0
+    )
+
+    @classmethod
+    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[Mistake]:
+        return properties.adopt(given, properties.TOPIC)
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if given.get("idempotent") and self.idempotent and not self.is_idempotent:
+            text = "needs acks: all, retries above 0 and in_flight of at most 5, as Kafka demands; remove it"
+            yield Mistake(("idempotent",), text)
+        if (self.delivery_timeout_s or inf) < self.request_timeout_s + (self.linger_s or 0.0):
+            yield Mistake(("delivery_timeout",), "must be at least request_timeout + linger, as Kafka demands")
+        if self.buffer_bytes < self.batch_room_bytes:
+            key = next(key for key in ("buffer", "batch", "size") if key in given)
+            yield Mistake((key,), "buffer must be at least batch and size, or Kafka refuses each message")
+        if "retries" in given and self.acks == 0:
+            yield Mistake(("retries",), "with acks: 0 nothing is sent again; remove it", is_idle=True)
+
+    @property
+    def is_idempotent(self) -> bool:
+        """Other settings switch it off without a word (KIP-679)."""
+        return self.idempotent and self.acks == ALL and self.in_flight <= 5 and self.retries > 0
+
+    @property
+    def batch_room_bytes(self) -> float:
+        """What a batch takes of the buffer."""
+        return max(self.batch_bytes, self.size_bytes)
+
+    @property
+    def batch_records(self) -> int:
+        return min(max(int(self.batch_bytes // self.size_bytes), 1), MOST_AT_ONCE)
+
+
+@dataclass(frozen=True, slots=True)
+class Window(Settings):
+    """Tumbling windows by the time at which requests arrived (`windows.py`)."""
+
+    size_s: float = needed("duration", "length of each window", above=0, example="10s")
+    grace_s: float = _time("how far the watermark stays behind the newest message", 0.0, above=None, at_least=0)
+    idle_s: float | None = _time(
+        "a partition without messages for so long holds no window open", None, words=NEVER, example="5s"
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class Poll(Consuming):
+    """How the instances of a service read a topic."""
+
+    group: str | None = setting(
+        "name", "its consumer group", None, example="billing", left_out="the service's name", also=("group.id",)
+    )
+    consumers: int = setting(
+        "integer", "consumers in each instance", 1, at_least=1, at_most=1000, also=("concurrency",)
+    )
+    assignor: Literal["range", "cooperative", "consumer"] = setting(
+        "word",
+        "how partitions move between consumers",
+        "range",
+        words=ASSIGNORS,
+        also=("partition.assignment.strategy", "group.protocol"),
+    )
+    static: bool = setting(
+        "flag", "an instance that restarts within its session keeps its partitions", False, also=("group.instance.id",)
+    )
+    max_poll_records: int = setting(
+        "integer", "messages that one poll takes", 500, at_least=1, at_most=MOST_AT_ONCE, also=("max.poll.records",)
+    )
+    max_poll_interval_s: float = _time(
+        "a consumer that takes longer for them loses its partitions", 300.0, "max.poll.interval.ms"
+    )
+    session_timeout_s: float = _time(
+        "a silent consumer loses its partitions after this",
+        45.0,
+        "session.timeout.ms",
+        "group.consumer.session.timeout.ms",
+    )
+    heartbeat_s: float | None = _time(
+        "how often a consumer asks for news of its group",
+        None,
+        "heartbeat.interval.ms",
+        "group.consumer.heartbeat.interval.ms",
+        example="3s",
+        left_out="`3s` (`consumer`: `5s`)",
+    )
+    commit: Literal["auto", "after", "before"] = setting(
+        "word",
+        "when offsets are committed",
+        "auto",
+        words=words("auto", "after", "before") | {"true": "auto", "false": "after"},
+        also=("enable.auto.commit",),
+    )
+    commit_interval_s: float = _time("how often, with `auto`", 5.0, "auto.commit.interval.ms")
+    reset: Literal["latest", "earliest"] = setting(
+        "word",
+        "where a consumer goes on whose next message is deleted",
+        "latest",
+        words=words("latest", "earliest"),
+        also=("auto.offset.reset",),
+    )
+    failed: Literal["requeue", "discard"] = choice("what becomes of a message that fails", "requeue", "discard")
+    retries: int = setting(
+        "integer", "how often such a message is tried again before it is skipped", 9, at_least=0, at_most=10**6
+    )
+    window: Window | None = setting(
+        "settings", "windows in which its topics are joined", None, of=Window, example="{size: 10s, grace: 2s}"
+    )
+
+    @classmethod
+    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[Mistake]:
+        return properties.adopt(given, properties.CONSUMER)
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        for mistake in too_short("session_timeout", self.session_timeout_s, "heartbeat", self.beat_s):
+            yield mistake if "session_timeout" in given else Mistake(("heartbeat",), "must be below session_timeout")
+        if "commit_interval" in given and self.commit != "auto":
+            yield Mistake(
+                ("commit_interval",), f"each poll is committed {self.commit} its work; remove it", is_idle=True
+            )
+        if "retries" in given and self.failed == "discard":
+            yield Mistake(("retries",), "a message that fails is skipped at once; remove it", is_idle=True)
+
+    @property
+    def beat_s(self) -> float:
+        return self.heartbeat_s or (5.0 if self.assignor == "consumer" else 3.0)
+
+    @property
+    def tries(self) -> int:
+        """Of a message that always fails."""
+        return 1 if self.failed == "discard" else 1 + self.retries
+
+    @property
+    def at_once(self) -> int:
+        return self.consumers
+
+    def group_of(self, service: str) -> str:
+        return self.group or service

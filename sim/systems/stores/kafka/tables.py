@@ -1,0 +1,343 @@
+"""All that a Kafka cluster and its clients remember, as one record that compiled code finds by its address.
+
+Times are in seconds. Numbers of rows are -1 for none. A `stamp` counts on whenever the events that are under way for a
+row become stale.
+"""
+
+from __future__ import annotations
+
+from sim.core.compiled.addresses import record_at
+from sim.core.compiled.row_types import row
+from sim.kernel.state.tables import ATTEMPTS, CAPACITY, SOURCES
+
+(
+    LINGERED,  # lane
+    BACKED_OFF,  # lane
+    TIME_UP,  # lane
+    ROOM,  # a topic's first lane: may a blocked send go on, or is its time over?
+    ARRIVED,  # batch, at its leader
+    SAVED,  # batch
+    WRITTEN,  # batch
+    COMMITTED,  # batch
+    ANSWERED,  # batch, at its producer
+    RECEIVED,  # replica
+    COPIED,  # replica
+    STORED,  # replica
+    FETCHED,  # replica, at its leader
+    FENCED,  # broker
+    FLUSHING,  # broker
+    FLUSHED,  # broker
+    CARRIED,  # cargo
+    VOTED,  # nobody: the controllers have elected one
+    CHECKED,  # nobody: are replicas behind?
+    CLEANED,  # nobody: are segments too old?
+    BALANCED,  # nobody: may preferred leaders lead again?
+    POLLED,  # member
+    SUPPLIED,  # member
+    RESUMED,  # member
+    OVERDUE,  # member
+    TOLD,  # member
+    EXPIRED,  # member
+    GATHERED,  # group
+    MARKED,  # join
+) = range(29)
+"""Events and errands, with the kind of their row."""
+
+LOST, ELECTED, SHRUNK, GROWN, REBALANCING, REBALANCED, SILENT, SLOW, LEFT = range(9)
+"""Lines of the journal."""
+
+BROKER = row(
+    ("instance", "i4"),
+    ("deaths", "i4"),  # of its process, as far as they were seen
+    ("host_deaths", "i4"),
+    ("in_touch", "i4"),  # 1: it runs, is registered, and reaches the active controller
+    ("unregistered", "i4"),  # 1: it has died, and the session of its last process has not expired yet
+    ("leaving", "i4"),  # 1: it has asked for a controlled shutdown
+    ("crashed", "i4"),  # 1: its last process ended without one, and the controller does not know that yet
+    ("fenced", "i4"),
+    ("timed", "i4"),  # 1: its session is running out
+    ("stamp", "i4"),
+)
+
+TOPIC = row(
+    ("first_partition", "i4"),
+    ("partitions", "i4"),
+    ("first_group", "i4"),
+    ("groups", "i4"),
+    ("min_insync", "i4"),
+    ("unclean", "i4"),
+    ("acks", "i4"),
+    ("idempotent", "i4"),
+    ("sticky", "i4"),
+    ("batch_records", "i4"),
+    ("most_flying", "i4"),  # batches; with acks 0, records
+    ("most_batches", "i4"),  # in a producer's buffer
+    ("retries", "i8"),
+    ("segment_records", "i8"),
+    ("segment", "f8"),
+    ("max_block", "f8"),
+    ("bytes", "f8"),  # of a record
+    ("linger", "f8"),
+    ("request_timeout", "f8"),
+    ("delivery_timeout", "f8"),
+    ("retention", "f8"),
+)
+
+PARTITION = row(
+    ("topic", "i4"),
+    ("first_replica", "i4"),  # the preferred leader
+    ("replicas", "i4"),
+    ("in_sync", "i4"),  # how many of them are
+    ("leader", "i4"),  # replica, as the controller has it
+    ("serving", "i4"),  # the replica that took office last: its log is the one that counts
+    ("first", "i4"),  # batches that wait for the high watermark
+    ("last", "i4"),
+    ("deserted", "i4"),  # 1, since 4.1: its last replica in sync was fenced, and counts as the last known leader only
+    ("end", "i8"),  # offset
+    ("high", "i8"),  # watermark
+    ("segment", "i8"),  # offset at which the newest one begins,
+    ("rolled", "f8"),  # and when it did
+)
+
+PARKED, COPYING, STALLED = range(3)
+REPLICA = row(
+    ("partition", "i4"),
+    ("broker", "i4"),
+    ("in_sync", "i4"),
+    ("eligible", "i4"),  # 1: it is not, but has all below the high watermark
+    ("leads", "i4"),  # 1: it believes so
+    ("state", "i4"),  # its fetch waits at the leader; goes on; has failed
+    ("stamp", "i4"),
+    ("end", "i8"),  # offsets: of its log,
+    ("flushed", "i8"),  # of what is on its disk,
+    ("known", "i8"),  # as its leader knows it,
+    ("coming", "i8"),  # and with what is on its way
+    ("left", "i8"),  # records of that which later fetches will bring
+    ("piece", "i8"),  # those that this one brings
+    ("answered", "f8"),  # when the first of them left
+    ("caught_up", "f8"),  # the last time as of which it is known to have all
+)
+
+PRODUCER = row(
+    ("instance", "i4"),  # -1: a source
+    ("place", "i4"),
+    ("deaths", "i4"),
+    ("first", "i4"),  # its lanes in which a batch may linger
+    ("last", "i4"),
+    ("refreshed", "f8"),  # when it last asked who leads
+)
+
+LANE = row(
+    ("producer", "i4"),
+    ("partition", "i4"),
+    ("first", "i4"),  # batches, the oldest first
+    ("last", "i4"),
+    ("unsent", "i4"),  # the first of them that waits to be sent
+    ("served", "i4"),  # the one that the broker works on, or will next
+    ("flying", "i4"),  # as `most_flying`
+    ("leader", "i4"),  # replica, as the producer believes
+    ("deaths", "i4"),  # of that broker, when the connection was made
+    ("stalled", "i4"),  # 1: something did not get through
+    ("failures", "i4"),  # in a row
+    ("backs_off", "i4"),
+    ("timed", "i4"),
+    ("lingers", "i4"),  # 1: it is among those of its producer
+    ("after", "i4"),
+    ("before", "i4"),
+    ("stuck_to", "i4"),  # of a topic's first lane: the partition that the sticky partitioner fills,
+    ("stuck_for", "i4"),  # with so many more records
+    ("batches", "i4"),  # of a topic's first lane too: those in the buffer,
+    ("first_blocked", "i4"),  # messages that wait for room in it, linked as batches are,
+    ("last_blocked", "i4"),
+    ("block_ends", "f8"),  # and the latest time for which a ROOM was set
+    ("refreshed", "f8"),  # of the producer, when `leader` was read
+    ("returns", "f8"),  # the last answer: none overtakes it
+)
+"""What one producer sends to one partition."""
+
+UNSENT, FLYING, AT_BROKER, IN_WORK, COMMITTING, ANSWERING = range(6)
+BATCH = row(
+    ("lane", "i4"),
+    ("next", "i4"),  # of its lane
+    ("after", "i4"),  # while it is COMMITTING
+    ("before", "i4"),
+    ("last", "i4"),  # record; they are linked by `log_next`
+    ("count", "i4"),
+    ("state", "i4"),
+    ("stamp", "i4"),
+    ("tries", "i4"),
+    ("sender", "i4"),  # of a blocked message: the task that waits for room, though not for the answer,
+    ("generation", "i4"),  # and that task's
+    ("end", "i8"),  # offset behind it in the log; -1: it is not there
+    ("born", "f8"),
+    ("sent", "f8"),  # last; -1: never, so it takes more records
+)
+"""Its row is that of its first message."""
+
+ORPHAN = row(("partition", "i4"), ("count", "i4"), ("end", "i8"))
+"""Records in a log that were never confirmed, and that their producer has given up or written again. Only the latest
+are remembered."""
+
+BUFFERED = 1
+"""The `command` of a message that its producer still has. The log has a copy of it for each group."""
+RECORD = row(
+    ("offset", "i8"),
+    ("segment", "i8"),  # offset at which its segment begins
+    ("published", "f8"),
+    ("cursor", "i4"),
+    ("member", "i4"),  # that began it last
+    ("open", "i4"),  # 1: neither handled nor given up yet
+    ("cut", "i4"),  # 1: the log was cut back behind it
+)
+"""Its row is the message's."""
+
+RANGE, COOPERATIVE, BY_BROKER = range(3)
+GROUP = row(
+    ("topic", "i4"),
+    ("coordinator", "i4"),  # the partition of `__consumer_offsets` whose leader that is
+    ("first_cursor", "i4"),
+    ("first_member", "i4"),
+    ("members", "i4"),
+    ("assignor", "i4"),
+    ("join", "i4"),
+    ("gathering", "i4"),  # 1: a rebalance waits for all members to join
+    ("stamp", "i4"),
+    ("open", "i8"),  # records
+    ("busy", "i8"),  # members whose handler runs
+    ("lag", "i8"),  # records that are not committed
+    ("out_of_order", "i8"),
+    ("late", "i8"),
+    ("rebalances", "i8"),
+    ("opened", "f8"),  # when a member last found it empty
+    ("not_before", "f8"),  # the end of the rebalance
+)
+"""The consumers of a topic that share its messages. Its row follows from that of the kernel's queue."""
+
+CURSOR = row(
+    ("group", "i4"),
+    ("partition", "i4"),
+    ("head", "i4"),  # records from the committed offset on, linked by `next`
+    ("tail", "i4"),
+    ("position", "i4"),  # the next of them to be polled
+    ("owner", "i4"),  # member that reads it,
+    ("target", "i4"),  # and the one that should
+    ("after", "i4"),  # of the same owner
+    ("before", "i4"),
+    ("fell_off", "i4"),  # 1: the record at its position was deleted
+    ("read", "i8"),  # offset that its owner would commit
+    ("newest", "f8"),  # event time of what was handled,
+    ("active", "f8"),  # and when something last was
+)
+"""Where a group stands in a partition."""
+
+OFF, IDLE, WOKEN, BUSY = range(4)
+AUTO, AFTER, BEFORE = range(3)
+MEMBER = row(
+    ("group", "i4"),
+    ("consumer", "i4"),  # row of the kernel's
+    ("instance", "i4"),
+    ("deaths", "i4"),
+    ("state", "i4"),  # does not run; waits in its poll; is about to leave it; works on what it polled
+    ("heard", "i4"),  # 1: it runs, and reaches its coordinator
+    ("closing", "i4"),
+    ("listed", "i4"),  # 1: the coordinator counts it as a member
+    ("ghost", "i4"),  # 1: but that was a process which has died; 2: and its successor waits to join
+    ("joined", "i4"),  # 1: the rebalance does not wait for it any more
+    ("told", "i4"),  # 1: it knows that its partitions may change
+    ("timed", "i4"),  # 1: its session is running out
+    ("stamp", "i4"),
+    ("watched", "i4"),  # 1: an OVERDUE is to come
+    ("first", "i4"),  # its cursors
+    ("last", "i4"),
+    ("cursors", "i4"),
+    ("share", "i4"),  # how many it is to get, while the assignor counts
+    ("slots", "i4"),  # where the records of its poll begin in `polled`
+    ("count", "i4"),
+    ("done", "i4"),
+    ("cargos", "i4"),  # on their way to it
+    ("owed", "i4"),  # those of them that its poll waits for
+    ("awaited", "i4"),  # these, and a RESUMED
+    ("failures", "i4"),  # of the present record
+    ("call", "i4"),
+    ("uncommitted", "i4"),  # 1: it has polled records since its last commit; 2: and a poll for the next one is to come
+    ("max_records", "i4"),
+    ("commit", "i4"),
+    ("static", "i4"),
+    ("skips", "i4"),  # 1: `reset: latest`
+    ("tries", "i4"),
+    ("max_poll", "f8"),
+    ("session", "f8"),
+    ("heartbeat", "f8"),
+    ("commit_interval", "f8"),
+    ("beat", "f8"),  # time of one of its heartbeats
+    ("polled", "f8"),
+    ("commit_due", "f8"),
+)
+
+JOIN = row(
+    ("head", "i4"),  # records that wait for their window to close, linked by `log_next`
+    ("tail", "i4"),
+    ("timed", "i4"),
+    ("size", "f8"),
+    ("grace", "f8"),
+    ("idle", "f8"),
+    ("closed", "f8"),  # event time up to which all windows are
+)
+
+CARGO = row(
+    ("site", "i4"),
+    ("goal", "i4"),
+    ("what", "i4"),  # the event of its arrival
+    ("row", "i4"),  # of a spare cargo: the next spare one
+    ("stamp", "i4"),
+    ("bytes", "f8"),
+)
+
+SEEN = row(("key", "u8"), ("published", "f8"))
+"""The latest record of a key that a group has handled. Keys with the same row push each other out."""
+
+TABLES = {
+    "broker": (BROKER, 128),
+    "topic": (TOPIC, 1 << 12),
+    "partition": (PARTITION, 1 << 14),
+    "replica": (REPLICA, 1 << 16),
+    "producer": (PRODUCER, 1 << 14),
+    "producer_of": ("i4", ATTEMPTS + SOURCES),  # by instance, then by source
+    "lane": (LANE, 1 << 19),  # by producer, then by partition
+    "batch": (BATCH, CAPACITY["message"]),
+    "orphan": (ORPHAN, 1 << 16),
+    "record": (RECORD, CAPACITY["message"]),
+    "group": (GROUP, 1 << 12),
+    "cursor": (CURSOR, 1 << 16),
+    "member": (MEMBER, 1 << 14),
+    "polled": ("i4", 1 << 23),
+    "join": (JOIN, 1 << 12),
+    "cargo": (CARGO, CAPACITY["message"]),
+    "seen": (SEEN, 1 << 18),
+}
+KAFKA = row(
+    ("row", "i8"),  # of the kernel's brokers
+    ("first_queue", "i8"),
+    ("first_controller", "i8"),  # instance
+    ("controller", "i8"),  # the instance that was elected last
+    ("voting", "i8"),  # 1: it is missed
+    ("stamp", "i8"),
+    *((name, "i8") for name in ("brokers", "partitions", "replicas", "producers", "groups", "members")),
+    ("lanes_each", "i8"),  # partitions, without those of coordinators, which come last
+    ("orphans", "i8"),  # so far
+    ("cargos", "i8"),  # rows that were ever used,
+    ("spare", "i8"),  # and the first of them that is free
+    ("sending", "i8"),  # the task whose message is being sent off; -1
+    ("has_eligible", "i8"),  # 1: KIP-966
+    ("key", "u8"),
+    ("draws", "i8"),
+    ("cpu", "f8"),
+    ("batch_cpu", "f8"),
+    ("session", "f8"),
+    ("fence_check", "f8"),  # from one look for expired sessions to the next
+    ("replica_lag", "f8"),
+    ("flush", "f8"),
+    ("retention_check", "f8"),
+    *((name, kind, (count,)) for name, (kind, count) in TABLES.items()),
+)
+kafka_at = record_at(KAFKA)

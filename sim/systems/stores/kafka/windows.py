@@ -1,0 +1,82 @@
+"""Windows of event time over all topics that a service reads with `window`, and the watermark that closes them.
+
+As in Apache Flink 1.20 (docs/dev/datastream/event-time; `BoundedOutOfOrdernessWatermarks`): each partition's watermark
+is its newest event time less `grace`, the join's is the least of them, and it is brought up to date every 200 ms. A
+window closes when the watermark passes its end. Then the work of its records is done; those that come later are
+dropped. A record's event time is the arrival of its request.
+
+Departures: the state of windows survives every crash, as with checkpoints; which records match is not looked at.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from sim.core.compiled.jit import f8, i8, kernel, void
+from sim.kernel.messaging.completion import release_origin
+from sim.kernel.state import codes
+from sim.kernel.state.codes import NONE, OK
+from sim.kernel.state.lists import first_in_first_out
+from sim.kernel.state.tables import STATE
+from sim.systems.stores.kafka.environment import NEVER, at
+from sim.systems.stores.kafka.records import close, finish, let_go
+from sim.systems.stores.kafka.tables import KAFKA, MARKED
+
+WATERMARK_S = 0.2
+"""`pipeline.auto-watermark-interval`."""
+append_held, _ = first_in_first_out("head", "tail", "log_next")
+
+
+@kernel(f8, STATE, KAFKA, i8)
+def event_time(S, K, m):
+    origin = S.message[m].origin
+    return K.record[m].published if origin == NONE else S.origin[origin].started
+
+
+@kernel(void, STATE, KAFKA, i8, i8)
+def put_in_window(S, K, j, m):
+    """A handler has done an open record."""
+    join, cursor, time = K.join[j], K.cursor[K.record[m].cursor], event_time(S, K, m)
+    cursor.newest, cursor.active = max(cursor.newest, time), S.now
+    if time < join.closed:
+        K.group[cursor.group].late += 1
+        finish(S, K, m, codes.ERROR)
+        return
+    close(S, K, m, OK)
+    S.message[m].calls += 1
+    append_held(join, S.message, m)
+    if join.timed == 0:
+        join.timed = 1
+        at(S, K, S.now + WATERMARK_S, MARKED, j, 0)
+
+
+@kernel(f8, STATE, KAFKA, i8)
+def watermark(S, K, j):
+    """It does not move while all partitions are idle."""
+    join, least = K.join[j], NEVER
+    for g in range(K.groups):
+        group = K.group[g]
+        for c in range(group.first_cursor, group.first_cursor + K.topic[group.topic].partitions):
+            cursor = K.cursor[c]
+            is_idle = cursor.active + join.idle <= S.now and cursor.position == NONE
+            if group.join == j and not is_idle:
+                least = min(least, cursor.newest - join.grace)
+    return least if least < NEVER else join.closed
+
+
+@kernel(void, STATE, KAFKA, i8)
+def close_windows(S, K, j):
+    join = K.join[j]
+    closed = np.floor(watermark(S, K, j) / join.size) * join.size
+    if closed > join.closed:
+        m, join.closed, join.head = join.head, closed, NONE
+        while m != NONE:
+            held, m = m, S.message[m].log_next
+            if event_time(S, K, held) < closed:
+                release_origin(S, held, 1)
+                let_go(S, K, held)
+            else:
+                append_held(join, S.message, held)
+    join.timed = join.head != NONE
+    if join.timed:
+        at(S, K, S.now + WATERMARK_S, MARKED, j, 0)

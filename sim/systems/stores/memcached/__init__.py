@@ -1,0 +1,93 @@
+"""`memcached`: a cache that all instances ask, with several threads, and memory in chunks of fixed sizes.
+
+memcached 1.6 (`slabs.c`, `items.c`), with its defaults. Memory comes in pages of 1 MiB. Each page is cut into chunks of
+one size, and an answer takes the smallest chunk that it fits into. So one byte more can cost a fifth of all answers. A
+full server forgets an answer of the same class of chunks (`commands.py`). Nothing is saved: a restart empties it.
+
+The chunks, and how many answers fit, are those of a real server (`tests/validation/real`).
+
+Departures: one server; a page stays with the class that took it first, where `slab_automove` would pass it on in time;
+the parts of an answer above 512 KiB all come from the pages of the largest class.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, ClassVar
+
+from sim.core.distributions import Constant
+from sim.core.parameters import SIZE, setting
+from sim.core.units import format_size
+from sim.model import Service
+from sim.model.forms.base import Mistake
+from sim.model.machines import Threads
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.hooked import Hooked
+from sim.model.steps.step import Step
+from sim.systems.registries.form import RegistryScope
+from sim.systems.stores.memcached.commands import Get, Set
+from sim.systems.stores.memcached.slabs import (
+    ITEM_BYTES,
+    LARGEST_CHUNK,
+    PAGE,
+    chunk_sizes,
+    class_of,
+    page_bytes,
+    taken_bytes,
+)
+from sim.systems.stores.store import CacheStore
+
+
+@dataclass(frozen=True)
+class Memcached(CacheStore):
+    kind = "memcached"
+    versions: ClassVar = {"1.6": {}}
+    traced_as = images = "memcached"
+    exporter_port = 9150
+
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
+    memory_bytes: float = setting("size", "how much its pages may take (`-m`)", 64 * PAGE, **SIZE)
+    threads: int = setting("integer", "commands that it works on at once (`-t`)", 4, at_least=1, at_most=1024)
+    growth: float = setting("number", "from one size of chunks to the next (`-f`)", 1.25, above=1, at_most=100)
+    largest_item_bytes: float = setting(
+        "size", "the largest answer that it keeps, with its header (`-I`)", PAGE, at_least=LARGEST_CHUNK
+    )
+    command_s: float = setting("duration", "CPU time of a command", 1e-5, above=0)
+
+    @classmethod
+    def deployed(cls, instances: int, settings: str) -> dict[str, Any]:
+        memory = re.search(r"(?:(?<!\S)-m ?|--memory-limit=|CACHE_SIZE=)([0-9]{1,7})\b", settings)
+        threads = re.search(r"(?:(?<!\S)-t ?|--threads=|THREADS=)([0-9]{1,3})\b", settings)
+        found: dict[str, Any] = {"memory": f"{memory[1]}MiB"} if memory else {}
+        return found | ({"threads": int(threads[1])} if threads else {})
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        memory, item = self.memory_bytes, self.largest_item_bytes
+        if memory < 2.0 * item and "largest_item" in given:
+            text = f"got {format_size(item)}; must be at most {format_size(memory / 2.0)}, half of the memory"
+            yield Mistake(("largest_item",), f"{text}, as memcached demands")
+        elif memory < 2.0 * item:
+            yield Mistake(("memory",), f"got {format_size(memory)}; must be at least 2MiB, as memcached demands")
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        return (replace(scope.servers(1, self.nodes), concurrency=Threads(workers=self.threads)),)
+
+    @property
+    def room_bytes(self) -> float:
+        """Each class gets its first page even when the memory is used up."""
+        return self.memory_bytes + PAGE * len(chunk_sizes(self.growth))
+
+    def answers(self, size_bytes: float) -> float:
+        chunks = chunk_sizes(self.growth)
+        page = page_bytes(chunks[class_of(chunks, size_bytes + ITEM_BYTES)])
+        return float(self.memory_bytes // PAGE * page // taken_bytes(chunks, size_bytes + ITEM_BYTES))
+
+    def largest(self) -> tuple[float, str]:
+        return self.largest_item_bytes - ITEM_BYTES, "largest_item"
+
+    def commands(self) -> tuple[Sequence[Step], Sequence[Step]]:
+        memory = {"chunks": chunk_sizes(self.growth), "pages": self.memory_bytes // PAGE, "largest": self.largest()[0]}
+        work = Cpu(Constant(self.command_s))
+        return (work, Hooked(Get.name, memory)), (work, Hooked(Set.name, memory))

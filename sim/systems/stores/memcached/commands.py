@@ -1,0 +1,159 @@
+"""What memcached does on `get` and `set`, and which item goes when there is no room: the segmented LRU.
+
+Read in `items.c` of memcached 1.6. Each class of chunks has three queues. New items enter HOT. An item that was fetched
+twice is active, and moves to WARM; one that is not moves to COLD when HOT has more than 20 % of its class, or WARM more
+than 40 %. Only items of COLD are evicted. So keys that are rarely asked for do not push out the popular ones.
+
+Departures: items move at once, where a thread of its own moves them a little later, and never because of their age. An
+expired item stays until it is asked for or comes to the end of its queue, where a crawler would find it sooner. Times
+to live are exact, not whole seconds.
+"""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import kernel
+from sim.kernel.rpc import hooked
+from sim.kernel.rpc.caches import erase, find, insert
+from sim.kernel.state.hooks import entries_of
+from sim.model.steps.hooked import STEPS
+from sim.systems.stores.commands import Command, expiry_of, memory_row, name_of, tell_found, value_bytes
+from sim.systems.stores.memcached.slabs import ITEM_BYTES, MOST_CLASSES, class_of, page_bytes, taken_bytes
+
+HOT, WARM, COLD, SEGMENTS = 0, 1, 2, 3
+HOT_SHARE, WARM_SHARE = 0.2, 0.4
+"""`hot_lru_pct`, `warm_lru_pct`."""
+QUEUES = SEGMENTS * MOST_CLASSES
+"""A queue's number is SEGMENTS × its class + its segment."""
+QUEUE, FETCHED, ACTIVE = 255, 256, 512
+"""The bits of an entry's field `visited`: the number of its queue, and two flags."""
+
+MEMORY = {
+    "chunks": f"{MOST_CLASSES}f8",  # bytes, by class
+    "largest": "f8",  # bytes of an answer
+    "pages": "i8",  # that no class has yet
+    "has_page": f"{MOST_CLASSES}i8",
+    "free": f"{MOST_CLASSES}f8",  # bytes of a class's chunks that hold no item
+    "oldest": f"{QUEUES}i8",  # entries at the ends of each queue; 0: it is empty
+    "newest": f"{QUEUES}i8",
+    "count": f"{QUEUES}i8",
+}
+
+
+@kernel()
+def join(memory, entries, entry, queue):
+    """An item enters a queue. It is not active there until it is fetched again."""
+    item, newest = entries[entry], memory.newest[queue]
+    item.visited = (item.visited & FETCHED) | queue
+    item.older, item.newer = newest, 0
+    if newest == 0:
+        memory.oldest[queue] = entry
+    else:
+        entries[newest].newer = entry
+    memory.newest[queue] = entry
+    memory.count[queue] += 1
+
+
+@kernel()
+def leave(memory, entries, entry):
+    """An item leaves its queue."""
+    item, queue = entries[entry], entries[entry].visited & QUEUE
+    if item.older == 0:
+        memory.oldest[queue] = item.newer
+    else:
+        entries[item.older].newer = item.newer
+    if item.newer == 0:
+        memory.newest[queue] = item.older
+    else:
+        entries[item.newer].older = item.older
+    memory.count[queue] -= 1
+
+
+@kernel()
+def forget(S, row, memory, entry):
+    """Delete an item. Its chunk stays with its class."""
+    item = entries_of(S)[entry]
+    memory.free[(item.visited & QUEUE) // SEGMENTS] += taken_bytes(memory.chunks, item.size + ITEM_BYTES)
+    leave(memory, entries_of(S), entry)
+    erase(S, row, entry)
+
+
+@kernel()
+def maintain(S, row, memory, slab):
+    """Look at the oldest items of a class's queues, until none of them has to move (`lru_maintainer_juggle`)."""
+    entries, first = entries_of(S), SEGMENTS * slab
+    items = memory.count[first + HOT] + memory.count[first + WARM] + memory.count[first + COLD]
+    for segment in range(SEGMENTS):
+        most = items * (HOT_SHARE if segment == HOT else WARM_SHARE if segment == WARM else 1.0)
+        while memory.oldest[first + segment] != 0:
+            entry = memory.oldest[first + segment]
+            is_active = (entries[entry].visited & ACTIVE) != 0
+            if entries[entry].expires <= S.now:
+                forget(S, row, memory, entry)
+            elif is_active or memory.count[first + segment] > most:
+                leave(memory, entries, entry)
+                join(memory, entries, entry, first + (WARM if is_active else COLD))
+            else:
+                break
+
+
+@kernel()
+def make_room(S, row, memory, slab, needed_bytes):
+    """Take a page, or else evict. False: the class has nothing left to evict."""
+    while memory.free[slab] < needed_bytes:
+        if memory.pages > 0 or memory.has_page[slab] == 0:
+            memory.pages -= 1
+            memory.has_page[slab] = 1
+            memory.free[slab] += page_bytes(memory.chunks[slab])
+            continue
+        maintain(S, row, memory, slab)
+        if memory.free[slab] < needed_bytes:
+            if memory.oldest[SEGMENTS * slab + COLD] == 0:
+                return False
+            forget(S, row, memory, memory.oldest[SEGMENTS * slab + COLD])
+    return True
+
+
+class Get(Command):
+    name = "memcached_get"
+    client_state = MEMORY
+
+    def enter(S, task, memory):
+        """The second fetch makes an item active; in COLD it then moves at once (`do_item_bump`)."""
+        row, entries = memory_row(S, task), entries_of(S)
+        entry = find(S, row, name_of(S, task))
+        if entry != 0 and entries[entry].expires <= S.now:
+            forget(S, row, memory, entry)
+            entry = 0
+        tell_found(S, task, entry != 0)
+        if entry != 0:
+            item, queue = entries[entry], entries[entry].visited & QUEUE
+            item.visited |= ACTIVE if item.visited & FETCHED else FETCHED
+            if item.visited & ACTIVE and queue % SEGMENTS == COLD:
+                leave(memory, entries, entry)
+                join(memory, entries, entry, queue - COLD + WARM)
+        return 0.0
+
+
+class Set(Command):
+    name = "memcached_set"
+    client_state = MEMORY
+
+    def enter(S, task, memory):
+        """Fails where the answer is too large, or finds no room. An older one of its key is gone then too."""
+        row, key, size = memory_row(S, task), name_of(S, task), value_bytes(S, task)
+        entry = find(S, row, key)
+        if entry != 0:
+            forget(S, row, memory, entry)
+        slab, taken = class_of(memory.chunks, size + ITEM_BYTES), taken_bytes(memory.chunks, size + ITEM_BYTES)
+        if size > memory.largest or not make_room(S, row, memory, slab, taken):
+            return -1.0
+        memory.free[slab] -= taken
+        entry = insert(S, row, key, size)
+        entries_of(S)[entry].expires = expiry_of(S, task)
+        join(memory, entries_of(S), entry, SEGMENTS * slab + HOT)
+        maintain(S, row, memory, slab)
+        return 0.0
+
+
+for command in (Get, Set):
+    hooked.enter(command, STEPS)

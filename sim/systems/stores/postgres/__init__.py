@@ -1,0 +1,156 @@
+"""`postgres`: a primary, its replicas, and Patroni, which promotes one of them when the primary is gone.
+
+PostgreSQL 17 commits as `wal.py` says. It has no failover of its own: here Patroni 4.1 decides, with its
+defaults. Clients find the primary as its `haproxy.cfg` does, each by an HAProxy on its own host. `synchronous` is
+Patroni's `synchronous_mode: quorum`: commits wait for any `quorum` replicas, and a replica is promoted only if it has
+all confirmed writes.
+
+Each server runs a process for each connection, at most `max_connections`; more are refused. Idle connections count too.
+Clients without `transport: tcp` have one for each request, which is `shed` if there is none. The three slots that
+PostgreSQL keeps for superusers are not taken off.
+
+Departures: the DCS is one process, called NAME-dcs, that faults strike as any other, where etcd would be three or more;
+Patroni dies with its PostgreSQL, as in one container; a promotion, a demotion and a start take no time beside `start`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, ClassVar, Literal, get_args
+
+from sim.core.distributions import Constant, Distribution
+from sim.core.parameters import SIZE, choice, setting
+from sim.core.units import format_duration
+from sim.model import Endpoint, Log, Service
+from sim.model.clients import MOST_COUNTED, Accepting
+from sim.model.forms.base import Mistake
+from sim.model.machines import Threads
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.replicate import Replicate
+from sim.systems.registries.form import MOST_SERVERS, RegistryScope
+from sim.systems.stores.postgres import wal
+from sim.systems.stores.postgres.pgbouncer import PgBouncer
+from sim.systems.stores.postgres.roles import REPLICA
+from sim.systems.stores.store import Store
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+REPLAY_S = 20e-6
+"""Of one write by a replica's startup process."""
+Commit = Literal["off", "local", "remote_write", "on", "remote_apply"]
+
+
+@dataclass(frozen=True, slots=True)
+class StreamedLog(Log):
+    """A primary and its standbys, which follow its log. `commit` is what a commit waits for: nothing, the primary's
+    disk, or that standbys have written, flushed or replayed it. A standby replays a write in `replay_s`."""
+
+    commit: Commit = "local"
+    replay_s: float = 0.0
+
+    has_primary = True
+
+    def lower(self, group: Any) -> None:
+        group.rules, group.broken_after = wal.WAL.address(wal.wal), wal.SILENT_S
+        group.commit, group.replay = get_args(Commit).index(self.commit), self.replay_s
+
+
+@dataclass(frozen=True)
+class Postgres(Store):
+    """One primary at a time takes reads and writes."""
+
+    kind = "postgres"
+    versions: ClassVar = {"17": {}}
+    traced_as = "postgresql"
+    images = r"postgres(ql)?(-repmgr|-ha)?|postgis|timescaledb(-ha)?|pgvector|spilo.*|patroni"
+    exporter_port = 9187
+    usual_call = "read"
+    has_leader = True
+    uses_disk = True
+    keeps = "rows"
+
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that its servers run on", None)
+    replicas: int = setting("integer", "servers that follow the primary", 1, at_least=0, at_most=MOST_SERVERS - 1)
+    synchronous: Literal["off", "remote_write", "on", "remote_apply"] = choice(
+        "what commits wait for at replicas", "off", "remote_write", "on", "remote_apply"
+    )
+    quorum: int = setting("integer", "replicas that must confirm a commit", 1, at_least=1, needs="synchronous")
+    strict: bool = setting("flag", "commits wait even when all replicas are gone", False, needs="synchronous")
+    wait_for_disk: bool = setting("flag", "commits wait for the primary's disk", True)
+    read_cpu: Distribution = setting("distribution", "CPU work of a read", Constant(50e-6), example="50us")
+    write_cpu: Distribution = setting("distribution", "CPU work of a write", Constant(100e-6), example="100us")
+    wal_bytes: float = setting("size", "what a write adds to the log", 1000.0, **SIZE)
+    max_connections: int = setting(
+        "integer", "connections of a server, idle ones too", 100, at_least=1, at_most=MOST_COUNTED
+    )
+    pgbouncer: PgBouncer | None = setting(
+        "settings", "a pooler in front of each server", None, of=PgBouncer, example="{pool_mode: transaction}"
+    )
+    ttl_s: float = setting("duration", "how long the primary's lock lasts", 30.0, above=0)
+    loop_wait_s: float = setting("duration", "how often Patroni looks, and renews the lock", 10.0, above=0)
+    retry_timeout_s: float = setting("duration", "how long it tries to reach the DCS", 10.0, above=0)
+    maximum_lag_bytes: float = setting(
+        "size", "a replica that is further behind is not promoted", float(1 << 20), **SIZE
+    )
+    dcs_nodes: tuple[str, ...] | None = setting("names", "where the lock is kept (the DCS)", None)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "members", 1 + self.replicas)
+
+    @classmethod
+    def deployed(cls, instances: int, settings: str) -> dict[str, Any]:
+        most = re.search(r"max[_-]connections[ =]+'?([0-9]{1,5})\b", settings, re.IGNORECASE)
+        return {"replicas": instances - 1} | ({"max_connections": int(most[1])} if most else {})
+
+    @property
+    def needed(self) -> int:
+        """Replicas that must confirm a commit."""
+        return 0 if self.synchronous == "off" else self.quorum
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if self.needed and not self.replicas and not self.strict:
+            text = "there is no replica, so the primary goes on alone; write replicas: 1, or remove it"
+            yield Mistake(("synchronous",), text, is_idle=True)
+        elif self.needed > self.replicas:
+            key = "quorum" if "quorum" in given else "synchronous"
+            count = "is 1 replica" if self.replicas == 1 else f"are {self.replicas} replicas"
+            text = f"got {given[key]}, but there {count}, so no write would ever end"
+            yield Mistake((key,), f"{text}; write replicas: {self.needed}, or remove it")
+        if self.needed and not self.wait_for_disk:
+            text = "got false, but replicas only get what is on the primary's disk, and commits wait for them"
+            yield Mistake(("wait_for_disk",), f"{text}; remove it, or write synchronous: off")
+        if self.replicas == 0:
+            for key in ("ttl", "loop_wait", "retry_timeout", "maximum_lag", "dcs_nodes"):
+                if key in given:
+                    yield Mistake((key,), "there is no replica that could be promoted; remove it", is_idle=True)
+        least_s = self.loop_wait_s + 2.0 * self.retry_timeout_s
+        if self.ttl_s < least_s:
+            text = f"got {format_duration(self.ttl_s)}; must be at least {format_duration(least_s)}"
+            yield Mistake(("ttl",), f"{text}, which is loop_wait + 2 × retry_timeout, as Patroni demands")
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        servers = scope.servers(self.members, self.nodes)
+        if self.replicas == 0:
+            return (servers,)
+        return servers, scope.servers(1, self.dcs_nodes, role="dcs", key="dcs_nodes")
+
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        """The primary answers, but for reads that may be stale: those are a replica's, if there is one."""
+        read = Endpoint("read", (Cpu(self.read_cpu),))
+        write = Endpoint("write", (Cpu(self.write_cpu), Replicate(self.wal_bytes)))
+        return read, write, replace(read, name="read_stale", role=REPLICA if self.replicas else read.role)
+
+    def serving(self, servers: Service) -> Service:
+        commit = "local" if self.synchronous == "off" else self.synchronous
+        log = StreamedLog(commit if self.wait_for_disk else "off", REPLAY_S)
+        threads, accepting = Threads(self.max_connections, queue=0), Accepting(self.max_connections)
+        if self.pgbouncer is not None:
+            threads, accepting = self.pgbouncer.in_front(self.max_connections)
+        return replace(servers, endpoints=self.endpoints(), log=log, concurrency=threads, accepting=accepting)
+
+    def start(self, cluster: Cluster) -> None:
+        from sim.systems.stores.postgres.patroni import Database
+
+        cluster.components[self.name] = Database(cluster, self)

@@ -1,0 +1,60 @@
+"""How clients find the primary, or replicas: an HAProxy on each client's host asks every Patroni what its server is.
+
+Patroni's extras/confd/templates/haproxy.tmpl: `option httpchk`, `inter 3s fall 3 rise 2 on-marked-down
+shutdown-sessions`. So when the check takes a server out, all open calls to it end as `reset`. Who wants a replica gets
+the primary where there is none, as with libpq's `target_session_attrs=prefer-standby` (PostgreSQL 17, section 32.1.2).
+Departure: no hop more.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.systems.registries.probing import Verdict
+
+if TYPE_CHECKING:
+    from sim.systems.stores.postgres import Postgres
+
+
+INTERVAL_S, FALL, RISE = 3.0, 3, 2
+
+
+class Haproxy(Daemon):
+    """One client's list of those servers of a database that have a role; without a name, of the primary."""
+
+    def __init__(self, cluster: Cluster, host: str, settings: Postgres, role: str) -> None:
+        self.view = f"{settings.name}/{role}" if role else settings.name
+        super().__init__(cluster, host, f"{self.view}/haproxy")
+        self.servers, self.wants_primary = settings.hosts, not role
+        self.primary = settings.hosts[0]
+        """The last one that said so."""
+
+    def started(self) -> None:
+        """A new HAProxy takes all servers to be up, until one check fails."""
+        self.verdicts = {server: Verdict.at_first(RISE, FALL, is_healthy=True) for server in self.servers}
+        if self.is_old:
+            primary = self.servers[0]
+            self.verdicts = {s: Verdict(RISE, FALL, (s == primary) == self.wants_primary) for s in self.servers}
+        self._publish()
+        for server in self.servers:
+            self.every(INTERVAL_S, lambda s=server: self._check(s), INTERVAL_S * self.uniform())  # type: ignore[misc]
+
+    def _check(self, server: str) -> None:
+        self.ask(f"{server}/patroni", "status", lambda answer: self._heard(server, answer), INTERVAL_S)
+
+    def _heard(self, server: str, answer: Answer) -> None:
+        is_new = answer.outcome == "ok" and answer.message.is_primary and server != self.primary
+        if is_new:
+            self.primary = server
+            self._publish()
+        if self.verdicts[server].saw(answer.outcome == "ok" and answer.message.is_primary == self.wants_primary):
+            self._publish()
+            if not self.verdicts[server].is_healthy:
+                self.cluster.cut_sessions(self.host, self.view, server)
+
+    def _publish(self) -> None:
+        healthy = [server for server, verdict in self.verdicts.items() if verdict.is_healthy]
+        others = [] if self.wants_primary else [self.primary]
+        self.cluster.publish(self.host, self.view, healthy or others)

@@ -1,0 +1,282 @@
+"""Patroni: one process beside each server, which renews or takes the lock, and promotes or demotes its server.
+
+Patroni 4.1, `ha.py`, whose functions are named at ours. Each looks every `loop_wait`, and when the lock changes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.engine.timers import Timer
+from sim.systems.stores.postgres import dcs
+from sim.systems.stores.postgres.dcs import Acquire, Renew, State, Vote
+from sim.systems.stores.postgres.haproxy import Haproxy
+from sim.systems.stores.postgres.roles import REPLICA
+
+if TYPE_CHECKING:
+    from sim.systems.stores.postgres import Postgres
+
+
+NAME = "patroni"
+STATUS_TIMEOUT_S = 2.0
+"""fetch_node_status."""
+SETTLED_S = 1.0
+"""Of the run, until replicas have connected."""
+AGAIN_S = 1.0
+"""Between two tries to reach the DCS (utils.py, Retry)."""
+RELOAD_S = 2.0
+"""Until new `synchronous_standby_names` are in force (_process_quorum_replication)."""
+
+
+class Status(NamedTuple):
+    """What a member answers to others (`GET /patroni`)."""
+
+    is_primary: bool
+    last: int
+
+
+class Patroni(Daemon):
+    """At the server `host`."""
+
+    def __init__(self, cluster: Cluster, host: str, settings: Postgres, database: Database) -> None:
+        super().__init__(cluster, host, NAME)
+        self.settings, self.database = settings, database
+        self.dcs = f"{settings.agents[0]}/{dcs.NAME}"
+        self.others = [other for other in settings.hosts if other != host]
+        self.is_primary = False
+        self.term = 0
+        self._following: tuple[str | None, int] = None, 0
+        self._timer: Timer | None = None
+
+    def started(self) -> None:
+        self.is_primary = self._is_racing = self._is_acquiring = False
+        self._following = None, 0
+        if not self.is_old:
+            self.look()
+            return
+        if self.host == self.settings.hosts[0]:
+            self._lead(1, self.settings.needed, frozenset(self.others))
+        else:
+            self._follow(self.settings.hosts[0], 1)
+        wait_s = self.settings.loop_wait_s * self.uniform()
+        self._look_later(wait_s if wait_s > SETTLED_S else wait_s + self.settings.loop_wait_s)
+
+    def crashed(self) -> None:
+        if self.is_primary:
+            self.database.record("unwritable", self.host)
+
+    # The loop
+
+    def _look_later(self, wait_s: float) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+        self._timer = self.after(wait_s, self.look)
+
+    def look(self) -> None:
+        """_run_cycle"""
+        self._look_later(self.settings.loop_wait_s)
+        self.database.count_lost()
+        renewal = Renew(self.term, self.cluster.groups.position(self.host)[1])
+        self._ask_dcs(renewal, self._heard)
+
+    def _ask_dcs(self, message: Any, then: Callable[[Answer], None], since_s: float | None = None) -> None:
+        """Until it answers, or for `retry_timeout`."""
+        since_s = self.clock_s if since_s is None else since_s
+        left_s = since_s + self.settings.retry_timeout_s - self.clock_s
+
+        def ended(answer: Answer) -> None:
+            if answer.outcome in ("ok", "timeout") or left_s <= AGAIN_S:
+                then(answer)
+            else:
+                self.after(AGAIN_S, self._ask_dcs, message, then, since_s)
+
+        self.ask(self.dcs, message, ended, left_s)
+
+    def received(self, sender: str, message: Any) -> None:
+        """The lock is free, or somebody else has it."""
+        if message.leader != self.host and (not self.is_primary or message.term > self.term):
+            self._decide(message)
+
+    def _heard(self, answer: Answer) -> None:
+        """Without the DCS a primary steps down (_handle_dcs_error)."""
+        if answer.outcome == "ok":
+            self._decide(answer.message)
+        elif self.is_primary:
+            self._follow(None, self.term)
+
+    def _decide(self, state: State) -> None:
+        """process_healthy_cluster, process_unhealthy_cluster"""
+        if state.leader == self.host and state.term == self.term and self.is_primary:
+            self._choose_voters(state)
+        elif state.leader == self.host:
+            self._acquire()
+        elif state.leader is not None:
+            if self._following != (state.leader, state.term):
+                self._follow(state.leader, state.term)
+        elif self.is_primary:
+            self._follow(None, self.term)
+        elif not self._is_racing:
+            self._race(state)
+
+    # The race for the lock
+
+    def _race(self, state: State) -> None:
+        """is_healthiest_node: ask all others how far they are."""
+        last, last_bytes = self.cluster.groups.position(self.host)
+        is_sync, is_latest = self.settings.needed > 0, self.host == state.latest
+        is_behind = state.last_bytes - last_bytes > self.settings.maximum_lag_bytes
+        if is_behind or (is_sync and not is_latest and self.host not in state.voters):
+            return
+        self._is_racing = True
+        votes = 0
+        open_ = len(self.others)
+        is_beaten = False
+
+        def heard(other: str, answer: Answer) -> None:
+            nonlocal votes, open_, is_beaten
+            open_ -= 1
+            if answer.outcome == "ok":
+                status: Status = answer.message
+                is_ahead = status.last > last and not (is_sync and other == state.latest)
+                is_beaten = is_beaten or status.is_primary or is_ahead
+                votes += other in state.voters
+            if open_ == 0:
+                self._is_racing = False
+                if not is_beaten and (not is_sync or is_latest or votes >= state.votes):
+                    self._acquire()
+
+        for other in self.others:
+            self.ask(f"{other}/{NAME}", "status", lambda answer, o=other: heard(o, answer), STATUS_TIMEOUT_S)  # type: ignore[misc]
+
+    def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
+        reply(Status(self.is_primary, self.cluster.groups.position(self.host)[0]))
+
+    def _acquire(self) -> None:
+        if self._is_acquiring:
+            return
+        self._is_acquiring = True
+
+        def ended(answer: Answer) -> None:
+            self._is_acquiring = False
+            if answer.outcome == "ok" and answer.message.leader == self.host and not self.is_primary:
+                self._lead(answer.message.term, self.settings.needed if self.settings.strict else 0, frozenset())
+
+        self._ask_dcs(Acquire(), ended)
+
+    # Roles
+
+    def _lead(self, term: int, needed: int, voters: frozenset[str]) -> None:
+        """Promote the server. Its first commits wait for nobody, unless in strict mode (_process_quorum_prepromote)."""
+        self.is_primary, self.term, self._following = True, term, (self.host, term)
+        self.cluster.groups.leads(self.host, term)
+        self._require(needed, voters or frozenset(self.others))
+        self.database.record("elected", self.host, f"term {term}")
+        if not self.is_old:
+            self.database.record("writable", self.host)
+            self.database.count_lost()
+            self._vote(Vote(term, frozenset(), 0), lambda _: None)
+
+    def _follow(self, leader: str | None, term: int) -> None:
+        """Be a replica: of a primary, or for now of none (demote, follow)."""
+        if self.is_primary:
+            self.database.record("stepped_down", self.host, f"term {self.term}")
+            self.database.record("unwritable", self.host)
+        self.is_primary, self._following = False, (leader, term)
+        self.cluster.groups.follows(self.host, leader, term)
+
+    # Synchronous replicas
+
+    def _vote(self, vote: Vote, then: Callable[[Answer], None]) -> None:
+        """Once, so that no old vote follows a new one; the next look mends what failed."""
+        self.ask(self.dcs, vote, then, self.settings.retry_timeout_s)
+
+    def _require(self, needed: int, names: frozenset[str]) -> None:
+        """synchronous_standby_names = ANY `needed` (`names`)"""
+        self._needed, self._names = needed, names
+        self.cluster.groups.requires(self.host, needed, names)
+
+    def _choose_voters(self, state: State) -> None:
+        """_process_quorum_replication: those who are connected and have caught up. First more votes are needed, then
+        other replicas have to confirm commits, and once they have all that there was, they may vote."""
+        if self.settings.needed == 0:
+            return
+        connected = frozenset(name for name, index in self.cluster.groups.confirmed(self.host).items() if index)
+        if self.settings.strict and len(connected) < self.settings.needed:
+            connected = frozenset(self.others)
+        needed = min(self.settings.needed, len(connected))
+        votes = len(connected) - needed
+        if (state.voters, state.votes, self._names, self._needed) == (connected, votes, connected, needed):
+            return
+        term, both = self.term, state.voters | connected
+        last = self.cluster.groups.position(self.host)[0]
+
+        def confirmed(then: Callable[[], None]) -> Callable[[Answer], None]:
+            return lambda answer: then() if answer.outcome == "ok" and self.is_primary and term == self.term else None
+
+        def change() -> None:
+            self._require(needed, connected)
+            self.after(RELOAD_S, finish)
+
+        def finish() -> None:
+            having = [name for name, index in self.cluster.groups.confirmed(self.host).items() if index >= last]
+            if self.is_primary and term == self.term and len(connected.intersection(having)) >= needed:
+                self._vote(Vote(term, connected, votes), lambda _: None)
+
+        weakest = len(both) - min(needed, self._needed)
+        self._vote(Vote(term, both, weakest), confirmed(change))
+
+
+class Alone(Daemon):
+    """A server without replicas: it is the primary whenever it runs."""
+
+    def __init__(self, cluster: Cluster, host: str, database: Database) -> None:
+        super().__init__(cluster, host, NAME)
+        self.database, self.term = database, 0
+
+    def started(self) -> None:
+        self.term += 1
+        self.cluster.groups.leads(self.host, self.term)
+        self.database.count_lost()
+
+
+class Database:
+    """What runs. At time 0 the first server is the primary, and all replicas have what it has."""
+
+    def __init__(self, cluster: Cluster, settings: Postgres) -> None:
+        self.cluster, self.settings = cluster, settings
+        self._lost = 0
+        self.members: list[Patroni] = []
+        if not cluster.groups.has(settings.hosts[0]):
+            return
+        if settings.replicas == 0:
+            Alone(cluster, settings.hosts[0], self)
+            return
+        voters = frozenset(settings.hosts[1:]) if settings.needed else frozenset[str]()
+        first, votes = settings.hosts[0], len(voters) - settings.needed
+        state = State(first, first, voters=voters, votes=votes)
+        watchers = tuple(f"{host}/{NAME}" for host in settings.hosts)
+        dcs.Dcs(cluster, settings.agents[0], settings.ttl_s, watchers, state)
+        self.members = [Patroni(cluster, host, settings, self) for host in settings.hosts]
+        for role in ("", REPLICA):
+            for client in cluster.clients_of(f"{settings.name}/{role}" if role else settings.name):
+                Haproxy(cluster, client, settings, role)
+
+    def leader(self) -> str | None:
+        """The primary, the newest where there are two; faults ask for it."""
+        if self.settings.replicas == 0:
+            return self.settings.hosts[0]
+        alive = [member for member in self.members if member.is_up and member.is_primary]
+        return max(alive, key=lambda member: member.term).host if alive else None
+
+    def record(self, event: str, subject: str, detail: str = "") -> None:
+        self.cluster.record(self.settings.name, event, subject, detail)
+
+    def count_lost(self) -> None:
+        """Write down the acknowledged writes that are known to be gone since the last time."""
+        lost = self.cluster.groups.lost(self.settings.name)
+        if lost > self._lost:
+            self.record("lost_writes", self.settings.name, str(lost - self._lost))
+        self._lost = lost

@@ -1,0 +1,73 @@
+"""PostgreSQL commits: append a WAL record, and acknowledge it when `synchronous_commit` allows.
+
+`sim.systems.stores.postgres.wal` describes the whole model and its sources.
+"""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import b1, i8, kernel, void
+from sim.kernel.replication import messages, proposals, replicas
+from sim.kernel.replication.epochs import holds
+from sim.kernel.state import codes
+from sim.kernel.state.codes import NONE
+from sim.kernel.state.tables import STATE
+
+COMMIT_OFF, COMMIT_LOCAL, COMMIT_WRITE, COMMIT_FLUSH, COMMIT_APPLY = range(5)
+"""What a commit in a streamed log waits for: nothing; the primary's disk; and that standbys have written it, have it on
+their disks, have replayed it."""
+
+
+@kernel(void, STATE, i8)
+def write(S, task):
+    """A task writes, and waits for its commit. A standby refuses (read-only transaction)."""
+    r = replicas.replica_of(S, task)
+    replicas.notice_death(S, r)
+    replica = S.replica[r]
+    p = messages.new_proposal(S, r, task, NONE, S.step[S.task[task].pc].x)
+    if replica.leading == 0:
+        proposals.finish(S, p, codes.ERROR)
+        return
+    replica.last.index += 1
+    replica.last.offset += S.proposal[p].bytes
+    S.proposal[p].index = replica.last.index
+    messages.mark_appended(S, p, replica.last.epoch)
+    proposals.stir(S, r)
+    if S.group[replica.group].commit == COMMIT_OFF:
+        acknowledge(S, p)
+
+
+@kernel(b1, STATE, i8, i8)
+def is_confirmed(S, r, index):
+    """Have as many standbys as a primary requires, of those that count, said that they have its log up to an index?"""
+    replica, having = S.replica[r], 0
+    for row in range(replica.peers, replica.peers + S.group[replica.group].count):
+        peer = S.peer[row]
+        if peer.counts and peer.probing == 0 and peer.match.index >= index:
+            having += 1
+    return having >= replica.needed
+
+
+@kernel(void, STATE, i8)
+def acknowledge(S, p):
+    """A commit is answered. Where another primary has been promoted without it, it is lost already."""
+    proposal = S.proposal[p]
+    group, task = S.group[S.replica[proposal.replica].group], S.task[proposal.task]
+    if holds(S, S.replica[group.primary].last, proposal.epoch, proposal.index):
+        if proposal.index > group.committed.index:
+            group.committed.epoch = proposal.epoch
+            group.committed.index = proposal.index
+    elif task.generation == proposal.task_generation and task.call != NONE:
+        group.lost += 1
+    proposals.finish(S, p, codes.OK)
+
+
+@kernel(void, STATE, i8)
+def answer_commits(S, r):
+    """In the order of the log."""
+    replica = S.replica[r]
+    while replica.appended_head != NONE:
+        p = replica.appended_head
+        index = S.proposal[p].index
+        if index > replica.stable.index or not is_confirmed(S, r, index):
+            return
+        acknowledge(S, p)

@@ -1,0 +1,68 @@
+"""`rabbitmq`: a broker that keeps messages in queues until a consumer has acknowledged them.
+
+RabbitMQ 4.3, quorum queues with one member: every message is written and flushed before its publisher hears of it, and
+survives a crash of the broker (docs/quorum-queues; blog/2025-01-17-how-are-the-messages-stored). Prefetch holds for
+each consumer (docs/consumer-prefetch.md). A queue gives a message up after its 21st failed delivery, unless it says
+otherwise (`delivery-limit`). This model says the same of 4.2: there, deliberate returns count as failures too, and it
+has none.
+
+A message takes the broker 0.1 ms of CPU time: 53 µs to publish and 50 µs to deliver, as measured with RabbitMQ 4.2.5
+and messages of 1 kB. Here all of it passes before the message is in the queue.
+
+Not modelled: several members, classic queues and transient messages, exchanges, priorities, TTLs and length limits.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, ClassVar
+
+from sim.core.distributions import Constant
+from sim.core.parameters import needed, setting
+from sim.model import Endpoint, Service
+from sim.model.forms.base import Mistake
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.enqueue import Enqueue
+from sim.systems.registries.form import RegistryScope
+from sim.systems.stores.rabbitmq.rules import MessageQueue, QuorumQueues
+from sim.systems.stores.store import BrokerStore
+
+
+@dataclass(frozen=True, kw_only=True)
+class Rabbitmq(BrokerStore):
+    kind = "rabbitmq"
+    versions: ClassVar = {"4.3": {}, "4.2": {}}
+    uses_disk = True
+    traced_as = images = "rabbitmq"
+    example = "{rabbitmq: {queues: {mail: {}}}}"
+
+    nodes: tuple[str, ...] | None = setting("names", "group of nodes that it runs on", None)
+    queues: Mapping[str, MessageQueue] = needed("named", "its queues", of=MessageQueue)
+    cpu_s: float = setting("duration", "CPU time that each message takes the broker", 0.0001, above=0, example="100us")
+    heartbeat_s: float = setting(
+        "duration", "a consumer from which nothing comes is given up after two to three times this", 60.0, above=0
+    )
+    reconnect_s: float = setting("duration", "how often consumers try to reach a broker that is gone", 5.0, above=0)
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        for name, queue in self.queues.items():
+            others = [other for other in self.queues if other != name]
+            if queue.dead_letters is not None and queue.dead_letters not in others:
+                text = f"got {queue.dead_letters}, which is no other queue of this broker; add it, or remove this"
+                yield Mistake(("queues", name, "dead_letters"), text)
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        return (scope.servers(1, self.nodes),)
+
+    def endpoints(self) -> tuple[Endpoint, ...]:
+        enqueue = Enqueue(uncounted="the flushes of its log are not counted: each takes all messages that wait for it")
+        return tuple(Endpoint(name, (Cpu(Constant(self.cpu_s)), enqueue)) for name in self.queues)
+
+    def serving(self, servers: Service) -> Service:
+        return replace(super().serving(servers), broker=QuorumQueues(self.queues, self.heartbeat_s, self.reconnect_s))
+
+    @classmethod
+    def stand_in(cls, queues: Sequence[str], is_busy: bool) -> dict[str, Any]:
+        fast: dict[str, Any] = {"cpu": "1us"} if is_busy else {}
+        return {cls.kind: {"queues": {queue: {} for queue in queues}} | fast}

@@ -1,0 +1,37 @@
+"""What a RabbitMQ node remembers beside the kernel's rows of queues, consumers and messages."""
+
+from __future__ import annotations
+
+from sim.core.compiled.jit import kernel
+from sim.core.compiled.row_types import row
+from sim.kernel.state.hooks import records
+
+NO_COMMAND, PUT, SETTLE, PUT_BACK, DISCARD = range(5)
+"""What its log says of a message: nothing new; it is in its queue; it is handled; it returns to its queue; it is given
+up."""
+
+NODE = row(
+    ("instance", "i4"),
+    ("up", "i4"),  # its process lives
+    ("working", "i4"),  # codes.IDLE …: its log is being written, or what was written is being carried out
+    ("writing", "i4"),  # first message of the present write, linked by `log_next`
+    ("pending_head", "i4"),  # of the next one
+    ("pending_tail", "i4"),
+    ("writes", "i8"),  # so far
+    ("key", "u8"),
+    ("died", "f8"),  # s
+    ("heartbeat", "f8"),  # s of silence after which either side gives a connection up
+    ("reconnect", "f8"),  # s between two attempts of a consumer to connect
+)
+
+
+@kernel()
+def node_of(S, b):
+    """The record of a broker."""
+    return records(S, S.broker[b].own, 1, NODE)[0]
+
+
+@kernel()
+def broker_of(S, c):
+    """The record of a consumer's broker."""
+    return node_of(S, S.queue[S.consumer[c].queue].broker)

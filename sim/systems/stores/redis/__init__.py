@@ -1,0 +1,203 @@
+"""`redis`: a cache that all instances ask, and locks: one server, replicas with sentinels, or a cluster.
+
+One thread serves one command after the other (`redis@7.4`, without `io-threads`). With `evict: allkeys-lru` a full
+server gives up keys that were not used for long; it finds them by samples, and knows times to a second. With
+`noeviction`, Redis's default, it refuses to store more. Nothing is saved: a restart begins with an empty memory.
+
+How much a key takes was measured, and is exact to the key (`tests/validation/real`). A command takes 10 µs of a core
+with its share of the kernel's network code: servers without pipelining do about 100,000/s (redis.io, "Redis
+benchmark").
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from sim.core.distributions import Constant
+from sim.core.parameters import SIZE, Settings, choice, setting
+from sim.core.units import format_size
+from sim.model import Service
+from sim.model.forms.base import Mistake
+from sim.model.machines import EventLoop, Threads
+from sim.model.steps.cpu import Cpu
+from sim.model.steps.hooked import Hooked
+from sim.model.steps.step import Step
+from sim.systems.registries.form import MOST_SERVERS, RegistryScope
+from sim.systems.stores.redis.commands import LFU, LRU, NEVER, RANDOM, Confirm, Get, Set
+from sim.systems.stores.store import CacheStore
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+LEAST_ROOM = 10_000.0
+"""Bytes beside the server's own. With less it holds next to nothing."""
+
+
+EVICTIONS = {"noeviction": NEVER, "allkeys-lru": LRU, "allkeys-lfu": LFU, "allkeys-random": RANDOM}
+OF_SENTINELS = ("sentinel_nodes", "quorum", "down_after", "failover_timeout", "subscribe", "failover_at")
+
+
+@dataclass(frozen=True, slots=True)
+class Wait(Settings):
+    """A write counts as done once so many replicas have it. After the timeout it fails, though the primary has it."""
+
+    replicas: int = setting("integer", "that must have it", 1, at_least=1)
+    timeout_s: float = setting("duration", "how long it waits for them", 1.0, above=0)
+
+
+@dataclass(frozen=True)
+class RedisCache(CacheStore):
+    kind = "redis"
+    versions: ClassVar = {"7.4": {}, "8.8": {"own_bytes": 0.785e6, "entry_bytes": 40.0, "expiry_bytes": 12.0}}
+    traced_as = "redis"
+    has_locks = has_leader = True
+    checks = ("fencing",)
+    is_single_threaded = True
+    images = r"redis(-stack(-server)?|-server|-cluster)?|valkey|keydb|dragonfly"
+    exporter_port = 9121
+    cpu_counters = ("redis_cpu_user_seconds_total", "redis_cpu_sys_seconds_total")
+    example = "{redis: {memory: 100MB, evict: allkeys-lru}}"
+
+    nodes: tuple[str, ...] | None = setting("names", "groups of nodes that it runs on", None)
+    memory_bytes: float = setting("size", "how much it may use (`maxmemory`)", 1e9, **SIZE)
+    evict: str = choice("what it does when that is full", *EVICTIONS)
+    command_s: float = setting("duration", "CPU time of a command", 1e-5, above=0)
+    replicas: int = setting("integer", "servers that follow each primary", 0, at_least=0, at_most=9)
+    wait: Wait | None = setting("settings", "WAIT after each write", None, of=Wait, example="{replicas: 1}")
+    min_replicas_to_write: int = setting("integer", "with fewer replicas, a primary refuses writes", 0, at_least=0)
+    min_replicas_max_lag_s: float = setting("duration", "silence after which a replica does not count", 10.0, above=0)
+    sentinels: int = setting("integer", "they replace a dead primary", 3, at_least=0, at_most=MOST_SERVERS)
+    sentinel_nodes: tuple[str, ...] | None = setting("names", "where these run", None, left_out="`nodes`")
+    quorum: int = setting("integer", "sentinels that must agree that the primary is down", 2, at_least=1)
+    down_after_s: float = setting(
+        "duration",
+        "silence after which a sentinel considers it down",
+        30.0,
+        above=0,
+    )
+    failover_timeout_s: float = setting("duration", "how long a failover may take", 180.0, above=0)
+    subscribe: bool = setting("flag", "clients hear from sentinels of a new primary; else they ask after errors", True)
+    failover_at_s: float | None = setting(
+        "duration", "when somebody says SENTINEL FAILOVER", None, at_least=0, example="30s"
+    )
+    shards: int = setting(
+        "integer", "primaries of a Redis Cluster; 1 is no cluster", 1, at_least=1, at_most=MOST_SERVERS
+    )
+    node_timeout_s: float = setting(
+        "duration",
+        "silence after which a server of a cluster is suspected",
+        15.0,
+        at_least=0.5,
+        also=("cluster node timeout",),
+    )
+    full_coverage: bool = setting(
+        "flag", "the whole cluster stops while a shard has no primary", True, also=("cluster require full coverage",)
+    )
+    own_bytes: float = 1.0213e6
+    """Of an empty server."""
+    entry_bytes: float = 56.0
+    """Of a key with a name of up to 12 letters, beside its value."""
+    expiry_bytes: float = 24.0
+    """More, for one with a time to live."""
+
+    @classmethod
+    def deployed(cls, instances: int, settings: str) -> dict[str, Any]:
+        """In redis.conf 1m is a million bytes, and 1mb is 2²⁰."""
+        evict = next((name for name in EVICTIONS if name in settings), None)
+        found: dict[str, Any] = {"evict": evict} if evict else {}
+        if most := re.search(r"maxmemory[ =]+([1-9][0-9]{0,12})([kmg]?)(b?)\b", settings.lower()):
+            unit = {"": "", "k": "Ki" if most[3] else "k"}.get(most[2], most[2].upper() + "i" * bool(most[3]))
+            found["memory"] = f"{most[1]}{unit}B"
+        return found
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        least = self.own_bytes + LEAST_ROOM
+        if self.memory_bytes < least:
+            text = f"got {format_size(self.memory_bytes)}, which has no room for an entry: the server itself takes"
+            yield Mistake(("memory",), f"{text} {format_size(self.own_bytes)}; write e.g. memory: 100MB")
+        yield from self._wrong_servers()
+        yield from self._idle_keys(given)
+
+    def _wrong_servers(self) -> Iterator[Mistake]:
+        needed = {"wait": self.wait.replicas if self.wait else 0, "min_replicas_to_write": self.min_replicas_to_write}
+        for key, count in needed.items():
+            if count > self.replicas:
+                text = f"asks for {count} of {self.replicas} replicas, so every write would fail"
+                yield Mistake((key,), f"{text}; write replicas: {count}, or remove it")
+        if self.shards == 2:
+            yield Mistake(("shards",), "got 2; must be 1, or at least 3, as Redis Cluster demands")
+        if self.members > MOST_SERVERS:
+            yield Mistake(
+                ("shards",), f"makes {self.members} servers with their replicas; must be at most {MOST_SERVERS}"
+            )
+        if self.is_watched and self.quorum > self.sentinels:
+            text = f"got {self.quorum} of {self.sentinels} sentinels; must be at most {self.sentinels}"
+            yield Mistake(("quorum",), f"{text}, or nobody is ever found down")
+
+    def _idle_keys(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        idle = dict.fromkeys(
+            ("node_timeout", "full_coverage") * (self.shards == 1), "there is no cluster; write shards: 3"
+        )
+        if not self.min_replicas_to_write:
+            idle["min_replicas_max_lag"] = "no replica is needed for a write; write min_replicas_to_write: 1"
+        if self.shards > 1 or not self.replicas:
+            why = (
+                "a cluster has no sentinels; remove shards"
+                if self.shards > 1
+                else "there is no replica; write replicas: 1"
+            )
+            idle |= dict.fromkeys(("sentinels", *OF_SENTINELS), why)
+        elif not self.sentinels:
+            idle |= dict.fromkeys(OF_SENTINELS, "there is no sentinel; write sentinels: 3")
+        for key in (key for key in idle if key in given):
+            yield Mistake((key,), f"{idle[key]}, or remove it", is_idle=True)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "members", self.shards * (1 + self.replicas))
+
+    @property
+    def is_watched(self) -> bool:
+        return self.shards == 1 and self.replicas > 0 and self.sentinels > 0
+
+    @property
+    def balance(self) -> str:
+        return "hash_slots" if self.members > 1 else ""
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        """The primaries come first, then a replica of each, and so on. One who waits for replicas holds nobody up."""
+        serving = EventLoop() if self.wait else Threads(workers=1)
+        servers = scope.servers(self.members, self.nodes)
+        servers = replace(servers, concurrency=serving, replicas=self.members - self.shards)
+        nodes, key = (self.nodes, "nodes") if self.sentinel_nodes is None else (self.sentinel_nodes, "sentinel_nodes")
+        return (
+            (servers, scope.servers(self.sentinels, nodes, role="sentinel", key=key)) if self.is_watched else (servers,)
+        )
+
+    def start(self, cluster: Cluster) -> None:
+        from sim.systems.stores.redis.deployment import Running
+
+        cluster.components[self.name] = Running(cluster, self)
+
+    @property
+    def room_bytes(self) -> float:
+        return self.memory_bytes - self.own_bytes
+
+    def answers(self, size_bytes: float) -> float:
+        return self.shards * super().answers(size_bytes)
+
+    def commands(self) -> tuple[Sequence[Step], Sequence[Step]]:
+        memory = {
+            "memory": self.memory_bytes,
+            "evicts": EVICTIONS[self.evict],
+            "used": self.own_bytes,
+            "entry": self.entry_bytes,
+            "expiry": self.expiry_bytes,
+            "buckets": 4,
+            "expiring_buckets": 4,
+        }
+        work = Cpu(Constant(self.command_s))
+        confirm = [Hooked(Confirm.name, memory)] if self.members > 1 else []
+        return (work, Hooked(Get.name, memory)), (work, Hooked(Set.name, memory), *confirm)

@@ -1,0 +1,223 @@
+"""Redis Cluster: servers ping each other, agree that a primary has failed, and vote for one of its replicas.
+
+Redis 7.4, `cluster_legacy.c`, whose functions are named at ours. Departures: each ping tells of all servers and all
+shards; slots never move, and neither do replicas.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from sim.engine.daemons import Answer
+from sim.systems.registries.redis.event_loop import FOREVER_S
+from sim.systems.registries.redis.server import NAME
+from sim.systems.stores.redis.server import Server
+
+if TYPE_CHECKING:
+    from sim.systems.stores.redis.deployment import Running
+
+CRON_S = 0.1
+REPORTS_HOLD, FAIL_HOLDS, VALIDITY = 2.0, 2.0, 10.0
+"""In node timeouts: FAIL_REPORT_VALIDITY_MULT, FAIL_UNDO_TIME_MULT and `cluster-replica-validity-factor`."""
+WRITABLE_DELAY_S, REJOIN_S, REPLICA_PING_S = 2.0, (0.5, 5.0), 10.0
+
+
+class Gossip(NamedTuple):
+    """A ping or a pong. `primaries`: of each shard, with the epoch in which it took over."""
+
+    epoch: int
+    primaries: tuple[tuple[int, str], ...]
+    suspected: frozenset[str]
+    offset: int
+
+
+class Failed(NamedTuple):
+    host: str
+
+
+class WantsVote(NamedTuple):
+    epoch: int
+    shard: int
+
+
+class Node(Server):
+    """What stands in `kept` is its nodes.conf."""
+
+    def __init__(self, running: Running, host: str, first_primary: str) -> None:
+        super().__init__(running, host, first_primary)
+        hosts, shards = self.settings.hosts, self.settings.shards
+        self.shard, self.timeout_s, self.majority = (
+            hosts.index(host) % shards,
+            self.settings.node_timeout_s,
+            shards // 2 + 1,
+        )
+        self.peers = [other for other in hosts if other != host]
+        self.kept |= {"primaries": tuple((0, name) for name in hosts[:shards]), "epoch": 0, "voted": 0}
+        self._is_down = False
+
+    @property
+    def serves(self) -> bool:
+        return self.is_primary and not self._is_down
+
+    def _owners(self) -> list[str]:
+        return [name for _, name in self.kept["primaries"]]
+
+    def started(self) -> None:
+        super().started()
+        now_s = self.clock_s
+        self._pong_s = {
+            peer: now_s - self.is_old * self.uniform() * min(len(self.peers), self.timeout_s / 2) for peer in self.peers
+        }
+        self._ping_s: dict[str, float] = {}
+        """Since when a ping is unanswered."""
+        self._asking, self._held, self._suspected = set[str](), set[str](), set[str]()
+        self._failed: dict[str, float] = {}
+        self._reports: dict[str, dict[str, float]] = {peer: {} for peer in self.peers}
+        self._offsets: dict[str, int] = {}
+        self._voted_s: dict[int, float] = {}
+        self._election_s, self._has_asked, self._votes, self._ticks = -inf, True, 0, int(10 * self.uniform())
+        self._serves_from_s, self._is_down = now_s + WRITABLE_DELAY_S * (not self.is_old), not self.is_old
+        for peer in self.peers if self.is_old else ():
+            self._hold(peer)
+        self.every(CRON_S, self._cron, CRON_S * self.uniform())
+
+    def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
+        match message:
+            case Gossip():
+                self._take(sender.partition("/")[0], message)
+                reply(self._gossip())
+            case Failed(host):
+                self._failed.setdefault(host, self.clock_s)
+                self._update_state()
+                reply(True)
+            case WantsVote():
+                reply(self._vote(message))
+            case "primaries":
+                reply(self.kept["primaries"])
+            case _:
+                super().asked(sender, message, reply)
+
+    # Pings
+
+    def _cron(self) -> None:
+        """clusterCron: each second a ping for the longest silent of five at random; and for all that are overdue."""
+        now_s, self._ticks = self.clock_s, self._ticks + 1
+        if self._ticks % 10 == 0:
+            drawn = [self.peers[int(self.uniform() * len(self.peers))] for _ in range(5)]
+            for peer in sorted((of for of in drawn if of not in self._ping_s), key=self._pong_s.__getitem__)[:1]:
+                self._ping(peer)
+        for peer in self.peers:
+            if peer not in self._held or peer in self._ping_s or now_s - self._pong_s[peer] > self.timeout_s / 2.0:
+                self._ping(peer)
+            if now_s - self._ping_s.get(peer, now_s) > self.timeout_s:
+                self._suspected.add(peer)
+        if self._suspected or self._failed or self._is_down:
+            self._campaign()
+            self._update_state()
+
+    def _hold(self, peer: str) -> None:
+        """A link, whose end is noticed at once where only the process dies."""
+        self._held.add(peer)
+        self.ask(f"{peer}/{NAME}", "hold", lambda _: self._held.discard(peer), FOREVER_S)
+
+    def _gossip(self) -> Gossip:
+        return Gossip(
+            self.kept["epoch"], self.kept["primaries"], frozenset({*self._suspected, *self._failed}), self.offset
+        )
+
+    def _ping(self, peer: str) -> None:
+        if peer not in self._asking:
+            self._asking.add(peer)
+            self._ping_s.setdefault(peer, self.clock_s)
+            self.ask(f"{peer}/{NAME}", self._gossip(), partial(self._pong, peer), self.timeout_s / 2.0)
+
+    def _pong(self, peer: str, answer: Answer) -> None:
+        self._asking.discard(peer)
+        if answer.outcome != "ok":
+            return
+        self._pong_s[peer] = self.clock_s
+        self._ping_s.pop(peer, None)
+        self._suspected.discard(peer)
+        if peer not in self._held:
+            self._hold(peer)
+        self._take(peer, answer.message)
+        is_old = self.clock_s - self._failed.get(peer, inf) > FAIL_HOLDS * self.timeout_s
+        if peer not in self._owners() or is_old:  # clearNodeFailureIfNeeded
+            self._failed.pop(peer, None)
+
+    def _take(self, peer: str, gossip: Gossip) -> None:
+        """clusterUpdateSlotsConfigWith, clusterProcessGossipSection"""
+        self._offsets[peer] = gossip.offset
+        self.kept["epoch"] = max(self.kept["epoch"], gossip.epoch)
+        if (primaries := tuple(map(max, self.kept["primaries"], gossip.primaries))) != self.kept["primaries"]:
+            self.kept["primaries"] = primaries
+            self.follow(primaries[self.shard][1])
+            self._update_state()
+        for other in self.peers if peer in self._owners() else ():
+            if other in gossip.suspected:
+                self._reports[other][peer] = self.clock_s
+                self._fail_if_agreed(other)
+            else:
+                self._reports[other].pop(peer, None)
+
+    def _fail_if_agreed(self, host: str) -> None:
+        """markNodeAsFailingIfNeeded"""
+        recent = sum(self.clock_s - at_s <= REPORTS_HOLD * self.timeout_s for at_s in self._reports[host].values())
+        if host in self._suspected and host not in self._failed and recent + self.is_primary >= self.majority:
+            self._failed[host] = self.clock_s
+            self.record("objectively_down", host)
+            self._tell_all(Failed(host), lambda _: None)
+            self._update_state()
+
+    def _tell_all(self, message: Any, then: Callable[[Answer], None]) -> None:
+        for peer in self.peers:
+            self.ask(f"{peer}/{NAME}", message, then, self.timeout_s)
+
+    def _update_state(self) -> None:
+        """clusterUpdateState: down while a slot has no server, or most primaries are out of reach."""
+        owners = self._owners()
+        if sum(name not in self._suspected and name not in self._failed for name in owners) < self.majority:
+            self._serves_from_s = self.clock_s + CRON_S + min(max(self.timeout_s, REJOIN_S[0]), REJOIN_S[1])
+        is_uncovered = self.settings.full_coverage and any(name in self._failed for name in owners)
+        if (is_down := is_uncovered or self.clock_s < self._serves_from_s) != self._is_down:
+            self._is_down = is_down
+            self.look()
+
+    # Elections
+
+    def _campaign(self) -> None:
+        """clusterHandleSlaveFailover: the replica with most of the data asks first."""
+        too_old_s = REPLICA_PING_S + (VALIDITY + 1.0) * self.timeout_s
+        if self.is_primary or self.kept["primary"] not in self._failed or self.silence_s > too_old_s:
+            return
+        if self.clock_s - self._election_s > 2.0 * max(2.0 * self.timeout_s, 2.0):
+            siblings = self.settings.hosts[self.shard :: self.settings.shards]
+            rank = sum(self._offsets.get(of, 0) > self.offset for of in siblings if of != self.kept["primary"])
+            self._election_s, self._has_asked = self.clock_s + 0.5 + 0.5 * self.uniform() + rank, False
+        elif self.clock_s >= self._election_s and not self._has_asked:
+            self.kept["epoch"] += 1
+            self._has_asked, self._votes = True, 0
+            self._tell_all(WantsVote(self.kept["epoch"], self.shard), partial(self._count, self.kept["epoch"]))
+
+    def _vote(self, wish: WantsVote) -> bool:
+        """clusterSendFailoverAuthIfNeeded"""
+        self.kept["epoch"] = max(self.kept["epoch"], wish.epoch)
+        is_free = wish.epoch == self.kept["epoch"] > self.kept["voted"]
+        is_free &= self.clock_s - self._voted_s.get(wish.shard, -inf) >= 2.0 * self.timeout_s
+        if not (self.is_primary and is_free and self._owners()[wish.shard] in self._failed):
+            return False
+        self.kept["voted"], self._voted_s[wish.shard] = wish.epoch, self.clock_s
+        return True
+
+    def _count(self, epoch: int, answer: Answer) -> None:
+        self._votes += answer.outcome == "ok" and answer.message
+        if self._votes >= self.majority and not self.is_primary and epoch > self.kept["primaries"][self.shard][0]:
+            primaries = list(self.kept["primaries"])
+            primaries[self.shard] = epoch, self.host
+            self.kept["primaries"] = tuple(primaries)
+            self.follow(self.host)
+            self._update_state()
+            self._tell_all(self._gossip(), lambda _: None)

@@ -1,0 +1,105 @@
+"""What a server holds: its entries in the kernel's table, its locks, and what commands have to know of its role.
+
+Only primaries keep their tables up. A replica whose link flows has what its primary has, so nothing is copied until
+that link stops; and a copy becomes a table when the replica is promoted.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from sim.core.compiled.addresses import address_in_python
+from sim.core.compiled.draws import GOLDEN
+from sim.kernel.state.service_tables import ENTRY
+from sim.systems.stores.redis.commands import FREE, ROLE, Get, bytes_of
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+_HALF = np.uint64(32)
+
+
+@dataclass
+class Copy:
+    """All that a server held at one moment. `offset` counts the writes of its history."""
+
+    offset: int = 0
+    entries: np.ndarray = field(default_factory=lambda: np.zeros(0, ENTRY))
+    locks: dict[str, tuple[str, float]] = field(default_factory=dict)
+
+
+class Data:
+    """Of one server. `locks`: by key, who has it and until when."""
+
+    def __init__(self, cluster: Cluster, host: str) -> None:
+        self.role: Any = np.zeros(1, ROLE)[0]
+        self.locks: dict[str, tuple[str, float]] = {}
+        tables = cluster.env.tables
+        self._state, row = tables.state, tables.instance_row[host]
+        self._entries, self._buckets = tables.kept[:2]
+        instance = self._state["instance"][row]
+        service = self._state["service"][instance["service"]]
+        self._cache = None
+        """None where nobody keeps entries in it."""
+        if tables.model.services[instance["service"]].cache_bytes is not None:
+            self._cache = self._state["cache"][service["cache"] + row - service["first_instance"]]
+            word, kind = int(self._state["cell"][instance["cells"]]["client"]), Get.client_type()
+            self._memory = self._state["arena"][word : word + kind.itemsize // 8].view(kind, np.recarray)[0]
+            self._empty = self._memory.copy()
+
+    def copy(self) -> Copy:
+        """Also right after a crash, which leaves the rows of entries as they were."""
+        found = Copy(int(self.role["offset"]), locks=dict(self.locks))
+        if self._cache is not None:
+            rows = self._entries[self._cache["first"] :][: self.role["touched"]]
+            found.entries = np.array(rows[rows["visited"] != FREE], ENTRY)
+        return found
+
+    def become(self, copy: Copy) -> None:
+        """Hold exactly this from now on."""
+        self.locks = dict(copy.locks)
+        self.role["offset"] = self.role["confirmed"] = copy.offset
+        self.role["touched"] = len(copy.entries)
+        if self._cache is not None:
+            self._fill(copy.entries)
+            self._count(copy.entries)
+
+    def _fill(self, entries: np.ndarray) -> None:
+        """The list and the chains of `sim.kernel.rpc.caches`."""
+        cache, count = self._cache, len(entries)
+        assert cache is not None
+        first, buckets = int(cache["first"]), self._buckets
+        if cache["touched"]:
+            buckets[first : first + cache["buckets"]] = 0
+        rows = np.arange(first, first + count)
+        table = self._entries[first : first + count]
+        table[:] = entries
+        table["older"], table["newer"], table["next"] = rows - 1, rows + 1, 0
+        table["older"][:1] = table["newer"][-1:] = 0
+        bucket = first + ((entries["key"] * GOLDEN >> _HALF) * np.uint64(cache["buckets"]) >> _HALF).astype(np.int64)
+        order = np.argsort(bucket, kind="stable")
+        follows = np.flatnonzero(np.diff(bucket[order]) == 0)
+        table["next"][order[follows]] = rows[order[follows + 1]]
+        used, heads = np.unique(bucket, return_index=True)
+        buckets[used] = rows[heads]
+        cache["touched"], cache["free"], cache["hand"], cache["held"] = count, 0, 0, entries["size"].sum()
+        cache["oldest"], cache["newest"] = (first, first + count - 1) if count else (0, 0)
+
+    def _count(self, entries: np.ndarray) -> None:
+        """The memory that they take, as `Set` would have counted it."""
+        memory = self._memory
+        for name in memory.dtype.names:
+            memory[name] = self._empty[name]
+        memory["role"] = address_in_python(self.role)
+        expires = np.isfinite(entries["expires"])
+        for of, ends_s in ((entries[expires], 0.0), (entries[~expires], np.inf)):
+            sizes, counts = np.unique(of["size"], return_counts=True)
+            memory["used"] += sum(bytes_of(memory, size, ends_s) * n for size, n in zip(sizes, counts, strict=True))
+        memory["count"], memory["expiring"] = len(entries), expires.sum()
+        for keys, table in (("count", "buckets"), ("expiring", "expiring_buckets")):
+            while memory[keys] > memory[table]:
+                memory["used"] += 8.0 * memory[table]
+                memory[table] *= 2

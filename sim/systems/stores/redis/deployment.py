@@ -1,0 +1,167 @@
+"""A Redis store as it runs: its servers, who watches them, and how clients find the primaries."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from math import inf
+from statistics import fmean
+from typing import TYPE_CHECKING, Any
+
+from sim.engine.cluster import Cluster
+from sim.engine.daemons import Answer, Daemon
+from sim.systems.registries.locks import users_of
+from sim.systems.registries.redis import Redis
+from sim.systems.registries.redis import sentinel as watching
+from sim.systems.registries.redis.server import NAME
+from sim.systems.stores.redis.bus import Node
+from sim.systems.stores.redis.locks import KeyLocks
+from sim.systems.stores.redis.server import Server
+
+if TYPE_CHECKING:
+    from sim.systems.stores.redis import RedisCache
+
+ASK_AGAIN_S, ASK_TIMEOUT_S = 0.2, 0.5
+"""How often a client whose commands fail asks where the primaries are, and how long it waits for one answer: go-redis
+9, `clusterStateHolder.LazyReload`; redis.io, "Sentinel client spec" ("a few hundreds of milliseconds")."""
+SAMPLED_BYTES = range(100, 108)
+"""Messages from which the mean time of a way is taken."""
+
+
+class Running:
+    def __init__(self, cluster: Cluster, settings: RedisCache) -> None:
+        self.cluster, self.settings = cluster, settings
+        self.servers: dict[str, Server] = {}
+        self.clients: dict[str, Client] = {}
+        self.locks = KeyLocks(self)
+        self._is_due = False
+        lockers = users_of(settings.name, cluster)
+        if settings.members == 1 and not lockers:
+            return
+        kind = Node if settings.shards > 1 else Server
+        for number, host in enumerate(settings.hosts):
+            self.servers[host] = kind(self, host, settings.hosts[number % settings.shards])
+        self.clients = {
+            host: Client(self, host) for host in dict.fromkeys([*cluster.clients_of(settings.name), *lockers])
+        }
+        sentinels = [Sentinel(self, host) for host in settings.agents]
+        if settings.failover_at_s is not None:
+            cluster.env.call_later(settings.failover_at_s, self._fail_over, sentinels)
+        cluster.calm.listeners.append(self.look_soon)
+
+    def leader(self) -> str | None:
+        """The primary of the first shard that lives; of two, the one with more replicas."""
+        hosts = self.settings.hosts[:: self.settings.shards]
+        if not self.servers:
+            return hosts[0] if self.cluster.is_up(hosts[0]) else None
+        alive = [of for of in map(self.servers.__getitem__, hosts) if of.is_up and of.is_primary]
+        return max(alive, key=lambda of: of.history.kept).host if alive else None
+
+    def _fail_over(self, sentinels: Sequence[Sentinel]) -> None:
+        """An operator tells the first sentinel that runs."""
+        for sentinel in [of for of in sentinels if of.is_up][:1]:
+            sentinel.fail_over()
+
+    def look_soon(self) -> None:
+        """Once what is just being changed has been."""
+        if not self._is_due:
+            self._is_due = True
+            self.cluster.env.call_later(0.0, self.look)
+
+    def look(self) -> None:
+        self._is_due = False
+        for server in self.servers.values():
+            server.look()
+        for client in self.clients.values():
+            client.look()
+
+    def round_trip_s(self, one: Daemon, other: Daemon) -> float:
+        """As the network is now; inf where no message arrives."""
+        ends, total_s = [self.cluster.hosts.find(of.host) for of in (one, other)], 0.0
+        for way in (self.cluster.mail.way(*ends), self.cluster.mail.way(*reversed(ends))):
+            times_s = [time_s for size in SAMPLED_BYTES if (time_s := way.takes_s(size)) >= 0.0]
+            total_s += fmean(times_s) if times_s and way.receiver.node_up else inf
+        return total_s
+
+
+class Sentinel(watching.Sentinel):
+    """One that publishes `+switch-master`."""
+
+    def __init__(self, running: Running, host: str) -> None:
+        of = running.settings
+        timers = {"quorum": of.quorum, "down_after_s": of.down_after_s, "failover_timeout_s": of.failover_timeout_s}
+        super().__init__(running.cluster, host, Redis(name=of.name, hosts=of.hosts, agents=of.agents, **timers))  # type: ignore[arg-type]
+        self._running = running
+
+    def _switch(self, primary: str) -> None:
+        super()._switch(primary)
+        for client in self._running.clients.values() if self._running.settings.subscribe else ():
+            self.tell(client.address, (self.config_epoch, primary))
+
+    def _answer(self, message: Any, reply: Callable[[Any], None]) -> None:
+        if message == "primaries":
+            self.post(lambda: reply([(self.config_epoch, self.current_primary)]))
+        else:
+            super()._answer(message, reply)
+
+
+class Client(Daemon):
+    """The library in a process that uses the store. It keeps to the primaries that it knows while they serve it.
+
+    When one is dead, out of reach or a replica, commands fail or are redirected (MOVED), and it asks where the
+    primaries are. Departure: it does so at once, not at its next command.
+    """
+
+    def __init__(self, running: Running, host: str) -> None:
+        settings = running.settings
+        super().__init__(running.cluster, host, f"{settings.name}/client")
+        self.running, self._is_asking, self._turn = running, False, 0
+        self.primaries = [(0, name) for name in settings.hosts[: settings.shards]]
+        """Of each shard, with the epoch in which it took over."""
+        self._informed = [f"{name}/{watching.NAME}" for name in settings.agents]
+        self._informed += [f"{name}/{NAME}" for name in settings.hosts if settings.shards > 1]
+        self._calls = host in running.cluster.clients_of(settings.name)
+
+    def started(self) -> None:
+        self._is_asking = False
+        self._publish()
+        if not self.is_old:
+            self._ask()
+
+    def received(self, sender: str, message: Any) -> None:
+        self._learn([message])
+
+    def look(self) -> None:
+        if self.is_up and not self._is_asking and not self._is_served():
+            self._ask()
+
+    def _is_served(self) -> bool:
+        servers = [self.running.servers[name] for _, name in self.primaries]
+        runs = all(of.is_primary and self.cluster.hosts.find(of.host).is_running for of in servers)
+        return runs and all(self.running.round_trip_s(self, of) < inf for of in servers)
+
+    def _ask(self) -> None:
+        def ended(answer: Answer) -> None:
+            self._turn += answer.outcome != "ok" or not self._learn(answer.message)
+            if self._is_served():
+                self._is_asking = False
+            else:
+                self.after(ASK_AGAIN_S if answer.outcome != "refused" else ASK_AGAIN_S / len(self._informed), self._ask)
+
+        if self._informed:
+            self._is_asking = True
+            self.ask(self._informed[self._turn % len(self._informed)], "primaries", ended, ASK_TIMEOUT_S)
+
+    def _learn(self, told: Sequence[tuple[int, str]]) -> bool:
+        """Was any of it new?"""
+        before = self.primaries
+        self.primaries = [new if new[0] > old[0] else old for old, new in zip(before, told, strict=True)]
+        if self.primaries != before:
+            self._publish()
+        for (_, old), (_, new) in zip(before, self.primaries, strict=True):
+            if old != new and self._calls:
+                self.cluster.cut_sessions(self.host, self.running.settings.name, old)
+        return self.primaries != before
+
+    def _publish(self) -> None:
+        if self._calls:
+            self.cluster.publish(self.host, self.running.settings.name, [name for _, name in self.primaries])

@@ -1,0 +1,120 @@
+"""A lock as one key: `SET key value NX PX lease`, and a script that deletes it if it is still one's own.
+
+Source: redis.io, "Distributed Locks with Redis", "Correct Implementation with a Single Instance"; clients try again as
+redis-py 5's `Lock` does. The key is replicated like any write, so after a failover two may hold the lock. It gives no
+fencing token.
+"""
+
+from __future__ import annotations
+
+import zlib
+from dataclasses import dataclass
+from math import inf
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from sim.engine.daemons import Answer
+from sim.systems.registries.locks import Holding, Locks, Steps
+from sim.systems.registries.redis.server import NAME
+
+if TYPE_CHECKING:
+    from sim.systems.stores.redis.deployment import Client, Running
+    from sim.systems.stores.redis.server import Server
+
+SLEEP_S, TIMEOUT_S = 0.1, 1.0
+"""Between two tries; and for one answer."""
+
+
+class Take(NamedTuple):
+    key: str
+    value: str
+    lease_s: float
+
+
+class GiveBack(NamedTuple):
+    key: str
+    value: str
+
+
+class KeyLocks(Locks):
+    def __init__(self, running: Running) -> None:
+        self.running = running
+        self._tries = self._holders = 0
+        self._held: dict[str, KeyHolding] = {}
+        """For the record, by their values."""
+
+    def execute(self, server: Server, command: Any) -> bool:
+        """At a server: was it done? Anything else is a ping."""
+        if not isinstance(command, Take | GiveBack):
+            return True
+        role, locks = server.data.role, server.data.locks
+        if not (role["serves"] and role["takes_writes"]):
+            return False
+        value, ends_s = locks.get(command.key, ("", inf))
+        if ends_s <= server.now:
+            self._end("expired", value)
+            value = ""
+            del locks[command.key]
+        if isinstance(command, Take) and value in ("", command.value):
+            locks[command.key] = command.value, server.now + command.lease_s
+            return bool(role["confirms"])
+        return isinstance(command, GiveBack) and value == command.value and bool(locks.pop(command.key))
+
+    def acquire(self, host: str, key: str, lease_s: float, wait_s: float | None) -> Steps:
+        client, self._tries = self.running.clients[host], self._tries + 1
+        value, until_s = f"{host}#{self._tries}", inf if wait_s is None else client.clock_s + wait_s
+        try:
+            while not (yield from self._ask(client, Take(key, value, lease_s))):
+                if client.clock_s + SLEEP_S > until_s:
+                    self.give_back(client, key, value)
+                    return None
+                event = self.running.cluster.env.event()
+                client.after(SLEEP_S, event.succeed)
+                yield event
+        except GeneratorExit:
+            client.after(0.0, self.give_back, client, key, value)
+            raise
+        self._holders += 1
+        self._held[value] = holding = KeyHolding(host, key, self._holders, None, self, client, value)
+        self._record("acquired", holding)
+        return holding
+
+    def _address(self, client: Client, key: str) -> str:
+        return f"{client.primaries[zlib.crc32(key.encode()) % len(client.primaries)][1]}/{NAME}"
+
+    def _ask(self, client: Client, command: Take | GiveBack) -> Steps:
+        event = self.running.cluster.env.event()
+
+        def ended(answer: Answer) -> None:
+            event.succeed(answer.outcome == "ok" and answer.message)
+
+        client.ask(self._address(client, command.key), command, ended, TIMEOUT_S)
+        return (yield event)
+
+    def give_back(self, client: Client, key: str, value: str) -> None:
+        """Without waiting."""
+        client.ask(self._address(client, key), GiveBack(key, value), lambda _: None, TIMEOUT_S)
+
+    def _end(self, event: str, value: str) -> None:
+        if holding := self._held.pop(value, None):
+            self._record(event, holding)
+
+    def _record(self, event: str, holding: KeyHolding) -> None:
+        self.running.cluster.record(self.running.settings.name, event, holding.holder, f"{holding.key} {holding.order}")
+
+
+@dataclass(slots=True)
+class KeyHolding(Holding):
+    locks: KeyLocks
+    client: Client
+    value: str
+
+    def released(self) -> Steps:
+        self.is_over = True
+        was_its = yield from self.locks._ask(self.client, GiveBack(self.key, self.value))
+        self.locks._end("released" if was_its else "lost", self.value)
+
+    def abandon(self) -> None:
+        if not self.is_over:
+            self.is_over = True
+            self.client.after(0.0, self.locks.give_back, self.client, self.key, self.value)
+            self.locks._end("released", self.value)

@@ -1,0 +1,221 @@
+"""A Redis server as a process: whom it follows, what its replicas have, and what is lost when roles change.
+
+Redis 7.4, `replication.c`. A primary answers before a replica has a write, but hands it to the network at the same
+time. So a dead primary loses nothing that a reachable replica would have got, and one that is cut off loses all that it
+confirms meanwhile. Nothing is saved: a server that restarts is empty, and so are replicas that follow it then.
+
+Departures: a copy of all data takes no time; a link that loses only some packets counts as whole.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from math import inf
+from typing import TYPE_CHECKING, Any
+
+from sim.engine.daemons import Answer, Daemon
+from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
+from sim.systems.registries.redis.server import NAME, REPLICATION_CRON_S, REPLICATION_TIMEOUT_S, Info, SlaveOf
+from sim.systems.stores.redis.data import Copy, Data
+
+if TYPE_CHECKING:
+    from sim.systems.stores.redis.deployment import Running
+
+
+@dataclass(eq=False)
+class History:
+    """The writes of one primary in one life. Those behind `kept` are lost once another one has taken over."""
+
+    owner: Server
+    kept: float = inf
+    confirmed: int = 0
+
+
+LAG_SEEN_S = 0.5
+"""So much later, on average, a primary finds that a silent replica lags (`refreshGoodSlavesCount`): it counts whole
+seconds since the last acknowledgement, and looks once a second."""
+
+
+class Server(Daemon):
+    """`first_primary` is whom it follows at time 0; itself: nobody."""
+
+    def __init__(self, running: Running, host: str, first_primary: str) -> None:
+        super().__init__(running.cluster, host, NAME)
+        self.running, self.settings, self.data = running, running.settings, Data(running.cluster, host)
+        self.kept["primary"] = first_primary
+        self.history = History(self)
+        """That of what it holds."""
+        self.copy: Copy | None = None
+        """Of a replica: what it holds; None while that is what its primary has."""
+        self._acked_s: dict[str, float] = {}
+        """By replica: until when it has confirmed; inf while it does."""
+
+    @property
+    def is_primary(self) -> bool:
+        return bool(self.kept["primary"] == self.host)
+
+    @property
+    def primary(self) -> Server:
+        return self.running.servers[self.kept["primary"]]
+
+    @property
+    def offset(self) -> int:
+        return self.copy.offset if self.copy else int(self.primary.data.role["offset"])
+
+    @property
+    def serves(self) -> bool:
+        return self.is_primary
+
+    @property
+    def silence_s(self) -> float:
+        """How long a replica has been without its primary."""
+        return 0.0 if self.copy is None else self.now - self._heard_s
+
+    def started(self) -> None:
+        self._heard_s = self.now if self.is_old else -inf
+        self.is_linked = self.is_old and not self.is_primary
+        self.data.become(Copy())
+        self._acked_s = {}
+        self.copy = None if self.is_primary or self.is_old else Copy()
+        self.history = self.primary.history if self.is_old else History(self)
+        if not self.is_old:
+            self._connect()
+        self.running.look_soon()
+
+    def crashed(self) -> None:
+        if self.is_primary:
+            self._unlink_replicas()
+            self._count_lost()
+            self.record("unwritable")
+
+    def record(self, event: str, detail: str = "") -> None:
+        self.cluster.record(self.settings.name, event, self.host, detail)
+
+    def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
+        """`hold` is a connection that stands."""
+        match message:
+            case "hold":
+                return
+            case "info":
+                is_down = not self.is_primary and (not self.is_linked or self.silence_s > REPLICATION_TIMEOUT_S)
+                down_ms = max(1, int(1000 * min(self.silence_s, 1e9))) * is_down
+                reply(Info(self.is_primary, self.kept["primary"], self.offset, down_ms))
+            case SlaveOf(primary):
+                self.follow(primary or self.host)
+                reply(True)
+            case "sync":
+                reply(self.is_primary)
+            case _:
+                reply(self.running.locks.execute(self, message))
+
+    # Roles
+
+    def follow(self, primary: str) -> None:
+        """REPLICAOF; itself: nobody."""
+        if primary == self.kept["primary"]:
+            return
+        if self.is_primary:
+            self._unlink_replicas()
+            self._count_lost()
+            self.copy, self._heard_s = self.data.copy(), self.now
+            self.record("unwritable", "follows another")
+        self._freeze()
+        self.kept["primary"], self.is_linked = primary, False
+        if self.is_primary:
+            self._promote()
+        else:
+            self._connect()
+        self.running.look()
+
+    def _promote(self) -> None:
+        assert self.copy is not None
+        copy, old = self.copy, self.history
+        if old.owner is not self:
+            old.kept = min(old.kept, copy.offset)
+            old.owner._count_lost(old)
+        self.data.become(copy)
+        self.copy, self.history, self._acked_s = None, History(self), {}
+        self.record("promoted")
+        self.record("writable")
+
+    def _count_lost(self, history: History | None = None) -> None:
+        """What was confirmed to clients beyond what the next primary had, and has not been counted yet."""
+        history = history or self.history
+        if history is self.history and self.is_primary:
+            history.confirmed = int(self.data.role["confirmed"])
+        if history.confirmed > history.kept:
+            self.record(LOST_WRITES, str(int(history.confirmed - history.kept)))
+            history.kept = history.confirmed
+
+    # Replication
+
+    def _freeze(self) -> None:
+        if self.copy is None:
+            self.copy, self._heard_s = self.primary.data.copy(), self.now
+
+    def _unlink_replicas(self) -> None:
+        for replica in self.replicas():
+            replica._freeze()
+            replica.is_linked = False
+            replica.after(REPLICATION_CRON_S * replica.uniform(), replica._connect)
+
+    def replicas(self) -> list[Server]:
+        return [of for of in self.running.servers.values() if of.is_up and of.is_linked and of.primary is self]
+
+    def _connect(self) -> None:
+        """Once a second, until it is linked."""
+        wanted = self.kept["primary"]
+
+        def ended(answer: Answer) -> None:
+            if self.kept["primary"] != wanted or self.is_linked:
+                return
+            if answer.outcome == "ok" and answer.message and self.primary.is_primary and self.primary.is_up:
+                self._synchronize()
+            else:
+                self.after(REPLICATION_CRON_S, self._connect)
+
+        if not self.is_primary and not self.is_linked:
+            self.ask(f"{wanted}/{NAME}", "sync", ended, REPLICATION_TIMEOUT_S)
+
+    def _synchronize(self) -> None:
+        """Who follows its old primary after that has restarted gives up the last copy of all keys."""
+        assert self.copy is not None
+        old, new = self.history, self.primary.history
+        if old.owner is new.owner and old is not new and old.kept == inf and len(self.copy.entries):
+            old.kept = 0
+            self.record(LOST_WRITES, str(len(self.copy.entries)))
+            old.confirmed = 0
+        self.copy, self.history, self.is_linked = None, new, True
+        self.running.look()
+
+    def look(self) -> None:
+        """The network, a process or a role has changed: which links flow now, and what do commands meet?"""
+        trips_s, linked = [], self.replicas() if self.is_up else []
+        for replica in dict.fromkeys([*linked, *map(self.running.servers.__getitem__, self._acked_s)]):
+            trip_s = self.running.round_trip_s(self, replica)
+            if replica in linked and trip_s == inf:
+                replica._freeze()
+            elif replica in linked:
+                replica.copy = None
+            if trip_s == inf or (replica in linked and replica._at.paused):
+                self._acked_s[replica.host] = min(self._acked_s.get(replica.host, self.now), self.now)
+            elif replica in linked:
+                self._acked_s[replica.host] = inf
+                trips_s.append(trip_s)
+            else:  # it has closed its connection
+                del self._acked_s[replica.host]
+        self._tell_commands(sorted(trips_s))
+
+    def _tell_commands(self, trips_s: list[float]) -> None:
+        role, settings = self.data.role, self.settings
+        wanted, lag_s = settings.wait.replicas if settings.wait else 0, settings.min_replicas_max_lag_s
+        left_s = [acked_s + lag_s + LAG_SEEN_S - self.now for acked_s in self._acked_s.values()]
+        role["serves"] = self.serves
+        role["takes_writes"] = sum(time_s > 1e-9 for time_s in left_s) >= settings.min_replicas_to_write
+        role["confirms"] = len(trips_s) >= wanted
+        if settings.wait:
+            role["wait_s"] = min([*trips_s[wanted - 1 : wanted], settings.wait.timeout_s])
+            role["confirms"] &= role["wait_s"] < settings.wait.timeout_s
+        if settings.min_replicas_to_write and (soon_s := [of for of in left_s if 1e-9 < of < inf]):
+            self.cluster.env.call_later(min(soon_s), self.look)

@@ -1,0 +1,79 @@
+"""`redlock`: a lock on a majority of several independent Redis servers.
+
+Source: redis.io, "Distributed Locks with Redis" (the algorithm), with the drift factor, the timeout, the retries and
+the delays of redlock-rb 1.3 (lib/redlock/client.rb), by its author: who has not got a lock after four tries gives up.
+Servers are Redis 7.0 without persistence: a key is set if it is absent, and lapses by the server's *wall* clock
+(`expire.c`, `mstime`), so a clock that is set forward ends locks early. The lock's validity is counted by the client.
+The algorithm gives no fencing token (Kleppmann 2016), and keeps nothing alive: the lease is all the time that a holder
+has.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from sim.core.parameters import setting
+from sim.model import Service
+from sim.model.forms.base import Mistake
+from sim.systems.registries.form import MOST_SERVERS, RegistryScope
+from sim.systems.stores.store import Store
+
+if TYPE_CHECKING:
+    from sim.engine.cluster import Cluster
+
+DRIFT_S = 0.002
+"""What Redis's own rounding of times to milliseconds may cost (redlock-rb)."""
+
+
+RETRIES, FOR_EVER = 3, -1
+"""`DEFAULT_RETRY_COUNT`; and no limit."""
+
+
+@dataclass(frozen=True)
+class Redlock(Store):
+    """Servers that are independent of each other."""
+
+    kind = "redlock"
+    versions: ClassVar = {"1.3": {}}
+    has_locks = True
+    reads_wall_clocks = True
+    checks = ("fencing",)
+
+    members: int = setting("integer", "independent servers", 5, at_least=1, at_most=MOST_SERVERS)
+    nodes: tuple[str, ...] | None = setting("names", "where they run", None)
+    request_timeout_s: float = setting("duration", "how long clients wait for one server", 0.1, above=0)
+    drift: float = setting("percentage", "share of a lease by which clocks may differ", 0.01, at_least=0, at_most=1)
+    retry_limit: int | None = setting(
+        "integer",
+        "how often clients try again before they give up",
+        None,
+        left_out="3, unless the step has a `wait`",
+        at_least=0,
+        words={"none": FOR_EVER},
+        example="3",
+    )
+    retry_delay_s: float = setting("duration", "from a try that failed to the next", 0.2, above=0)
+    retry_jitter_s: float = setting("duration", "up to so much longer, at random", 0.05, at_least=0)
+
+    def validity_s(self, lease_s: float, elapsed_s: float) -> float:
+        """How long a lock may be relied on, once most servers have said yes."""
+        return lease_s - elapsed_s - (lease_s * self.drift + DRIFT_S)
+
+    def retries(self, wait_s: float | None) -> int:
+        """How often a client tries again, which may also say for how long it does."""
+        usual = RETRIES if wait_s is None else FOR_EVER
+        return usual if self.retry_limit is None else self.retry_limit
+
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+        if self.drift >= 1.0:
+            yield Mistake(("drift",), "got 100%; must be below 100%, or no lock is ever valid")
+
+    def services(self, scope: RegistryScope) -> tuple[Service, ...]:
+        return (scope.servers(self.members, self.nodes),)
+
+    def start(self, cluster: Cluster) -> None:
+        from sim.systems.stores.redlock.locks import Redlocks
+
+        cluster.components[self.name] = Redlocks(cluster, self)

@@ -1,0 +1,149 @@
+"""`dsim capacity`: the highest load at which a claim holds."""
+
+from __future__ import annotations
+
+from contextlib import AbstractContextManager
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from sim.core.errors import DsimError
+from sim.core.startup import tune_collector
+from sim.core.words import listed
+from sim.ui.cli import options
+from sim.ui.cli.errors import Stage, exit_status
+from sim.ui.cli.output import print_json, print_rich
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from rich.console import Console
+
+    from sim.experiment.capacity_results import Attempt, Capacities
+    from sim.scenario import Scenario
+
+
+@options.running()
+def capacity(
+    file: options.ScenarioFile,
+    claim: Annotated[
+        str,
+        typer.Argument(help="What must hold, e.g. 'p99 < 300ms and availability >= 99.9%'.", show_default=False),
+    ],
+    over: Annotated[
+        list[str] | None,
+        typer.Option(
+            help="Find how much is enough instead: the first value of a key's range with which the claim holds.",
+            metavar="KEY=RANGE",
+        ),
+    ] = None,
+    variant: options.Variants = None,
+    *,
+    given: options.Running,
+    out: Annotated[
+        Path | None,
+        typer.Option(help="A new folder for the curve, as a picture and a table.", metavar="DIR", show_default=False),
+    ] = None,
+    as_json: options.AsJson = False,
+) -> None:
+    """Find the highest load at which a claim holds, and what is full first.
+
+    The load is that of all traffic together (run.load). Several variants are
+    ranked: the one that carries most comes first.
+
+    With --over, the load stays, and something else grows:
+    --over services.api.instances=2..20 finds how many instances are enough.
+    """
+    with exit_status() as stage:
+        from sim.experiment.capacity import find_capacity
+        from sim.experiment.cluster import executor_of
+        from sim.experiment.folder import check_free
+
+        if out is not None:
+            check_free(out)
+        scenario = given.read(file)
+        tune_collector()
+        if over:
+            if len(over) > 1:
+                keys = listed([text.partition("=")[0] for text in over])
+                raise DsimError(
+                    f"--over: got {len(over)} keys ({keys}); capacity searches one; give the others a value with "
+                    "--set, or try all combinations with dsim sweep"
+                )
+            if out is not None or (variant and len(variant) > 1):
+                raise DsimError("--over: goes with one --variant, and without --out; leave the other out")
+            _least(scenario, claim, over[0], variant[0] if variant else None, stage, given, as_json)
+            return
+        with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
+
+            def progress(attempt: Attempt) -> None:
+                tell(attempt.text)
+
+            found = find_capacity(scenario, claim, variants=variant, executor=executor, progress=progress, **given.plan)
+        if out is not None:
+            _write(found, out)
+        if as_json:
+            from sim.ui.report.capacity import capacity_document
+
+            print_json(capacity_document(found))
+        elif not given.quiet:
+            print_rich(lambda console: _print(found, out, console))
+
+
+def _least(
+    scenario: Scenario, claim: str, over: str, variant: str | None, stage: Stage, given: options.Running, as_json: bool
+) -> None:
+    """How much is enough."""
+    from sim.answer.least import find_least
+    from sim.experiment.cluster import executor_of
+    from sim.ui.report.screen import say
+
+    with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
+        found = find_least(scenario, claim, over, variant=variant, executor=executor, progress=tell, **given.plan)
+    if as_json:
+        tried = [
+            {"value": one.value, "holds": one.holds, "why": one.why, "runs": one.worst.runs} for one in found.tried
+        ]
+        fresh = found.enough and found.enough.confirmation and found.enough.confirmation.document()
+        enough = None if found.enough is None else found.enough.value
+        ends = {"low": found.corners.get("optimistic", enough), "high": found.corners.get("pessimistic", enough)}
+        across = {"value": enough, **ends, "depends_on": [unknown.key for unknown in found.depends_on]}
+        document = {"key": found.key, "claim": claim, "enough": enough, "range": across, "tried": tried}
+        print_json({**document, "confirmation": fresh, "answer": found.sentences})
+    elif not given.quiet:
+        for sentence in found.sentences:
+            print_rich(partial(say, text=sentence))
+
+
+def _progress(stage: Stage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
+    from sim.ui.cli.progress import status_line
+
+    def searching() -> None:
+        stage.outcome = "no such load was found"
+
+    return status_line(quiet, searching)
+
+
+def _write(found: Capacities, out: Path) -> None:
+    from sim.experiment.folder import new_folder
+    from sim.ui.report.capacity import draw_capacity
+    from sim.ui.report.pictures import write_picture
+
+    with new_folder(out) as folder:
+        write_picture(draw_capacity(found), folder / "capacity.png")
+        found.curve().to_csv(folder / "capacity.csv", index=False)
+
+
+def _print(found: Capacities, out: Path | None, console: Console) -> None:
+    from sim.core.grid import to_rich
+    from sim.ui.report.capacity import answers, curve_grid, remarks
+    from sim.ui.report.screen import say
+
+    for sentence in (*answers(found), *remarks(found)):
+        say(console, sentence)
+    console.print()
+    console.print(to_rich(curve_grid(found), console.width))
+    if out is not None:
+        console.print(f"Picture and table are in {out}.", highlight=False, markup=False, soft_wrap=True)

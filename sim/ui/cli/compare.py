@@ -1,0 +1,171 @@
+"""`dsim compare`: variants side by side, what their differences mean, and pictures."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from sim.core.errors import DsimError
+from sim.ui.cli import options
+from sim.ui.cli.errors import Status, exit_status
+from sim.ui.cli.options import read_budget
+from sim.ui.cli.output import print_json, print_rich
+from sim.ui.cli.simulate import end, load_kept, print_more, print_places, simulate
+
+if TYPE_CHECKING:
+    from rich.console import Console
+
+    from sim.experiment import Results
+    from sim.experiment.comparison import Comparison
+    from sim.scenario import Scenario
+
+CHANGED = "changed"
+"""The variant with what `--change` says."""
+PLOTS = "plots"
+"""The folder of pictures in a folder of results."""
+
+
+@options.running()
+def compare(
+    file: options.ScenarioOrResults,
+    variant: Annotated[
+        list[str] | None,
+        typer.Option(help="Compare only this variant with the baseline. May be repeated.", metavar="NAME"),
+    ] = None,
+    baseline: Annotated[
+        str | None,
+        typer.Option(help="The variant to compare with; by default the scenario's.", metavar="NAME"),
+    ] = None,
+    change: Annotated[
+        list[str] | None,
+        typer.Option(
+            help="Compare the file as it is with the file after this change. May be repeated.", metavar="KEY=VALUE"
+        ),
+    ] = None,
+    margin: Annotated[
+        str,
+        typer.Option(
+            help="Smaller differences than this share of the baseline's value count as equal.", metavar="SHARE"
+        ),
+    ] = "5%",
+    until_known: Annotated[
+        bool,
+        typer.Option("--until-known", help="Add runs until each main difference is known, or --budget ends."),
+    ] = False,
+    budget: options.BudgetTime = None,
+    *,
+    given: options.Running,
+    out: options.Out = None,
+    plots: Annotated[
+        Path | None,
+        typer.Option(help="Draw pictures into this folder; by default into DIR/plots of --out.", metavar="DIR"),
+    ] = None,
+    full: options.Full = False,
+    as_json: options.AsJson = False,
+) -> None:
+    """Simulate the variants of a scenario and say which differences are real."""
+    with exit_status() as stage:
+        from sim.answer import verdicts
+        from sim.core.statistics.means import CONFIDENCE
+
+        share, confidence = _margin(margin), CONFIDENCE
+        if plots is not None and plots.exists() and not plots.is_dir():
+            raise DsimError(f"{plots}: cannot write pictures there: it is a file; choose another folder")
+        if budget is not None and not until_known:
+            raise DsimError("--budget: goes with --until-known only, which adds runs; add that, or leave it out")
+        if file.is_dir():
+            results = load_kept(file, given, {"out": out, "change": change or None, "until-known": until_known or None})
+            results = results.only(_chosen(file, results.variants, variant or [], baseline))
+        else:
+            from sim.experiment.checking import enough_replications
+            from sim.experiment.execution import unrecorded
+
+            scenario = given.read(file)
+            if change:
+                if variant:
+                    raise DsimError(
+                        "--variant: --change compares one variant, --baseline, with itself; remove one of them"
+                    )
+                scenario = scenario.beside(change, baseline or scenario.baseline, CHANGED)
+            variants = _chosen(file, scenario.variants, variant or [], baseline)
+            if until_known:
+
+                def look(replications: int) -> Results:
+                    return simulate(unrecorded(scenario), variants, stage, replace(given, replications=replications))
+
+                enough, confidence = enough_replications(look, share, read_budget(given.replications, budget))
+                given = replace(given, replications=enough)
+            results = simulate(scenario, variants, stage, given, out)
+
+        def run_corner(corner: Scenario, replications: int) -> Results:
+            return simulate(corner, None, stage, replace(given, replications=replications))
+
+        comparison = results.compare(results.variants[0], margin=share, confidence=confidence, corners=run_corner)
+        folder = plots or (out / PLOTS if out else None)
+        pictures: list[Path] = []
+        if folder:
+            from sim.ui.report.pictures import write_pictures
+
+            pictures = write_pictures(results, comparison, folder)
+        if as_json:
+            from sim.ui.report import comparison_document
+
+            print_json(comparison_document(results, comparison) | {"pictures": [str(path) for path in pictures]})
+        elif not given.quiet:
+            print_rich(lambda console: _print(results, comparison, pictures, full, console))
+        if until_known and any(verdict.meaning == "undecided" for verdict in verdicts(comparison)):
+            raise typer.Exit(Status.UNDECIDED)
+        end(results, quiet=given.quiet or until_known)
+
+
+def _chosen(file: Path, known: Sequence[str], wanted: Sequence[str], baseline: str | None) -> list[str]:
+    """The variants to compare, the baseline first; all where none is `wanted`. Raises: DsimError without two."""
+    from sim.model.forms import unknown
+
+    for option, name in [("--baseline", baseline), *(("--variant", name) for name in wanted)]:
+        if name is not None and name not in known:
+            raise DsimError(f"{option}: {unknown('variant', name, known)}")
+    if len(known) < 2:
+        raise DsimError(
+            f"{file}: has one variant, {known[0]}, and a comparison needs two; add them, e.g. "
+            "variants: {before: {}, after: {services: {api: {instances: 2}}}}"
+        )
+    first = baseline or known[0]
+    others = [name for name in wanted or known if name != first]
+    if not others:
+        rest = ", ".join(name for name in known if name != first)
+        raise DsimError(f"--variant {first}: is the baseline itself; name another one to compare with it: {rest}")
+    return [first, *dict.fromkeys(others)]
+
+
+def _margin(text: str) -> float:
+    from sim.core.units import UnitError, parse_share
+
+    try:
+        share = parse_share(text)
+    except UnitError as error:
+        raise DsimError(f"--margin: {error}; for what counts as equal write e.g. --margin 5%") from error
+    if not 0 <= share < 1:
+        raise DsimError(f"--margin: got {text}; must be at least 0% and below 100%, e.g. --margin 5%")
+    return share
+
+
+def _print(results: Results, comparison: Comparison, pictures: Sequence[Path], full: bool, console: Console) -> None:
+    from sim.ui.report import print_comparison
+
+    print_comparison(results, comparison, console, full=full)
+    print_places(results, console, pictures)
+    print_more(console, _more(comparison, full))
+
+
+def _more(comparison: Comparison, full: bool) -> list[str]:
+    """Options that show more, or make sure what is undecided."""
+    is_open = any(of.primary and of.more_replications for of in comparison.differences)
+    return [
+        *([] if full else ["--full shows more"]),
+        *(["--until-known runs until all is decided"] if is_open else []),
+    ]

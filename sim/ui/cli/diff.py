@@ -1,0 +1,92 @@
+"""`dsim diff`: what one scenario changes of another, in plain lines or as patches of its manifests."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from sim.core.errors import DsimError
+from sim.ui.cli import options
+from sim.ui.cli.errors import exit_status
+from sim.ui.cli.output import print_json, printable
+
+if TYPE_CHECKING:
+    from sim.scenario.changes import Side
+
+
+def diff(
+    file: options.ScenarioFile,
+    other: Annotated[Path | None, typer.Argument(help="The changed scenario.", show_default=False)] = None,
+    variant: Annotated[
+        str | None, typer.Option(help="The changed variant, instead of the baseline.", metavar="NAME")
+    ] = None,
+    as_: Annotated[
+        str | None, typer.Option("--as", help="kubernetes: as patches of the manifests.", metavar="KIND")
+    ] = None,
+    manifests: Annotated[
+        list[Path] | None,
+        typer.Option(
+            "--from", help="Manifests with your routes, if they have moved. May be repeated.", metavar="FILES"
+        ),
+    ] = None,
+    out: Annotated[
+        Path | None, typer.Option(help="Write a file for each patch, and a kustomization.yaml.", metavar="FOLDER")
+    ] = None,
+    plugins: options.Plugins = None,
+    as_json: options.AsJson = False,
+) -> None:
+    """Show what a scenario or a variant changes, also as patches for Kubernetes."""
+    with exit_status("nothing was written"):
+        from sim.scenario.changes import Side, changes
+
+        _check(other is not None or variant is not None, as_, bool(manifests or out), as_json)
+        first = options.read(file, None, plugins, strict=False)
+        second = options.read(other, None, plugins, strict=False) if other else first
+        old = Side(first, first.baseline, variant is None)
+        new = Side(second, variant or second.baseline, variant is None)
+        found = list(changes(old.tree, new.tree))
+        if as_:
+            _patch(old, new, manifests or (), file.parent, out)
+        elif as_json:
+            print_json({"changes": [{"path": list(of.path), "old": of.old, "new": of.new} for of in found]})
+        else:
+            print("\n".join(printable(str(change)) for change in found) or "Nothing differs.")
+
+
+def _check(has_two: bool, as_: str | None, is_for_patches: bool, as_json: bool) -> None:
+    if not has_two:
+        raise DsimError("got one scenario; give a second file to compare it with, or --variant NAME")
+    if as_ is not None and as_.lower() not in ("kubernetes", "k8s"):
+        raise DsimError(f"--as: got {as_}; must be kubernetes")
+    if is_for_patches and not as_:
+        raise DsimError("--from and --out are about patches; add --as kubernetes")
+    if as_json and as_:
+        raise DsimError("--json and --as: patches are YAML; give one of them")
+
+
+def _patch(old: Side, new: Side, manifests: Sequence[Path], beside: Path, out: Path | None) -> None:
+    from sim.experiment.folder import check_file, write_whole
+    from sim.importers.fitting.sources import read_objects
+    from sim.importers.manifests.kubernetes.patches import Patch, origins_of
+
+    named = dict.fromkeys(name for origin in origins_of(old, new).values() for name in origin.files)
+    near = [file for name in named for file in (Path(name), beside / name) if file.is_file()]
+    patch = Patch(old, new, read_objects(manifests or near))
+    if out is None or not patch.edits:
+        print("\n".join(map(printable, patch.text().splitlines())))
+        return
+    if out.exists() and (not out.is_dir() or any(out.iterdir())):
+        raise DsimError(f"{out}: is there already; give a new or empty folder")
+    out.mkdir(parents=True, exist_ok=True)
+    for name, text in patch.files().items():
+        check_file(out / name)
+        write_whole(out / name, text.encode())
+    print("".join(printable(line[2:]) + "\n" for line in patch.comments().splitlines()), end="")
+    print(
+        printable(
+            f"{out} is written. Name it under components: in your kustomization.yaml, or use kubectl as its files say."
+        )
+    )

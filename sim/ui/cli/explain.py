@@ -1,0 +1,152 @@
+"""`dsim explain`: what will run, and where its load ends, without simulating."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated, Any
+
+import typer
+
+from sim.ui.cli import options
+from sim.ui.cli.errors import exit_status
+from sim.ui.cli.output import PIPED_WIDTH, is_unicode, print_json, print_rich
+
+if TYPE_CHECKING:
+    from rich.console import Console
+
+    from sim.scenario import Scenario
+    from sim.scenario.analysis import Explanation
+
+PICTURES = (".png", ".svg", ".pdf")
+
+
+def explain(
+    file: options.ScenarioFile,
+    variant: Annotated[
+        str | None, typer.Option(help="Explain this variant; by default the baseline.", metavar="NAME")
+    ] = None,
+    changes: options.Changes = None,
+    plugins: options.Plugins = None,
+    strict: options.Strict = False,
+    resolved: Annotated[
+        bool, typer.Option("--resolved", help="Print the scenario with all defaults filled in instead, as YAML.")
+    ] = False,
+    picture: Annotated[
+        Path | None, typer.Option(help="Draw services and nodes into this file: .png, .svg or .pdf.", metavar="FILE")
+    ] = None,
+    network: Annotated[
+        Path | None, typer.Option(help="Draw the network into this file: .png, .svg or .pdf.", metavar="FILE")
+    ] = None,
+    as_json: options.AsJson = False,
+) -> None:
+    """Find the bottleneck of a scenario without simulating it.
+
+    It also prints how busy each part is, how much load the system can take, how
+    long a request takes that never waits, and where each instance runs.
+    """
+    with exit_status():
+        pictures = {what: path for what, path in (("topology", picture), ("network", network)) if path is not None}
+        _check_pictures(pictures)
+
+        scenario = options.read(file, changes, plugins, strict=strict)
+        name = variant or scenario.baseline
+        model = scenario.resolve(name)
+        for what, path in pictures.items():
+            _draw(what, model, path)
+        if resolved:
+            _print_resolved(model, as_json)
+        elif as_json:
+            print_json(_document(scenario, variant))
+        else:
+            print_rich(lambda console: _print(scenario, name, variant is None, console))
+        for what, path in pictures.items():
+            print(f"The {what} is in {path}.", file=sys.stderr)
+
+
+def _print(scenario: Scenario, name: str, others: bool, console: Console) -> None:
+    from sim.core.words import listed
+    from sim.scenario.analysis import explain_scenario
+    from sim.scenario.analysis.text import print_explanation
+    from sim.scenario.diagnostics import notes
+
+    print_explanation(explain_scenario(scenario, name), console)
+    if found := notes(scenario, () if others else [name]):
+        console.print()
+    for note in found:
+        console.print(str(note), highlight=False, markup=False, soft_wrap=True)
+    if spelt := [f"{given} as {usual}" for given, usual in _spellings(scenario).items()]:
+        console.print(f"\nRead: {'; '.join(spelt)}.", highlight=False, markup=False, soft_wrap=True)
+    rest = [other for other in scenario.variants if other != name] if others else []
+    if rest:
+        console.print("\nThe other variants (--variant NAME explains one)", style="italic", highlight=False)
+    alike: dict[str, list[str]] = {}
+    for other in rest:
+        is_known = other not in scenario.without_plugin
+        text = _in_short(explain_scenario(scenario, other)) if is_known else "needs a plugin that is not loaded."
+        alike.setdefault(text, []).append(other)
+    for text, names in alike.items():
+        console.print(f"{listed(names)}: {text}", highlight=False, markup=False)
+
+
+def _spellings(scenario: Scenario) -> dict[str, str]:
+    """How values were read that are not in the usual spelling."""
+    from sim.model.forms.spellings import noting_spellings
+
+    with noting_spellings() as noted:
+        scenario.changed(())
+    texts = " ".join([*scenario.files.values(), *scenario.overrides])
+
+    def stands_alone(given: str) -> bool:
+        within = sum(texts.count(other) * other.count(given) for other in noted if other != given)
+        return texts.count(given) > within
+
+    return {given: " or ".join(usual) for given, usual in noted.items() if stands_alone(given)}
+
+
+def _in_short(found: Explanation) -> str:
+    return " ".join((*found.outlook[:1], *found.verdict[:2]))
+
+
+def _document(scenario: Scenario, variant: str | None) -> dict[str, Any]:
+    """Every variant, or the one that was asked for."""
+    from dataclasses import asdict
+
+    from sim.scenario.analysis import explain_scenario
+    from sim.scenario.diagnostics import notes
+
+    names = scenario.variants if variant is None else (variant,)
+    found = {name: explain_scenario(scenario, name).to_dict() for name in names}
+    told = [asdict(note) | {"sentence": str(note)} for note in notes(scenario, names)]
+    head = {"scenario": scenario.name, "baseline": scenario.baseline}
+    return head | {"variants": found, "notes": told, "read_as": _spellings(scenario)}
+
+
+def _print_resolved(model: Any, as_json: bool) -> None:
+    from sim.scenario.resolved import as_yaml, plain
+
+    if as_json:
+        print_json(plain(model))
+    else:
+        print(as_yaml(model, PIPED_WIDTH, unicode=is_unicode()), end="")
+
+
+def _check_pictures(pictures: Mapping[str, Path]) -> None:
+    """Raises: DsimError for a file that could not be written."""
+    from sim.core.errors import DsimError
+
+    for what, path in pictures.items():
+        option = {"topology": "--picture"}.get(what, f"--{what}")
+        if path.suffix.lower() not in PICTURES:
+            example = f"{option} {option.strip('-')}.png"
+            raise DsimError(f"{option} {path}: must end in .png, .svg or .pdf; write e.g. {example}")
+        if not path.absolute().parent.is_dir():
+            raise DsimError(f"{option} {path}: there is no folder {path.parent}; create it first")
+
+
+def _draw(what: str, model: Any, path: Path) -> None:
+    from sim.ui.report import plots
+    from sim.ui.report.pictures import write_picture
+
+    write_picture(getattr(plots, what)(model), path)

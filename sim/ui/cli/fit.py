@@ -1,0 +1,132 @@
+"""`dsim fit`: a scenario from the traces, manifests and metrics of a real system."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from sim.core.errors import DsimError
+from sim.ui.cli import options
+from sim.ui.cli.errors import exit_status
+from sim.ui.cli.output import print_json, print_rich
+
+if TYPE_CHECKING:
+    from sim.importers.fitting.calibration_input import CalibrationInput
+
+
+def fit(
+    traces: Annotated[
+        list[str],
+        typer.Argument(
+            help="Files or folders, in any mix: traces (OTLP/JSON, Jaeger, Zipkin, Tempo), Compose files, manifests of "
+            "Kubernetes, metrics of Prometheus, access logs, load tests (k6, Locust, JMeter, wrk, vegeta, CSV). "
+            "Or a scenario and load tests, to calibrate it. - is standard input, http://HOST:9090 a Prometheus.",
+            show_default=False,
+            metavar="FILES…",
+        ),
+    ],
+    out: Annotated[Path, typer.Option(help="The scenario to write.", metavar="FILE")] = Path("fitted.yaml"),
+    sampled: Annotated[
+        str | None, typer.Option(help="The share of all traces that these are, e.g. 10%.", metavar="SHARE")
+    ] = None,
+    rate: Annotated[
+        str | None, typer.Option("--rate", help="Instead: the real rate of all requests, e.g. 400/s.", metavar="RATE")
+    ] = None,
+    same: Annotated[
+        list[str] | None,
+        typer.Option(help="Take a service as another one, e.g. cart-v2=cart. May be repeated.", metavar="NAME=NAME"),
+    ] = None,
+    since: Annotated[
+        str | None, typer.Option(help="Of how much time a Prometheus is asked, e.g. 1d. Default: 1h.", metavar="TIME")
+    ] = None,
+    force: Annotated[bool, typer.Option("--force", help="Overwrite the scenario, if it is there.")] = False,
+    full: Annotated[bool, typer.Option("--full", help="Print all services, and all that was assumed.")] = False,
+    as_json: options.AsJson = False,
+    quiet: options.Quiet = False,
+) -> None:
+    """Write a scenario from the traces, manifests, metrics and load tests of your system, or calibrate your own."""
+    with exit_status("nothing was written"):
+        from sim.experiment.folder import check_file
+        from sim.importers.fitting.calibration_input import read_calibration_input
+        from sim.importers.fitting.fit import fit_traces
+        from sim.ui.report.fit import fit_document, print_fit
+
+        check_file(out)
+        if out.is_file() and out.stat().st_size and not force:
+            raise DsimError(f"{out}: is there already, perhaps with your changes; give --force, or another --out")
+        if given := read_calibration_input(traces):
+            unused = {"--sampled": sampled, "--rate": rate, "--same": same, "--since": since}
+            if option := next((name for name, value in unused.items() if value), None):
+                raise DsimError(f"{option}: is for traces and metrics, and only load tests were given; leave it out")
+            _calibrate(given, out, full=full, as_json=as_json, quiet=quiet)
+            return
+        with _progress(quiet) as progress:
+            found = fit_traces(
+                traces,
+                name=out.stem,
+                sampled=sampled,
+                rate=rate,
+                same=_pairs(same or ()),
+                since=since,
+                progress=progress,
+            )
+        if not force and (there := next((of for of in map(out.with_name, found.files) if of.exists()), None)):
+            raise DsimError(f"{there}: is there already; give --force, or another --out")
+        found.save(out)
+        if as_json:
+            print_json(fit_document(found, str(out)))
+        elif not quiet:
+            print_rich(lambda console: print_fit(found, str(out), console, full))
+
+
+def _calibrate(given: CalibrationInput, out: Path, *, full: bool, as_json: bool, quiet: bool) -> None:
+    from dataclasses import replace
+
+    from sim.importers.calibration.files import calibrate_alone, calibrate_file
+    from sim.ui.report.calibration import calibration_document, print_calibration
+
+    with _progress(quiet) as progress:
+        if given.scenario:
+            calibration = calibrate_file(given.scenario, given.stages, progress=progress)
+        else:
+            calibration = calibrate_alone(out.stem, given.stages, progress)
+    calibration = replace(calibration, notes=(*calibration.notes, *given.notes))
+    calibration.save(out)
+    if as_json:
+        print_json(calibration_document(calibration, str(out)))
+    elif not quiet:
+        print_rich(lambda console: print_calibration(calibration, str(out), console, full))
+
+
+def _pairs(texts: Sequence[str]) -> dict[str, str]:
+    pairs = [tuple(part.strip() for part in text.partition("=")) for text in texts]
+    for text, (one, _, other) in zip(texts, pairs, strict=True):
+        if not one or not other:
+            raise DsimError(f"--same: got {text}; must be two names; write e.g. --same cart-v2=cart")
+    return {one: other for one, _, other in pairs}
+
+
+@contextmanager
+def _progress(quiet: bool) -> Iterator[Callable[[str, float], None]]:
+    """A bar, on a terminal."""
+    from rich.console import Console
+    from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn
+
+    from sim.ui.cli.interrupt import Interrupts
+    from sim.ui.cli.progress import announce_compilation
+
+    console, columns = Console(stderr=True), (TextColumn("{task.description:20}"), BarColumn(), TaskProgressColumn())
+    bar = Progress(*columns, console=console, transient=True, disable=quiet or not console.is_terminal)
+    announce_compilation(not quiet)
+    with Interrupts() as interrupts, bar:
+        task = bar.add_task("reading", total=1.0)
+
+        def tell(doing: str, share: float) -> None:
+            interrupts.check()
+            bar.update(task, description=doing, completed=share)
+
+        yield tell

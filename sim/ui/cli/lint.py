@@ -1,0 +1,71 @@
+"""`dsim lint`: what is likely to hurt first, each with a simulated proof."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from typing import Annotated
+
+import typer
+
+from sim.core.startup import tune_collector
+from sim.ui.cli import options
+from sim.ui.cli.errors import Stage, Status, exit_status
+from sim.ui.cli.output import print_json, print_rich
+
+
+@options.running(without="replications")
+def lint(
+    file: options.ScenarioFile,
+    variant: Annotated[str | None, typer.Option(help="By default the baseline.", metavar="NAME")] = None,
+    rule: Annotated[
+        list[str] | None, typer.Option(help="Only this rule, e.g. single_replica. May be repeated.", metavar="NAME")
+    ] = None,
+    budget: Annotated[
+        str,
+        typer.Option(help="How much to simulate: a multiple of the default work (5x), or a time.", metavar="AMOUNT"),
+    ] = "1x",
+    *,
+    given: options.Running,
+    full: Annotated[bool, typer.Option("--full", help="Print every finding, and all that was tried.")] = False,
+    as_json: options.AsJson = False,
+) -> None:
+    """Find what is likely to hurt first, and prove it by simulation.
+
+    Each finding has its line in the file, a command that shows it, and a cure.
+    The exit status is 1 with findings, and 4 without any if something was not tried.
+    """
+    with exit_status() as stage:
+        from sim.answer.linting.budget import read_budget
+        from sim.answer.linting.lint import lint_scenario
+        from sim.experiment.cluster import executor_of
+        from sim.ui.report.lint import lint_document, print_lint
+
+        budget_s, work = read_budget(budget)
+        scenario = given.read(file)
+        tune_collector()
+        with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
+            found = lint_scenario(
+                scenario,
+                variant=variant,
+                rules=rule,
+                budget_s=budget_s,
+                work=work,
+                seed=given.seed,
+                workers=given.workers,
+                executor=executor,
+                progress=tell,
+                file=str(file),
+            )
+        if as_json:
+            print_json(lint_document(found))
+        elif not given.quiet:
+            print_rich(lambda console: print_lint(found, console, full))
+        if found.findings or found.not_tried:
+            raise typer.Exit(Status.VIOLATED if found.findings else Status.UNDECIDED)
+
+
+def _progress(stage: Stage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
+    from sim.ui.cli.progress import status_line
+
+    return status_line(quiet, stage.runs)

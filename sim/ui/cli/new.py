@@ -1,0 +1,99 @@
+"""`dsim new`: a scenario to start from."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from sim.ui.cli.errors import exit_status
+from sim.ui.cli.fit import fit
+
+SUFFIX = ".yaml"
+MODELINE = re.compile(r"(# yaml-language-server: \$schema=)\S+")
+TEMPLATES = {path.stem: path for path in (Path(__file__).parent / "templates").glob(f"*{SUFFIX}")}
+
+
+def new(
+    name: Annotated[
+        str, typer.Argument(help="The scenario's name; NAME.yaml is written.", show_default=False, metavar="NAME")
+    ],
+    source: Annotated[
+        str,
+        typer.Option(
+            "--from",
+            help="What to copy: minimal (20 lines), full (most of the language), a name that dsim list shows, "
+            "or a file. Manifests and traces are read as by dsim fit.",
+            metavar="NAME",
+        ),
+    ] = "minimal",
+) -> None:
+    """Write a scenario that runs at once, for you to change. Nothing is overwritten."""
+    with exit_status("nothing was written"):
+        from sim.core.errors import DsimError
+        from sim.scenario.gallery import locate
+
+        file = Path(name).with_suffix(SUFFIX) if name.endswith(SUFFIX) else Path(name + SUFFIX)
+        scenario = _checked(file)
+        if source not in TEMPLATES and _is_no_scenario(Path(source)):
+            if file.exists():
+                raise DsimError(f"{file}: is there already; nothing is overwritten, choose another name")
+            fit([source], file)
+            return
+        copies = _copies(TEMPLATES.get(source) or locate(source), file, scenario)
+        _write(file, copies)
+        command = " --plugin ".join(map(str, [file, *(place for place in copies if place.suffix == ".py")]))
+        print(f"{file} is written. Open it in an editor, then:")
+        print(f"  dsim run {command}        simulate it")
+        print(f"  dsim play {command}       change it in the browser, which follows the file")
+        print(f"  dsim explain {command}    find its bottleneck without simulating")
+        print("For completion and checks in the editor, once in each folder: dsim schema --out schema.json")
+
+
+def _is_no_scenario(place: Path) -> bool:
+    """Is it something that `dsim fit` reads?"""
+    from sim.importers.fitting.sources import is_scenario
+
+    return place.exists() and not is_scenario(place)
+
+
+def _checked(file: Path) -> str:
+    """The scenario's name. Raises DsimError."""
+    from sim.core.errors import DsimError
+    from sim.model.forms.fields import read_identifier
+
+    try:
+        return read_identifier(file.stem)
+    except ValueError as error:
+        raise DsimError(f"dsim new {file.stem}: {error}") from None
+
+
+def _copies(original: Path, file: Path, scenario: str) -> dict[Path, bytes]:
+    """What to write, by place: the files that the scenario needs, and last the scenario itself."""
+    from sim.scenario.files import read_scenario
+    from sim.scenario.gallery import plugins_of
+    from sim.scenario.includes import read_document
+
+    texts = read_document(read_scenario(original), str(original), original.parent).files
+    (_, own), *included = ((name, MODELINE.sub(r"\1schema.json", text, 1)) for name, text in texts.items())
+    own = re.sub(r"^scenario:.*$", f"scenario: {scenario}", own, count=1, flags=re.MULTILINE)
+    plugins = {file.with_name(plugin.name): plugin.read_bytes() for plugin in plugins_of(original)}
+    return {**{file.parent / name: text.encode() for name, text in included}, **plugins, file: own.encode()}
+
+
+def _write(file: Path, copies: dict[Path, bytes]) -> None:
+    """Raises: DsimError before anything is written, if the file or another text is in one of the places."""
+    from sim.core.errors import DsimError
+    from sim.experiment.folder import write_whole
+
+    if not file.parent.is_dir():
+        raise DsimError(f"{file}: there is no folder {file.parent}; create it first")
+    there = [place for place in copies if place.exists()]
+    taken = [place for place in there if place == file or place.read_bytes() != copies[place]]
+    if taken:
+        raise DsimError(f"{taken[0]}: is there already; nothing is overwritten, choose another name")
+    for place in copies:
+        if place not in there:
+            write_whole(place, copies[place])

@@ -1,0 +1,131 @@
+"""`dsim play`: a page in the browser on which a scenario can be changed."""
+
+from __future__ import annotations
+
+import gc
+import os
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from sim.core.startup import tune_collector
+from sim.ui.cli import options
+from sim.ui.cli.errors import exit_status
+from sim.ui.cli.interrupt import end_quietly
+from sim.ui.cli.output import printable
+from sim.ui.page.spawn import spawned_ahead
+
+if TYPE_CHECKING:
+    from socket import socket
+
+    from sim.ui.page.link import Linked
+    from sim.ui.page.source_file import Opened
+
+HOST = "127.0.0.1"
+
+
+@spawned_ahead()
+def play(
+    file: options.ScenarioFile,
+    changes: options.Changes = None,
+    plugins: options.Plugins = None,
+    port: Annotated[
+        int | None,
+        typer.Option(
+            help="The port, with which the address stays the same; by default a free one.",
+            metavar="N",
+            show_default=False,
+        ),
+    ] = None,
+    no_browser: Annotated[bool, typer.Option("--no-browser", help="Only print the address.")] = False,
+) -> None:
+    """Change a scenario in the browser, and see at once what that does.
+
+    The page is simulated on this machine, and nobody else can open it. Ctrl-C ends it. In place of a file it takes a
+    link that somebody copied from a page.
+    """
+    with exit_status("the page was not opened"):
+        opened, fragment = _read(file, changes or (), plugins or ())
+        with listen(port) as listener:
+            _serve(opened, listener, _token(port), fragment, not no_browser)
+
+
+def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[Opened | Linked, str]:
+    """What the page shows, and what its address ends with. Raises: DsimError."""
+    from sim.core.errors import DsimError
+    from sim.ui.page.link import MARK, Linked, read_link
+    from sim.ui.page.source_file import Opened
+
+    if MARK not in str(file):
+        return Opened(file, changes, plugins), ""
+    if changes or plugins:
+        raise DsimError(f"{'--set' if changes else '--plugin'}: a link opens as it is; leave this option out")
+    carried, fragment = read_link(str(file))
+    return Linked(carried), fragment
+
+
+def _token(port: int | None) -> str:
+    from sim.ui.page.token import kept_token, new_token
+
+    try:
+        return kept_token(port) if port else new_token()
+    except (OSError, RuntimeError) as error:
+        print(f"The address will be another one next time, since it cannot be kept: {error}", file=sys.stderr)
+        return new_token()
+
+
+def listen(port: int | None) -> socket:
+    """Raises: DsimError for a port that cannot be had."""
+    import socket
+
+    from sim.core.errors import DsimError
+
+    listener = socket.socket()
+    if os.name == "posix":  # elsewhere this would share the port with another program
+        listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    try:
+        listener.bind((HOST, port or 0))
+        listener.listen()  # a browser that is quicker than the server waits
+    except (OSError, OverflowError) as error:
+        listener.close()
+        reason = error.strerror if isinstance(error, OSError) else "must be an integer from 1 to 65535"
+        raise DsimError(f"--port {port}: {reason}; choose another, or leave --port out to get a free one") from None
+    return listener
+
+
+def _serve(opened: Opened | Linked, listener: socket, token: str, fragment: str, browser: bool) -> None:
+    """Until Ctrl-C."""
+    from sim.ui.page.server import Server
+    from sim.ui.page.session import Session
+    from sim.ui.page.workers import Workers
+
+    address = f"http://{HOST}:{listener.getsockname()[1]}/{token}/{fragment}"
+    shown = browser and _open(address)
+    name = printable(opened.scenario.name)
+    print(f"{name} is {'open' if shown else 'ready'} at {address}  (Ctrl-C ends it)", flush=True)
+
+    def left() -> None:
+        print(f"The page was closed. To open it again: {address}", flush=True)
+
+    tune_collector()
+    gc.set_threshold(50_000)  # a state of a large system is as many objects, and stays
+    end_quietly()
+    Server(Session(opened, Workers()), left).run(listener, token)
+
+
+def _open(address: str) -> bool:
+    """In a browser with a window, if there is one: those of a terminal cannot show the page."""
+    import webbrowser
+    from threading import Thread
+
+    if sys.platform.startswith("linux") and not (os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY")):
+        return False
+    try:
+        webbrowser.get()
+    except webbrowser.Error:
+        return False
+    Thread(target=webbrowser.open, args=(address,), daemon=True).start()  # some wait until the browser has ended
+    return True

@@ -1,0 +1,45 @@
+"""`dsim schema`: the JSON Schema of scenario files, for editors."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from sim.ui.cli import options
+from sim.ui.cli.errors import exit_status
+from sim.ui.cli.output import print_json
+
+
+def schema(
+    out: Annotated[
+        Path | None, typer.Option(help="Write it to this file instead of printing it.", metavar="FILE")
+    ] = None,
+    plugins: options.Plugins = None,
+) -> None:
+    """Print the JSON Schema of scenario files, so that editors can complete and check them.
+
+    Editors find it by the first line of a scenario:
+    # yaml-language-server: $schema=schema.json
+    """
+    with exit_status("nothing was written"):
+        from sim.core.plugins import load_plugin
+        from sim.experiment.folder import write_whole
+        from sim.scenario import schema as scenario_schema
+
+        for path in plugins or []:
+            load_plugin(path)
+        document = scenario_schema()
+        if out is None:
+            print_json(document)
+        else:
+            write_whole(out, _text(document).encode())
+
+
+def _text(schema: dict[str, Any]) -> str:
+    """A definition a line: half the bytes, and a change shows in few lines."""
+    lines = [f"{json.dumps(name)}: {json.dumps(of, ensure_ascii=False)}" for name, of in schema["$defs"].items()]
+    head = json.dumps({**schema, "$defs": {}}, ensure_ascii=False).removesuffix("}}")
+    return "\n".join([head, ",\n".join(lines), "}}\n"])

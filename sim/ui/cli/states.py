@@ -1,0 +1,79 @@
+"""`dsim states`: which states random faults bring a system into, without simulating a request."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from sim.core.startup import tune_collector
+from sim.ui.cli import options
+from sim.ui.cli.errors import exit_status
+from sim.ui.cli.output import print_json, print_rich
+
+if TYPE_CHECKING:
+    from rich.console import Console
+
+    from sim.experiment.state_runs import WeightedStates
+    from sim.experiment.states import States
+
+
+def states(
+    file: options.ScenarioFile,
+    variant: Annotated[
+        str | None, typer.Option(help="Which variant; by default the baseline.", metavar="NAME", show_default=False)
+    ] = None,
+    years: Annotated[
+        float | None,
+        typer.Option(help="Years in each replication; by default enough for about a million faults.", metavar="N"),
+    ] = None,
+    replications: Annotated[int, typer.Option(help="How many times to run.", metavar="N")] = 20,
+    requests: Annotated[
+        bool, typer.Option("--requests", help="Also send requests in each state, and average what they see.")
+    ] = False,
+    seed: options.Seed = None,
+    changes: options.Changes = None,
+    plugins: options.Plugins = None,
+    strict: options.Strict = False,
+    as_json: options.AsJson = False,
+) -> None:
+    """Simulate only the random faults, for years: how many instances are up, and how often?"""
+    with exit_status():
+        from sim.experiment.state_runs import weigh
+        from sim.experiment.states import failure_states
+
+        tune_collector()
+        scenario = options.read(file, changes, plugins, strict=strict)
+        found = failure_states(scenario, variant, years=years, replications=replications, seed=seed)
+        weighted = weigh(found) if requests else None
+        if as_json:
+            print_json(_document(found, weighted))
+        else:
+            print_rich(lambda console: _print(found, weighted, console))
+
+
+def _print(found: States, weighted: WeightedStates | None, console: Console) -> None:
+    from sim.core.grid import to_rich
+    from sim.ui.report.states import states_grid, states_sentences
+
+    console.print(to_rich(states_grid(found, weighted), console.width))
+    for sentence in states_sentences(found, weighted):
+        console.print(sentence, highlight=False, markup=False)
+
+
+def _document(found: States, weighted: WeightedStates | None) -> dict[str, object]:
+    from sim.ui.report.states import states_sentences
+
+    document: dict[str, object] = {
+        "scenario": found.model.scenario,
+        "variant": found.model.variant,
+        "seed": found.seed,
+        "replications": found.replications,
+        "duration_s": found.duration_s,
+        "instances": dict(found.instances),
+        "states": found.to_frame().to_dict("records"),
+        "notes": states_sentences(found, weighted),
+    }
+    if weighted is not None:
+        document["requests"] = weighted.to_frame().to_dict("records")
+    return document

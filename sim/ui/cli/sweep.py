@@ -1,0 +1,101 @@
+"""`dsim sweep`: a scenario along one or more ranges."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from sim.ui.cli import options
+from sim.ui.cli.errors import Status, exit_status
+from sim.ui.cli.output import print_json, print_rich
+from sim.ui.cli.simulate import tell_stored, watched
+
+if TYPE_CHECKING:
+    from rich.console import Console
+
+    from sim.experiment.sweep import Sweep
+
+
+@options.running()
+def sweep(
+    file: options.ScenarioFile,
+    over: Annotated[
+        list[str],
+        typer.Option(
+            help="A key and its range: 2..10, 100/s..1000/s:10, {log: 1ms..1s}, \\[random, round_robin]. "
+            "Several make a grid.",
+            metavar="KEY=RANGE",
+            show_default=False,
+        ),
+    ],
+    variant: options.Variants = None,
+    *,
+    given: options.Running,
+    out: options.Out = None,
+    as_json: options.AsJson = False,
+) -> None:
+    """Run a scenario along a range: how latency and availability change, and where the objective is no longer met."""
+    with exit_status() as stage:
+        from sim.experiment.folder import check_free
+        from sim.experiment.sweep import run_sweep
+
+        if out is not None:
+            check_free(out)
+        scenario = given.read(file)
+        with watched(stage, given) as (progress, executor):
+            found = run_sweep(scenario, over, variants=variant, executor=executor, progress=progress, **given.plan)
+        if not given.quiet:
+            tell_stored(found.stored, found.runs)
+        if out is not None:
+            _write(found, out)
+        if as_json:
+            print_json(_document(found))
+        elif not given.quiet:
+            print_rich(lambda console: _print(found, out, console))
+        if any(point.stopped for point in found.points):
+            raise typer.Exit(Status.STOPPED)
+
+
+def _document(sweep: Sweep) -> object:
+    from sim.ui.report.sweep import sweep_sentences
+
+    return {
+        "title": sweep.title,
+        "over": {of.key: list(of.values) for of in sweep.ranges},
+        "answer": sweep_sentences(sweep),
+        "points": sweep.to_frame().to_dict("records"),
+    }
+
+
+def _print(sweep: Sweep, out: Path | None, console: Console) -> None:
+    from sim.core.grid import to_rich
+    from sim.ui.report.screen import say
+    from sim.ui.report.sweep import heading, sweep_grid, sweep_sentences
+
+    for sentence in (heading(sweep), *sweep_sentences(sweep)):
+        say(console, sentence)
+    console.print()
+    console.print(to_rich(sweep_grid(sweep), console.width))
+    if out is not None:
+        console.print(f"The table and the pictures are in {out}.", highlight=False, markup=False)
+
+
+def _write(sweep: Sweep, out: Path) -> None:
+    """points.csv, points.parquet and a picture of each measure that is told; all is made before the folder is."""
+    from sim.engine.measures import MEASURES
+    from sim.experiment.folder import new_folder
+    from sim.ui.report.pictures import drawn
+    from sim.ui.report.sweep import told
+    from sim.ui.report.sweep_lines import along
+
+    table = sweep.to_frame()
+    content = {
+        "points.csv": table.to_csv(index=False).encode(),
+        "points.parquet": table.to_parquet(index=False),
+        **{f"{MEASURES[metric].label}.png": drawn(along(sweep, metric), "png") for metric in told(sweep)},
+    }
+    with new_folder(out) as folder:
+        for name, data in content.items():
+            (folder / name).write_bytes(data)

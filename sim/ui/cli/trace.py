@@ -1,0 +1,66 @@
+"""`dsim trace`: simulated requests as traces."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from sim.core.errors import DsimError
+from sim.ui.cli import options
+from sim.ui.cli.errors import exit_status
+from sim.ui.cli.output import printable
+
+MOST_CALLS = 500_000
+
+
+def trace(
+    file: options.ScenarioFile,
+    out: Annotated[
+        Path, typer.Option(help="The file to write: .json, or .jsonl for a message a line; also .gz.", metavar="FILE")
+    ] = Path("traces.json"),
+    sampled: Annotated[str, typer.Option(help="Keep only this share of the traces.", metavar="SHARE")] = "100%",
+    variant: Annotated[str | None, typer.Option(help="By default the baseline.", metavar="NAME")] = None,
+    seed: options.Seed = None,
+    changes: options.Changes = None,
+    plugins: options.Plugins = None,
+    quiet: options.Quiet = False,
+) -> None:
+    """Simulate a scenario, and write its requests as OpenTelemetry traces, which open in Jaeger."""
+    with exit_status("nothing was written"):
+        from sim.experiment.folder import check_file, write_whole
+        from sim.experiment.live import trace_requests
+        from sim.importers.telemetry.export import otlp_of
+        from sim.scenario.analysis import explain_scenario
+        from sim.ui.cli.progress import announce_compilation
+
+        check_file(out)
+        one_in = _one_in(sampled)
+        scenario = options.read(
+            file, [*(changes or ()), *[f"run.seed={seed}"] * (seed is not None)], plugins, strict=False
+        )
+        model = scenario.resolve(variant or scenario.baseline)
+        calls = sum(of.attempts_per_s for of in explain_scenario(scenario, model.variant).calls) * model.run.duration_s
+        if calls > MOST_CALLS * one_in:
+            advice = f"write --sampled {100.0 / 10 ** len(str(int(calls / MOST_CALLS))):g}%, or a shorter run.duration"
+            raise DsimError(f"{file}: makes about {calls:,.0f} calls; at most {MOST_CALLS:,} can be traced; {advice}")
+        announce_compilation(not quiet)
+        traced = trace_requests(scenario, model.variant, from_s=model.run.warmup_s, one_in=one_in)
+        content, spans = otlp_of(traced, model, out)
+        write_whole(out, content)
+        if not quiet:
+            print(printable(f"{out} is written: {spans:,} spans of {len(traced.request_columns['index']):,} requests."))
+            print(printable(f"Open it in Jaeger (Search, Upload), or get the scenario back: dsim fit {out}"))
+
+
+def _one_in(sampled: str) -> int:
+    from sim.core.units import UnitError, parse_share
+
+    try:
+        share = parse_share(sampled)
+    except UnitError as error:
+        raise DsimError(f"--sampled: {error}") from None
+    if not 1e-9 < share <= 1.0 or abs(round(1.0 / share) * share - 1.0) > 0.02:
+        raise DsimError(f"--sampled: got {sampled}; must be one in so many, such as 50%, 25%, 10% or 1%")
+    return round(1.0 / share)

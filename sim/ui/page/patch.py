@@ -1,0 +1,195 @@
+"""What was changed on the page, as a variant of the file or as its faults: to be copied, or written into it."""
+
+from __future__ import annotations
+
+import codecs
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from sim.core.errors import DsimError, ScenarioErrors
+from sim.experiment.folder import write_whole
+from sim.model import Model
+from sim.model.forms import MistakeError
+from sim.model.forms.fields import read_identifier
+from sim.scenario import Scenario, kinds, load_text
+from sim.scenario.document import FILE_ONLY
+from sim.scenario.files import decode
+from sim.scenario.layout import STEP, indent_step, lines_of, top, with_entries
+from sim.scenario.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants, usual_keys
+from sim.scenario.resolved import plain
+from sim.scenario.tree import Map, copy_tree, without
+from sim.ui.page.injected_faults import State, changed, overrides
+from sim.ui.page.labels import plain_value
+
+VARIANTS, FAILURES = "variants", "failures"
+COPY = "copy the text and put it into the file by hand"
+
+
+def patch_text(scenario: Scenario, state: State) -> str:
+    """The state as a variant, to be pasted into the file. Raises: DsimError for a state that cannot run."""
+    useful = _useful(scenario, state)
+    if not useful:
+        return f"# Nothing is changed. This is the variant {state['variant']} as the file has it.\n"
+    names = [f"{state['variant']}_changed", *(f"{state['variant']}_changed_{n}" for n in range(2, 200))]
+    name = next(name for name in names if name not in scenario.variants)
+    entries = _entries(scenario, name, _patch(scenario, state["variant"], useful))
+    return "\n".join([f"{VARIANTS}:", *(line for of in entries.items() for line in lines_of(*of, STEP, STEP)), ""])
+
+
+def save(scenario: Scenario, state: State, name: str) -> str:
+    """Write the state into the scenario's file as a new variant, and return its name. Every other line stays.
+
+    The new text is read and resolved before it is written: the new variant has to be exactly what was simulated, and
+    the others what they were. Raises: DsimError, and the file is as it was.
+    """
+    _check_name(scenario, name)
+    path, mark, text = _unchanged(scenario)
+    patch = _patch(scenario, state["variant"], _useful(scenario, state))
+    longer = _with_more(text, VARIANTS, _entries(scenario, name, patch))
+    _check(scenario, state, name, longer)
+    write_whole(path, mark + longer.encode())
+    return name
+
+
+def save_faults(scenario: Scenario, state: State) -> list[str]:
+    """Write the faults that were added by hand under the file's `failures`, where they hold for all variants, and
+    return their names. Raises: DsimError, and the file is as it was."""
+    assert scenario.file is not None
+    path, mark, text = _unchanged(scenario)
+    alone, variant = {**state, "set": {}}, state["variant"]
+    faults = {key.partition(".")[2]: plain_value(value) for key, value in overrides(scenario, alone).items()}
+    if not faults:
+        raise DsimError("There is no fault to write: click a machine or a call first.")
+    longer, instead = _with_more(text, FAILURES, faults), "Save them as a variant instead."
+    try:
+        after = load_text(longer, scenario.file.name, scenario.overrides, folder=scenario.file.folder)
+    except ScenarioErrors as error:
+        raise DsimError(f"These faults do not fit the whole file. {instead} {error.messages[0]}") from None
+    found, wanted = (sorted(map(repr, of.models[variant].faults)) for of in (after, changed(scenario, alone)))
+    if found != wanted:
+        raise DsimError(f"The variant {variant} would not get these faults from the file. {instead}")
+    write_whole(path, mark + longer.encode())
+    return list(faults)
+
+
+def _unchanged(scenario: Scenario) -> tuple[Path, bytes, str]:
+    """The file, its byte order mark and its text. Raises: DsimError if it is not what was read."""
+    assert scenario.file is not None
+    path = Path(scenario.file.name)
+    mark, text = _read(path)
+    if text != scenario.text:
+        raise DsimError(f"{path} was changed a moment ago. Nothing was saved; try again.")
+    return path, mark, text
+
+
+def _check_name(scenario: Scenario, name: str) -> None:
+    try:
+        read_identifier(name)
+    except MistakeError as error:
+        raise DsimError(f"The name of a variant: {error.text}") from None
+    if name in scenario.variants:
+        raise DsimError(f"There is a variant {name} already; choose another name.")
+
+
+def _read(path: Path) -> tuple[bytes, str]:
+    """A file's byte order mark, if it has one, and its text."""
+    try:
+        data = path.read_bytes()
+    except OSError as error:
+        raise DsimError(f"{path}: cannot be read: {error.strerror}; {COPY}") from None
+    return (codecs.BOM_UTF8 if data.startswith(codecs.BOM_UTF8) else b""), decode(data, str(path))
+
+
+# The variant --------------------------------------------------------------------------------------------------------
+
+
+def _useful(scenario: Scenario, state: State) -> dict[str, str]:
+    """The changes that make a difference."""
+    given, variant = overrides(scenario, state), state["variant"]
+    if not given:
+        return given
+    whole = changed(scenario, state).models[variant]
+    for key in list(given):
+        fewer = {other: value for other, value in given.items() if other != key}
+        try:
+            if scenario.changed(fewer, [variant]).models[variant] == whole:
+                given = fewer
+        except ScenarioErrors:  # the others need it
+            continue
+    return given
+
+
+def _patch(scenario: Scenario, variant: str, changes: Mapping[str, str]) -> dict[str, Any]:
+    """Return the merge patch that turns the rest of the file into the variant with these changes.
+
+    Both sides are taken as written. Validating a scenario renames aliases such as `max.poll.records`, and a comparison
+    with the validated keys would report each alias as a change.
+    """
+    assert scenario.file is not None
+    document = scenario.file.document.tree
+    own = read_variants(document)[0][variant]
+    target, _ = apply_variant(without(document, *FILE_ONLY), own)
+    for key, value, mark in read_overrides([*scenario.overrides, *override_texts(changes)]):
+        if key.partition(".")[0] not in FILE_ONLY:
+            apply_override(target, key, value, mark)
+    replaced = own.get("replace", [])
+    sections = [name for name in ([replaced] if isinstance(replaced, str) else replaced) if name in target]
+    base = copy_tree(without(document, *FILE_ONLY, *sections))
+    whole = {"replace": sections, **{name: target[name] for name in sections}} if sections else {}
+    return {**whole, **_difference(base, target, kinds.scenario())}
+
+
+def _difference(base: Map, target: Map, place: kinds.Place) -> dict[str, Any]:
+    """The merge patch that turns one into the other. What its keys push out needs no null."""
+    usual_keys(base, place)
+    usual_keys(target, place)
+    patch: dict[str, Any] = {}
+    for key, value in target.items():
+        if isinstance(value, Map) and isinstance(base.get(key), Map) and base[key] != value:
+            patch[key] = _difference(base[key], value, place.below(key))
+        elif key not in base or base[key] != value:
+            patch[key] = value
+    gone = [key for key in base if key not in target]
+    return dict.fromkeys(key for key in gone if key not in place.pushed_out(base, patch)) | patch
+
+
+def _entries(scenario: Scenario, name: str, patch: Mapping[str, Any]) -> dict[str, Any]:
+    """What `variants` gets. A file without any was one variant, which stays."""
+    assert scenario.file is not None
+    is_first = VARIANTS not in scenario.file.document.tree
+    return {**({scenario.baseline: {}} if is_first else {}), name: patch}
+
+
+# The file -----------------------------------------------------------------------------------------------------------
+
+
+def _with_more(text: str, section: str, entries: Mapping[str, Any]) -> str:
+    whole = top(text)
+    if section not in whole.entries:
+        return with_entries(text, whole, {section: entries}, indent_step(whole))
+    place = whole.entries[section]
+    if not place.entries:
+        raise DsimError(f"The {section} of this file stand in another place of it; {COPY}.")
+    return with_entries(text, place, entries, indent_step(whole))
+
+
+def _check(scenario: Scenario, state: State, name: str, text: str) -> None:
+    """Is the new variant what was simulated, and are the others what they were? Raises: DsimError."""
+    assert scenario.file is not None
+    file = scenario.file
+    try:
+        before = load_text(scenario.text, file.name, folder=file.folder) if scenario.overrides else scenario
+        after = load_text(text, file.name, folder=file.folder)
+    except ScenarioErrors as error:
+        raise DsimError(f"Nothing was saved, since the file would have a mistake. {error.messages[0]}") from None
+    wanted = {of: _content(model) for of, model in before.models.items()}
+    wanted[name] = _content(changed(scenario, state).models[state["variant"]])
+    if {of: _content(model) for of, model in after.models.items()} != wanted:
+        raise DsimError(f"This change cannot be written as a variant of the file; {COPY}.")
+
+
+def _content(model: Model) -> dict[str, Any]:
+    """What is simulated: without names, and without what only claims ask for."""
+    return plain(replace(model, variant="", title="", run=replace(model.run, spans=())))

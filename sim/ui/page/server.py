@@ -1,0 +1,272 @@
+"""The page's server. Only this machine reaches it, and only a browser that was given the address.
+
+A page of another site could send requests here, or make its own name lead to this machine (DNS rebinding). So the
+address holds a random token, and `Host` and `Origin` must be this server's own.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import math
+import mimetypes
+import secrets
+import socket
+import traceback
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager, suppress
+from dataclasses import dataclass
+from functools import partial
+from itertools import count
+from pathlib import Path
+from typing import Any
+
+import uvicorn
+from starlette.applications import Starlette
+from starlette.datastructures import Headers, MutableHeaders
+from starlette.requests import Request
+from starlette.responses import FileResponse, PlainTextResponse, Response, StreamingResponse
+from starlette.routing import Mount, Route
+from starlette.staticfiles import StaticFiles
+from starlette.types import ASGIApp, Message, Receive, Scope, Send
+
+from sim.core.errors import DsimError
+from sim.ui.page.bundle import script
+from sim.ui.page.link import Carried
+from sim.ui.page.session import BUG, Line, Session, Wish
+from sim.ui.page.source_file import Opened
+from sim.ui.page.state_cache import State
+
+WEB = Path(__file__).parent / "web"
+LARGEST_BODY = 100_000
+MOST_SLIDERS = 20
+"""That are added by hand."""
+LOOK_S = 0.15
+"""The file is looked at so often; a change is read when it has settled."""
+BEATS = 30
+"""Looks from one heartbeat to the next."""
+GONE_S = 2.0
+"""A browser that comes back within this time has only loaded the page again."""
+HEADERS = {
+    "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+    "Cross-Origin-Resource-Policy": "same-origin",
+    "Referrer-Policy": "no-referrer",  # the address holds the token
+    "X-Content-Type-Options": "nosniff",
+    "Cache-Control": "no-store",
+}
+
+mimetypes.add_type("text/javascript", ".js")  # some systems know another type, with which browsers run no module
+
+
+class Door:
+    """Lets in only who knows the token and calls this server by its own name."""
+
+    def __init__(self, app: ASGIApp, token: str, port: int) -> None:
+        self._app, self._token = app, token
+        self._hosts = {f"{name}:{port}" for name in ("127.0.0.1", "localhost")}
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        async def send_with_headers(message: Message) -> None:
+            if message["type"] == "http.response.start":
+                MutableHeaders(scope=message).update(HEADERS)
+            await send(message)
+
+        if scope["type"] == "lifespan":
+            await self._app(scope, receive, send)
+        elif self._is_welcome(scope):
+            await self._app(scope, receive, send_with_headers)
+        else:
+            refused = PlainTextResponse("Open the whole address that dsim play printed.", 403)
+            await refused(scope, receive, send_with_headers)
+
+    def _is_welcome(self, scope: Scope) -> bool:
+        headers = Headers(scope=scope)
+        host, origin = headers.get("host", ""), headers.get("origin")
+        token = scope["path"].removeprefix("/").split("/")[0]  # of `OPTIONS *` there is no path
+        is_own = host in self._hosts and origin in (None, f"http://{host}")
+        return is_own and secrets.compare_digest(token.encode(), self._token.encode())
+
+
+class Server:
+    """The routes of one page. `left` is called when its last tab has been closed."""
+
+    def __init__(self, session: Session, left: Callable[[], None] = lambda: None) -> None:
+        self._session, self._left, self._tabs = session, left, 0
+
+    def run(self, listener: socket.socket, token: str) -> None:
+        """Answer until Ctrl-C."""
+        app = self.app(token, listener.getsockname()[1])
+        quiet: dict[str, Any] = {"log_config": None, "log_level": "critical", "access_log": False}
+        config = uvicorn.Config(
+            app, loop="asyncio", http="h11", ws="none", server_header=False, timeout_graceful_shutdown=0, **quiet
+        )
+        with suppress(KeyboardInterrupt):
+            uvicorn.Server(config).run([listener])
+
+    def app(self, token: str, port: int) -> ASGIApp:
+        posted = partial(_posted, self._session)
+        routes = [
+            Route("/", lambda request: FileResponse(WEB / "index.html")),
+            Route("/web/play.js", _script),
+            Mount("/web", StaticFiles(directory=WEB)),
+            Route("/open", lambda request: _respond(self._session.open())),
+            posted("/link", lambda session, asked: asyncio.to_thread(session.open)),
+            posted("/structure", lambda session, asked: session.structure(asked.state, asked.wish.sliders)),
+            posted("/numbers", lambda session, asked: session.numbers(asked.state)),
+            posted("/ask", _ask),
+            posted("/journey", _journey),
+            posted("/patch", lambda session, asked: session.patch(asked.state)),
+            posted("/save-faults", lambda session, asked: session.save_faults(asked.state)),
+            posted("/save", lambda session, asked: session.save(asked.state, asked.name)),
+            Route("/changes", lambda request: StreamingResponse(self._changes(), media_type="text/event-stream")),
+        ]
+        return Door(Starlette(routes=[Mount(f"/{token}", routes=routes)], lifespan=self._life), token, port)
+
+    @asynccontextmanager
+    async def _life(self, app: Starlette) -> AsyncIterator[None]:
+        self._session.start()
+        watching = asyncio.create_task(self._watch())
+        try:
+            yield
+        finally:
+            watching.cancel()
+            self._session.close()
+
+    async def _watch(self) -> None:
+        """Read the file when somebody has saved it."""
+        opened = self._session.opened
+        while isinstance(opened, Opened):
+            await asyncio.sleep(LOOK_S)
+            if opened.was_saved():
+                await asyncio.to_thread(opened.read)
+
+    def _news(self) -> dict[str, int]:
+        return {"file": self._session.opened.version, "knobs": self._session.probed}
+
+    async def _changes(self) -> AsyncIterator[str]:
+        """Server-sent events, for as long as a tab is open: `file` when there is something new about the file, and
+        `knobs` when there are more of them."""
+        self._tabs += 1
+        try:
+            told = self._news()
+            for beat in count():
+                before, told = told, self._news()
+                for event, number in told.items():
+                    if number != before[event]:
+                        yield f"event: {event}\ndata: {number}\n\n"
+                if beat % BEATS == 0:
+                    yield ": here\n\n"
+                await asyncio.sleep(LOOK_S)
+        finally:
+            self._tabs -= 1
+            asyncio.get_running_loop().call_later(GONE_S, lambda: None if self._tabs else self._left())
+
+
+async def _script(request: Request) -> Response:
+    """All modules as one: fifty requests, one after the other, take longer than a first run."""
+    return Response(script("play"), media_type="text/javascript")
+
+
+async def _ask(session: Session, question: Question) -> Response:
+    lines = session.ask(question.tab, question.wish)
+    return StreamingResponse((_json(line) + "\n" async for line in lines), media_type="application/x-ndjson")
+
+
+async def _journey(session: Session, question: Question) -> Line:
+    return await session.journey(question.state, question.wish.view or 0, question.at_s, question.slow)
+
+
+@dataclass(frozen=True, slots=True)
+class Question:
+    """What the page sends, with nothing else in it."""
+
+    wish: Wish
+    at_s: float
+    slow: bool
+    name: str
+    tab: str
+    file: Carried | None
+    """The scenario of a link, if the tab shows one."""
+
+    @property
+    def state(self) -> State:
+        return self.wish.state
+
+    @classmethod
+    async def read(cls, request: Request) -> Question:
+        """Raises: ValueError for what no page sends."""
+        body = b""
+        async for part in request.stream():
+            body += part
+            if len(body) > LARGEST_BODY:
+                raise ValueError("too large")
+        try:
+            given = json.loads(body)
+            return cls(
+                _wish(given),
+                _seconds(given.get("at_s", 0.0)),
+                bool(given.get("slow")),
+                str(given.get("name", "")),
+                str(given.get("tab", "")),
+                Carried.read(given["file"]) if given.get("file") else None,
+            )
+        except (AttributeError, KeyError, OverflowError, RecursionError, TypeError) as error:
+            raise ValueError(f"not a question: {error}") from error
+
+
+def _wish(given: Any) -> Wish:
+    before, view, sliders = given.get("before"), given.get("view"), given["state"].get("sliders", {})
+    return Wish(
+        _state(given["state"]),
+        None if before is None else _state(before),
+        None if view is None else max(int(view), 0),
+        {str(key): int(place) for key, place in list(sliders.items())[-MOST_SLIDERS:]},
+        int(given.get("runs", 0)),
+        bool(given.get("until_sure")),
+    )
+
+
+def _state(given: Any) -> State:
+    changes = {str(key): str(value) for key, value in given["set"].items()}
+    return {"variant": str(given["variant"]), "set": changes, "acts": [_act(act) for act in given["acts"]]}
+
+
+def _act(given: Any) -> State:
+    for_s = given.get("for_s")
+    times = {"at_s": _seconds(given["at_s"]), "for_s": None if for_s is None else _seconds(for_s)}
+    return {"do": str(given["do"]), "target": str(given["target"]), **times}
+
+
+def _seconds(given: Any) -> float:
+    if not math.isfinite(seconds := float(given)):
+        raise ValueError("not a time")
+    return seconds
+
+
+def _posted(own: Session, path: str, answer: Callable[[Session, Question], Awaitable[Line | Response]]) -> Route:
+    """A route that answers questions. Mistakes of a person become a sentence for the page."""
+
+    async def respond(request: Request) -> Response:
+        try:
+            question = await Question.read(request)
+        except ValueError:
+            return _respond({"error": "This is no question that the page asks."}, 400)
+        try:
+            found = await answer(await own.of_link(question.file) if question.file else own, question)
+        except DsimError as error:
+            found = {"error": str(error)}
+        except Exception:
+            traceback.print_exc()
+            found = {"error": BUG}
+        return found if isinstance(found, Response) else _respond(found)
+
+    return Route(path, respond, methods=["POST"])
+
+
+def _respond(line: Line, status: int = 200) -> Response:
+    return Response(_json(line), status, media_type="application/json")
+
+
+def _json(line: Line) -> str:
+    return json.dumps(line, allow_nan=False, separators=(",", ":"))

@@ -1,0 +1,101 @@
+"""Find the simplifications that apply to a scenario: the entries of `modelled.toml` whose keys it uses."""
+
+from __future__ import annotations
+
+import re
+import tomllib
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from sim.model.forms.spellings import is_none
+
+_WORD = re.compile("[a-z_]+")
+NAMED = {"nodes", "services", "stores", "traffic", "failures", "rollouts", "endpoints", "queues", "topics", "consume"}
+"""Keys of mappings whose own keys are names that people chose."""
+REFERENCES = {"to", "call", "publish", "in", "nodes", "node", "instance", "service", "zone", "zones", "labels"}
+TEXTS = {"scenario", "title", "description", "question", "predict", "look_at"}
+"""The values of `REFERENCES` and `TEXTS` are names and prose, which say nothing about the features in use."""
+Keys = tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Feature:
+    """An entry of `modelled.toml`, whose header describes the fields."""
+
+    name: str
+    keys: Sequence[str]
+    state: str
+    simplification: str = ""
+    evidence: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Simplification:
+    feature: str
+    patterns: tuple[Keys, ...]
+    """The keys and kinds that it is about. `("autoscale", "kubernetes")` is `kubernetes` anywhere below `autoscale`."""
+    text: str
+
+    @property
+    def words(self) -> frozenset[str]:
+        """Return all keys and kinds that the patterns mention."""
+        return frozenset(word for pattern in self.patterns for word in pattern)
+
+
+@cache
+def features_by_subject() -> dict[str, tuple[Feature, ...]]:
+    """Return all entries of `modelled.toml`, in the order of the file."""
+    subjects = tomllib.loads(Path(__file__).with_name("modelled.toml").read_text("utf-8"))
+    return {subject: tuple(Feature(**entry) for entry in entries) for subject, entries in subjects.items()}
+
+
+@cache
+def all_simplifications() -> tuple[Simplification, ...]:
+    """Return the simplification of each feature that has one, as plain text."""
+    return tuple(
+        Simplification(entry.name, tuple(tuple(key.split(": ")) for key in entry.keys), _plain(entry.simplification))
+        for entries in features_by_subject().values()
+        for entry in entries
+        if entry.simplification
+    )
+
+
+def simplified(documents: Iterable[Any]) -> list[Simplification]:
+    """Return the simplifications of the features that these scenarios use; each is given as a plain mapping."""
+    used: dict[str, set[Keys]] = {}
+    for path in (path for document in documents for path in _paths(document, ())):
+        used.setdefault(path[-1], set()).add(path)
+
+    def is_used(pattern: Keys) -> bool:
+        return any(set(pattern) <= set(path) for path in used.get(pattern[-1], ()))
+
+    return [entry for entry in all_simplifications() if any(map(is_used, entry.patterns))]
+
+
+def _paths(value: Any, path: Keys, *, has_names: bool = False) -> Iterator[Keys]:
+    """Yield the path of each key and kind in use, such as `exponential(8ms)`, without the names that people chose."""
+    if isinstance(value, Mapping):
+        for key, item in value.items():
+            word = str(key).partition("@")[0]
+            if has_names:
+                yield from _paths(item, path)
+            elif word not in TEXTS and item is not None and not is_none(item):
+                yield (*path, word)
+                if (*path, word) == ("nodes",):
+                    yield from _paths(item, (word,), has_names=True)
+                elif word not in REFERENCES and not word.endswith("_nodes"):
+                    names_follow = word in NAMED or (word == "calls" and "services" in path)
+                    yield from _paths(item, (*path, word), has_names=names_follow)
+    elif isinstance(value, list | tuple):
+        for item in value:
+            yield from _paths(item, path)
+    elif isinstance(value, str) and path[:1] != ("failures",) and (kind := _WORD.match(value)):
+        yield (*path, kind[0])
+
+
+def _plain(text: str) -> str:
+    """Remove Markdown links and code marks."""
+    return re.sub(r"\[([^]]+)\]\([^)]+\)", r"\1", text).replace("`", "")

@@ -1,0 +1,41 @@
+"""Start the processes that simulate for the page. Nothing slow is imported here, so they can start before the rest."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+PROCESSES = 2
+AHEAD = 1 if (os.cpu_count() or 1) <= PROCESSES else PROCESSES
+"""So many start with the server, which needs a core too."""
+START = (
+    "import sys; sys.path[:] = {path!r}; from sim.core.startup import hurry; hurry(); "
+    "from sim.ui.page.worker import main; main()"
+)
+_ahead: list[subprocess.Popen[bytes]] = []
+
+
+def spawn() -> subprocess.Popen[bytes]:
+    """One that was started ahead, or a new one."""
+    return _ahead.pop() if _ahead else _new()
+
+
+@contextmanager
+def spawned_ahead() -> Iterator[None]:
+    """Meanwhile they import the simulator, as the server does. Those that nobody has taken are ended."""
+    _ahead.extend(_new() for _ in range(AHEAD))
+    try:
+        yield
+    finally:
+        while _ahead:
+            with _ahead.pop() as process:
+                process.kill()
+
+
+def _new() -> subprocess.Popen[bytes]:
+    """In a session of its own, where Ctrl-C does not reach it."""
+    command = [sys.executable, "-c", START.format(path=sys.path)]
+    return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)

@@ -1,0 +1,37 @@
+"""The secret part of a page's address: 128 random bits."""
+
+from __future__ import annotations
+
+import os
+import re
+import secrets
+from contextlib import suppress
+from pathlib import Path
+
+from sim.core.cache import cache_root
+
+
+def new_token() -> str:
+    return secrets.token_urlsafe(16)
+
+
+def kept_token(port: int) -> str:
+    """The same for a port each time. It is kept in a file that only this user can read; if others can, it is replaced.
+
+    Raises: OSError where it cannot be kept, RuntimeError for a user without a home.
+    """
+    file = cache_root() / "addresses" / str(port)
+    with suppress(OSError, UnicodeError):
+        if _is_private(file) and re.fullmatch(r"[\w-]{22}", token := file.read_text("ascii")):
+            return token
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.unlink(missing_ok=True)
+    with open(file, "x", encoding="ascii", opener=lambda path, flags: os.open(path, flags, 0o600)) as stream:
+        stream.write(token := new_token())
+    return token
+
+
+def _is_private(file: Path) -> bool:
+    """Windows has no such modes; there a user's own folders are private."""
+    found = file.lstat()
+    return not hasattr(os, "getuid") or (found.st_uid == os.getuid() and not found.st_mode & 0o077)

@@ -1,0 +1,64 @@
+// The boxes and arrows of a system while some of its groups are open. The groups come from sim/scenario/analysis/grouping.py.
+
+// A source may have the name of a service.
+export const sourceKey = (name) => `source ${name}`;
+
+// A box is a source, a service, or a closed `group` of `names`; it `closes` the open group that is named after it.
+// An arrow has all calls between two boxes. `boxOf` finds the box of a service, or of a source by its key.
+export function folded(structure, opened, cause) {
+  const boxes = new Map();
+  const boxOf = new Map();
+  for (const {name, kind = "source", place} of [...structure.sources, ...structure.columns]) {
+    const own = kind === "source" ? sourceKey(name) : name;
+    const around = groupsAround(structure, own);
+    const group = around.findLast((at) => !opened.has(at));
+    const key = group ?? own;
+    if (!boxes.has(key)) {
+      const first = structure.groups[group]?.first ?? name;
+      const closes = around.find((at) => !(at >= group) && structure.groups[at].first === first);
+      const box = {id: `box ${boxes.size}`, name: first, kind: group === undefined ? kind : "group", place};
+      boxes.set(key, {...box, group, closes, names: [], cells: [], instances: []});
+    }
+    boxes.get(key).names.push(name);
+    boxOf.set(own, boxes.get(key));
+  }
+  structure.cells.forEach((cell, at) => {
+    const box = boxOf.get(structure.columns[cell.column].name);
+    box.cells.push(at);
+    box.instances.push(...cell.instances);
+  });
+  const {arrows, arrowOf} = arrowsOf(structure.calls, boxOf);
+  return {boxes: [...boxes.values()], boxOf, arrows, arrowOf, ...blamed(cause, boxOf, arrowOf)};
+}
+
+function arrowsOf(calls, boxOf) {
+  const arrows = new Map();
+  const arrowOf = (from, to) => arrows.get(`${boxOf.get(from)?.id} ${boxOf.get(to)?.id}`);
+  for (const call of calls) {
+    const caller = call.by_source ? sourceKey(call.from) : call.from;
+    const [from, to] = [boxOf.get(caller), boxOf.get(call.to)];
+    if (!from || !to || (from === to && from.kind === "group")) continue;
+    if (!arrowOf(caller, call.to)) arrows.set(`${from.id} ${to.id}`, {from, to, names: []});
+    arrowOf(caller, call.to).names.push(call.name);
+  }
+  return {arrows: [...arrows.values()], arrowOf};
+}
+
+// The groups that a service is in, from the inside.
+export function groupsAround({groups, group_of}, name) {
+  const around = [];
+  const innermost = Object.hasOwn(group_of, name) ? group_of[name] : null;
+  for (let at = innermost; at !== null; at = groups[at].within) around.push(at);
+  return around;
+}
+
+// The boxes that are to blame, and the arrows along which requests waited for them.
+function blamed(cause, boxOf, arrowOf) {
+  const keyOf = (name, at) => (at === 0 && boxOf.has(sourceKey(name)) ? sourceKey(name) : name); // or it is a queue
+  const chain = (cause?.chain ?? []).map(keyOf);
+  return {
+    culprits: new Set(cause?.culprits.map((name) => boxOf.get(name))),
+    chain: new Set(chain.slice(1).flatMap((name, at) => arrowOf(chain[at], name) ?? [])),
+    isTrouble: Boolean(cause?.is_trouble),
+  };
+}

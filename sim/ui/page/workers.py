@@ -1,0 +1,231 @@
+"""Two processes that simulate for the page's server: a first look while it grows, and more replications."""
+
+from __future__ import annotations
+
+import asyncio
+import pickle
+import subprocess
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from threading import Thread
+from typing import Any
+
+from sim.core.errors import DsimError
+from sim.core.plugins import loaded_plugins
+from sim.engine.observed.run import Run
+from sim.engine.observed.series import Series
+from sim.engine.observed.traces import Tracing
+from sim.model import Model
+from sim.scenario import load_text
+from sim.ui.page.spawn import PROCESSES, spawn
+from sim.ui.page.worker import Answer, Job
+
+Watch = Callable[[Series], None]
+
+PATIENCE_S = 1.0
+"""A process that does not let go of a run in this time is ended."""
+BUSY_S = 10.0
+"""A first look that waits for so long is told why it does not begin."""
+BUSY = "Other tabs are simulating large systems, and this one has to wait. Close one of them, or try again later."
+SMALL = "{scenario: small, services: {api: {cpu: 1ms}}, traffic: {users: {arrivals: poisson(10/s), to: api}}}"
+
+
+class DisplacedError(Exception):
+    """Somebody more urgent needs the process."""
+
+
+class Workers:
+    """Runs equal those of `sim.run`. To end a run, cancel the task that waits for it."""
+
+    def __init__(self) -> None:
+        self._all = [_Process() for _ in range(PROCESSES)]
+        self._started = 0
+        self._idle: deque[_Process] = deque()
+        self._asking: deque[asyncio.Future[_Process]] = deque()
+        self._narrowing: list[_Process] = []
+
+    @property
+    def compiling(self) -> bool:
+        """Is anything being compiled? That happens once, and takes a while."""
+        return any(process.compiling for process in self._all)
+
+    @property
+    def processes(self) -> list[int]:
+        """Their numbers."""
+        return [process.number for process in self._all]
+
+    async def start(self, count: int = PROCESSES) -> None:
+        """Start processes up to so many, and let each run something small. The first compiles the kernel, if that has
+        to be."""
+        small, new = load_text(SMALL, "small").resolve("baseline"), self._all[self._started : count]
+        self._started += len(new)
+        for process in new:
+            process.start()
+        for process in new:
+            await process.run(small, 0)
+            self._give_back(process)
+
+    async def first(self, model: Model, replication: int, on_part: Watch, tracing: Tracing | None = None) -> Run:
+        """The first look, which waits for no run of `more`. `on_part` is called with the windows of the sources that
+        have ended so far, again and again.
+
+        Raises: DsimError for what cannot run, and where others keep all processes busy.
+        """
+        if not self._idle:
+            any(process.displace() for process in self._narrowing)
+        process = await self._borrow_soon()
+        try:
+            return await process.run(model, replication, tracing, on_part)
+        finally:
+            self._give_back(process)
+
+    async def more(self, model: Model, replication: int, tracing: Tracing | None = None) -> Run:
+        """One more replication, as soon as a process is free. Ask for several at once, and both processes work."""
+        while True:
+            process = await self._borrow(urgent=False)
+            self._narrowing.append(process)
+            try:
+                return await process.run(model, replication, tracing)
+            except DisplacedError:
+                continue
+            finally:
+                self._narrowing.remove(process)
+                self._give_back(process)
+
+    def close(self) -> None:
+        for process in self._all:
+            process.end()
+
+    async def _borrow_soon(self) -> _Process:
+        while True:
+            try:
+                async with asyncio.timeout(BUSY_S):  # not `wait_for`, whose task begins after others that ask
+                    return await self._borrow(urgent=True)
+            except TimeoutError:
+                if not self.compiling:
+                    raise DsimError(BUSY) from None
+
+    async def _borrow(self, *, urgent: bool) -> _Process:
+        asking: asyncio.Future[_Process] = asyncio.get_running_loop().create_future()
+        if urgent:
+            self._asking.appendleft(asking)
+        else:
+            self._asking.append(asking)
+        self._lend()
+        try:
+            return await asking
+        except asyncio.CancelledError:
+            if not asking.cancelled():
+                self._give_back(asking.result())
+            raise
+
+    def _give_back(self, process: _Process) -> None:
+        self._idle.append(process)
+        self._lend()
+
+    def _lend(self) -> None:
+        while self._idle and self._asking:
+            asking = self._asking.popleft()
+            if not asking.cancelled():
+                asking.set_result(self._idle.popleft())  # the latest may still be ending a run
+
+
+class _Process:
+    """Simulates one run at a time. It is started anew after it was killed."""
+
+    def __init__(self) -> None:
+        self.compiling = self._awake = False
+        self._process: subprocess.Popen[bytes] | None = None
+        self._number = self._heard = 0
+        self._answer: asyncio.Future[Run] | None = None
+        self._watch: Watch = lambda windows: None
+
+    @property
+    def number(self) -> int:
+        return self._process.pid if self._process else 0
+
+    def start(self) -> None:
+        self._process = spawn()
+        Thread(target=self._listen, args=(self._process, asyncio.get_running_loop()), daemon=True).start()
+
+    async def run(
+        self, model: Model, replication: int, tracing: Tracing | None = None, watch: Watch = lambda windows: None
+    ) -> Run:
+        for _ in range(2):
+            with suppress(EOFError):  # somebody killed it: once more, in a new one
+                return await self._try(pickle.dumps((model, replication, tracing)), watch)
+        raise DsimError(
+            "the process that simulates was killed twice, perhaps for lack of memory; make the system smaller"
+        )
+
+    async def _try(self, what: bytes, watch: Watch) -> Run:
+        if self._process is None:
+            self.start()
+        self._answer, self._watch = asyncio.get_running_loop().create_future(), watch
+        self._send(loaded_plugins(), what)
+        try:
+            return await self._answer
+        except (asyncio.CancelledError, DisplacedError):
+            self._send()
+            asyncio.get_running_loop().call_later(PATIENCE_S, self._end_if_stuck, self._process, self._number)
+            raise
+
+    def displace(self) -> bool:
+        """End a run that will begin again later. False: it has ended already."""
+        if self._answer is None or self._answer.done():
+            return False
+        self._answer.set_exception(DisplacedError())
+        return True
+
+    def _send(self, *what: Any) -> None:
+        """A job; without anything, what is being done ends."""
+        self._number += 1
+        if self._process and self._process.stdin:
+            with suppress(OSError):  # it has ended: `_listen` will notice
+                self._process.stdin.write(pickle.dumps(Job(self._number, *what)))
+                self._process.stdin.flush()
+
+    def _end_if_stuck(self, process: subprocess.Popen[bytes] | None, number: int) -> None:
+        if self.compiling or not self._awake:
+            asyncio.get_running_loop().call_later(PATIENCE_S, self._end_if_stuck, process, number)
+        elif process and process is self._process and self._heard < number:
+            process.kill()
+
+    def _listen(self, process: subprocess.Popen[bytes], loop: asyncio.AbstractEventLoop) -> None:
+        """In a thread, as long as the process lives."""
+        assert process.stdout
+        with suppress(RuntimeError):  # the loop has ended
+            with suppress(EOFError, OSError, pickle.UnpicklingError):
+                while True:
+                    loop.call_soon_threadsafe(self._take, pickle.load(process.stdout))
+            process.wait()
+            loop.call_soon_threadsafe(self._lose, process)
+
+    def _take(self, answer: Answer) -> None:
+        self._heard, self._awake, self.compiling = answer.number, True, answer.kind == "compiling"
+        if self._answer is None or self._answer.done() or answer.number != self._number:
+            return
+        if answer.kind == "part":
+            self._watch(answer.what)
+        elif answer.kind == "run":
+            self._answer.set_result(answer.what)
+        elif answer.kind == "error":
+            self._answer.set_exception(answer.what)
+
+    def _lose(self, process: subprocess.Popen[bytes]) -> None:
+        """The process has ended. Start another at once, unless this one never worked."""
+        if process is not self._process:
+            return
+        self._process, has_worked = None, self._awake
+        self._awake = self.compiling = False
+        if has_worked:
+            self.start()
+        if self._answer and not self._answer.done():
+            self._answer.set_exception(EOFError())
+
+    def end(self) -> None:
+        process, self._process = self._process, None
+        if process:
+            process.kill()
+            process.wait()

@@ -1,0 +1,223 @@
+"""What the picture of an architecture says: a box for each source, service and shared node, and the calls between."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import groupby
+
+import networkx as nx
+
+from sim.core.names import Endpoint
+from sim.core.units import format_duration
+from sim.core.words import first_few
+from sim.model import EventLoop, Fault, Model, Node, Renewal, Service, Threads
+from sim.model.steps.behaviour import Behaviour
+from sim.scenario.analysis import Explanation, words
+from sim.scenario.analysis.explanation import StationLoad
+from sim.scenario.analysis.grouping import fold
+
+NAMES_SHOWN = 4
+"""Instances in the box of a node."""
+FAULTS_SHOWN = 4
+SERVICES_APART = 30
+"""More are folded. The page folds sooner, since its groups open and its room is small."""
+CELLS_APART = 8
+"""With more shared nodes than this, those that are alike share a box."""
+
+
+@dataclass(frozen=True)
+class Box:
+    """A name and lines below it; a bar for the busiest of its own stations; what is broken in it, and when."""
+
+    name: str
+    lines: tuple[str, ...]
+    bar: StationLoad | None = None
+    broken: tuple[str, ...] = ()
+    zone: str = ""
+    count: int = 1
+    blame: str = ""
+    """The word for it, where a run found it to be the cause."""
+
+    @property
+    def is_full(self) -> bool:
+        return self.bar is not None and self.bar.limits
+
+
+def source_key(name: str) -> str:
+    return f"source {name}"
+
+
+def service_key(name: str) -> str:
+    return f"service {name}"
+
+
+def boxes_of(model: Model, found: Explanation) -> dict[str, Box]:
+    """Of sources and services, by key."""
+    own = _own_hosts(model)
+    boxes = {source_key(source.name): _source_box(source.name, model, found) for source in model.sources}
+    return boxes | {service_key(service.name): _service_box(service, model, found, own) for service in model.services}
+
+
+def call_graph(model: Model, found: Explanation) -> nx.DiGraph:
+    """Edges carry `rate_per_s`, the attempts at the declared load, or nan where Python decides."""
+    graph = nx.DiGraph()
+    graph.add_nodes_from(source_key(source.name) for source in model.sources)
+    graph.add_nodes_from(service_key(service.name) for service in model.services)
+    for call in found.calls:
+        caller, callee = Endpoint.read(call.caller), Endpoint.read(call.callee)
+        key = service_key(caller.service) if caller.name else source_key(call.caller)
+        add_call(graph, key, service_key(callee.service), call.attempts_per_s)
+    for service in model.services:
+        for step in (step for endpoint in service.endpoints for step in endpoint.steps):
+            if isinstance(step, Behaviour):
+                for made in step.calls:
+                    add_call(graph, service_key(service.name), service_key(made.service), float("nan"))
+    return graph
+
+
+def folded(boxes: Mapping[str, Box], graph: nx.DiGraph, wanted: Iterable[str]) -> tuple[dict[str, Box], nx.DiGraph]:
+    """With one box for each closed group of a large system, as on the page. The boxes with the `wanted` keys stay."""
+    sources = [key for key, box in boxes.items() if key == source_key(box.name)]
+    if len(boxes) - len(sources) <= SERVICES_APART:
+        return dict(boxes), graph
+    folding = fold(sources, [key for key in boxes if key not in sources], graph.edges)
+    opened = folding.opened(wanted)
+    shown, key_of = {}, {}
+    for key, box in boxes.items():
+        number = folding.folded_into(key, opened)
+        group = None if number is None else folding.groups[number]
+        key_of[key] = group.first if group else key
+        if key_of[key] == key:
+            shown[key] = Box(box.name, (f"+{group.size - 1:,} more",), count=group.size) if group else box
+    small = nx.DiGraph()
+    small.add_nodes_from(shown)
+    for caller, callee, rate_per_s in graph.edges(data="rate_per_s"):
+        if key_of[caller] != key_of[callee] or shown[key_of[caller]].count == 1:
+            add_call(small, key_of[caller], key_of[callee], rate_per_s)
+    return shown, small
+
+
+def node_cells(model: Model, found: Explanation) -> list[Box]:
+    """Of the nodes that services share, in the order of their zones; alike ones together where they are many."""
+    own = _own_hosts(model)
+    cells = [_node_box(node, model, found) for node in model.nodes if node.name not in own]
+    zones = list(dict.fromkeys(cell.zone for cell in cells))
+    cells.sort(key=lambda cell: zones.index(cell.zone))
+    return cells if len(cells) <= CELLS_APART else list(_together(cells, model))
+
+
+def add_call(graph: nx.DiGraph, caller: str, callee: str, rate_per_s: float) -> None:
+    """Calls between the same two are one edge."""
+    known = graph.get_edge_data(caller, callee, {"rate_per_s": 0.0})["rate_per_s"]
+    graph.add_edge(caller, callee, rate_per_s=known + rate_per_s)
+
+
+def _own_hosts(model: Model) -> dict[str, str]:
+    """Hosts that a service without `nodes` has to itself, and whose they are."""
+    return {
+        instance.node: service.name
+        for service in model.services
+        for number, instance in enumerate(service.instances, 1)
+        if instance.node == f"{service.name}-host-{number}"
+    }
+
+
+def _source_box(name: str, model: Model, found: Explanation) -> Box:
+    source = found.source(name)
+    load = f"{source.users:,} users" if source.users is not None else words.rate(source.rate_per_s)
+    arrivals = "closed, at most " + words.rate(source.rate_per_s) if source.users is not None else source.arrivals
+    clients = next(s for s in model.sources if s.name == name)
+    places = [f"from zone {clients.zone}"] if clients.zone is not None else []
+    places += [f"{100 * share:.3g} % from {region}" for region, share in clients.regions]
+    return Box(name, (load, arrivals, *places))
+
+
+def _service_box(service: Service, model: Model, found: Explanation, own: dict[str, str]) -> Box:
+    names = {instance.name for instance in service.instances}
+    hosts = {instance.node for instance in service.instances if own.get(instance.node) == service.name}
+    mine = [s for s in found.stations if s.name in (hosts if s.kind == "node" else names)]
+    bar = max(mine, key=lambda station: (station.limits, station.utilization), default=None)
+    struck = [(f, n) for f in model.faults for n in _struck(f, names, hosts)]
+    several = f"{len(service.instances):,} × " if len(service.instances) > 1 else ""
+    lines = (several + _concurrency(service), _where(service, hosts))
+    return Box(service.name, lines, bar, _box_lines([_broken(*of) for of in struck], FAULTS_SHOWN))
+
+
+def _struck(fault: Fault, names: set[str], hosts: set[str]) -> Iterator[str]:
+    yield from (name for name in fault.instances if name in names)
+    yield from (name for name in fault.nodes if name in hosts)
+
+
+def _concurrency(service: Service) -> str:
+    match service.concurrency:
+        case Threads(workers=workers, queue=queue):
+            bound = "" if queue is None else f", queue {queue:,}"
+            is_limited = any(limit.name == "fixed" for limit in service.limits)
+            return f"{workers:,} {'at once' if is_limited else 'threads' if workers > 1 else 'thread'}{bound}"
+        case EventLoop():
+            return "event loops" if len(service.instances) > 1 else "event loop"
+        case _:
+            return "goroutines"
+
+
+def _where(service: Service, hosts: set[str]) -> str:
+    if hosts:
+        return "a host of its own" if len(hosts) == 1 else f"{len(hosts):,} hosts of its own"
+    nodes = list(dict.fromkeys(instance.node for instance in service.instances))
+    return f"on {words.several(nodes)}"
+
+
+def _node_box(node: Node, model: Model, found: Explanation) -> Box:
+    speed = "" if node.speed == 1.0 else f", speed {words.number(node.speed)}"
+    cores = f"{words.number(node.cores)} core{'s' if node.cores != 1 else ''}{speed}"
+    instances = [i.name for service in model.services for i in service.instances if i.node == node.name]
+    broken = _box_lines([_broken(fault, "") for fault in model.faults if node.name in fault.nodes], FAULTS_SHOWN)
+    return Box(
+        node.name,
+        (cores, *(_box_lines(instances, NAMES_SHOWN) or ["idle"])),
+        found.station(node.name),
+        broken,
+        node.zone,
+    )
+
+
+def _together(cells: Sequence[Box], model: Model) -> Iterator[Box]:
+    """Neighbours that hold the same services and are equally busy as one box."""
+    services = {
+        node.name: tuple(s.name for s in model.services for i in s.instances if i.node == node.name)
+        for node in model.nodes
+    }
+
+    def look(box: Box) -> tuple[object, ...]:
+        assert box.bar is not None
+        busy = words.percentage(box.bar.utilization), box.bar.limits
+        return box.zone, box.lines[0], services[box.name], busy, box.broken
+
+    for _, group in groupby(cells, key=look):
+        same = list(group)
+        if len(same) == 1:
+            yield same[0]
+            continue
+        held = services[same[0].name]
+        shown = _box_lines(held, NAMES_SHOWN) or ("idle",)
+        name = f"{same[0].name}, {len(same) - 1} more"
+        yield replace(same[0], name=name, lines=(f"{len(same)} × {same[0].lines[0]}", *shown), count=len(same))
+
+
+def _box_lines(texts: Iterable[str], most: int) -> tuple[str, ...]:
+    """As many as a box has room for, each once."""
+    unique = tuple(dict.fromkeys(texts))
+    shown = first_few(unique, most - 1, least_hidden=2)
+    return (*shown[:-1], f"and {shown[-1]}") if len(unique) > most else unique
+
+
+def _broken(fault: Fault, name: str) -> str:
+    """What is broken from when on; a box has no room for how long."""
+    start = "random" if isinstance(fault.when, Renewal) else format_duration(fault.when.at_s)
+    return f"{name} {fault.condition} at {start}".strip()
+
+
+def rows_of(items: Iterable[Box]) -> list[tuple[str, list[Box]]]:
+    """Cells by zone."""
+    return [(zone, list(group)) for zone, group in groupby(items, key=lambda box: box.zone)]

@@ -1,0 +1,48 @@
+"""Columns that the tables of run, compare and sweep share: failed and late requests, and readable latencies."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
+
+from sim.answer.traffic import PERCENTILES, failed_share, late_share, ranks_failures
+from sim.core.numbers import measured, write
+from sim.core.statistics import Estimate
+
+Row = Mapping[str, Estimate]
+Columns = dict[str, Callable[[Row], str]]
+SUCCESSFUL = " ok"
+"""Ends the header of a latency that leaves out failed requests, as `p99_ok` does in claims."""
+SUCCESSFUL_CAPTION = "ok: of successful requests only"
+
+
+def outcome_columns(rows: Sequence[Row]) -> Columns:
+    """Return the columns `failed` and `late`. Both are left out if all is well, and `late` if nothing was late."""
+    if not all("answered_share" in row for row in rows):
+        return {}
+    columns: Columns = {"failed": lambda row: write(failed_share(row), "share", 2)}
+    if any(late_share(row) > 0.0 for row in rows):
+        return columns | {"late": lambda row: write(late_share(row), "share", 2)}
+    return columns if any(failed_share(row) > 0.0 for row in rows) else {}
+
+
+def latency_columns(
+    rows: Sequence[Row], percentiles: Sequence[str] = PERCENTILES, *, family: str = "latency", spread: bool = False
+) -> Columns:
+    """Return a column for each percentile of a family of metrics, `latency` or `done`.
+
+    If failures make a percentile infinite in any row, all rows show successful requests only, so that they stay
+    comparable, and the headers say so.
+    """
+    is_successful = ranks_failures(rows, family + "_{}_s", percentiles)
+    label, suffix = (SUCCESSFUL, "ok_s") if is_successful else ("", "s")
+    return {f"{p}{label}": partial(_latency, f"{family}_{p}_{suffix}", spread) for p in percentiles}
+
+
+def latency_caption(headers: Iterable[str]) -> str:
+    """Return the explanation of `ok` if a header has it."""
+    return SUCCESSFUL_CAPTION if any(header.endswith(SUCCESSFUL) for header in headers) else ""
+
+
+def _latency(metric: str, spread: bool, row: Row) -> str:
+    return measured(row[metric], "time", spread=spread)

@@ -1,0 +1,122 @@
+"""The machine-readable documents of `dsim run --json` and `dsim compare --json`."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import asdict, fields, replace
+from typing import TYPE_CHECKING, Any
+
+from sim.answer import Answer, answer, verdicts
+from sim.answer.bimodal import fates_sentences
+from sim.answer.claims import claim_sentence
+from sim.answer.saturation import saturation_load
+from sim.core.statistics import Estimate
+from sim.experiment import Results
+from sim.experiment.comparison import Comparison
+from sim.experiment.corner_verdicts import Robustness
+from sim.experiment.estimates import gauge_estimates
+from sim.experiment.judging import judge_all
+from sim.ui.report.faults import fault_sentences
+from sim.ui.report.wasted_work import unheard_sentences
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+    from sim.scenario.analysis.outlook import Outlook
+
+
+def document(results: Results) -> dict[str, Any]:
+    """Numbers are null where they are withheld or infinite; then `reason` is a sentence."""
+    first = results.runs[0]
+    found = _plain(
+        {
+            "scenario": first.scenario,
+            "seed": first.seed,
+            "versions": results.origin.versions,
+            "wall_s": results.wall_s,
+            "directory": None if results.directory is None else str(results.directory),
+            "variants": {variant: _variant(results, variant) for variant in results.variants},
+            "warmup": None if results.warmup is None else asdict(results.warmup),
+            "fates": [{**asdict(of), "sentence": sentence} for of, sentence in fates_sentences(results).items()],
+            "faults": fault_sentences(results),
+            "wasted_work": unheard_sentences(results),
+            **{name: table.to_dict("records") for name, table in _tables(results).items()},
+            "violations": results.violations(),
+            "notes": [asdict(note) | {"sentence": str(note)} for note in results.notes],
+            "expect": [asdict(judged) | {"sentence": claim_sentence(judged)} for judged in judge_all(results)],
+        }
+    )
+    return dict(found)
+
+
+def _tables(results: Results) -> dict[str, pd.DataFrame]:
+    """Accounts and blast radii where there is anything to account for, what clients knew where anything told them."""
+    from sim.experiment.registry import is_logged
+    from sim.ui.report.availability import is_told
+
+    tables = {}
+    if is_told(results):
+        tables = {"availability": results.availability().reset_index(), "blast_radius": results.blast_radius()}
+    if is_logged(results):
+        known = results.registry().reset_index().astype({"seen": object, "unseen": object})
+        tables["registry"] = known.where(known.notna(), None)
+    return tables
+
+
+def comparison_document(results: Results, comparison: Comparison) -> dict[str, Any]:
+    """The document of the results, and `comparison`: every difference of a variant from the baseline."""
+    found = {
+        "baseline": comparison.baseline,
+        "replications": comparison.replications,
+        "verdicts": [asdict(verdict) for verdict in verdicts(comparison)],
+        "differences": [{field.name: getattr(of, field.name) for field in fields(of)} for of in comparison.differences],
+        "notes": comparison.notes,
+        "across_unknowns": {entry.variant: _robustness(entry) for entry in comparison.robustness},
+    }
+    return {**document(results), "comparison": _plain(found)}
+
+
+def _robustness(entry: Robustness) -> dict[str, Any]:
+    causes = [unknown.key for unknown in entry.depends_on]
+    verdicts = {"verdict": entry.verdict, **{str(corner): word for corner, word in entry.corners.items()}}
+    return {"holds": entry.holds, **verdicts, "depends_on": causes, "sentence": entry.sentence}
+
+
+def _answer(found: Answer, outlook: Outlook | None) -> dict[str, Any]:
+    data = asdict(replace(found, outlook=None))
+    del data["outlook"]
+    causes = outlook.saturation.depends_on if outlook else ()
+    data["saturation_per_s"] = asdict(saturation_load(outlook, found.bottleneck))
+    return {**data, "saturation_depends_on": [unknown.key for unknown in causes]}
+
+
+def _variant(results: Results, variant: str) -> dict[str, Any]:
+    runs, found = results.of(variant), answer(results, variant)
+    older = {"instance_hours": found.instance_hours, "lost_writes": found.lost_writes}  # than `extras`
+    kinds = ("node", "disk", "link")
+    return {
+        "replications": len(runs),
+        "stopped": [run.stopped for run in runs],
+        "answer": {
+            **_answer(found, found.outlook or results.outlook(variant)),
+            **{name: of and asdict(of) for name, of in older.items()},
+            "lines": found.lines,
+        },
+        "sources": {traffic.name: traffic.estimates for traffic in found.classes},
+        **{f"{kind}s": gauge_estimates(runs, kind, caveat=results.caveat) for kind in kinds},
+    }
+
+
+def _plain(value: Any) -> Any:
+    """What JSON can hold: null instead of numbers that are not finite."""
+    match value:
+        case float():
+            return value if math.isfinite(value) else None
+        case Estimate():
+            return _plain(asdict(value) | {"reason": value.reason or None})
+        case dict():
+            return {key: _plain(item) for key, item in value.items()}
+        case list() | tuple():
+            return [_plain(item) for item in value]
+        case _:
+            return value

@@ -1,0 +1,173 @@
+"""The forest plot: every variant's difference from the baseline, with its interval and what it means."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from matplotlib.axes import Axes
+from matplotlib.lines import Line2D
+from matplotlib.patches import Patch
+from matplotlib.patheffects import withStroke
+from matplotlib.ticker import FuncFormatter, MaxNLocator
+
+from sim.answer.verdicts import not_compared
+from sim.core.numbers import MINUS, MISSING, Unit, measured, write
+from sim.engine.measures import MEASURES
+from sim.experiment.comparison import Comparison, Difference, Meaning
+from sim.ui.report import style
+
+ROW_HEIGHT_IN, AXIS_HEIGHT_IN = 0.62, 0.9
+HALF_BAND = 0.2
+"""Of what counts as equal, in rows."""
+Row = tuple[str, str | None]
+"""A source and a variant, or a source alone."""
+TEXT: dict[str, Any] = {"ha": "center", "path_effects": [withStroke(linewidth=3, foreground="white")]}
+
+
+@dataclass(frozen=True, slots=True)
+class Sign:
+    """How a verdict looks. Colour and shape say the same."""
+
+    label: str
+    colour: str
+    marker: str
+    filled: bool = True
+
+
+SIGNS: dict[Meaning, Sign] = {
+    "better": Sign("better", style.BLUE, "o"),
+    "worse": Sign("worse", style.VERMILLION, "D"),
+    "differs": Sign("differs", style.BLACK, "o"),
+    "equal": Sign("equal", style.GREY, "s"),
+    "undecided": Sign("undecided", style.GREY, "o", filled=False),
+}
+
+
+@style.styled
+def forest(comparison: Comparison) -> style.Picture:
+    """A panel for each primary metric that can be compared, in its own unit. A row a variant (below the name of its
+    source, where there are several), with the interval of its difference from the baseline, also in percent."""
+    primary = [difference for difference in comparison.differences if difference.primary]
+    known = [difference for difference in primary if math.isfinite(difference.difference.value)]
+    metrics = list(dict.fromkeys(difference.metric for difference in known or primary))
+    rows = _rows(primary)
+    height_in = AXIS_HEIGHT_IN + ROW_HEIGHT_IN * len(rows)
+    figure, (panels,) = style.grid_of(1, len(metrics), height_in=height_in, sharey=True)
+    for axes, metric in zip(panels, metrics, strict=True):
+        _draw(axes, [difference for difference in primary if difference.metric == metric], rows)
+    _name_rows(panels[0], rows)
+    signs = dict.fromkeys(SIGNS[difference.meaning] for difference in known)
+    style.legend(
+        figure,
+        f"Difference from {comparison.baseline}",
+        [*map(_handle, signs), Patch(color=style.PALE, label="counts as equal")],
+    )
+    lines = f"Lines: 95 % intervals of {comparison.replications} pairs of runs, which hold all at once."
+    style.footnote(figure, lines, *not_compared(comparison))
+    return figure
+
+
+def _rows(differences: Sequence[Difference]) -> list[Row]:
+    """Downwards."""
+    sources: dict[str, dict[Row, None]] = {}
+    for of in differences:
+        sources.setdefault(of.source, {})[of.source, of.variant] = None
+    if len(sources) == 1:
+        return [row for rows in sources.values() for row in rows]
+    return [row for source, rows in sources.items() for row in ((source, None), *rows)]
+
+
+def _draw(axes: Axes, differences: Sequence[Difference], rows: Sequence[Row]) -> None:
+    metric = differences[0].metric
+    unit = MEASURES[metric].unit_of([value for d in differences for value in (d.base.value, d.other.value)])
+    axes.set_title(MEASURES[metric].label)
+    axes.axvline(0, color=style.GREY, linewidth=1.0, zorder=1)
+    axes.grid(axis="y", visible=False)
+    axes.tick_params(axis="y", length=0, labelcolor=style.BLACK)
+    places = [len(rows) - 1 - rows.index((of.source, of.variant)) for of in differences]
+    for difference, y in zip(differences, places, strict=True):
+        _draw_row(axes, difference, y, unit)
+    _set_axis(axes, differences, unit)
+    for difference, y in zip(differences, places, strict=True):
+        _point_beyond(axes, difference, y, unit)
+
+
+def _draw_row(axes: Axes, of: Difference, y: int, unit: Unit) -> None:
+    value, margin = of.difference.value / unit.scale, of.margin / unit.scale
+    if math.isfinite(margin):
+        axes.fill_betweenx([y - HALF_BAND, y + HALF_BAND], -margin, margin, color=style.PALE, linewidth=0, zorder=0)
+    sign = SIGNS[of.meaning]
+    axes.text(0.5, y + HALF_BAND, in_words(of), transform=axes.get_yaxis_transform(), color=sign.colour, **TEXT)
+    if not math.isfinite(value):
+        return
+    if of.difference.has_interval:
+        ends = [of.difference.low / unit.scale, of.difference.high / unit.scale]
+        axes.plot(ends, [y, y], color=sign.colour, linewidth=2.0, solid_capstyle="butt", label=of.variant)
+    axes.plot([value], [y], **_point(sign))
+
+
+def in_words(of: Difference) -> str:
+    """`−38 ms (−12 %)`: the second relative to the baseline's value; `∞ → 538 ms` where there is no difference."""
+    kind, value, base = of.measure.unit, of.difference.value, of.base.value
+    if not math.isfinite(value):
+        return MISSING if math.isnan(base) else f"{write(base, kind)} → {write(of.other.value, kind)}"
+    if of.verdict != "differs":
+        return "about equal" if of.verdict == "equal" else "may be chance"
+    way = "+" if value > 0.0 else ""
+    text = way + measured(of.difference, kind, spread=False)
+    if kind == "share":
+        return text.replace("%", "points")
+    return f"{text} ({way}{write(value / base, 'share', 2)})" if base else text
+
+
+def _set_axis(axes: Axes, differences: Sequence[Difference], unit: Unit) -> None:
+    """From the least to the greatest end, margins and zero within, and room for the words. A few ends that lie far
+    beyond the others are left out."""
+    ends = [end for d in differences for end in (d.difference.value, d.difference.low, d.difference.high)]
+    longest = style.longest_shown([abs(end) for end in ends if math.isfinite(end)])
+    ends = [min(max(end, -longest), longest) for end in ends]
+    ends += [end for d in differences for end in (-d.margin, d.margin)]
+    finite = [end / unit.scale for end in ends if math.isfinite(end)]
+    if not finite or min(finite) == max(finite):
+        axes.set_xticks([])
+        return
+    room = (max(finite) - min(finite)) * 0.1
+    axes.set_xlim(min(finite) - room, max(finite) + room)
+    axes.xaxis.set_major_locator(MaxNLocator(3))
+    axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}".replace("-", MINUS)))
+    axes.set_xlabel({"%": "percentage points", "/s": "per second"}.get(unit.symbol, unit.symbol))
+
+
+def _point_beyond(axes: Axes, of: Difference, y: int, unit: Unit) -> None:
+    """An arrow at the edge where an interval goes on."""
+    low, high = axes.get_xlim()
+    look: dict[str, Any] = {
+        "color": SIGNS[of.meaning].colour,
+        "markersize": 9,
+        "linestyle": "none",
+        "clip_on": False,
+    }
+    if of.difference.low / unit.scale < low:
+        axes.plot([low], [y], marker="<", **look)
+    if of.difference.high / unit.scale > high:
+        axes.plot([high], [y], marker=">", **look)
+
+
+def _name_rows(axes: Axes, rows: Sequence[Row]) -> None:
+    axes.set_yticks(range(len(rows)), [variant or source for source, variant in reversed(rows)])
+    axes.set_ylim(-0.45, len(rows) - 0.3)
+    for label, (_, variant) in zip(axes.get_yticklabels(), reversed(rows), strict=True):
+        if variant is None:
+            label.set_fontweight("bold")
+
+
+def _point(sign: Sign) -> dict[str, Any]:
+    face = sign.colour if sign.filled else "white"
+    return {"color": sign.colour, "marker": sign.marker, "markersize": 6, "markerfacecolor": face, "linestyle": "none"}
+
+
+def _handle(sign: Sign) -> Line2D:
+    return Line2D([], [], label=sign.label, **_point(sign))

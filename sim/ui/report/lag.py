@@ -1,0 +1,60 @@
+"""Queues through time: how many messages wait, and for how long the oldest of them has waited."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from sim.core.errors import DsimError
+from sim.core.numbers import write
+from sim.engine.observed.run import Run
+from sim.engine.observed.windows import windows_of
+from sim.experiment import Results
+from sim.systems.stores import BrokerStore, usual
+from sim.ui.report import style
+from sim.ui.report.faults import episodes
+from sim.ui.report.groups import Group
+from sim.ui.report.time_series import AROUND_IN, ROW_IN, shade
+
+
+@style.styled
+def lag(results: Results) -> style.Picture:
+    """A row a queue of each variant, with the mean of all runs. Shaded: the warm-up and the faults."""
+    found = [(variant, queue) for variant in results.variants for queue in queues_in(results.of(variant)[0])]
+    if not found:
+        raise DsimError(f"no variant has a queue; write e.g. stores: {{jobs: {usual(BrokerStore).example}}}")
+    figure = style.Picture(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(found)), layout="constrained")
+    grid = figure.subplots(len(found), 2, squeeze=False, sharex=True, sharey="col")
+    until_s = max(run.duration_s for run in results.runs)
+    for panels, (variant, queue) in zip(grid, found, strict=True):
+        runs = results.of(variant)
+        windows = windows_of(runs[0], "source", results.sources[0])
+        struck = episodes(Group(variant, variant, runs).alone(results))
+        names = {"queue": "messages waiting", "oldest_s": "age of oldest, s"}
+        for axes, (column, name) in zip(panels, names.items(), strict=True):
+            mean = _mean(runs, queue, column)
+            axes.plot((windows.start_s + windows.end_s)[: len(mean)] / 2, mean, color=style.SLOW, linewidth=2.0)
+            axes.set_ylabel(name)
+            axes.set_ylim(bottom=0)
+            shade(axes, runs[0].warmup_s, until_s, struck)
+        most_s = float(_mean(runs, queue, "oldest_s").max())
+        label = variant if len(queues_in(runs[0])) == 1 else f"{variant}, {queue}"
+        behind = f"up to {write(most_s, 'time')}" if most_s > 0.0 else "never"
+        panels[0].set_title(f"{label}: {behind} behind")
+    grid[0][0].set_xlim(0, until_s)
+    for axes in grid[-1]:
+        style.time_axis(axes, until_s)
+    style.legend(figure, results.title, [])
+    return figure
+
+
+def queues_in(run: Run) -> list[str]:
+    return [name for name, _ in run.windows.of("queue")]
+
+
+def _mean(runs: Sequence[Run], queue: str, column: str) -> np.ndarray:
+    """Window by window, as far as all runs came."""
+    found = [dict(run.windows.of("queue"))[queue][column] for run in runs]
+    together: np.ndarray = np.mean([of[: min(map(len, found))] for of in found], axis=0)
+    return together

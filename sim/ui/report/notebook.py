@@ -1,0 +1,37 @@
+"""The HTML that a notebook shows for each kind of result object."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from sim.answer.linting.lint import Lint
+from sim.experiment import Results
+from sim.experiment.capacity_results import Capacities
+from sim.experiment.comparison import Comparison
+from sim.experiment.display import NotebookDisplay
+from sim.experiment.states import States
+from sim.experiment.sweep import Sweep
+from sim.importers.fitting.fit import Fit
+from sim.ui.report.capacity import capacity_html
+from sim.ui.report.comparison import comparison_html
+from sim.ui.report.fit import fit_html
+from sim.ui.report.lint import lint_html
+from sim.ui.report.states import states_html
+from sim.ui.report.summary import results_html
+from sim.ui.report.sweep import sweep_html
+
+RENDERERS: dict[type, Callable[[Any], str]] = {
+    Capacities: capacity_html,
+    Comparison: comparison_html,
+    Fit: fit_html,
+    Lint: lint_html,
+    Results: results_html,
+    States: states_html,
+    Sweep: sweep_html,
+}
+
+
+def html_of(result: NotebookDisplay) -> str:
+    """Render a result object with the renderer of its class, or of its nearest base class."""
+    return next(RENDERERS[base] for base in type(result).__mro__ if base in RENDERERS)(result)

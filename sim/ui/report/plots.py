@@ -1,0 +1,45 @@
+"""Pictures of results. Each function returns a matplotlib Figure, which a notebook shows and `savefig` writes."""
+
+from types import MethodType, SimpleNamespace
+
+from sim.experiment import Results
+from sim.ui.report.answer import answer
+from sim.ui.report.availability_timeline import availability
+from sim.ui.report.elections import elections
+from sim.ui.report.forest import forest
+from sim.ui.report.lag import lag
+from sim.ui.report.latency import latency_ccdf
+from sim.ui.report.network import network
+from sim.ui.report.sequence import sequence
+from sim.ui.report.style import Picture
+from sim.ui.report.system import system
+from sim.ui.report.time_series import time_series
+from sim.ui.report.topology import topology
+from sim.ui.report.views import views
+
+__all__ = [
+    "Picture",
+    "answer",
+    "availability",
+    "elections",
+    "forest",
+    "lag",
+    "latency_ccdf",
+    "network",
+    "sequence",
+    "system",
+    "time_series",
+    "topology",
+    "views",
+]
+
+
+def plots_of(results: Results) -> SimpleNamespace:
+    """Return `Results.plot`: the functions of this module, bound to these results."""
+
+    def compared(baseline: str | None = None) -> Picture:
+        """The paired differences from the baseline with their intervals and verdicts, as `Results.compare` has them."""
+        return forest(results.compare(baseline, corners=False))
+
+    functions = answer, availability, elections, lag, latency_ccdf, system, time_series, views
+    return SimpleNamespace(forest=compared, **{draw.__name__: MethodType(draw, results) for draw in functions})

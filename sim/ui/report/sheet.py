@@ -1,0 +1,42 @@
+"""A picture that is measured in inches: boxes, bands and texts at their places."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from matplotlib.patches import FancyBboxPatch, Rectangle
+
+from sim.ui.report import style
+
+SMALL, NORMAL, LARGE = 8.5, 10.0, 13.0
+"""Sizes of texts, in points."""
+BEHIND, LINES, BOXES, LABELS = 0, 1, 2, 3
+"""What covers what."""
+
+
+class Sheet:
+    def __init__(self, left: float, bottom: float, right: float, top: float) -> None:
+        self.figure = style.Picture(figsize=(right - left, top - bottom))
+        self.axes = self.figure.add_axes((0.0, 0.0, 1.0, 1.0))
+        self.axes.set(xlim=(left, right), ylim=(bottom, top))
+        self.axes.axis("off")
+
+    def text(self, x: float, y: float, text: str, size: float = SMALL, **look: Any) -> None:
+        """From x to the right, at the height y."""
+        look = {"color": style.GREY, "ha": "left", "va": "center", "zorder": LABELS, **look}
+        self.axes.text(x, y, text, fontsize=size, **look)
+
+    def box(
+        self, left: float, middle: float, width: float, height: float, corner: float, **look: Any
+    ) -> FancyBboxPatch:
+        """With round corners, its middle at this height."""
+        look = {"facecolor": "white", "edgecolor": style.GREY, "linewidth": 0.9, "zorder": BOXES, **look}
+        shape = f"round,pad=0,rounding_size={corner}"
+        patch = FancyBboxPatch((left, middle - height / 2.0), width, height, boxstyle=shape, **look)
+        self.axes.add_patch(patch)
+        return patch
+
+    def band(
+        self, left: float, bottom: float, width: float, height: float, colour: str, zorder: float = BEHIND
+    ) -> None:
+        self.axes.add_patch(Rectangle((left, bottom), width, height, facecolor=colour, linewidth=0, zorder=zorder))

@@ -1,0 +1,289 @@
+"""What `dsim run` prints: the answer of each variant, and with `--full` the evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from html import escape
+from typing import Any
+
+from rich.console import Console
+from rich.text import Text
+
+from sim.answer import Answer, answers, runs_sentence
+from sim.answer.claims import claim_lines
+from sim.answer.outlier_groups import WORST_HIT, minorities_sentence
+from sim.answer.simplifications import SIMPLIFIED, most_important
+from sim.answer.unknowns import Line, variant_lines
+from sim.answer.verdicts import in_a_word
+from sim.core.grid import Grid, paragraph, to_html
+from sim.core.numbers import MISSING, measured, write
+from sim.core.words import first_few, listed
+from sim.engine.measures import MEASURES, Measure
+from sim.experiment import Results
+from sim.experiment.comparison import Comparison
+from sim.scenario.notes import told
+from sim.ui.report.columns import Columns, Row, latency_caption, latency_columns, outcome_columns
+from sim.ui.report.screen import heading, say, show, show_fitting
+
+LABELS = 16
+"""Columns of the labels, with what stands before them."""
+MOST_BLOCKS = 3
+"""More variants than these are rows of one table."""
+MOST_SERVICES = 20
+"""Rows of the table of services, without `--full`."""
+
+
+def print_summary(results: Results, console: Console, *, full: bool = False) -> None:
+    found = answers(results, None if full else MOST_SERVICES)
+    heading(console, results.title, runs_sentence(results))
+    if len(found) > MOST_BLOCKS:
+        _print_rows(found, console)
+    else:
+        for answer in found:
+            _print_block(answer, console, named=len(found) > 1)
+    print_first_lines(simplified_lines(found), console)
+    print_notes(results, console)
+    if len(found) == 1:
+        show(console, _details(found[0]))
+    print_claims(results, console)
+    notes = dict.fromkeys(note for answer in found for note in answer.all_traffic.notes)
+    if notes:
+        show(console, notes)
+    if full:
+        from sim.ui.report.evidence import evidence
+
+        show(console, evidence(results))
+
+
+def print_notes(results: Results, console: Console) -> None:
+    """What the scenario says without any effect, a line each."""
+    if results.notes:
+        console.print()
+        assert results.scenario is not None and results.scenario.file is not None
+        for line in told(results.notes, results.scenario.file.name):
+            say(console, line, style="dim")
+
+
+def print_claims(results: Results, console: Console) -> None:
+    """What the scenario expects, judged on these runs."""
+    claims = claim_lines(results)
+    if claims:
+        console.print()
+    for claim in claims:
+        say(console, claim[2:], claim[:2], indent=2)
+
+
+def _print_block(answer: Answer, console: Console, named: bool) -> None:
+    console.print()
+    if named:
+        say(console, answer.variant, style="bold")
+    for alert in answer.alerts:
+        say(console, alert, "  ! ", indent=4, style="bold red")
+    for label, text in answer.lines.items():
+        say(console, text, Text(f"  {label}", "dim"), indent=LABELS)
+
+
+def print_first_lines(lines: Sequence[Line], console: Console) -> None:
+    """Print labelled lines as a paragraph, if there are any."""
+    if lines:
+        console.print()
+    for label, text in lines:
+        say(console, text, Text(label, "dim"), indent=LABELS - 2)
+
+
+def first_lines_html(lines: Sequence[Line]) -> str:
+    """Return the same lines for a notebook or a report."""
+    return to_html(Grid("", ["", ""], [list(line) for line in lines], names=2)) if lines else ""
+
+
+def _first_lines(found: Sequence[Answer]) -> list[Line]:
+    outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
+    offered = {answer.variant: answer.all_traffic.estimates["offered_per_s"].value for answer in found}
+    return [*variant_lines(outlooks, offered), *minority_lines(found)]
+
+
+def minority_lines(found: Sequence[Answer]) -> list[Line]:
+    """Return a line for each variant in which a class or endpoint suffers; of many variants, for the worst."""
+    affected = sorted(
+        (answer for answer in found if answer.minorities), key=lambda answer: -answer.minorities[0].bad_share
+    )
+    texts = [f"In {answer.variant}, {minorities_sentence(answer.minorities)}" for answer in affected[:MOST_BLOCKS]]
+    if rest := [answer.variant for answer in affected[MOST_BLOCKS:]]:
+        texts.append(f"Also in {listed(first_few(rest, MOST_BLOCKS))}")
+    return _labelled(WORST_HIT, texts)
+
+
+def simplified_lines(found: Sequence[Answer]) -> list[Line]:
+    """Return at most two lines about the simplifications that matter in any of these variants."""
+    return _labelled(SIMPLIFIED, most_important(text for answer in found for text in answer.simplifications))
+
+
+def _labelled(label: str, texts: Sequence[str]) -> list[Line]:
+    return [("" if number else label, text) for number, text in enumerate(texts)]
+
+
+def _print_rows(found: Sequence[Answer], console: Console) -> None:
+    """A row a variant, then what is remarkable of each."""
+    print_first_lines(_first_lines(found), console)
+    console.print()
+    show_fitting(console, variants_grid(found))
+    alerts = [f"{answer.variant}: {alert}" for answer in found for alert in answer.alerts]
+    if alerts:
+        console.print()
+    for alert in alerts:
+        say(console, alert, "! ", indent=2, style="bold red")
+    whys = {answer.variant: answer.why for answer in found}
+    for title, texts in (("Why", whys), ("Failed or late", {of.variant: of.failures.sentence for of in found})):
+        if told := {variant: text for variant, text in texts.items() if text}:
+            console.print()
+            say(console, title)
+        for variant, text in told.items():
+            say(console, text, f"  {variant}", indent=max(map(len, told)) + 4)
+
+
+Cell = Callable[[Answer], str]
+
+
+def cell(metric: str, *, spread: bool = False) -> Cell:
+    """Of a measure of all traffic, or of all its work."""
+    return lambda of: MEASURES[metric].text(of.done.get(metric) or of.all_traffic.estimates[metric], spread=spread)
+
+
+def request_cells(found: Sequence[Answer], *, spread: bool = False) -> dict[str, Cell]:
+    """Return the cells of failed and late requests, and of latency, for all traffic."""
+    rows = [answer.all_traffic.estimates for answer in found]
+    columns = outcome_columns(rows) | latency_columns(rows, spread=spread)
+    return _reading(columns, lambda answer: answer.all_traffic.estimates)
+
+
+def done_cells(
+    found: Sequence[Answer], prefix: str, percentiles: Sequence[str], *, spread: bool = False
+) -> dict[str, Cell]:
+    """Return the cells of the time until all work is done, with `prefix` before each header."""
+    columns = latency_columns([answer.done for answer in found], percentiles, family="done", spread=spread)
+    return _reading({prefix + header: column for header, column in columns.items()}, lambda answer: answer.done)
+
+
+def _reading(columns: Columns, row: Callable[[Any], Row]) -> dict[str, Callable[[Any], str]]:
+    """Return the columns for items from which `row` takes the estimates."""
+
+    def text(header: str, item: Any) -> str:
+        return columns[header](row(item))
+
+    return {header: partial(text, header) for header in columns}
+
+
+def last_cells(first: Answer, busy: str) -> dict[str, Cell]:
+    """The extra measures that these answers have, and the bottleneck; costs come last."""
+
+    def extras(*, costs: bool) -> dict[str, Cell]:
+        measures = [MEASURES[name] for name in first.extras if MEASURES[name].is_cost == costs]
+        return {of.label: partial(_extra, of) for of in measures}
+
+    return {
+        **extras(costs=False),
+        "bottleneck": lambda of: MISSING if of.bottleneck is None else of.bottleneck.what,
+        busy: lambda of: MISSING if of.bottleneck is None else write(of.bottleneck.busy, "share", 2),
+        **extras(costs=True),
+    }
+
+
+def _extra(measure: Measure, of: Answer) -> str:
+    return measure.text(of.extras[measure.name].estimate, spread=False)
+
+
+def variants_grid(found: Sequence[Answer], comparison: Comparison | None = None) -> Grid:
+    """The answers side by side: a row a variant, with its verdict where there is a comparison."""
+    verdict = {}
+    if comparison is not None:
+        words = in_a_word(comparison)
+        verdict = {f"against {comparison.baseline}": lambda of: words.get(of.variant, MISSING)}
+    columns = {
+        "": lambda of: of.variant,
+        **verdict,
+        "load": cell("offered_per_s"),
+        "availability": cell("availability"),
+        **request_cells(found),
+        **({"all done": cell("done_share"), **done_cells(found, "done, ", ["p99"])} if found[0].done else {}),
+        **last_cells(found[0], "busy"),
+    }
+    return explained(Grid.of("", found, columns), found)
+
+
+def explained(grid: Grid, found: Sequence[Answer]) -> Grid:
+    """With what availability means here, and which latencies leave out failed requests."""
+    texts = [f"available: {found[0].all_traffic.well}"] if found[0].all_traffic.has_slo else []
+    texts.append(latency_caption([*grid.headers, *(row[0] for row in grid.rows)]))
+    return replace(grid, caption="; ".join(filter(None, texts)))
+
+
+def _details(answer: Answer) -> list[Grid]:
+    """Classes of traffic where there are several, services, and workers of channels."""
+    grids = [services_grid(answer)] if answer.services else []
+    grids += [workers_grid(answer)] if answer.workers else []
+    return [classes_grid(answer), *grids] if len(answer.classes) > 1 else grids
+
+
+def classes_grid(answer: Answer) -> Grid:
+    rows = [traffic.estimates for traffic in answer.classes]
+    columns = {
+        "traffic": lambda traffic: traffic.name,
+        "load": lambda traffic: measured(traffic.estimates["offered_per_s"], "rate", spread=False),
+        **_reading(latency_columns(rows, spread=True), lambda traffic: traffic.estimates),
+        "availability": lambda traffic: measured(traffic.estimates["availability"], "share"),
+        **_reading(outcome_columns(rows), lambda traffic: traffic.estimates),
+    }
+    return replace(Grid.of("", answer.classes, columns), caption=latency_caption(columns))
+
+
+def _mean_count(count: float) -> str:
+    return write(count, digits=2) if count % 1.0 else f"{count:.0f}"
+
+
+def services_grid(answer: Answer) -> Grid:
+    has_workers = any(of.workers_busy is not None for of in answer.services)
+    columns = {
+        "service": lambda of: of.name,
+        "instances": lambda of: _mean_count(of.instances),
+        "answers": lambda of: write(of.finished_per_s, "rate"),
+        "p99": lambda of: measured(of.p99_s, "time", spread=False),
+        "CPU busy": lambda of: write(of.cores_busy, "share", 2),
+        "workers busy": (lambda of: MISSING if of.workers_busy is None else write(of.workers_busy, "share", 2))
+        if has_workers
+        else None,
+        "waiting": lambda of: write(round(of.waiting, 1), digits=2),
+    }
+    others = f"and {answer.services_left_out:,} less busy; dsim run --full shows all"
+    return replace(Grid.of("", answer.services, columns), caption=others if answer.services_left_out else "")
+
+
+def workers_grid(answer: Answer) -> Grid:
+    columns = {
+        "workers": lambda of: of.name,
+        "number": lambda of: _mean_count(of.count),
+        "working": lambda of: write(of.working, "share", 2),
+        "blocked": lambda of: write(of.blocked, "share", 2),
+        "work waiting": lambda of: write(round(of.waiting, 1), digits=2),
+    }
+    return Grid.of("", answer.workers, columns)
+
+
+def results_html(results: Results) -> str:
+    """For a notebook: the answer of each variant, and its services where there is one."""
+    found = answers(results, MOST_SERVICES)
+    parts = [f"<h4>{escape(results.title)}</h4>"]
+    if len(found) > MOST_BLOCKS:
+        parts += [first_lines_html(_first_lines(found)), to_html(variants_grid(found))]
+    for answer in found:
+        alerts = [f"{answer.variant}: {alert}" if len(found) > 1 else alert for alert in answer.alerts]
+        parts.append("".join(f"<p><b>{escape(alert)}</b></p>" for alert in alerts))
+        if len(found) <= MOST_BLOCKS:
+            rows = [[label, text] for label, text in answer.lines.items()]
+            parts.append(to_html(Grid(answer.variant if len(found) > 1 else "", ["", ""], rows, names=2)))
+    parts.append(first_lines_html(simplified_lines(found)))
+    parts += [paragraph([str(note)]) for note in results.notes]
+    if len(found) == 1:
+        parts += map(to_html, _details(found[0]))
+    return "".join(parts) + paragraph([runs_sentence(results)])

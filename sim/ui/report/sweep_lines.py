@@ -1,0 +1,72 @@
+"""A metric along a range: a line for each variant and each value of the other ranges, with its intervals as a band."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+from matplotlib.axes import Axes
+from matplotlib.ticker import NullLocator
+
+from sim.engine.measures import MEASURES
+from sim.experiment.sweep import Sweep
+from sim.scenario.ranges import Range
+from sim.ui.report import style
+from sim.ui.report.sweep import Line, lines_of, name_of_line
+
+MOST_TICKS = 12
+BESIDE = 0.08
+"""Distance between points of the same value."""
+TALL = 20.0
+"""Ratio of the largest to the smallest time from which the axis is logarithmic."""
+
+
+@style.styled
+def along(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
+    """One picture of a metric of `Results.estimates`. Points without an interval have no band."""
+    lines = {name_of_line(sweep, line): line for line in lines_of(sweep)}
+    values = [estimate.value for line in lines.values() for estimate in line.of(metric).values()]
+    unit = MEASURES[metric].unit_of(values)
+    figure, (axes,) = style.panels(1, columns=1)
+    looks = style.line_styles(list(lines))
+    for number, (name, line) in enumerate(lines.items()):
+        beside = BESIDE * (number - (len(lines) - 1) / 2)
+        _draw(axes, line, metric, unit.scale, looks[name], beside)
+    finite = [value for value in values if np.isfinite(value) and value > 0]
+    if MEASURES[metric].unit == "time" and finite and max(finite) > TALL * min(finite):
+        axes.set_yscale("log")
+    _name_values(axes, next(iter(lines.values())).along)
+    axes.set_ylabel(", ".join(filter(None, [MEASURES[metric].label, unit.symbol.replace("/s", "per second")])))
+    style.heading(figure, f"{MEASURES[metric].label}: {sweep.title}", list(lines))
+    return figure
+
+
+def _name_values(axes: Axes, range_: Range) -> None:
+    """As they were given, as many as there is room for."""
+    if range_.logarithmic:
+        axes.set_xscale("log")
+        axes.xaxis.set_minor_locator(NullLocator())
+    step = -(-len(range_.values) // MOST_TICKS)
+    axes.set_xticks((range_.numbers or range(len(range_.values)))[::step], range_.values[::step])
+    axes.set_xlabel(range_.key)
+    if not range_.numbers:
+        axes.set_xlim(-0.5, len(range_.values) - 0.5)
+
+
+def _draw(axes: Axes, line: Line, metric: str, scale: float, look: dict[str, Any], beside: float) -> None:
+    """Points without an order stand side by side."""
+    found = line.of(metric)
+    axis = line.along
+    x = np.array([axis.numbers[axis.values.index(v)] if axis.numbers else axis.values.index(v) for v in found])
+    value, low, high = (np.array([getattr(e, of) for e in found.values()]) / scale for of in ("value", "low", "high"))
+    if axis.numbers:
+        axes.plot(x, value, marker="o", markersize=3, **look)
+        axes.fill_between(x, low, high, color=look["color"], alpha=0.18, linewidth=0)
+    else:
+        axes.errorbar(x + beside, value, _reach(value, low, high), fmt="o", color=look["color"], capsize=3)
+
+
+def _reach(value: np.ndarray, low: np.ndarray, high: np.ndarray) -> Sequence[np.ndarray]:
+    """Down and up from the value; none where there is no interval."""
+    return np.nan_to_num(value - low), np.nan_to_num(high - value)

@@ -1,0 +1,78 @@
+"""Who called whom in the runs of a variant, with the culprit marked: the page's first view as a figure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import pairwise
+
+import networkx as nx
+
+from sim.answer.cause import Cause, cause_of
+from sim.answer.queues import queues
+from sim.core.errors import DsimError
+from sim.engine.observed.flows import flows_of
+from sim.engine.observed.outline import Outline
+from sim.engine.observed.run import Run
+from sim.experiment import Results
+from sim.model.forms import unknown
+from sim.ui.report import style
+from sim.ui.report.boxes import Box, add_call, folded, service_key, source_key
+from sim.ui.report.topology import Drawing
+
+
+@style.styled
+def system(results: Results, variant: str | None = None, unfold: Sequence[str] = ()) -> style.Picture:
+    """Boxes and arrows of a variant, by default the first, with the attempts a second of its whole runs. The culprit
+    has a thick frame, and thick arrows lead to it. A large system is folded, except for that way and the
+    services in `unfold`. Services without calls are left out. Raises: DsimError for a name that is none."""
+    variant = results.variants[0] if variant is None else variant
+    runs = results.of(variant)
+    outline, cause = results.models[variant], cause_of(results.models[variant], runs, queues(results, variant))
+    boxes = _boxes(outline, cause)
+    chain = _keys(cause.chain if cause else (), boxes)
+    wanted = [*chain, *(key for key, box in boxes.items() if box.blame), *_unfolded(unfold, outline)]
+    graph = _calls(runs, boxes)
+    graph.remove_nodes_from([key for key in nx.isolates(graph) if key not in wanted and boxes[key].lines])
+    boxes, graph = folded({key: boxes[key] for key in graph}, graph, wanted)
+    nx.set_edge_attributes(graph, dict.fromkeys(pairwise(chain), True), "is_chain")
+    drawing = Drawing(boxes, graph)
+    drawing.draw()
+    drawing.title(results.title, f"variant {variant}; attempts a second, as simulated")
+    drawing.footnote(f"{cause.sentence}." if cause else "")
+    return drawing.sheet.figure
+
+
+def _keys(chain: Sequence[str], boxes: dict[str, Box]) -> list[str]:
+    """A chain begins at a source, which may have the name of a service, or at a queue."""
+    first = [source_key(name) for name in chain[:1] if source_key(name) in boxes]
+    return first + [service_key(name) for name in chain[len(first) :]]
+
+
+def _unfolded(names: Sequence[str], outline: Outline) -> Iterator[str]:
+    known = [service.name for service in outline.services]
+    for name in [names] if isinstance(names, str) else names:
+        if name not in known:
+            raise DsimError(f"unfold: {unknown('service', name, known)}")
+        yield service_key(name)
+
+
+def _boxes(outline: Outline, cause: Cause | None) -> dict[str, Box]:
+    boxes = {source_key(source.name): Box(source.name, ()) for source in outline.sources}
+    for service in outline.services:
+        count = len(service.instances)
+        box = Box(service.name, (f"{count:,} instance{'s' * (count != 1)}",))
+        if cause and service.name in cause.culprits:
+            box = replace(box, blame="cause" if cause.is_trouble else "slowest")
+        boxes[service_key(service.name)] = box
+    return boxes
+
+
+def _calls(runs: Sequence[Run], boxes: dict[str, Box]) -> nx.DiGraph:
+    graph = nx.DiGraph()
+    graph.add_nodes_from(boxes)
+    length_s = sum(run.end_s for run in runs)
+    for flow in (flow for run in runs for flow in flows_of(run)):
+        caller = source_key(flow.caller) if flow.by_source else service_key(flow.caller)
+        add_call(graph, caller, service_key(flow.callee), flow.tries / length_s)
+    return graph

@@ -1,0 +1,296 @@
+"""The picture of an architecture: sources at the left, services in layers by depth of calls, shared nodes below.
+
+Rates, utilizations and the bottleneck are those of `sim.scenario.analysis.explain`; nothing is simulated.
+"""
+
+from __future__ import annotations
+
+import math
+import textwrap
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import pairwise
+from typing import Any
+
+import networkx as nx
+from matplotlib.font_manager import FontProperties
+from matplotlib.patches import FancyArrowPatch
+from matplotlib.path import Path
+from matplotlib.textpath import text_to_path
+
+from sim.model import Model
+from sim.scenario.analysis import explain, words
+from sim.ui.report import style
+from sim.ui.report.boxes import Box, boxes_of, call_graph, folded, node_cells, rows_of, source_key
+from sim.ui.report.layers import layered
+from sim.ui.report.sheet import LABELS, LARGE, LINES, NORMAL, SMALL, Sheet
+
+Point = tuple[float, float]
+
+BOX_IN, SOURCE_IN, CELL_IN = 1.75, 1.4, 1.45
+COLUMN_GAP_IN, ROW_GAP_IN, CELL_GAP_IN = 1.0, 0.3, 0.13
+LINE_IN, PADDING_IN, MARGIN_IN = 0.165, 0.085, 0.3
+HEADER_IN, BAND_IN = 0.75, 0.3
+FOOTER_LINE_IN, FOOTER_LINES = 0.17, 3
+BAR_IN, BAR_LINES = 0.055, 1.3
+LEAST_WIDTH_IN = 7.5
+MOST_UNFOLDED = 3
+"""Of many services that are full at the same load."""
+BAND, LINE = "#F1F3F4", "#9AA0A6"
+LABEL_PLACES = (0.5, 0.38, 0.62, 0.28, 0.72)
+"""Where on the last stretch of an arrow its label may stand, the preferred place first."""
+
+
+def box_height_in(box: Box) -> float:
+    rows = 1 + len(box.lines) + len(box.broken) + bool(box.blame) + (BAR_LINES if box.bar is not None else 0.0)
+    return rows * LINE_IN + 2.0 * PADDING_IN
+
+
+@style.styled
+def topology(model: Model) -> style.Picture:
+    """Draw a model's sources, services, calls and nodes. Bars are utilizations at the declared load; what is full first
+    is vermillion, what a fault takes down is crossed. A large system is folded, except for the way to that."""
+    found = explain(model)
+    boxes = boxes_of(model, found)
+    full = [key for key, box in boxes.items() if box.is_full][:MOST_UNFOLDED]
+    drawing = Drawing(*folded(boxes, call_graph(model, found), full), node_cells(model, found))
+    drawing.draw()
+    below = f"{model.scenario}, variant {model.variant}; attempts a second and utilizations at the declared load"
+    drawing.title(model.title or model.scenario, below)
+    drawing.footnote(" ".join(found.verdict[:2]))
+    return drawing.sheet.figure
+
+
+class Drawing:
+    """A graph of boxes above rows of cells. Coordinates are inches from the lower left corner. Edges carry
+    `rate_per_s`, and `is_chain` on the way to a culprit."""
+
+    def __init__(self, boxes: Mapping[str, Box], graph: nx.DiGraph, cells: Sequence[Box] = ()) -> None:
+        roots = frozenset(key for key, box in boxes.items() if key == source_key(box.name))
+        layout = layered(graph, {key: box_height_in(box) for key, box in boxes.items()}, ROW_GAP_IN, roots)
+        self.boxes, self.graph, self.layout, self.cells = boxes, graph, layout, cells
+        columns = max(layout.layer.values(), default=0)
+        self.width = max(LEAST_WIDTH_IN, self._left(columns + 1) - COLUMN_GAP_IN + MARGIN_IN)
+        self.bands = list(self._bands())
+        self.cells_height = sum(height for _, height in self.bands)
+        tops = [y + box_height_in(boxes[key]) / 2.0 for key, y in layout.y.items()]
+        bottoms = [y - box_height_in(boxes[key]) / 2.0 for key, y in layout.y.items()]
+        lanes = [y for lane in layout.lanes.values() for y in lane]
+        self.graph_height = max([*tops, *lanes]) - min([*bottoms, *lanes]) + (ROW_GAP_IN if layout.back else 0.0)
+        self.foot = FOOTER_LINE_IN * FOOTER_LINES + 0.1
+        self.height = HEADER_IN + self.graph_height + 0.3 + self.cells_height + self.foot
+        self.middle = self.height - HEADER_IN - max([*tops, *lanes])
+        self.sheet = Sheet(0.0, 0.0, self.width, self.height)
+        self.taken: list[tuple[float, float, float]] = []
+        """Centres and widths of the labels that stand already."""
+
+    def draw(self) -> None:
+        ports = self._ports()
+        for edge in self.graph.edges:
+            if edge in self.layout.back:
+                self._arrow_back(edge[0], edge[1])
+            else:
+                self._arrow(edge[0], edge[1], ports[edge])
+        for key, box in self.boxes.items():
+            width = SOURCE_IN if self.layout.layer[key] == 0 else BOX_IN
+            self._box(box, self._left(self.layout.layer[key]), self._y(key), width, round_=self.layout.layer[key] == 0)
+        self._draw_cells()
+
+    def title(self, text: str, below: str) -> None:
+        room = self.width - 2.0 * MARGIN_IN
+        title = _short(text, room, LARGE, "bold")
+        self.sheet.text(MARGIN_IN, self.height - 0.24, title, LARGE, weight="bold", color="black")
+        self.sheet.text(MARGIN_IN, self.height - 0.45, below)
+
+    def footnote(self, text: str) -> None:
+        letters = int((self.width - 2.0 * MARGIN_IN) * len(text) / max(_width_in(text, NORMAL), 1e-9))
+        for number, line in enumerate(textwrap.wrap(text, max(letters - 3, 20))[:FOOTER_LINES]):
+            self.sheet.text(MARGIN_IN, self.foot - 0.12 - number * FOOTER_LINE_IN, line, NORMAL, color=style.BLACK)
+
+    # Boxes
+
+    def _box(self, box: Box, left: float, y: float, width: float, *, round_: bool = False) -> None:
+        """A box whose middle is at height y."""
+        height = box_height_in(box)
+        look = {"edgecolor": style.VERMILLION, "linewidth": 1.8} if box.is_full else {"edgecolor": LINE}
+        if box.blame:
+            look = {"edgecolor": style.VERMILLION, "linewidth": 3.0}
+        if box.count > 1 and not box.zone:
+            self.sheet.box(left + 0.05, y - 0.05, width, height, 0.05, **look)
+        self.sheet.box(left, y, width, height, 0.16 if round_ else 0.05, **look)
+        at, line = y + height / 2.0 - PADDING_IN - LINE_IN / 2.0, left + 0.1
+        name = _short(box.name, width - 0.2, NORMAL, "bold")
+        self.sheet.text(line, at, name, NORMAL, weight="bold", color=style.BLACK)
+        broken = [(f"✕ {text}", style.VERMILLION) for text in box.broken]
+        for text, colour in (*((text, style.GREY) for text in box.lines), *broken):
+            at -= LINE_IN
+            self.sheet.text(line, at, _short(text, width - 0.2), color=colour)
+        if box.blame:
+            self.sheet.text(line, at - LINE_IN, box.blame, NORMAL, weight="bold", color=style.VERMILLION)
+        if box.bar is not None:
+            self._bar(box, line, at - LINE_IN, width - 0.2)
+
+    def _bar(self, box: Box, left: float, y: float, width: float) -> None:
+        assert box.bar is not None
+        busy = box.bar.utilization
+        colour = style.VERMILLION if box.is_full else style.BLUE
+        what = words.capacity(box.bar.kind, box.bar.name)
+        text = f"{what} {words.percentage(busy)}" + (", full first" if box.is_full else "")
+        self.sheet.text(left, y, _short(text, width), color=colour)
+        low = y - LINE_IN / 2.0 - BAR_IN / 2.0
+        self.sheet.band(left, low, width, BAR_IN, style.PALE, LABELS)
+        share = min(busy, 1.0) if math.isfinite(busy) else 1.0
+        self.sheet.band(left, low, width * share, BAR_IN, colour, LABELS)
+
+    # Nodes
+
+    def _bands(self) -> Iterator[tuple[list[tuple[str, list[Box]]], float]]:
+        """Rows of zones with their cells, and the height of each row."""
+        room = self.width - 2.0 * MARGIN_IN
+        most = max(1, int((room - CELL_GAP_IN) / (CELL_IN + CELL_GAP_IN)))
+        row: list[tuple[str, list[Box]]] = []
+        for zone, cells in rows_of(self.cells):
+            for start in range(0, len(cells), most):
+                piece = cells[start : start + most]
+                if row and sum(_zone_width(c) + CELL_GAP_IN for _, c in row) + _zone_width(piece) > room:
+                    yield row, self._band_height(row)
+                    row = []
+                row.append((zone, piece))
+        if row:
+            yield row, self._band_height(row)
+
+    def _band_height(self, row: list[tuple[str, list[Box]]]) -> float:
+        return max(box_height_in(box) for _, cells in row for box in cells) + BAND_IN + 2.0 * CELL_GAP_IN
+
+    def _draw_cells(self) -> None:
+        top = self.foot + self.cells_height
+        named = len({cell.zone for cell in self.cells}) > 1
+        for row, height in self.bands:
+            left = MARGIN_IN
+            for zone, cells in row:
+                self._zone(f"zone {zone}" if named else "nodes", cells, left, top, height - CELL_GAP_IN)
+                left += _zone_width(cells) + CELL_GAP_IN
+            top -= height
+
+    def _zone(self, name: str, cells: list[Box], left: float, top: float, height: float) -> None:
+        width = _zone_width(cells)
+        self.sheet.band(left, top - height, width, height, BAND)
+        self.sheet.text(left + CELL_GAP_IN, top - BAND_IN / 2.0 - 0.02, name, NORMAL)
+        for number, cell in enumerate(cells):
+            at = left + CELL_GAP_IN + number * (CELL_IN + CELL_GAP_IN)
+            self._box(cell, at, top - BAND_IN - box_height_in(cell) / 2.0, CELL_IN)
+
+    # Arrows
+
+    def _arrow(self, a: str, b: str, ports: Point) -> None:
+        """Through the lanes of the layers between, as a smooth line."""
+        layer_a, layer_b = self.layout.layer[a], self.layout.layer[b]
+        out = self._left(layer_a) + (SOURCE_IN if layer_a == 0 else BOX_IN)
+        start, corners = (out, ports[0]), []
+        for number, lane in enumerate(self.layout.lanes[a, b], layer_a + 1):
+            y = self.middle + lane
+            corners += [(self._left(number), y), (self._left(number) + BOX_IN, y)]
+        points = [start, *corners, (self._left(layer_b), ports[1])]
+        vertices, codes = [start], [Path.MOVETO]
+        for number, (before, after) in enumerate(pairwise(points)):
+            if number % 2 == 1:
+                vertices, codes = [*vertices, after], [*codes, Path.LINETO]
+            else:
+                half = (before[0] + after[0]) / 2.0
+                vertices = [*vertices, (half, before[1]), (half, after[1]), after]
+                codes = [*codes, *[Path.CURVE4] * 3]
+        rate = self.graph.edges[a, b]["rate_per_s"]
+        self._line(Path(vertices, codes), rate, **self._chain(a, b))
+        self._label(points[-2], points[-1], rate)
+
+    def _arrow_back(self, a: str, b: str) -> None:
+        """From below a box to below an earlier one, dashed."""
+        (x0, y0), (x1, y1) = (self._below(key, share) for key, share in ((a, 0.6), (b, 0.4)))
+        low = min(y0, y1) - ROW_GAP_IN * 1.1
+        path = Path([(x0, y0), (x0, low), (x1, low), (x1, y1)], [Path.MOVETO, *[Path.CURVE4] * 3])
+        rate = self.graph.edges[a, b]["rate_per_s"]
+        self._line(path, rate, linestyle=(0, (4, 2)), **self._chain(a, b))
+        middle = (x0 + x1) / 2.0
+        self._label((middle - 0.1, low + 0.07), (middle + 0.1, low + 0.07), rate)
+
+    def _chain(self, a: str, b: str) -> dict[str, Any]:
+        return {"color": style.VERMILLION, "linewidth": 3.2} if self.graph.edges[a, b].get("is_chain") else {}
+
+    def _line(self, path: Path, rate: float, **look: Any) -> None:
+        most = max((r for *_, r in self.graph.edges(data="rate_per_s") if r > 0.0), default=1.0)
+        width = 0.8 + (1.4 * math.sqrt(rate / most) if rate > 0.0 else 0.0)
+        unknown = {"linestyle": (0, (1, 2))} if math.isnan(rate) else {}
+        look = {"color": style.GREY, "linewidth": width, "zorder": LINES, **unknown, **look}
+        arrow = FancyArrowPatch(path=path, arrowstyle="-|>", mutation_scale=9, joinstyle="miter", **look)
+        self.sheet.axes.add_patch(arrow)
+
+    def _label(self, before: Point, after: Point, rate: float) -> None:
+        """The rate on an arrow, where it covers no other label."""
+        text = "?" if math.isnan(rate) else words.rate(rate)
+        width = _width_in(text, SMALL) + 0.06
+        spots = [_on_curve(before, after, share) for share in LABEL_PLACES]
+        free = [spot for spot in spots if not any(_overlap(spot, width, *other) for other in self.taken)]
+        x, y = (free or spots)[0]
+        self.taken.append((x, y, width))
+        self.sheet.text(x, y, text, ha="center", bbox={"facecolor": "white", "edgecolor": "none", "pad": 0.8})
+
+    def _ports(self) -> dict[tuple[str, str], Point]:
+        """Heights at which each arrow leaves and arrives: spread over the sides of its boxes, without crossings."""
+        leaving: dict[tuple[str, str], float] = {}
+        arriving: dict[tuple[str, str], float] = {}
+        forward = [edge for edge in self.graph.edges if edge not in self.layout.back]
+        for key in self.boxes:
+            out, into = [e for e in forward if e[0] == key], [e for e in forward if e[1] == key]
+            leaving |= self._spread(key, out, [[*self.layout.lanes[e], self.layout.y[e[1]]][0] for e in out])
+            arriving |= self._spread(key, into, [[self.layout.y[e[0]], *self.layout.lanes[e]][-1] for e in into])
+        return {edge: (leaving[edge], arriving[edge]) for edge in forward}
+
+    def _spread(self, key: str, edges: list[tuple[str, str]], towards: list[float]) -> dict[tuple[str, str], float]:
+        room = box_height_in(self.boxes[key]) * 0.55
+        ordered = [edge for _, edge in sorted(zip(towards, edges, strict=True), key=lambda pair: pair[0])]
+        step = room / max(len(ordered), 2)
+        return {edge: self._y(key) + (number - (len(ordered) - 1) / 2.0) * step for number, edge in enumerate(ordered)}
+
+    # Places and text
+
+    def _left(self, layer: int) -> float:
+        return (
+            MARGIN_IN if layer == 0 else MARGIN_IN + SOURCE_IN + COLUMN_GAP_IN + (layer - 1) * (BOX_IN + COLUMN_GAP_IN)
+        )
+
+    def _y(self, key: str) -> float:
+        return self.middle + self.layout.y[key]
+
+    def _below(self, key: str, share: float) -> Point:
+        return self._left(self.layout.layer[key]) + BOX_IN * share, self._y(key) - box_height_in(self.boxes[key]) / 2.0
+
+
+def _width_in(text: str, size: float, weight: str = "normal") -> float:
+    """Of a line of text."""
+    width, _, _ = text_to_path.get_text_width_height_descent(
+        text, FontProperties(size=size, weight=weight), ismath=False
+    )
+    return float(width) / 72.0
+
+
+def _short(text: str, width: float, size: float = SMALL, weight: str = "normal") -> str:
+    """The text, cut where it would be too long."""
+    if _width_in(text, size, weight) <= width:
+        return text
+    fits = next(n for n in range(len(text) - 1, -1, -1) if _width_in(text[:n] + "…", size, weight) <= width)
+    return text[:fits] + "…"
+
+
+def _zone_width(cells: Sequence[Box]) -> float:
+    return len(cells) * (CELL_IN + CELL_GAP_IN) + CELL_GAP_IN
+
+
+def _on_curve(before: Point, after: Point, t: float) -> Point:
+    """On the curve that leaves and arrives level."""
+    bend = 3.0 * t**2 - 2.0 * t**3
+    half = (before[0] + after[0]) / 2.0
+    x = (1 - t) ** 3 * before[0] + 3 * (1 - t) * t * half + t**3 * after[0]
+    return x, before[1] + (after[1] - before[1]) * bend
+
+
+def _overlap(spot: Point, width: float, x: float, y: float, other: float) -> bool:
+    return abs(spot[0] - x) < (width + other) / 2.0 and abs(spot[1] - y) < LINE_IN * 0.9

@@ -1,0 +1,81 @@
+"""A pytest plugin: each claim of a scenario's `expect:` is a test. It does nothing without `pytest --dsim`.
+
+What it needs is imported when scenarios are collected, so that it costs other projects nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import cached_property
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+if TYPE_CHECKING:
+    from sim.answer.claims import Line
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    group = parser.getgroup("dsim")
+    group.addoption("--dsim", action="store_true", help="Test what scenario files expect of their results.")
+
+
+def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFile | None:
+    if not parent.config.getoption("--dsim") or file_path.suffix not in (".yaml", ".yml"):
+        return None
+    from sim.scenario.collection import expects
+
+    return ScenarioFile.from_parent(parent, path=file_path) if expects(file_path) else None
+
+
+class ClaimError(Exception):
+    """Its text says what was measured, and what it had to be."""
+
+
+class ScenarioFile(pytest.File):
+    """A scenario; it is simulated when its first claim is tested."""
+
+    def collect(self) -> Iterator[ClaimItem]:
+        from sim.core.errors import DsimError
+        from sim.experiment.judging import lines_of
+        from sim.scenario import load
+
+        try:
+            self.scenario = load(self.path)
+        except DsimError as error:
+            raise self.CollectError(str(error)) from None
+        for number, (claim, variant) in enumerate(lines_of(self.scenario.expectations, self.scenario.variants)):
+            yield ClaimItem.from_parent(self, name=f"{variant}: {claim.text}", number=number)
+
+    @cached_property
+    def lines(self) -> list[Line]:
+        from sim.answer.claims import checked_lines
+        from sim.experiment import run_scenario
+        from sim.experiment.checking import Budget, check_scenario
+
+        def run(scenario: Any, variants: Any, replications: int) -> Any:
+            return run_scenario(scenario, variants=variants, replications=replications)
+
+        return checked_lines(check_scenario(self.scenario, run, Budget()))
+
+
+class ClaimItem(pytest.Item):
+    """One claim about one variant. It fails too where it could not be shown."""
+
+    parent: ScenarioFile
+
+    def __init__(self, *, number: int, **given: Any) -> None:
+        super().__init__(**given)
+        self.number = number
+
+    def runtest(self) -> None:
+        line = self.parent.lines[self.number]
+        if line.status != "holds":
+            raise ClaimError(line.text)
+
+    def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
+        return str(excinfo.value) if excinfo.errisinstance(ClaimError) else super().repr_failure(excinfo, style)
+
+    def reportinfo(self) -> tuple[Path, None, str]:
+        return self.path, None, self.name

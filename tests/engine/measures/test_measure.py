@@ -1,0 +1,92 @@
+"""A measure that is declared once is in claims, answers, tables, verdicts, sweeps, capacity, JSON and on the page."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+import sim
+from sim.answer import answer, verdicts
+from sim.answer.claims import claim_lines
+from sim.core.errors import DsimError
+from sim.engine.measures import CLAIMED, Measure, Seen, register
+from sim.engine.observed.run import Run
+from sim.scenario import Scenario
+from sim.ui.page.difference import changed
+from sim.ui.page.headline import Look
+from sim.ui.report import document
+from sim.ui.report.comparison import values_grid
+from sim.ui.report.sweep import sweep_html
+
+SHOP = """\
+scenario: shop
+run: {duration: 20s, warmup: 2s, replications: 4}
+services: {api: {cpu: 1ms, fail: 10%}}
+traffic: {users: {to: api, arrivals: poisson(100/s)}}
+variants: {bad: {}, good: {services: {api: {fail: 1%}}}, same: {}}
+"""
+
+
+class Mishaps(Measure):
+    name = claim = label = "mishaps"
+    unit, better, limits_load, whole_run_only = "count", "less", True, True
+
+    def of_run(self, run: Run, seen: Seen) -> float:
+        return seen.scope(run).not_ok
+
+
+@pytest.fixture(autouse=True)
+def _registered() -> None:
+    register(Mishaps)
+
+
+def shop(claim: str = "users.mishaps < 100") -> Scenario:
+    return sim.load_text(f"{SHOP}expect: [{claim}]\n", "shop.yaml")
+
+
+def test_a_claim_brings_it_into_all_that_is_told() -> None:
+    results = sim.run(shop())
+    bad, good = (results.measured(variant)["mishaps"] for variant in ("bad", "good"))
+    assert bad.low < 180.0 < bad.high and good.low < 18.0 < good.high
+    assert [line[0] for line in claim_lines(results)] == ["✗", "✓", "✗"]
+    assert "Mishaps" in answer(results, "good").lines
+    assert "mishaps" in [row[0] for row in values_grid([answer(results, "bad"), answer(results, "good")]).rows]
+    assert results.summary().loc[("good", "users"), "mishaps"] == good.value
+    assert document(results)["variants"]["bad"]["answer"]["extras"]["mishaps"]["estimate"]["value"] == bad.value
+    (told,) = (of for of in verdicts(results.compare()) if of.text.startswith("mishaps"))
+    assert (told.meaning, told.variant) == ("better", "good")
+    assert told.text in changed(Look(results.only(["bad"])), Look(results.only(["good"])), "")["interval"]
+
+
+def test_without_a_claim_it_is_not_told() -> None:
+    results = sim.run(shop("errors < 50%"))
+    assert "mishaps" not in f"{document(results)} {verdicts(results.compare())} {list(results.summary())}"
+    assert results.measured("bad")["mishaps"].value > 0.0
+
+
+@pytest.mark.parametrize("claim, is_told", [("mishaps < 100", True), ("errors < 50%", False)])
+def test_sweeps_have_it_where_it_is_told(claim: str, is_told: bool) -> None:
+    found = sim.sweep(shop(claim), {"run.load": ["50%", "100%"]}, variants=["bad"], replications=2)
+    assert ("mishaps" in found.to_frame()) == ("mishaps" in sweep_html(found)) == is_told
+
+
+@pytest.mark.slow
+def test_capacity_finds_where_it_reaches_its_limit() -> None:
+    (found,) = sim.capacity(shop(), "mishaps < 360", variants=["bad"])
+    assert found.load.value == pytest.approx(2.0, rel=0.1)
+
+
+def test_no_claim_is_about_a_part_of_what_is_known_as_a_whole() -> None:
+    with pytest.raises(DsimError, match="known of the whole run only"):
+        shop("{that: mishaps < 100, after: 10s}")
+
+
+def test_a_name_is_taken_once() -> None:
+    with pytest.raises(ValueError, match="already"):
+        register(Mishaps)
+
+
+def test_the_documents_have_every_claim() -> None:
+    text = "".join(page.read_text("utf-8") for page in Path(__file__).parents[3].glob("docs/reference/scenario/*.md"))
+    assert [name for name in CLAIMED if f"`{name}`" not in text] == ["mishaps"]

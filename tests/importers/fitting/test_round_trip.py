@@ -1,0 +1,32 @@
+"""What dsim simulated, traced and fitted is the scenario again."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+import sim
+from tests.importers.fitting.systems import fitted, load, mistakes, system
+
+FAST = range(1, 5)
+
+
+@pytest.mark.one_in(4)
+@pytest.mark.parametrize("seed", [*FAST, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(5, 200))])
+def test_a_random_system_comes_back(seed: int) -> None:
+    tree = system(seed)
+    assert not list(mistakes(tree, fitted(load(tree))))
+
+
+@pytest.mark.slow
+def test_the_comparison_finds_a_planted_mistake() -> None:
+    tree = next(
+        tree for tree in map(system, range(1, 99)) if "'workers': 1" in str(tree) and len(tree["services"]) == 3
+    )
+    found = fitted(load(tree))
+    text = found.text.replace("{workers: 1}", "{workers: 4}").replace("cores: 1 ", "cores: 4 ")
+    wrong = list(mistakes(tree, replace(found, text=text, scenario=sim.load_text(text, "wrong.yaml"))))
+    assert any("Threads" in sentence for sentence in wrong) and any(
+        "at a higher load" in sentence for sentence in wrong
+    )

@@ -1,0 +1,112 @@
+"""The configuration of nginx gives a proxy's calls, with their balancing, timeouts and retries."""
+
+from __future__ import annotations
+
+import textwrap
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import sim
+from sim.core.errors import DsimError
+from sim.importers.fitting.sources import read_sources
+
+MOUNT = 'volumes: ["./nginx.conf:/etc/nginx/nginx.conf:ro"]'
+COMPOSE = """
+services:
+  proxy: {{image: nginx, ports: ["80:80"], depends_on: [web, admin], {mount}}}
+  web: {{image: shop/web, scale: {replicas}}}
+  admin: {{image: shop/admin}}
+"""
+CONFIGURATION = """
+http {{
+  proxy_read_timeout 5s;
+  # upstream app {{ server admin:80; }}
+  upstream app {{ {upstream} }}
+  server {{ location / {{ add_header X-Key "hunter2; # }}"; proxy_pass http://app; {location} }} }}
+}}
+"""
+
+
+def write(
+    folder: Path, upstream: str = "server web:80;", location: str = "", replicas: int = 1, mount: str = MOUNT
+) -> Path:
+    (folder / "compose.yaml").write_text(COMPOSE.format(replicas=replicas, mount=mount))
+    (folder / "nginx.conf").write_text(CONFIGURATION.format(upstream=upstream, location=location))
+    return folder
+
+
+def policy(*places: Path) -> dict[str, Any]:
+    (link,) = read_sources(places).known[0].links
+    assert (link.caller, link.callee) == ("proxy", "web")
+    return {key: fact.value for key, fact in link.keys.items()}
+
+
+@pytest.mark.parametrize(
+    "upstream, location, replicas, expected",
+    [
+        ("server web:80;", "", 1, None),
+        ("server web:80;", "proxy_next_upstream_tries 2;", 1, None),
+        ("server web:80;", "", 3, (3, "once", ["refused", "reset", "timeout"])),
+        ("server web:80;", "proxy_next_upstream off;", 3, None),
+        ("server web:80;", "proxy_next_upstream_tries 1;", 3, None),
+        ("server web;", "proxy_next_upstream http_500; proxy_next_upstream_tries 2;", 3, (2, "once", ["error"])),
+        ("server web:80; server web:80;", "proxy_next_upstream timeout;", 1, (2, "any", ["timeout"])),
+    ],
+)
+def test_nginx_tries_each_address_once(
+    upstream: str, location: str, replicas: int, expected: Any, tmp_path: Path
+) -> None:
+    retry = policy(write(tmp_path, upstream, location, replicas)).get("retry")
+    assert (retry and (retry["attempts"], retry["server"], retry["on"])) == expected
+
+
+def test_the_innermost_timeout_and_the_balancing_method_reach_a_valid_scenario(tmp_path: Path) -> None:
+    assert policy(write(tmp_path)) == {"balance": "nginx_round_robin", "timeout": "5s"}
+    write(tmp_path, "least_conn; server web:80 max_fails=0; keepalive 8;", "proxy_read_timeout 2;", replicas=2)
+    found = policy(tmp_path)
+    assert (found["balance"], found["timeout"]) == ({"nginx_least_conn": {"max_fails": 0}}, "2s")
+    fitted = sim.fit(tmp_path)
+    assert "nginx_least_conn" in fitted.text and "attempts: 2" in fitted.text and "hunter2" not in fitted.text
+    assert any("keepalive at" in note for note in fitted.notes)
+
+
+@pytest.mark.parametrize(
+    "mount",
+    [
+        MOUNT,
+        "volumes: [{type: bind, source: nginx.conf, target: /etc/nginx/conf.d/default.conf}]",
+        'volumes: [".:/etc/nginx/conf.d"]',
+        "build: .",
+    ],
+)
+def test_the_configuration_is_found_however_it_is_mounted_or_named(mount: str, tmp_path: Path) -> None:
+    write(tmp_path, mount=mount)
+    assert policy(tmp_path) == policy(tmp_path / "compose.yaml", tmp_path / "nginx.conf")
+    (other := tmp_path / "other.txt").write_text(
+        "server { proxy_read_timeout 1s; location / { proxy_pass http://web; } }"
+    )
+    assert policy(tmp_path / "compose.yaml", other)["timeout"] == "1s"
+
+
+def test_a_missing_or_broken_configuration_is_reported(tmp_path: Path) -> None:
+    write(tmp_path, location="proxy_read_timeout hunter2")
+    (note,) = read_sources([tmp_path]).known[0].notes
+    assert "nginx.conf:6: is not a valid nginx configuration (a ; is missing" in note and "hunter2" not in note
+    with pytest.raises(DsimError, match="also give the Compose file"):
+        read_sources([tmp_path / "nginx.conf"])
+    (tmp_path / "nginx.conf").unlink()
+    assert "mounts nginx.conf, which is not there" in read_sources([tmp_path]).known[0].notes[0]
+
+
+def test_a_config_map_is_read_to_its_end(tmp_path: Path) -> None:
+    text = "# padding\n" * 2000 + CONFIGURATION.format(upstream="server web:80;", location="")
+    workload = (
+        "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {0}}}\nspec: {{replicas: 3, template: {{spec: {1}}}}}"
+    )
+    pod = "{volumes: [{name: v, configMap: {name: routes}}], containers: [{image: nginx, volumeMounts: [{name: v}]}]}"
+    config = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: routes}\ndata:\n  nginx.conf: |\n"
+    documents = workload.format("proxy", pod), workload.format("web", "{containers: [{image: shop/web}]}")
+    (file := tmp_path / "app.yaml").write_text("\n---\n".join([*documents, config + textwrap.indent(text, "    ")]))
+    assert policy(file) == {"balance": "nginx_round_robin", "timeout": "5s"}

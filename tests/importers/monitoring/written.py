@@ -1,0 +1,105 @@
+"""A known system, simulated, and its requests as Prometheus and proxies write them down."""
+
+from __future__ import annotations
+
+import os
+from collections import defaultdict
+from collections.abc import Iterable
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+import numpy as np
+import yaml
+
+import sim
+from sim.importers.fitting.fit import Fit
+from tests.importers.fitting.recorded import SERVER, simulated
+
+SHOP = """
+services:
+  front:
+    endpoints:
+      look: [{io: {lognormal: {mean: 20ms, cv: 0.6}}}, {call: stock}]
+      buy: [{io: exponential(90ms)}, {call: stock}, {fail: 5%}]
+  stock: {steps: [{io: exponential(6ms)}, {repeat: {times: 2, steps: [{call: db}]}}]}
+  db: {io: {lognormal: {mean: 9ms, cv: 1}}}
+traffic: {users: {to: {front.look: 80%, front.buy: 20%}, arrivals: poisson(50/s)}}
+"""
+BOUNDS_S = (0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5)
+NOW_S = 1_767_225_600
+
+
+class Request(NamedTuple):
+    caller: str
+    service: str
+    endpoint: str
+    at_s: float
+    length_s: float
+    failed: bool
+
+
+@cache
+def requests() -> tuple[Request, ...]:
+    spans = simulated(SHOP, "62s")
+    service = {(of.trace, of.id): of.service for of in spans}
+    served, first_us = [of for of in spans if of.kind == SERVER], min(of.start_us for of in spans)
+    return tuple(
+        Request(
+            service.get((of.trace, of.parent), "") * (of.service != "front"),
+            of.service,
+            of.name.rpartition(".")[2],
+            (of.start_us - first_us) / 1e6,
+            (of.end_us - of.start_us) / 1e6,
+            of.failed,
+        )
+        for of in served
+    )
+
+
+def of_front() -> list[Request]:
+    return [of for of in requests() if of.service == "front"]
+
+
+def histogram(name: str, labelled: Iterable[tuple[str, float]], unit_s: float = 1.0, stamp: str = "") -> str:
+    """Of labels and lengths. The buckets stand in no order."""
+    lengths_s, lines = defaultdict(list), [f"# TYPE {name} histogram"]
+    for labels, length_s in labelled:
+        lengths_s[labels].append(length_s)
+    for labels, of in lengths_s.items():
+        lines.append(f'{name}_bucket{{{labels},le="+Inf"}} {len(of)}{stamp}')
+        for bound_s in sorted(BOUNDS_S, key=str, reverse=True):
+            lines.append(
+                f'{name}_bucket{{{labels},le="{bound_s / unit_s:g}"}} {np.sum(np.array(of) <= bound_s)}{stamp}'
+            )
+        lines += [f"{name}_sum{{{labels}}} {sum(of) / unit_s}{stamp}", f"{name}_count{{{labels}}} {len(of)}{stamp}"]
+    return "\n".join(lines) + "\n"
+
+
+def fitted(folder: Path, *texts: str, **options) -> Fit:
+    """Of files that were written a minute after each other."""
+    files = [folder / f"got{number}.txt" for number in range(len(texts))]
+    for number, (file, text) in enumerate(zip(files, texts, strict=True)):
+        file.write_text(text)
+        os.utime(file, (NOW_S + 60 * number,) * 2)
+    return sim.fit(files, **options)
+
+
+def tree(found: Fit):
+    return yaml.safe_load(found.text)
+
+
+def misses(found: Fit, truth: dict[str, list[Request]]) -> list[str]:
+    """Rates within 2 %, p50 within 10 % and p99 within 20 % of the requests themselves, and errors within 3 σ."""
+    rows, missed = {of.source: of for of in found.agreements}, []
+    for name, own in truth.items():
+        p50_s, p99_s = np.quantile([of.length_s for of in own if not of.failed], [0.5, 0.99])
+        errors, got = np.mean([of.failed for of in own]), rows[name].simulated
+        for what, was, now, within in (
+            ("rate", len(own) / 60.0, rows[name].per_s, 0.02),
+            ("p50", p50_s, got.p50_s, 0.1),
+            ("p99", p99_s, got.p99_s, 0.2),
+            ("errors", errors, got.errors, 3.0 / np.sqrt(max(errors * got.count, 1))),
+        ):
+            missed += [f"{name}: {what} {now:.3g} for {was:.3g}"] * (not abs(now - was) <= within * was)
+    return missed

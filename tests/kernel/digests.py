@@ -1,0 +1,63 @@
+"""Digests of seeded results. `python -m tests.kernel.digests` (`make digests`) renews the stored ones."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import platform
+from functools import cache
+from importlib.metadata import version
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import llvmlite.binding as llvm
+
+from sim.engine import Simulation
+from sim.model import Model
+from sim.scenario import Scenario, load
+from tests.kernel.fingerprint import fingerprint, model_of
+
+FOLDER = Path(__file__).parent / "digested"
+STORED = FOLDER / "digests.json"
+
+
+@cache
+def scenarios() -> dict[str, Scenario]:
+    return {path.stem: load(path) for path in sorted(FOLDER.glob("*.yaml"))}
+
+
+def names() -> list[str]:
+    variants = [f"{stem}:{variant}" for stem, scenario in scenarios().items() for variant in scenario.variants]
+    return [*variants, "every:policy", "everything:as_it_is"]
+
+
+def model(name: str) -> Model:
+    stem, _, variant = name.partition(":")
+    return scenarios()[stem].resolve(variant) if stem in scenarios() else model_of(name)
+
+
+def digests(name: str) -> dict[str, str]:
+    """`bits` covers everything measured. `rounded` covers the counts and mean latencies, without their last bits."""
+    with TemporaryDirectory() as folder:
+        run = Simulation(model(name), requests_path=Path(folder) / "requests.parquet").run()
+        bits = fingerprint(run)
+    rounded = [(s.name, s.cohort.offered, s.cohort.outcomes, s.attempts, f"{s.latency.mean_s:.6g}") for s in run.scopes]
+    return {"bits": _hash(bits), "rounded": _hash(rounded)}
+
+
+def environment() -> dict[str, str]:
+    """Everything besides dsim that can change the last bits of a result."""
+    return {
+        "cpu": llvm.get_host_cpu_name(),
+        "system": " ".join([platform.system(), platform.machine(), *platform.libc_ver()]).strip(),
+        "python": ".".join(platform.python_version_tuple()[:2]),
+    } | {package: version(package) for package in ("llvmlite", "numba", "numpy", "scipy")}
+
+
+def _hash(value: object) -> str:
+    return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:16]
+
+
+if __name__ == "__main__":
+    stored = {"environment": environment(), "runs": {name: digests(name) for name in names()}}
+    STORED.write_text(json.dumps(stored, indent=2) + "\n")

@@ -1,0 +1,147 @@
+"""The search against the obvious one on small histories, and by itself on long ones."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import numpy as np
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from sim.model.checks import linearizability as module
+from sim.model.checks.events import UNKNOWN, Lease, Operation
+from sim.model.checks.linearizability import LinearizableCheck, linearizable
+from tests.model.checks.histories import locks, slowly_linearizable
+
+SMALL = 6
+
+
+@st.composite
+def small_histories(draw: st.DrawFn) -> list[Operation]:
+    """Up to three clients, each with one operation at a time; times are small integers, so that many fall together."""
+    history = []
+    for client in ("a", "b", "c"):
+        now_s = draw(st.integers(0, 3))
+        for number in range(draw(st.integers(0, SMALL // 2))):
+            if len(history) == SMALL:
+                break
+            answer_s = now_s + draw(st.integers(0, 4))
+            operation = draw(operations(client, number, now_s))
+            if draw(st.integers(0, 3)) == 0:
+                history.append(replace(operation, output=UNKNOWN, returned_s=np.inf))
+            else:
+                history.append(replace(operation, returned_s=float(answer_s)))
+            now_s = answer_s + draw(st.integers(0, 2))
+    return history
+
+
+@st.composite
+def operations(draw: st.DrawFn, client: str, number: int, now_s: int) -> Operation:
+    name = draw(st.sampled_from(("acquire", "acquire", "renew", "release")))
+    lease = Lease(f"{client}{draw(st.integers(0, number))}", 3.0, float(now_s))
+    answer = draw(st.one_of(st.none(), st.integers(1, 3))) if name == "acquire" else draw(st.booleans())
+    return Operation(client, "x", name, lease, answer, float(now_s), float(now_s))
+
+
+def compare(examples: int, derandomize: bool) -> None:
+    """Both answers occur, else the comparison shows nothing."""
+    told: set[bool] = set()
+
+    @settings(max_examples=examples, deadline=None, derandomize=derandomize, database=None)
+    @given(small_histories())
+    def agree(history: list[Operation]) -> None:
+        verdict = linearizable(history)
+        assert verdict.linearizable == slowly_linearizable(history)
+        told.add(bool(verdict.linearizable))
+
+    agree()
+    assert told == {True, False}
+
+
+def test_it_says_what_the_obvious_search_says() -> None:
+    compare(300, derandomize=True)
+
+
+@pytest.mark.slow
+def test_it_says_what_the_obvious_search_says_of_many() -> None:
+    """Other histories each time: a wrong reduction showed once in some thousands."""
+    compare(5000, derandomize=False)
+
+
+def operation(
+    kind: str, asked: object, answer: object, called_s: float, returned_s: float, client: str = ""
+) -> Operation:
+    return Operation(client or f"c{called_s}", "x", kind, asked, answer, called_s, returned_s)
+
+
+class TestLeases:
+    """A lease of 5 s, granted by a call at 0 s."""
+
+    lease = Lease("l1", 5.0, 0.0)
+    grant = operation("acquire", lease, 1, 0.0, 0.5)
+
+    def next_grant(self, called_s: float, token: int = 2) -> Operation:
+        lease = Lease(f"l{called_s}", 5.0, called_s)
+        return operation("acquire", lease, token, called_s, called_s + 0.25)
+
+    def test_handed_on_too_early(self) -> None:
+        verdict = linearizable([self.grant, self.next_grant(4.0)])
+        assert verdict.linearizable is False
+        assert verdict.sentence == (
+            "lock 'x' is not linearizable: acquire(l4.0) by c4.0 → 2, called 4 s, answered 4.25 s. No order of the 2 "
+            "operations up to then allows this answer; it could only be held by l1 with token 1"
+        )
+
+    def test_handed_on_when_it_may_be_over(self) -> None:
+        assert linearizable([self.grant, self.next_grant(4.9)]).linearizable is True  # answered after 5 s
+
+    def test_a_renewal_counts_from_its_call(self) -> None:
+        renewal = operation("renew", self.lease, True, 3.0, 4.5)
+        assert linearizable([self.grant, renewal, self.next_grant(7.5)]).linearizable is False
+        assert linearizable([self.grant, renewal, self.next_grant(8.0)]).linearizable is True
+
+    def test_a_renewal_that_nobody_confirmed_promises_nothing(self) -> None:
+        renewal = operation("renew", self.lease, UNKNOWN, 3.0, np.inf)
+        assert linearizable([self.grant, renewal, self.next_grant(5.0)]).linearizable is True
+
+    def test_it_may_be_handed_on_late(self) -> None:
+        denied = operation("acquire", Lease("l9", 5.0, 50.0), None, 50.0, 51.0)
+        assert linearizable([self.grant, denied, self.next_grant(60.0)]).linearizable is True
+
+    def test_released_and_then_denied(self) -> None:
+        release = operation("release", self.lease, True, 1.0, 2.0)
+        denied = operation("acquire", Lease("l9", 5.0, 3.0), None, 3.0, 3.5)
+        assert linearizable([self.grant, release, denied]).linearizable is False
+
+    def test_a_token_that_is_not_larger(self) -> None:
+        release = operation("release", self.lease, True, 1.0, 2.0)
+        assert linearizable([self.grant, release, self.next_grant(3.0, token=1)]).linearizable is False
+
+    def test_a_grant_that_was_not_heard_of_ends_too(self) -> None:
+        lost = operation("acquire", Lease("l0", 5.0, 0.0), UNKNOWN, 0.0, np.inf)
+        denied = operation("acquire", Lease("l9", 5.0, 1.0), None, 1.0, 1.5)
+        assert linearizable([lost, denied, self.next_grant(6.0)]).linearizable is True
+        assert linearizable([lost, denied, self.next_grant(2.0)]).linearizable is False
+
+
+def test_long_histories_of_locks() -> None:
+    assert linearizable(locks(1, 3000, 12, 0.1)).linearizable is True
+    assert linearizable(locks(1, 3000, 12, 0.1, early_s=2.0)).linearizable is False
+
+
+def test_a_search_that_is_too_long_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(module, "CONFIGURATIONS_MAX", 100)
+    verdict = linearizable(locks(1, 400, 8, 0.1))
+    assert verdict.linearizable is None and "no order was found, nor all were tried" in verdict.sentence
+
+
+def test_the_check_tells_each_lock_that_fails() -> None:
+    check = LinearizableCheck()
+    for key in ("x", "y", "z"):
+        for called_s in (0.0, 6.0 if key == "z" else 2.0):
+            grant = operation(
+                "acquire", Lease(f"l{called_s}", 5.0, called_s), int(called_s) + 1, called_s, called_s + 1
+            )
+            check.observe(replace(grant, key=key))
+    assert [sentence[:8] for sentence in check.violations()] == ["lock 'x'", "lock 'y'"]

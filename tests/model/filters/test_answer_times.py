@@ -1,0 +1,60 @@
+"""The quantile of a client's recent answers, against NumPy's."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any
+
+import numpy as np
+import pytest
+
+from sim.model.filters import response_times
+from sim.model.filters.response_times import BINS, WINDOWS
+from tests.validation.reference.kernel_mutants import Mutant, planted
+
+
+def client() -> Any:
+    return SimpleNamespace(window=0, times=[0] * (WINDOWS * BINS))
+
+
+def check_quantiles() -> None:
+    times, of = np.random.default_rng(1).lognormal(-5.0, 1.0, 20_000), client()
+    for number, seconds in enumerate(times):
+        response_times.remember(of, 30.0 * number / len(times), seconds)
+    for share in (0.5, 0.95, 0.98, 0.999):
+        assert response_times.time_of_share(of, share, 100) == pytest.approx(np.quantile(times, share), rel=0.01)
+
+
+def check_what_it_forgets() -> None:
+    of = client()
+    for _ in range(100):
+        response_times.remember(of, 5.0, 1.0)
+    assert response_times.time_of_share(of, 0.5, 101) == 0.0
+    for now, known in ((29.9, 101), (30.0, 2), (1000.0, 1)):
+        response_times.remember(of, now, 0.001)
+        assert response_times.time_of_share(of, 0.5, known) > 0.0 == response_times.time_of_share(of, 0.5, known + 1), (
+            now
+        )
+    assert response_times.time_of_share(of, 0.5, 1) == pytest.approx(0.001, rel=0.05)
+
+
+def test_quantiles_are_within_one_percent() -> None:
+    check_quantiles()
+
+
+def test_old_answers_are_forgotten_and_a_few_say_nothing() -> None:
+    check_what_it_forgets()
+
+
+@pytest.mark.parametrize(
+    "function, right, wrong, check",
+    [
+        ("time_of_share", "share * total", "0.5 * total", check_quantiles),
+        ("time_of_share", " * min(rank / count, 1.0)", "", check_quantiles),
+        ("remember", "client.times[place] = 0", "pass", check_what_it_forgets),
+        ("remember", "window - WINDOWS", "window - 1", check_what_it_forgets),
+    ],
+)
+def test_a_planted_mistake_is_noticed(function: str, right: str, wrong: str, check: Any) -> None:
+    with planted(Mutant("sim.model.filters.response_times", function, right, wrong)), pytest.raises(AssertionError):
+        check()

@@ -1,0 +1,35 @@
+"""Every scenario with mistakes is answered with the sentences that its comments expect, one for each, no others."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from sim.core.errors import ScenarioErrors
+from sim.scenario import load_text
+from tests.scenario.files.texts import CLAIM, INVALID, texts
+
+CASES = texts(INVALID)
+
+
+def test_there_are_enough() -> None:
+    assert len(CASES) >= 850
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_each_mistake_has_its_sentence(name: str) -> None:
+    """`…` in an expectation stands for anything: lists that grow with the language. Sentences name the file (perhaps an
+    included one) and the line, have no line breaks, and nothing of Python's or pydantic's own words."""
+    expected = CLAIM.findall(CASES[name])
+    assert expected, "nothing is expected"
+    with pytest.raises(ScenarioErrors) as caught:
+        load_text(CASES[name], f"{name}.yaml", folder=INVALID)
+    told = [message.replace(f"{INVALID}/", "") for message in caught.value.messages]
+    assert len(told) == len(expected), "\n".join(told)
+    for sentence, pattern in zip(told, expected, strict=True):
+        assert re.match(rf"({name}|parts/[\w-]+)\.yaml:\d+: \S", sentence)
+        assert "\n" not in sentence
+        assert not re.search(r"Input should|validation error|Traceback|<class|Error\b|None\b", sentence)
+        short = sentence.removeprefix(f"{name}.yaml:")
+        assert re.fullmatch(".*".join(map(re.escape, pattern.split("…"))), short), f"{short}\nis not\n{pattern}"

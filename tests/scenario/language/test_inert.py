@@ -1,0 +1,344 @@
+"""No accepted key is inert: another value gives another machine model, and other results of a run.
+
+The inventory is generated from the forms and the registries, so that a key without a case here is a failure.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import lru_cache
+from importlib import import_module
+from inspect import isabstract
+from itertools import combinations
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pandas as pd
+import pytest
+
+import sim
+from sim.answer.answer import judged_text
+from sim.core import distributions, traffic
+from sim.core.distributions import Parameter
+from sim.core.parameters import Settings
+from sim.core.plugins import load_plugin
+from sim.engine import Simulation
+from sim.engine.observed.run import Run
+from sim.experiment import run_scenario
+from sim.model import Model, balancing
+from sim.model.filters import FILTERS
+from sim.model.forms import Form
+from sim.model.limits import LIMITS
+from sim.scenario import Scenario, load, load_text
+from sim.scenario.resolved import plain
+from sim.scenario.topologies import GeneratedForm
+from sim.scenario.validation import RemainderForm
+from sim.systems.rollouts import STRATEGIES
+from sim.systems.scaling import SCALERS
+from tests.scenario.language import inert_cases as cases
+from tests.scenario.language import inert_pods as pods
+from tests.scenario.language.inert_cases import PLAIN, Case, case
+from tests.scenario.language.inert_channels import CHANNELS
+from tests.scenario.language.inert_guards import BREAKERS, EJECTING, EJECTIONS
+from tests.scenario.language.inert_network import GRAPH_FILES, NETWORK
+from tests.scenario.language.inert_registry_redis_cache import CACHED, SHARED
+from tests.scenario.language.inert_transport import TRANSPORT
+
+Ways = Mapping[str, Sequence[str]]
+"""How something may be written, by parameter."""
+FORM_CASES = cases.FORM_CASES | NETWORK | TRANSPORT | CHANNELS | pods.PODS
+OWN_SYSTEMS: dict[str, Case] = {}
+"""Of registries and stores, whose runs take long."""
+for file in sorted(Path(__file__).parent.glob("inert_registry_*.py")):
+    OWN_SYSTEMS |= import_module(f"tests.scenario.language.{file.stem}").CASES
+FORM_CASES |= OWN_SYSTEMS
+
+ELSEWHERE = {
+    *(f"ScenarioForm.{key}" for key in ("variants", "baseline", "expect", "include", "play")),
+    *(f"ScenarioForm.{key}" for key in ("unknowns", "origins", "recorded")),
+    *(f"RecordedForm.{key}" for key in ("rate", "peak")),
+    *(f"StagesForm.{key}" for key in ("breaker", "cache", "eject", "hedge", "limit", "locality", "stick", "subset")),
+    *(f"LimitedLoop.{key}" for key in ("workers", "queue")),
+    *(f"ExpectForm.{key}" for key in ("variant", "that", "title", "after", "before")),
+}
+"""Keys with tests of their own."""
+
+
+def below(base: type) -> Iterator[Any]:
+    for kind in base.__subclasses__():
+        yield kind
+        yield from below(kind)
+
+
+def parameters_of(prefix: str, parameters: Mapping[str, Parameter]) -> Iterator[str]:
+    for name, parameter in parameters.items():
+        yield f"{prefix}.{name}"
+        yield from parameters_of(f"{prefix}.{name}", parameter.item)
+
+
+def keys_of_forms() -> set[str]:
+    forms = [
+        form
+        for form in below(Form)
+        if form.__module__.startswith("sim.") and form not in (GeneratedForm, RemainderForm) and not isabstract(form)
+    ]
+    keys = {f"{form.__name__}.{info.alias or name}" for form in forms for name, info in form.model_fields.items()}
+    settings = [kind for kind in below(Settings) if kind.__module__.startswith("sim.")]
+    return keys | {f"{kind.__name__}.{key}" for kind in settings for key in kind.parameters}
+
+
+def own(registry: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Without what plugins have added."""
+    return {name: cls for name, cls in registry.items() if cls.__module__.startswith("sim.")}
+
+
+def keys_of(registry: Mapping[str, Any]) -> set[str]:
+    return {key for name, cls in own(registry).items() for key in parameters_of(name, cls.parameters)}
+
+
+def inside(parameters: Ways) -> Ways:
+    """What `envoy.share` may be, inside `{envoy: …}`."""
+    return {key: [f"{{{key.rpartition('.')[0]}: {way}}}" for way in ways] for key, ways in parameters.items()}
+
+
+def alone(things: Mapping[str, Ways]) -> Ways:
+    """Each parameter of each thing by itself, or, in braces, together with what it needs."""
+    return inside(
+        {
+            f"{name}.{key}": [value if value.startswith("{") else f"{{{key}: {value}}}" for value in values]
+            for name, parameters in things.items()
+            for key, values in parameters.items()
+        }
+    )
+
+
+def in_full(things: Mapping[str, Any]) -> Ways:
+    """Things as given, and with another value of each parameter; `states.rate` is another value of `states`."""
+
+    def written(name: str, values: Mapping[str, str]) -> str:
+        return f"{{{name}: {{{', '.join(f'{key}: {value}' for key, value in values.items())}}}}}"
+
+    return {
+        f"{name}.{key}": [written(name, given), written(name, {**given, key.partition(".")[0]: other})]
+        for name, ways in things.items()
+        for given, others in ways
+        for key, other in others.items()
+    }
+
+
+LIMITED = alone(cases.LIMITS) | in_full(cases.LIMITS_IN_FULL)
+TO_BOTH = cases.CALLING.replace("to: api", "to: {api: 1, db: 1}")
+RECORDED = "run.record=all;services.log=null;run.warmup=0s"
+"""Keys and sizes of a trace's requests stand in the recorded rows."""
+SCALED = "run.duration=50s"
+"""Autoscalers first look within 15 s, and metrics are up to 15 s old. The load is 64 % of one instance."""
+CRASHED = "failures.x.crash=a-1"
+CALL = "services.api.steps.0"
+RETURNS = (
+    f"{CALL}.health={{haproxy@2.6: {{interval: 20ms, fall: 1, rise: 1}}}};"
+    "failures.x={at: 500ms, crash: db-1, for: 300ms}"
+)
+PARAMETERS: tuple[tuple[Mapping[str, Any], Case, Ways], ...] = (
+    (distributions.DISTRIBUTIONS, case(PLAIN, "services.api.cpu"), in_full(cases.LAWS)),
+    (traffic.ARRIVALS, case(TO_BOTH, "traffic.users.arrivals", also=RECORDED), in_full(cases.ARRIVALS)),
+    (traffic.KEYS, case(cases.HASHING, "traffic.users.key"), in_full(cases.KEYS)),
+    (balancing.POLICIES, case(cases.CALLING, f"{CALL}.balance"), alone(cases.POLICIES)),
+    (balancing.POLICIES, case(cases.CALLING, f"{CALL}.balance", also=RETURNS), alone(cases.SLOW_STARTS)),
+    (LIMITS, case(cases.CROWDED, "services.api.limit"), LIMITED),
+    (SCALERS, case(PLAIN, "services.api.autoscale", also=SCALED), in_full(cases.SCALERS)),
+    (SCALERS, case(pods.CALLED, "services.api.autoscale"), in_full(pods.OF_CALLS)),
+    (SCALERS, case(pods.SCALED, "services.api.autoscale"), in_full(pods.OF_QUEUES)),
+    (STRATEGIES, case(cases.RELEASED, "rollouts.x.by"), alone(cases.STRATEGIES)),
+    (FILTERS["hedge"], case(cases.SYSTEM, "services.api.steps.1.hedge"), cases.HEDGES),
+    (FILTERS["budget"], case(cases.RETRYING, f"{CALL}.retry.budget"), inside(cases.BUDGETS)),
+    (FILTERS["limit"], case(cases.RETRYING, f"{CALL}.limit"), inside(cases.CALL_LIMITS)),
+    (FILTERS["breaker"], case(cases.CALLING, f"{CALL}.breaker"), BREAKERS),
+    (FILTERS["eject"], case(EJECTING, f"{CALL}.eject"), EJECTIONS),
+    (FILTERS["locality"], case(cases.SPILLING, f"{CALL}.locality"), inside(cases.LOCALITIES)),
+    (FILTERS["locality"], case(cases.SPILLING, f"{CALL}.locality", also=CRASHED), inside(cases.WEIGHTED_LOCALITIES)),
+    (FILTERS["locality"], case(cases.AWARE, f"{CALL}.locality", also=CRASHED), inside(cases.ZONE_AWARE)),
+    (FILTERS["subset"], case(cases.CALLING, f"{CALL}.subset"), cases.SUBSETS),
+    (FILTERS["stick"], case(cases.CALLING, f"{CALL}.stick", also="traffic.users.key=uniform(9)"), cases.SESSIONS),
+    (FILTERS["cache"], case(CACHED, "services.api.calls.db.cache"), inside(cases.CACHES | SHARED)),
+)
+"""Of what is chosen by name: where it is registered, where it stands in a scenario, and two ways for each parameter."""
+
+
+def test_every_key_has_a_case() -> None:
+    assert set(FORM_CASES) | ELSEWHERE == keys_of_forms()
+    for registry, _, _ in PARAMETERS:
+        assert keys_of(registry) == {key for of, _, parameters in PARAMETERS if of is registry for key in parameters}
+
+
+@pytest.fixture(scope="module")
+def files(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("inert")
+    for name, text in (cases.TABLES | GRAPH_FILES | {"inert_plugin.py": cases.PLUGIN}).items():
+        (folder / name).write_text(text)
+    return folder
+
+
+@pytest.fixture
+def folder(files: Path) -> Path:
+    load_plugin(files / "inert_plugin.py")
+    return files
+
+
+def numbers(run: Run) -> list[float]:
+    """All that a run measured, without the names."""
+    values: list[float] = [run.stopped_at_s, float(run.stopped is not None), *(x for _, *at in run.faults for x in at)]
+    for scope in run.scopes:
+        for counts in (scope.cohort, scope.total):
+            values += [counts.offered, counts.unfinished, counts.good, *counts.outcomes.values()]
+        values += [scope.throughput_per_s, scope.goodput_per_s, scope.latency.mean_s, scope.latency.variance_s2]
+        values += [*scope.latency.bins.tolist(), *scope.attempts.values()]
+    for gauge in run.gauges:
+        values += [gauge.in_system_mean, gauge.queue_mean, gauge.busy_cores_mean, gauge.utilization]
+    values += [time_s for time_s, *_ in run.journal]
+    columns = [column for block in run.windows.blocks for column in block.columns.values()]
+    return [*values, *(x for column in columns for x in np.nan_to_num(column, nan=-1.0).ravel().tolist())]
+
+
+def simulated(model: Model, folder: Path) -> str:
+    path = folder / "rows.parquet"
+    run = Simulation(model, requests_path=path if model.run.record != "none" else None).run()
+    rows = pd.read_parquet(path).to_json() if model.run.record != "none" else ""
+    return json.dumps([numbers(run), rows])
+
+
+def shown(what: str, scenario: Scenario, model: Model, folder: Path) -> Any:
+    match what:
+        case "numbers" | "requests":
+            return simulated(model, folder)
+        case "violations":
+            return Simulation(model).run().violations
+        case "availability":
+            return run_scenario(scenario).availability().to_json()
+        case "replications":
+            return len(run_scenario(scenario).runs)
+        case "judged":
+            return judged_text(sim.run(scenario, replications=1, workers=1), scenario.baseline)
+        case "texts":
+            return dict(scenario.texts)
+        case _:
+            return getattr(scenario, what)
+
+
+@lru_cache(maxsize=100)
+def looked_at(text: str, settings: tuple[tuple[str, str], ...], what: str, folder: Path) -> tuple[str, Any]:
+    """The model, and what it shows. Kept, since neighbouring cases share a scenario as it is."""
+    scenario = load_text(text, "f.yaml", dict(settings), folder=folder)
+    model = scenario.resolve(scenario.baseline)
+    return json.dumps(plain(model)), shown(what, scenario, model, folder)
+
+
+def check(case: Case, folder: Path) -> None:
+    """Every two of the case's scenarios have different models and show different things."""
+    changes = [{}] if case.as_is else []
+    changes += [{case.key: value} for value in case.values]
+    also = dict(setting.split("=", 1) for setting in case.also)
+    seen = [looked_at(case.text, tuple((also | change).items()), case.shows, folder) for change in changes]
+    models, results = zip(*seen, strict=True)
+    for i, j in combinations(range(len(seen)), 2):
+        assert case.shows == "texts" or models[i] != models[j], f"same model: {changes[i]} and {changes[j]}"
+        assert results[i] != results[j], f"same {case.shows}: {changes[i]} and {changes[j]}"
+
+
+@pytest.mark.parametrize("key", FORM_CASES)
+def test_keys_of_forms(key: str, folder: Path) -> None:
+    case = FORM_CASES[key]
+    check(replace(case, values=case.values[: 2 - case.as_is]) if key in OWN_SYSTEMS else case, folder)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("key", OWN_SYSTEMS)
+def test_all_values_of_keys_of_registries_and_stores(key: str, folder: Path) -> None:
+    check(OWN_SYSTEMS[key], folder)
+
+
+@pytest.mark.parametrize(
+    "where, ways",
+    [
+        pytest.param(where, ways, id=f"{where.key}={key}")
+        for _, where, parameters in PARAMETERS
+        for key, ways in parameters.items()
+    ],
+)
+def test_parameters_of_what_is_chosen_by_name(where: Case, ways: Sequence[str], folder: Path) -> None:
+    check(replace(where, values=tuple(ways), as_is=False), folder)
+
+
+def test_every_balancing_policy_is_another(folder: Path) -> None:
+    """But for round robins: with equal weights they differ in where they begin, or after failures."""
+    assert set(cases.POLICIES) == {
+        name for name, cls in balancing.POLICIES.items() if cls.__module__.startswith("sim.")
+    }
+    names = [name for name in cases.POLICIES if not name.endswith("round_robin")]
+    values = (*names, "{weighted_round_robin: {weights: [1, 2, 3, 4]}}")
+    also = ("services.api.instances=2",)  # a single client knows as much as one with perfect knowledge
+    check(Case(cases.CALLING, "services.api.steps.0.balance", values, also=also), folder)
+
+
+@pytest.mark.parametrize("outcome", ["error", "timeout", "refused", "reset", "shed"])
+def test_every_outcome_that_is_retried(outcome: str, folder: Path) -> None:
+    """`unavailable` has no cause in this version: every client knows an instance."""
+    text = cases.SYSTEM.replace("{call: db}", "{call: db, timeout: 30ms, retry: {attempts: 3, on: [unavailable]}}")
+    text = text.replace("fail: 10%", "fail: 10%, concurrency: {threads: {workers: 2, queue: 1}}")
+    text = text.replace("crash: app-2, for: 300ms", "crash: db-1, for: 300ms")
+    check(Case(text, "services.api.steps.1.retry.on", (f"[{outcome}]",)), folder)
+
+
+def test_variants_and_their_baseline_show() -> None:
+    def variants(more: str) -> tuple[str, ...]:
+        return load_text(PLAIN + more, "f.yaml").variants
+
+    one = variants("")
+    two = variants("variants: {plain: {}, other: {services: {api: {instances: 2}}}}\n")
+    turned = variants("variants: {plain: {}, other: {services: {api: {instances: 2}}}}\nbaseline: other\n")
+    assert (one, two, turned) == (("baseline",), ("plain", "other"), ("other", "plain"))
+
+
+def test_claims_show() -> None:
+    claims = [
+        "p99 < 9ms",
+        "p99 < 8ms",
+        "p99 <= 9ms",
+        "p95 < 9ms",
+        "users.p99 < 9ms",
+        "{variant: plain, that: p99 < 9ms}",
+        "{variant: plain, that: p99 < 90% of other}",
+        "{after: 1s, that: p99 < 9ms}",
+        "{before: 1s, that: p99 < 9ms}",
+        "{title: Fast, that: p99 < 9ms}",
+    ]
+    read = [load_text(f"{cases.VARIED}expect: [{claim}]\n", "f.yaml").expectations for claim in claims]
+    for one, other in combinations(read, 2):
+        assert [replace(claim, text="") for claim in one[0].claims] != [
+            replace(claim, text="") for claim in other[0].claims
+        ] or one[0].variant != other[0].variant
+
+
+def test_what_readers_may_change_shows() -> None:
+    """In the scenario, and not in what is simulated."""
+    ways = ["run.load: 50%..300%", "run.load: 50%..200%", "run.load: {log: 50%..300%}", "Users: {run.load: 50%..300%}"]
+    read = [load_text(f"{PLAIN}play: {{{way}}}\n", "f.yaml") for way in ways]
+    assert all(one.play != other.play and one.models == other.models for one, other in combinations(read, 2))
+
+
+def test_a_shorter_run_may_lose_claims_about_its_end() -> None:
+    text = f"{cases.VARIED}expect: [p99 < 9ms, {{after: 1s, that: p99 < 9ms}}]\n"
+    assert [len(load_text(text, "f.yaml", of).expectations) for of in ((), ["run.duration=900ms"])] == [2, 1]
+
+
+def test_included_files_show(tmp_path: Path) -> None:
+    (tmp_path / "s.yaml").write_text(f"include: more.yaml\n{PLAIN}")
+    seen = set()
+    for seed in (1, 2):
+        (tmp_path / "more.yaml").write_text(f"run: {{seed: {seed}}}\n")
+        scenario = load(tmp_path / "s.yaml")
+        seen.add(simulated(scenario.resolve("baseline"), tmp_path))
+        assert scenario.files["more.yaml"] == f"run: {{seed: {seed}}}\n"
+    assert len(seen) == 2

@@ -1,0 +1,168 @@
+"""The JSON schema: complete, accepts what is valid, refuses most of what is not, and is red about no plugin."""
+
+from __future__ import annotations
+
+import json
+import re
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+import pytest
+from jsonschema import Draft202012Validator
+from pydantic import ValidationError
+
+from sim.core.distributions import DISTRIBUTIONS
+from sim.core.errors import ScenarioErrors
+from sim.core.traffic import ARRIVALS
+from sim.engine.measures import CLAIMED
+from sim.model.balancing import POLICIES
+from sim.model.forms import STEP_FORMS
+from sim.model.forms.declared import ARRIVAL, DISTRIBUTION, Family, canonical
+from sim.scenario import load_text, schema
+from sim.scenario.document import FILE_ONLY, ScenarioForm
+from sim.scenario.reader import parse
+from tests.scenario.files.texts import IDLE, INVALID, VALID, data_of, texts
+
+ROOT = Path(__file__).parents[3]
+GALLERY = {file.stem: file.read_text() for file in sorted((ROOT / "scenarios").rglob("*.yaml"))}
+ACCEPTED = texts(VALID) | texts(IDLE) | GALLERY
+REFUSED = texts(INVALID)
+LEAST_REFUSED = 0.85
+"""Of those whose mistake shows when each value is read by itself. What names stand for, what does not go together, and
+what is in other files, no schema knows."""
+VALIDATOR = Draft202012Validator(schema())
+
+
+@cache
+def as_json(text: str) -> Any:
+    """What an editor validates. Raises ScenarioErrors."""
+    tree, problems = parse(text, "f.yaml")
+    if problems:
+        raise ScenarioErrors([problem for _, problem in problems])
+    return tree
+
+
+def is_refused(text: str) -> bool:
+    try:
+        return not VALIDATOR.is_valid(as_json(text))
+    except ScenarioErrors:
+        return False
+
+
+def shows_by_itself(text: str) -> bool:
+    """Is a value wrong, whatever the names in the file stand for?"""
+    try:
+        values = {key: value for key, value in as_json(text).items() if key not in (*FILE_ONLY, "replace")}
+    except (ScenarioErrors, AttributeError):
+        return False
+    try:
+        ScenarioForm.model_validate(values, context={"folder": INVALID})
+    except ValidationError:
+        return True
+    return False
+
+
+def complaints(text: str) -> list[str]:
+    return [error.json_path for error in VALIDATOR.iter_errors(data_of(text))]
+
+
+def scenario(section: str = "", *, services: str = "{api: {cpu: 5ms}}", users: str = "arrivals: poisson(9/s)") -> str:
+    return f"scenario: s\nservices: {services}\ntraffic: {{users: {{to: api, {users}}}}}\n{section}"
+
+
+@pytest.mark.slow
+def test_it_is_a_schema() -> None:
+    Draft202012Validator.check_schema(schema())
+
+
+@pytest.mark.parametrize("name", ACCEPTED)
+def test_it_accepts_what_is_valid(name: str) -> None:
+    error = next(iter(VALIDATOR.iter_errors(as_json(ACCEPTED[name]))), None)
+    assert error is None, f"{error.json_path}: {error.message[:300]}" if error else ""
+
+
+def test_it_refuses_most_of_what_is_invalid() -> None:
+    shown = [name for name, text in REFUSED.items() if shows_by_itself(text)]
+    passed = [name for name in shown if not is_refused(REFUSED[name])]
+    share = 1 - len(passed) / len(shown)
+    assert len(shown) > len(REFUSED) / 2
+    assert share >= LEAST_REFUSED, f"{share:.1%} of {len(shown)} refused, but not {', '.join(passed)}"
+
+
+def test_every_reference_leads_somewhere_and_every_part_is_used() -> None:
+    written = schema()
+    text = json.dumps(written)
+    assert "x-schema-of" not in text
+    assert set(re.findall(r'"#/\$defs/([\w.]+)"', text)) == set(written["$defs"])
+
+
+def test_every_registered_name_is_in_it() -> None:
+    text = json.dumps(schema())
+    for registry in (POLICIES, DISTRIBUTIONS, ARRIVALS, STEP_FORMS, CLAIMED):
+        assert all(name in text for name in registry)
+
+
+@pytest.mark.parametrize("balance", ["my_policy", "{my_policy: {}}", "{my_policy: {patience: 5ms}}"])
+def test_a_policy_of_a_plugin_is_not_red(balance: str) -> None:
+    assert not complaints(scenario(users=f"arrivals: poisson(9/s), balance: {balance}"))
+
+
+@pytest.mark.parametrize(
+    "balance", ["{power_of_two: {choice: 2}}", "weighted_round_robin", "{a: {}, b: {}}", "my policy"]
+)
+def test_a_known_policy_is_checked_all_the_same(balance: str) -> None:
+    assert complaints(scenario(users=f"arrivals: poisson(9/s), balance: {balance}"))
+
+
+@pytest.mark.parametrize(
+    "patch",
+    [
+        "{services: {api: {cpu: {constant: null, exponential: 5ms}}}}",
+        "{services: {api: null, web: {steps: [{call: api}]}}}",
+        "{traffic: {users: {arrivals: {poisson: {rate: 7/s}}, retry: {attempts: 2}}}}",
+        "{replace: [services], services: {api: {io: 5ms}}}",
+        "{title: Another way, run: {warmup: 3s}}",
+        "{network: {across_zones: {latency: {lognormal: {cv: 0.5}}}}}",
+    ],
+)
+def test_variants_are_patches(patch: str) -> None:
+    assert not complaints(scenario(f"variants: {{plain: {{}}, other: {patch}}}"))
+
+
+@pytest.mark.parametrize(
+    "patch",
+    [
+        "{services: {api: {cpu: {exponentail: 5ms}}}}",
+        "{servces: {}}",
+        "{run: {seed: 7}}",
+        "{run: {duration: 5}}",
+        "{services: {api: {steps: [{call: null}]}}}",
+        "{replace: [cpu]}",
+        "null",
+    ],
+)
+def test_patches_are_checked(patch: str) -> None:
+    assert complaints(scenario(f"variants: {{plain: {{}}, other: {patch}}}"))
+
+
+def test_a_file_that_includes_others_need_not_be_complete() -> None:
+    assert not complaints("include: parts/shop.yaml\nfailures: null\nservices: {api: {instances: 3}}")
+    assert complaints("include: parts/shop.yaml\nservices: {api: {instances: -3}}")
+    assert complaints("include: parts/shop.yaml\nservcies: {}")
+    assert complaints("services: {api: {cpu: 5ms}}")
+
+
+@pytest.mark.parametrize("family", [DISTRIBUTION, ARRIVAL], ids=lambda family: family.noun)
+def test_the_examples_of_the_sentences_are_valid(family: Family) -> None:
+    """`write e.g.` of every distribution and arrival process: by the reader, but for files, and by the schema."""
+    for cls in family.entries.values():
+        example = canonical(cls)
+        text = (
+            scenario(users=f"arrivals: {example}")
+            if family is ARRIVAL
+            else scenario(services=f"{{api: {{cpu: {example}}}}}")
+        )
+        assert not complaints(text), example
+        if "data.csv" not in example:
+            load_text(text, "f.yaml")

@@ -1,0 +1,120 @@
+"""A rolling update as Kubernetes' Deployment controller does it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+
+import pytest
+
+from sim.engine import Run, simulate
+from sim.scenario import load_text
+from sim.systems.rollouts import kubernetes
+from tests.systems.rollouts.stories import got, released, story
+from tests.validation.reference.kernel_mutants import Mutant, planted
+
+
+def check_fenceposts() -> None:
+    """25 % and 25 %, as `ResolveFenceposts` rounds: 10 pods have 8…13, 4 have 3…5, 3 have 3…4, 1 has 1…2."""
+    bounds = {10: (8, 13), 4: (3, 5), 3: (3, 4), 1: (1, 2)}
+    for pods, (least, most) in bounds.items():
+        surge, unavailable = kubernetes.fenceposts(0.25, 0.25, pods)
+        assert (pods - unavailable, pods + surge) == (least, most)
+    assert kubernetes.fenceposts(0.0, 0.01, 2) == (0, 1), "both 0: one may be missing"
+    assert kubernetes.fenceposts(0.07, 0.07, 100) == (7, 7), "no error of floating point"
+
+
+def check_counts() -> None:
+    """`maxSurge: 1` and `maxUnavailable: 0`: one pod after the other, and never less than all."""
+    assert kubernetes.fenceposts(1, 0, 10) == (1, 0)
+    assert kubernetes.fenceposts(0, 12, 10) == (0, 10)
+    by = "{kubernetes: {surge: 1, unavailable: 0}}"
+    run = released(by, "{start: {boot: 3s}}", services__api__instances="3")
+    assert changes(run) == [
+        (10.0, "starting", 1),
+        *((at_s, event, 1) for at_s in (13.0, 16.0) for event in ("starting", "stopping")),
+        (19.0, "stopping", 1),
+    ]
+
+
+def changes(run: Run) -> list[tuple[float, str, int]]:
+    """(time in s, event, how many pods) of all that started and stopped."""
+    lines = [(round(at_s, 6), event) for at_s, part, event, *_ in run.journal if part == "truth"]
+    return [(*line, count) for line, count in sorted(Counter(lines).items()) if line[1] in ("starting", "stopping")]
+
+
+def check_ten_pods() -> None:
+    """New pods boot for 3 s. At 10 s there may be 3 too many and 2 missing: 3 start, 2 stop, which leaves room for 2
+    more. At 13 s these 5 are ready, so that 13 are: 5 old ones stop, 5 new ones start. At 16 s the last 3 stop."""
+    run = released("kubernetes", "{start: {boot: 3s}}", services__api__instances="10")
+    assert changes(run) == [
+        (10.0, "starting", 5),
+        (10.0, "stopping", 2),
+        (13.0, "starting", 5),
+        (13.0, "stopping", 5),
+        (16.0, "stopping", 3),
+    ]
+    assert story(run) == [(10.0, "released", "two"), (16.0, "completed", "")]
+    assert run.faults == [("two", 10.0, 16.0)]
+
+
+def check_dead_pods() -> None:
+    """Two of four pods are dead. 3 have to be ready, so no pod that lives may stop; a dead one does. At 13 s two new
+    pods are ready: the other dead one and one that lives may stop."""
+    dead = "failures: {x: {at: 5s, crash: [{instance: api-1}, {instance: api-2}]}}\n"
+    run = released("kubernetes", "{start: {boot: 3s}}", dead)
+    stopped = [(at_s, who) for at_s, part, event, who, _ in run.journal if (part, event) == ("truth", "stopping")]
+    assert stopped == [(10.0, "api-1"), (13.0, "api-2"), (13.0, "api-4"), (16.0, "api-3")]
+
+
+def check_readiness() -> None:
+    """Clients find pods once their readiness probe has passed. The first probe comes within a second, while it still
+    boots, and the next one 10 s later. Old pods wait for that."""
+    run = released("kubernetes", "{start: {boot: 3s}}", more="registry: kubernetes\n", services__api__instances="1")
+    assert set(run.scope("source", "users").total.outcomes.items()) >= {("error", 0), ("unavailable", 0)}
+    assert 20.0 < story(run)[1][0] <= 22.0
+
+
+@pytest.mark.parametrize("check", [check_fenceposts, check_counts, check_ten_pods, check_dead_pods, check_readiness])
+def test_the_rules_of_the_deployment_controller(check: Callable[[], None]) -> None:
+    check()
+
+
+MISTAKES = [
+    ("fenceposts", "math.ceil(", "math.floor(", check_fenceposts),
+    ("fenceposts", "if more or fewer else 1", "", check_fenceposts),
+    ("fenceposts", "min(fewer, pods)", "fewer", check_counts),
+    ("RollingUpdate.start_some", "self._surge", "0", check_ten_pods),
+    ("RollingUpdate.stop_some", "- unready", "", check_dead_pods),
+    ("RollingUpdate.stop_some", "[*dead, ", "[", check_dead_pods),
+    ("RollingUpdate._ready", "spares.is_ready", "is_up", check_readiness),
+]
+
+
+@pytest.mark.parametrize("where, right, wrong, check", MISTAKES)
+def test_planted_mistakes_are_noticed(where: str, right: str, wrong: str, check: Callable[[], None]) -> None:
+    with planted(Mutant("sim.systems.rollouts.kubernetes", where, right, wrong)), pytest.raises(AssertionError):
+        check()
+
+
+@pytest.mark.parametrize("change", ["", "change: {}, "])
+def test_a_version_that_behaves_the_same_costs_capacity(change: str) -> None:
+    """While pods start and stop, the others get more requests each."""
+    text = (
+        "scenario: s\nrun: {duration: 2min, warmup: 10s}\n"
+        "services: {api: {instances: 2, cpu: exponential(8ms), start: {boot: 20s}, drain: 5s}}\n"
+        "traffic: {users: {to: api, arrivals: poisson(110/s)}}\n"
+        f"rollouts: {{two: {{at: 30s, service: api, {change}by: {{kubernetes: {{surge: 0, unavailable: 1}}}}}}}}\n"
+        "variants: {two: {}, none: {rollouts: null}}\n"
+    )
+    scenario = load_text(text, "f.yaml")
+    assert not scenario.notes
+    two, none = (simulate(scenario.resolve(name)).scope("source", "users").latency.mean_s for name in ("two", "none"))
+    assert two > 1.5 * none
+
+
+def test_nobody_notices_a_bad_version() -> None:
+    """From 10 s to 150 s all 5,600 requests go to it; only the old pods served before."""
+    run = released("kubernetes", "{steps: [{io: 10ms}, {fail: 50%}]}")
+    assert got(run, "new") == pytest.approx(5600, abs=2) and got(run, "") == pytest.approx(400, abs=2)
+    assert run.scope("source", "users").total.outcomes["error"] == pytest.approx(2800, abs=150)

@@ -1,0 +1,100 @@
+"""Planted mistakes in Kafka, each with the story that must tell.
+
+`NUMBA_DISABLE_JIT=1 python -m tests.systems.stores.kafka_mutants` plants one after the other and prints what told; exit
+status 1 if one goes unnoticed.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+
+from tests.engine.planting import plant_all
+from tests.systems.stores import test_kafka as stories
+from tests.systems.stores import test_kafka_source as sourced
+from tests.validation.reference.kernel_mutants import Mutant
+
+
+def mutant(function: str, right: str, wrong: str) -> Mutant:
+    module, _, name = function.partition(".")
+    return Mutant(f"sim.systems.stores.kafka.{module}", name, right, wrong)
+
+
+MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
+    "each message starts the linger anew": (
+        mutant("producers.send_ready", "batch.born + topic.linger", "K.record[batch.last].published + topic.linger"),
+        stories.test_a_full_batch_leaves_at_once_and_another_after_its_linger,
+    ),
+    "each message lingers by itself": (
+        mutant("buffer.has_open_batch", "K.batch[lane.last].sent < 0.0", "False"),
+        stories.test_the_law_of_linger,
+    ),
+    "the high watermark waits for nobody": (
+        mutant("log.advance", "high = min(high, K.replica[r].known)", "pass"),
+        stories.test_acks_say_how_many_ways_a_publisher_waits_for,
+    ),
+    "every producer is idempotent": (
+        mutant("producers.write", "topic.idempotent == 0", "False"),
+        stories.test_a_retry_is_written_twice_unless_the_producer_is_idempotent,
+    ),
+    "a leader that is cut off knows that it is replaced": (
+        mutant("controller.review_partition", "if K.broker[K.replica[r].broker].in_touch:", "if True:"),
+        stories.test_a_leader_that_is_cut_off_confirms_in_vain,
+    ),
+    "every election may be unclean": (
+        mutant("controller.elect", " and K.topic[partition.topic].unclean", ""),
+        stories.test_the_last_replica_in_sync_is_waited_for_or_its_messages_are_lost,
+    ),
+    "what was never confirmed counts as lost": (
+        mutant("producers.take_back", "orphan.partition == p", "False"),
+        stories.test_min_insync_refuses_writes_rather_than_lose_them,
+    ),
+    "the page cache outlives its host": (
+        mutant("controller.bury", "host_deaths != broker.host_deaths", "False"),
+        stories.test_the_page_cache_outlives_a_process_but_not_its_host,
+    ),
+    "a new owner goes on where the last one was": (
+        mutant("groups.rewind", "K.cursor[c].position = K.cursor[c].head", "pass"),
+        stories.test_offsets_after_the_work_double_it_and_before_it_lose_it,
+    ),
+    "a poll may take for ever": (
+        mutant("consumers.watch_poll", "groups.expel(S, K, u, tables.SLOW)", "pass"),
+        stories.test_a_slow_consumer_loses_its_partitions_and_works_in_vain,
+    ),
+    "range is cooperative": (
+        mutant("groups.revoke", "assignor == RANGE or ", ""),
+        stories.test_an_eager_rebalance_stops_all_and_the_others_only_what_moves,
+    ),
+    "a death is known at once": (
+        mutant("consumers.review_member", " + member.session", ""),
+        stories.test_a_dead_consumers_partitions_rest_for_its_session,
+    ),
+    "records pass only the first narrow link": (
+        mutant("cargo.go_on", "beyond(S, link, cargo.goal)", "NONE"),
+        stories.test_a_consumer_gets_no_more_than_its_link_passes,
+    ),
+    "a fetch brings all that a follower lacks": (
+        mutant("log.answer_fetch", "int(FETCH_BYTES / topic.bytes)", "replica.left"),
+        stories.test_a_follower_catches_up_by_a_mebibyte_a_round_trip,
+    ),
+    "controllers need no election": (
+        mutant("controller.active_controller", "S.now + ELECTION_S", "S.now"),
+        stories.test_a_new_controller_is_elected_and_starts_all_sessions_anew,
+    ),
+    "batches linger while memory is short": (
+        mutant("producers.send_ready", "is_ready or K.lane[buffer_of(K, n)].first_blocked != NONE", "is_ready"),
+        sourced.test_a_batch_leaves_when_memory_is_short,
+    ),
+    "a replica that has crashed stays eligible": (
+        mutant("controller.review_broker", "K.replica[r].broker != b", "1"),
+        sourced.test_since_4_1_a_replica_that_left_too_few_in_sync_may_lead,
+    ),
+    "windows give no grace": (
+        mutant("windows.watermark", " - join.grace", ""),
+        stories.test_work_is_done_when_the_watermark_has_passed_its_window,
+    ),
+}
+
+
+if __name__ == "__main__":
+    sys.exit(plant_all(MUTANTS))

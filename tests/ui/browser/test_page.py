@@ -1,0 +1,125 @@
+"""What a person does on the page, in a real browser."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+pytest.importorskip("playwright", reason="needs Playwright: pip install playwright")
+
+from playwright.sync_api import Page
+
+from sim.scenario import load
+from sim.scenario.gallery import gallery
+from tests.ui.browser.tab import AXE, check_access, chromium, opened, played, wait_for_runs, wait_until
+
+pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+
+
+@pytest.fixture(scope="module")
+def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    copy = tmp_path_factory.mktemp("shop") / "shop.yaml"
+    copy.write_text(gallery()["quickstart"].read_text())
+    return copy
+
+
+@pytest.fixture(scope="module")
+def address(file: Path) -> Iterator[str]:
+    with played(file) as found:
+        yield found
+
+
+def share(tab: Page) -> float:
+    """Of the requests that were answered in time, in the run that is shown."""
+    sums = "(name) => page.last.course[name].reduce((a, b) => a + b, 0)"
+    return float(tab.evaluate(sums, "good")) / float(tab.evaluate(sums, "offered"))
+
+
+def test_a_person_changes_breaks_undoes_looks_closer_and_saves(address: str, file: Path) -> None:
+    with opened(f"{address}#answer") as (tab, wrong):
+        wait_for_runs(tab, 2)
+        at_first = share(tab)
+
+        load_slider = tab.locator("#knobs input[type=range]").first
+        load_slider.focus()
+        tab.keyboard.press("End")
+        wait_for_runs(tab, 1)
+        assert share(tab) < at_first - 0.5
+        tab.click("[aria-label=Undo]")
+        wait_for_runs(tab, 2)
+        assert share(tab) == pytest.approx(at_first, abs=0.001)
+
+        tab.evaluate("page.seek(90)")
+        tab.get_by_role("button", name="Machines").click()
+        tab.locator("#system [role=button][aria-label^='app-1']").first.focus()
+        tab.keyboard.press("Enter")
+        tab.get_by_role("button", name="dies").first.click()
+        wait_for_runs(tab, 2)
+        assert share(tab) < at_first
+        assert "app-1 dies" in tab.inner_text("#change")
+        assert tab.evaluate("page.point.shaded.length") == 2
+        tab.reload()
+        wait_until(tab, "Boolean(window.page?.state?.acts.length)")
+        wait_for_runs(tab, 2)
+        assert "app-1 dies" in tab.inner_text("#change")
+
+        tab.evaluate("page.journey(91, true)")
+        tab.wait_for_selector("#journey:not([hidden]) tbody tr")
+        assert "ms" in tab.inner_text("#journey")
+        tab.keyboard.press("Escape")
+
+        tab.get_by_role("button", name="File").click()
+        tab.fill("#variant-name", "one_more_dies")
+        tab.get_by_role("button", name="Save", exact=True).click()
+        wait_until(tab, "page.opening.variants.includes('one_more_dies')")
+        assert wrong == []
+    assert "one_more_dies" in load(file).variants
+    command = [sys.executable, "-m", "sim", "run", str(file), "--variant", "one_more_dies", "--json"]
+    ran = subprocess.run([*command, "--replications", "1"], capture_output=True, text=True, check=True)
+    assert "one_more_dies" in json.dumps(json.loads(ran.stdout))
+
+
+@pytest.mark.skipif(not AXE.exists(), reason="needs axe-core: make browser installs it")
+@pytest.mark.parametrize("dark", [False, True])
+def test_everybody_can_use_it(address: str, dark: bool) -> None:
+    """axe-core finds nothing, with the question, the answer, the evidence and one request open."""
+    with opened(address, (1024, 768), dark=dark) as (tab, wrong):
+        tab.wait_for_selector("dialog[open]")
+        check_access(tab)
+        tab.keyboard.press("Escape")
+        wait_for_runs(tab, 1)
+        tab.get_by_role("button", name="Evidence").click()
+        check_access(tab)
+        tab.evaluate("page.journey(61, true)")
+        tab.wait_for_selector("#journey:not([hidden]) tbody tr")
+        check_access(tab)
+        assert wrong == []
+
+
+def test_a_report_opens_from_the_disk(tmp_path: Path) -> None:
+    report = tmp_path / "shop.html"
+    over = ["--over", "run.load=50%..200%:7", "--replications", "3", "--out", str(report)]
+    short = [
+        "--set",
+        "run.duration=6s",
+        "--set",
+        "run.warmup=1s",
+        "--set",
+        "failures.app-2 dies={at: 3s, for: 1s, crash: app-2}",
+    ]
+    subprocess.run(
+        [sys.executable, "-m", "sim", "report", "quickstart", *over, *short], check=True, capture_output=True
+    )
+    with opened(report.as_uri()) as (tab, wrong):
+        wait_for_runs(tab, 3)
+        at_first = share(tab)
+        tab.locator("#knobs input[type=range]").first.focus()
+        tab.keyboard.press("End")
+        assert share(tab) < at_first
+        assert tab.get_by_role("heading", name="What is simplified").count() == 1
+        assert wrong == []

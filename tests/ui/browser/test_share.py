@@ -1,0 +1,249 @@
+"""A storefront whose `recommend` is too slow: a person sees why, tries a cure, and hands both on."""
+
+from __future__ import annotations
+
+import io
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+pytest.importorskip("playwright", reason="needs Playwright: pip install playwright")
+
+import numpy as np
+from matplotlib.image import imread
+from playwright.sync_api import Locator, Page
+
+from sim.scenario import load
+from tests.ui.browser.tab import check_access, chromium, opened, played, wait_for_runs, wait_until
+
+pytestmark = pytest.mark.skipif(chromium() is None, reason="needs Chromium: apt-get install chromium")
+STOREFRONT = Path(__file__).with_name("storefront.yaml")
+CAUSE = "recommend has 2 threads, needs a thread for 20 ms per request and can serve 100 requests a second"
+THREADS = "services.recommend.concurrency.threads.workers"
+PHONE = {"width": 390, "height": 844}
+IS_WHOLE = """(part) => {
+  const at = part.getBoundingClientRect();
+  return at.right <= innerWidth && at.bottom <= innerHeight && part.scrollHeight <= part.clientHeight;
+}"""
+
+
+@pytest.fixture(scope="module")
+def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    copy = tmp_path_factory.mktemp("shop") / "storefront.yaml"
+    copy.write_text(STOREFRONT.read_text())
+    return copy
+
+
+@pytest.fixture(scope="module")
+def address(file: Path) -> Iterator[str]:
+    with played(file) as found:
+        yield found
+
+
+@pytest.fixture(scope="module")
+def browser_tab(address: str) -> Iterator[tuple[Page, list[str]]]:
+    with opened(address, (1280, 720)) as found:
+        yield found
+
+
+@pytest.fixture
+def tab(browser_tab: tuple[Page, list[str]], address: str) -> Iterator[Page]:
+    """A new one, in a browser that has kept nothing. Without motion, which only takes time."""
+    first, wrong = browser_tab
+    first.evaluate("localStorage.clear()")
+    new = first.context.new_page()
+    new.emulate_media(reduced_motion="reduce")
+    new.goto(f"{address}#answer")
+    wait_for_runs(new, 3)
+    yield new
+    new.close()
+    assert wrong == []
+
+
+def press(tab: Page, name: str) -> None:
+    """A button, by the keys alone."""
+    button = tab.get_by_role("button", name=name, exact=True)
+    for _ in range(80):
+        if button.evaluate("(button) => button === document.activeElement"):
+            return tab.keyboard.press("Enter")
+        tab.keyboard.press("Tab")
+    pytest.fail(f"Tab does not reach {name}")
+
+
+def link_of(tab: Page) -> str:
+    tab.context.grant_permissions(["clipboard-read", "clipboard-write"])
+    press(tab, "Share")
+    press(tab, "Copy link")
+    tab.get_by_text("The link is copied.").wait_for()
+    return str(tab.evaluate("navigator.clipboard.readText()"))
+
+
+def saved(tab: Page, kind: str) -> bytes:
+    with tab.expect_download() as download:
+        press(tab, f"Save picture as {kind}")
+    assert download.value.suggested_filename == f"storefront.{kind.lower()}"
+    return Path(download.value.path()).read_bytes()
+
+
+def visit(tab: Page, address: str) -> Locator:
+    """Returns the notices."""
+    tab.goto("about:blank")
+    tab.goto(address)
+    wait_for_runs(tab, 3)
+    return tab.locator("#notices")
+
+
+def height(tab: Page, part: str) -> float:
+    return float(tab.locator(part).evaluate("(part) => part.offsetHeight"))
+
+
+@pytest.mark.parametrize("is_phone", [False, True])
+def test_the_cause_is_read_heard_and_saved(tab: Page, is_phone: bool) -> None:
+    if is_phone:
+        tab.set_viewport_size(PHONE)
+    tab.locator("#answer [role=status]", has_text=CAUSE).wait_for(state="attached")
+    assert tab.inner_text("#cause").startswith(CAUSE) and tab.locator("#cause").evaluate(IS_WHOLE)
+    assert "recommend" in (tab.locator("#system .culprit").text_content() or "")
+    assert tab.evaluate("document.documentElement.scrollWidth <= innerWidth")
+    assert "#link=" in link_of(tab)
+    check_access(tab)
+
+    picture = ElementTree.fromstring(saved(tab, "SVG"))
+    words = " ".join(part.text or "" for part in picture.iter() if part.tag.endswith(("text", "tspan")))
+    for wanted in ("Which service makes the storefront slow?", CAUSE, "answered within 300 ms", "payment", "Requests"):
+        assert wanted in words
+    assert "cause" in [part.text for part in picture.iter()]  # the mark
+    assert not any({"class", "style"} & set(part.attrib) for part in picture.iter())
+    pixels = imread(io.BytesIO(saved(tab, "PNG")))
+    assert pixels.shape[:2] == (2 * int(picture.attrib["height"]), 2560)
+    failed = np.abs(pixels[..., :3] * 255 - (0xD1, 0x48, 0x0F)).max(axis=2) < 4
+    assert failed.sum() > 10_000  # the area of failed requests has its colour; the key alone has some hundred pixels
+
+
+def test_a_slider_for_any_number_cures_it_and_the_link_shows_that(tab: Page, address: str) -> None:
+    before = height(tab, "#answer")
+    press(tab, "Add a slider")
+    tab.get_by_label("Find a number of the file:").wait_for()
+    check_access(tab)
+    tab.keyboard.type("threads recommend\n")
+    tab.locator(f"[data-key='{THREADS}'] input:focus").wait_for()
+    tab.keyboard.press("End")
+    wait_for_runs(tab, 3)
+    assert "Threads of recommend: 2 → 8" in tab.inner_text("#change") and CAUSE not in tab.inner_text("#cause")
+    assert height(tab, "#answer") == before
+
+    tab.evaluate(
+        "page.change('', (state) => state.acts.push({ do: 'crash', target: 'web-host-1', at_s: 5, for_s: 2 }))"
+    )
+    wait_for_runs(tab, 3)
+    tab.evaluate("page.seek(6)")
+    shown = "[page.state, page.clock.time_s, page.last.answer, page.structure.knobs[0].key]"
+    sent, link = tab.evaluate(shown), link_of(tab)
+    tab.evaluate("localStorage.clear(); sessionStorage.clear()")
+    visit(tab, link)
+    wait_until(tab, "page.clock.time_s === 6")  # the last step; the file's own answer may come before it
+    wait_for_runs(tab, 3)
+    assert tab.evaluate(shown) == sent
+    assert "This link is damaged" in visit(tab, link[:-30]).inner_text()
+
+
+def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, file: Path, tmp_path: Path) -> None:
+    report = tmp_path / "shop.html"
+    command = [sys.executable, "-m", "sim", "report", str(file), "--over", "run.load=[50%, 100%]", "--out", str(report)]
+    subprocess.run(command, check=True, capture_output=True)
+    links = {}
+    for load_ in ("50%", "70%"):
+        tab.evaluate("(load) => page.change(load, ({ set }) => (set['run.load'] = load))", load_)
+        wait_for_runs(tab, 3)
+        links[load_] = (link_of(tab), tab.inner_text("#big"))
+        tab.keyboard.press("Escape")
+    link, answer = links["50%"]
+
+    assert visit(tab, f"{report.as_uri()}#{link.partition('#')[2]}").inner_text() == ""
+    assert tab.inner_text("#big") == answer
+    notices = visit(tab, f"{report.as_uri()}#{links['70%'][0].partition('#')[2]}")
+    assert "This report lacks a part of the link: Shoppers at 77/s" in notices.inner_text()
+    assert tab.inner_text("#cause").startswith(CAUSE)
+    check_access(tab)
+
+    with played(link) as elsewhere:
+        with_link = tab.context.browser.new_page()
+        with_link.goto(f"{elsewhere}#{link.partition('#')[2]}")
+        wait_until(with_link, "window.page?.state?.set['run.load'] === '50%'")
+        wait_for_runs(with_link, 3)
+        assert with_link.inner_text("#big") == answer
+        with_link.close()
+
+    other = "{scenario: other, services: {api: {cpu: 1ms}}, traffic: {users: {to: api, arrivals: poisson(9/s)}}}"
+    file.write_text(other)
+    try:
+        wait_for_file(tab, link, "other")
+        tab.goto(link.partition("#")[0] + "#answer")
+        wait_for_runs(tab, 1)
+        press(tab, "Share")
+        for given in ("no link", link.replace("127.0.0.1", "somebody.example")):
+            assert ("This is no link of dsim" in tab.inner_text("dialog[open]")) == (given != "no link")
+            tab.get_by_label("Or open a link that somebody sent you:").fill(given)
+            tab.keyboard.press("Enter")
+        tab.locator("#notices", has_text="This is the scenario of a link").wait_for()
+        wait_until(tab, "page.state.set['run.load'] === '50%'")
+        wait_for_runs(tab, 3)
+        assert (tab.inner_text("#big"), tab.evaluate("page.can.save"), file.read_text()) == (answer, False, other)
+    finally:
+        file.write_text(STOREFRONT.read_text())
+        wait_for_file(tab, link, "storefront")
+
+
+def wait_for_file(tab: Page, address: str, scenario: str) -> None:
+    while tab.request.get(address.partition("#")[0] + "open").json()["scenario"] != scenario:
+        tab.wait_for_timeout(50)
+
+
+def test_tabs_keep_their_own_changes_and_the_evidence_leaves_the_curves_their_room(tab: Page, address: str) -> None:
+    other = tab.context.new_page()
+    visit(other, f"{address}#answer")
+    for one, load_ in ((tab, "50%"), (other, "70%")):
+        one.evaluate("(load) => page.change(load, ({ set }) => (set['run.load'] = load))", load_)
+    other.close()
+    tab.reload()
+    wait_until(tab, "Boolean(window.page?.state?.set['run.load'])")
+    assert tab.evaluate("page.state.set") == {"run.load": "50%"}
+
+    wait_for_runs(tab, 3)
+    press(tab, "Evidence")
+    for size in ({"width": 1280, "height": 720}, {"width": 853, "height": 480}):  # the second is the first at 150 %
+        tab.set_viewport_size(size)
+        assert height(tab, "#course") >= 300 and height(tab, "#evidence") >= 300
+
+
+def test_running_until_it_is_sure_can_be_stopped(tab: Page) -> None:
+    """The question hangs, as that of a large system does."""
+    tab.evaluate("page.change('', ({ set }) => Object.assign(set, { 'run.replications': '1', 'run.load': '60%' }))")
+    wait_for_runs(tab, 1)
+    tab.route("**/ask", lambda route: None if route.request.post_data_json["until_sure"] else route.continue_())
+    press(tab, "Run until sure")
+    with tab.expect_response(lambda of: of.url.endswith("/ask") and not of.request.post_data_json["until_sure"]):
+        press(tab, "Running … Stop")
+    tab.get_by_role("button", name="Run until sure").wait_for()
+    assert tab.evaluate("[page.insisting, page.last.runs]") == [False, 1]
+
+
+def test_it_runs_until_it_is_sure_and_a_fault_goes_into_the_file(tab: Page, file: Path) -> None:
+    tab.evaluate("page.change('', ({ set }) => Object.assign(set, { 'run.replications': '1', 'run.load': '50%' }))")
+    wait_for_runs(tab, 1)
+    press(tab, "Run until sure")
+    tab.get_by_role("button", name="Sure after").wait_for()
+    assert tab.evaluate("page.last.runs") >= 5 and tab.inner_text("#change .chip") == "better"
+
+    tab.evaluate(
+        "page.change('', (state) => state.acts.push({ do: 'crash', target: 'web-host-1', at_s: 5, for_s: 2 }))"
+    )
+    press(tab, "File")
+    press(tab, "Write the faults into the file")
+    wait_until(tab, "page.state.acts.length === 0")
+    check_access(tab)
+    assert [fault.cause for fault in load(file).resolve("baseline").faults] == ["web-host-1 dies"]

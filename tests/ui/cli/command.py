@@ -1,0 +1,31 @@
+"""A command as a person and a script meet it."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+from typer.testing import CliRunner, Result
+
+from sim.ui.cli import app
+
+
+@dataclass(frozen=True)
+class Command:
+    name: str
+
+    def __call__(self, *arguments: str) -> Result:
+        return CliRunner().invoke(app, [self.name, *arguments])
+
+    def refused(self, *arguments: str) -> str:
+        """The sentences for bad input, after checking what all refusals have in common."""
+        assert not Path("pyproject.toml").exists(), "the test must change into a temporary folder first"
+        before = sorted(Path().rglob("*"))
+        result = self(*arguments)
+        assert (result.exit_code, result.stdout) == (2, ""), result.output
+        assert "Traceback" not in result.stderr
+        assert sorted(Path().rglob("*")) == before
+        *sentences, count = result.stderr.splitlines()
+        assert re.fullmatch(rf"{len(sentences)} mistakes?; (nothing was \w+|no such load was found)\.", count)
+        return "\n".join(sentences)

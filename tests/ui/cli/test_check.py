@@ -1,0 +1,86 @@
+"""`dsim check` as CI meets it: a line a claim, exit statuses, JUnit XML."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from typer.testing import CliRunner
+
+from sim.ui.cli import app
+
+SCENARIO = """
+scenario: shop
+run: {duration: 20s, warmup: 1s}
+services: {api: {cpu: exponential(4ms)}}
+traffic: {users: {to: api, arrivals: poisson(100/s)}}
+"""
+
+
+def check(*arguments: str, **files: str) -> tuple[int, list[str]]:
+    """Exit status, and the lines on both streams."""
+    for name, expected in files.items():
+        Path(f"{name}.yaml").write_text(SCENARIO + expected)
+    result = CliRunner().invoke(app, ["check", *arguments])
+    return result.exit_code, result.output.splitlines()
+
+
+@pytest.mark.parametrize(
+    "claim, status, line",
+    [
+        ("mean < 1s", 0, "✓ mean "),
+        ("mean > 1s", 1, "✗ mean "),
+        ("offered > 100/s", 4, "? offered between "),
+    ],
+)
+def test_the_exit_status_tells_what_was_found(claim: str, status: int, line: str) -> None:
+    exit_code, lines = check("a.yaml", "--replications", "5", a=f"expect: [{claim}]\n")
+    assert exit_code == status
+    assert len(lines) == 1 and lines[0].startswith(line)
+
+
+def test_a_folder_stands_for_the_scenarios_that_expect_something() -> None:
+    files = {"a": "expect: [mean < 1s]\n", "b": "", "c": "expect: [mean > 1s]\n"}
+    exit_code, lines = check(".", "--replications", "2", "--junit", "out.xml", **files)
+    assert exit_code == 1
+    assert [lines[0], lines[2]] == ["a.yaml:", "c.yaml:"]
+    suites = ElementTree.parse("out.xml").getroot()
+    assert [(suite.get("name"), suite.get("failures")) for suite in suites] == [("a.yaml", "0"), ("c.yaml", "1")]
+
+
+def test_what_no_number_of_runs_would_decide_is_not_waited_for() -> None:
+    """The p99 of both is infinite, because so many requests fail."""
+    failing = "variants: {a: {services: {api: {fail: 5%}}}, b: {services: {api: {fail: 20%}}}}\n"
+    Path("s.yaml").write_text(SCENARIO + failing)
+    result = CliRunner().invoke(app, ["compare", "s.yaml", "--until-known"])
+    assert "Not compared: p99 in b" in result.stdout
+    assert result.exit_code == 0
+
+
+def test_a_comparison_that_needs_more_runs_than_allowed_is_undecided() -> None:
+    Path("s.yaml").write_text(SCENARIO + "variants: {a: {}, b: {services: {api: {cpu: exponential(4.2ms)}}}}\n")
+    result = CliRunner().invoke(app, ["compare", "s.yaml", "--until-known", "--replications", "2", "--quiet"])
+    assert result.exit_code == 4
+    result = CliRunner().invoke(app, ["compare", "s.yaml", "--until-known", "--margin", "90%", "--json"])
+    assert result.exit_code == 0 and json.loads(result.stdout)["comparison"]["replications"] > 2
+    result = CliRunner().invoke(app, ["compare", "s.yaml", "--budget", "9s"])
+    assert result.exit_code == 2 and "--until-known" in result.output
+
+
+@pytest.mark.parametrize(
+    "arguments, sentence",
+    [
+        (["b.yaml"], "b.yaml: expects nothing; add e.g. expect: [availability >= 99.5%]"),
+        (["empty"], "empty: no scenario in this folder has an expect:; name a file, or another folder"),
+        (["a.yaml", "--budget", "60"], "--budget: got 60, which has no unit; write 60ms or 60s"),
+        (["a.yaml", "--replications", "1"], "--replications: got 1; must be at least 2"),
+        (["a.yaml", "--junit", "no/out.xml"], "--junit no/out.xml: there is no folder no; create it first"),
+    ],
+)
+def test_bad_input_is_a_sentence(arguments: list[str], sentence: str) -> None:
+    Path("empty").mkdir()
+    exit_code, lines = check(*arguments, a="expect: [mean < 1s]\n", b="")
+    assert exit_code == 2
+    assert lines[0].startswith(sentence) and lines[-1] == "1 mistake; nothing was run."

@@ -1,0 +1,141 @@
+"""What documents show works: every code block runs, from top to bottom, in one folder for each document.
+
+```yaml      a scenario, written to NAME.yaml; or a part of one
+```python    written to NAME.py if it begins with that as a comment; other blocks of a document share their names
+```sh        commands
+```console   commands after `$ `, and lines that they print; `…` stands for lines that are left out
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from typer.main import get_group
+from typer.testing import CliRunner
+
+import sim
+import sim.experiment
+from sim.ui.cli import app
+
+ROOT = Path(__file__).resolve().parents[3]
+DOCUMENTS = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+COMMANDS = get_group(app).commands
+NOT_RUN = {"dask", "jupyter", "kubectl", "make", "pip", "pipx", "pytest", "python", "uv"}
+CLUSTER = re.compile(r"--cluster|Cluster\(")
+"""Stands in examples that need other machines. They are not run either."""
+PAGES = ("play", "report")
+"""One serves until Ctrl-C, the other simulates for minutes; tests/ui/page tries both."""
+BAD_INPUT, BUG = 2, 70
+REST = """\
+scenario: rest
+nodes: {app: {count: 3, zones: [a, b, c]}}
+services: {api: {nodes: app, instances: 3, cpu: 1ms}}
+traffic: {users: {to: api, from: {zone: a}, arrivals: poisson(100/s)}}
+variants: {baseline: {}, plain: {services: {api: {cpu: 2ms}}}}
+"""
+"""The scenario around a part of one."""
+
+
+def blocks(document: Path) -> list[tuple[str, str]]:
+    return BLOCK.findall(document.read_text())
+
+
+with_blocks = pytest.mark.parametrize("document", list(filter(blocks, DOCUMENTS)), ids=lambda path: path.stem)
+
+
+@pytest.fixture(autouse=True)
+def _extending(folder: Path) -> None:
+    """The files that documents speak of."""
+    shutil.copytree(ROOT / "docs/extending", "docs/extending")
+    shutil.copytree(ROOT / "scenarios/traces", "scenarios/traces")
+    shutil.copytree(ROOT / "scenarios/django", "scenarios/django")
+
+
+@with_blocks
+def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """With two replications, whatever the document says."""
+    run = sim.run
+
+    def run_briefly(scenario: Any, **plan: Any) -> Any:
+        return run(scenario, **plan | {"replications": 2})
+
+    monkeypatch.setattr(sim.experiment, "run_scenario", run_briefly)
+    monkeypatch.setattr(sim, "run", run_briefly)
+    assert list(execute(document, monkeypatch))
+
+
+@pytest.mark.slow
+@with_blocks
+def test_commands_print_what_documents_show(document: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for command, shown, printed in execute(document, monkeypatch):
+        missing = [line for line in shown if " ".join(line.split()) not in " ".join(printed.split())]
+        assert not missing, f"{command} prints:\n{printed}\nand not:\n" + "\n".join(missing)
+
+
+def test_commands_in_sentences_exist() -> None:
+    for document in DOCUMENTS:
+        for command in re.findall(r"`dsim ([^`]+)`", document.read_text()):
+            name, *words = command.split()
+            if name in COMMANDS:
+                known = {option for parameter in COMMANDS[name].params for option in parameter.opts}
+                assert {word for word in words if word.startswith("--")} <= known, f"{document.name}: dsim {command}"
+            else:
+                assert name == "--version", f"{document.name}: dsim {command}"
+
+
+def execute(document: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple[str, list[str], str]]:
+    """Run all blocks; yields each block, or command, with the output that the document shows and what it printed."""
+    names: dict[str, Any] = {}
+    for language, text in blocks(document):
+        if language == "python":
+            if file := re.match(r"# (\w+\.py)\n", text):
+                Path(file.group(1)).write_text(text)
+            elif not CLUSTER.search(text):
+                exec(text, names)
+            yield text, [], ""
+        elif language == "yaml":
+            read(text)
+            yield text, [], ""
+        else:
+            for command, shown in commands(text, "$ " if language == "console" else ""):
+                yield command, shown, output_of(command, monkeypatch)
+
+
+def read(text: str) -> None:
+    """Write a whole scenario to its file, and check it; or check a part of one."""
+    if name := re.match(r"scenario: (\S+)", text):
+        Path(f"{name.group(1)}.yaml").write_text(text)
+        sim.load(name.group(1), plugins=Path().glob("*.py"))
+        return
+    given = set(re.findall(r"^\w+", text, re.MULTILINE))
+    if "services" in given:
+        given.add("nodes")  # nobody would stand on them
+    sim.load_text("".join(line for line in REST.splitlines(True) if line.split(":")[0] not in given) + text, "part")
+
+
+def commands(text: str, prompt: str) -> Iterator[tuple[str, list[str]]]:
+    """Each command of a block with the lines under it."""
+    lines = text.replace("\\\n", " ").splitlines()
+    starts = [number for number, line in enumerate(lines) if line.startswith(prompt) and line.strip()]
+    for start, end in zip(starts, [*starts[1:], len(lines)], strict=True):
+        yield lines[start].removeprefix(prompt), [line for line in lines[start + 1 : end] if line.strip(" …")]
+
+
+def output_of(command: str, monkeypatch: pytest.MonkeyPatch) -> str:
+    program, *words = shlex.split(command, comments=True)
+    if program == "cd":
+        monkeypatch.chdir(words[0])
+    elif program != "dsim":
+        assert program in NOT_RUN, command
+    elif words[0] not in PAGES and not CLUSTER.search(command):
+        result = CliRunner().invoke(app, words)
+        assert result.exit_code not in (BAD_INPUT, BUG), f"{command}: {result.output}"
+        return result.stdout
+    return ""

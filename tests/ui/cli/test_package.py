@@ -1,0 +1,30 @@
+"""What `pip install` brings: the package with its gallery, and nothing else."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+from zipfile import ZipFile
+
+ROOT = Path(__file__).resolve().parents[3]
+
+
+def files(folder: str) -> set[str]:
+    found = (path.relative_to(ROOT / folder) for path in (ROOT / folder).rglob("*") if path.is_file())
+    return {path.as_posix() for path in found if "__pycache__" not in path.parts}
+
+
+def test_an_installed_package_has_the_gallery(tmp_path: Path) -> None:
+    build = [sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", str(tmp_path)]
+    subprocess.run(build, cwd=ROOT, check=True, capture_output=True)
+    installed = tmp_path / "installed"
+    with ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
+        names = {name for name in wheel.namelist() if ".dist-info/" not in name}
+        wheel.extractall(installed)
+    gallery = {f"sim/gallery/{name}" for name in files("scenarios")}
+    assert names == {f"sim/{name}" for name in files("sim")} | gallery
+
+    script = "import sim\nprint(sim.__file__, sim.load('quickstart').name)"
+    ran = subprocess.run([sys.executable, "-c", script], cwd=installed, env={}, capture_output=True, text=True)
+    assert ran.stdout.split() == [str(installed / "sim/__init__.py"), "quickstart"], ran.stderr

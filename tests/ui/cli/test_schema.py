@@ -1,0 +1,41 @@
+"""`dsim schema`: what editors read."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+from sim.scenario import schema
+from tests.ui.cli.command import Command
+
+ROOT = Path(__file__).resolve().parents[3]
+
+
+dsim = Command("schema")
+
+
+def test_it_is_printed() -> None:
+    result = dsim()
+    assert result.exit_code == 0
+    assert json.loads(result.stdout) == schema()
+
+
+def test_it_is_written_whole_and_again(folder: Path) -> None:
+    (folder / "schema.json").write_text("an older one")
+    result = dsim("--out", "schema.json")
+    assert (result.exit_code, result.stdout) == (0, "")
+    assert json.loads((folder / "schema.json").read_text()) == schema()
+    assert [path.name for path in folder.iterdir()] == ["schema.json"]
+
+
+def test_a_plugins_policies_are_known() -> None:
+    plugin = ROOT / "scenarios" / "plugins" / "join_idle_queue.py"
+    assert "any_idle" not in dsim().stdout
+    assert "any_idle" in dsim("--plugin", str(plugin)).stdout
+
+
+def test_refusals(folder: Path) -> None:
+    sentence = "missing/schema.json: cannot be written: No such file or directory; choose another file"
+    assert sentence in dsim.refused("--out", "missing/schema.json")
+    (folder / "taken").mkdir()
+    assert "taken" in dsim.refused("--out", "taken")

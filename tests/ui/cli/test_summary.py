@@ -1,0 +1,108 @@
+"""What `dsim run` prints of known runs."""
+
+from __future__ import annotations
+
+import io
+import json
+import math
+from typing import Any
+
+import pytest
+from rich.console import Console
+
+from sim.experiment import Results
+from sim.ui.report import document, print_summary, results_html
+from sim.ui.report.evidence import stop_sentences
+from sim.ui.report.faults import fault_sentences
+from tests.experiment import fakes
+
+SEVERAL = ("base", "other", "third", "a_fourth_with_a_long_name")
+
+
+def results(replications: int = 3, variants: tuple[str, ...] = ("base",), **changes: Any) -> Results:
+    runs = [fakes.run(v, r, **changes) for v in variants for r in range(replications)]
+    return Results({v: fakes.outlined(v) for v in variants}, runs, wall_s=0.1)
+
+
+def printed(what: Results, width: int = 140, *, full: bool = False) -> str:
+    buffer = io.StringIO()
+    print_summary(what, Console(file=buffer, width=width), full=full)
+    return buffer.getvalue()
+
+
+def row_of(text: str, *words: str) -> str:
+    return next(line for line in text.splitlines() if all(word in line for word in words))
+
+
+def test_the_answer_comes_first() -> None:
+    lines = printed(results(failed=100)).splitlines()
+    assert lines[0].startswith("fake ") and lines[0].endswith("3 runs of 12 s")
+    assert [line.split()[0] for line in lines[2:7]] == ["Load", "Latency", "Availability", "Bottleneck", "Failed"]
+    assert lines[2].endswith("310/s") or "310 requests a second" in lines[2]
+    assert lines[3].endswith("of what was answered")  # 3 % failed, so that p99 is infinite
+    assert "CPU of db: 90 % busy" in lines[5]
+    assert "3.2 %: 300 timed out" in lines[6]
+
+
+def test_classes_of_traffic_have_a_row_each() -> None:
+    text = printed(results(failed=100))
+    assert row_of(text, "traffic", "p99 ok", "failed") and "∞" not in text
+    assert row_of(text, "users", "210/s", " ms", "4.8 %")
+    assert row_of(text, "robots", "100/s", "20.00", "> 99.9 %")
+
+
+def test_why_intervals_are_missing_stands_once() -> None:
+    assert printed(results(replications=1)).count("one run gives no interval; run at least two.") == 1
+    assert "interval" not in printed(results())
+
+
+@pytest.mark.parametrize("variants", [SEVERAL[:1], SEVERAL[:2], SEVERAL])
+@pytest.mark.parametrize("full", [False, True])
+def test_no_line_is_wider_than_the_terminal(variants: tuple[str, ...], full: bool) -> None:
+    text = printed(results(variants=variants, failed=30), 80, full=full)
+    assert max(map(len, text.splitlines())) <= 80
+    assert "\x1b" not in text
+    assert all(variant in text for variant in variants[1:])
+
+
+def test_evidence_stands_behind_full() -> None:
+    short, full = (printed(results(variants=SEVERAL[:2]), full=full) for full in (False, True))
+    assert full.startswith(short)
+    assert "Fault “db dies”" not in short
+    assert full.count("Fault “db dies”: from 4 s to 6 s.") == 1
+
+
+def test_faults_are_sentences() -> None:
+    assert fault_sentences(results()) == ["Fault “db dies”: from 4 s to 6 s."]
+    changed = results()
+    for run in changed.of(changed.variants[0]):
+        run.faults = [("db dies", 5.0, math.inf)]
+    assert fault_sentences(changed)[0].endswith(": from 5 s to the end.")
+    partly = results(variants=SEVERAL[:2])
+    partly.runs[3].faults = []
+    assert "Fault “db dies”: from 4 s to 6 s, in base." in fault_sentences(partly)
+
+
+def test_an_unstable_variant_says_so_first() -> None:
+    text = printed(results(stopped="stopped at 3 s: more than 100,000 requests in flight"))
+    assert stop_sentences(results()) == []
+    alert = "Stopped in 3 of 3 runs, at 3 s: more than 100,000 requests in flight"
+    assert text.index(alert) < text.index("Load")
+
+
+def test_the_document_is_strict_json() -> None:
+    text = json.dumps(document(results(failed=100)), allow_nan=False)
+    base = json.loads(text)["variants"]["base"]
+    assert base["sources"]["users"]["latency_p99_s"]["value"] is None
+    assert "so many requests failed" in base["sources"]["users"]["latency_p99_s"]["reason"]
+    assert base["sources"]["users"]["throughput_per_s"] == {"value": 200.0, "low": 200.0, "high": 200.0, "reason": None}
+    assert set(base["nodes"]) == {"app-1", "db-1"}
+    assert base["answer"]["lines"]["Failed"].startswith("3.2 %: 300 timed out")
+    assert base["answer"]["bottleneck"]["what"] == "CPU of db"
+
+
+@pytest.mark.parametrize("variants", [SEVERAL[:1], SEVERAL])
+def test_notebooks_say_the_same(variants: tuple[str, ...]) -> None:
+    html = results_html(results(variants=variants))
+    assert "CPU of db" in html
+    assert all(variant in html for variant in variants[1:])

@@ -1,0 +1,73 @@
+"""What commands import: `dsim --version` and `import sim` nothing heavy, `dsim run` nothing that it does not need."""
+
+from __future__ import annotations
+
+import ast
+import subprocess
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+import pytest
+
+import sim
+
+HEAVY = ("numba", "numpy", "pandas", "scipy", "simpy", "matplotlib", "pyarrow", "networkx", "pydantic", "rich.progress")
+NOT_FOR_RUNS = (
+    "matplotlib", "networkx", "pandas", "pyarrow", "scipy.optimize", "scipy.sparse", "scipy.stats", "sim.scenario.analysis",
+    "multiprocessing", "rich.progress", "sim.experiment.registry", "sim.experiment.states", "sim.ui.report.evidence",
+)  # fmt: skip
+"""Each takes a noticeable part of the time of a small run."""
+KNEE = """\
+scenario: knee
+run: {duration: 2s, replications: 2}
+services:
+  api: {cpu: exponential(8ms)}
+traffic:
+  users: {to: api, arrivals: poisson(100/s)}
+"""
+
+
+def loaded_by(code: str, modules: Sequence[str] = HEAVY) -> tuple[str, set[str]]:
+    """What the code prints, and which of the modules are in memory when it ends."""
+    script = (
+        "import sys, atexit\n"
+        f"atexit.register(lambda: print('LOADED', [m for m in {modules!r} if m in sys.modules]))\n" + code
+    )
+    done = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=True, timeout=300)
+    text, _, loaded = done.stdout.partition("LOADED ")
+    return text.strip(), set(ast.literal_eval(loaded))
+
+
+def test_version_is_printed_without_the_engine() -> None:
+    text, loaded = loaded_by("sys.argv = ['dsim', '--version']\nfrom sim.ui.cli import main\nmain()")
+    assert text == f"dsim {sim.__version__}"
+    assert not loaded
+
+
+def test_import_costs_nothing() -> None:
+    assert loaded_by("import sim") == ("", set())
+
+
+def test_a_run_imports_what_it_needs(tmp_path: Path) -> None:
+    (tmp_path / "knee.yaml").write_text(KNEE)
+    command = ["dsim", "run", str(tmp_path / "knee.yaml")]
+    text, loaded = loaded_by(f"sys.argv = {command}\nfrom sim.ui.cli import main\nmain()", NOT_FOR_RUNS)
+    assert "Latency" in text
+    assert not loaded
+
+
+@pytest.mark.slow
+def test_pictures_of_results_need_no_graphs() -> None:
+    assert loaded_by("import sim.ui.report.pictures", ("networkx", "matplotlib"))[1] == {"matplotlib"}
+
+
+def test_the_check_sees_what_is_loaded() -> None:
+    assert "numba" in loaded_by("import sim.core.compiled.compiler")[1]
+
+
+def test_a_wrong_name_says_what_there_is() -> None:
+    with pytest.raises(
+        AttributeError, match=r"it offers Results, __version__, calibrate, capacity, .*load, .*run, .*$"
+    ):
+        _ = sim.lauch

@@ -1,0 +1,95 @@
+"""Faults by hand, and states as scenarios."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from sim.core.errors import DsimError
+from sim.model import Once
+from sim.scenario import load_text
+from sim.ui.page.injected_faults import acts, changed, overrides
+
+SHOP = load_text(
+    """\
+scenario: s
+run: {duration: 10s}
+nodes: {app: {count: 4, zones: [a, b]}, db: {count: 2, zones: [b]}}
+network: {across_zones: {latency: 1ms}}
+services:
+  shop: {nodes: app, instances: 4, steps: [{cpu: 1ms}, {call: cart}, {call: db}]}
+  cart: {nodes: app, instances: 4, cpu: 1ms}
+  db: {nodes: db, instances: 2, io: 5ms}
+traffic:
+  users: {to: shop, from: {zone: a}, arrivals: poisson(80/s)}
+  near: {to: shop, arrivals: poisson(8/s)}
+failures: {app-1 dies: {at: 2s, crash: app-1, for: 1s}}
+variants: {plain: {}, whole: {services: {cart: null, shop: {steps: [{cpu: 2ms}]}, db: null}, nodes: {db: null}}}
+""",
+    "f.yaml",
+)
+
+
+def state(*done: tuple[str, str], variant: str = "plain", **changes: str) -> dict[str, Any]:
+    made = [{"do": do, "target": target, "at_s": 5.0, "for_s": 1.5} for do, target in done]
+    return {"variant": variant, "set": {key.replace("__", "."): value for key, value in changes.items()}, "acts": made}
+
+
+@pytest.mark.parametrize(
+    "do, target, names",
+    [
+        ("crash", "app-2", ["app-2 dies"]),
+        ("crash", "app-1", ["app-1 dies (2)"]),
+        ("pause", "app-2", ["app-2 stalls"]),
+        ("crash", "instance cart-2", ["cart-2 dies"]),
+        ("slow", "instance cart-2", ["cart-2 slows down"]),
+        ("pause", "instance db-1", ["db-1 stalls"]),
+        ("slow", "app-2", ["app-2 slows down"]),
+        ("crash", "b", ["zone b dies"]),
+        ("pause", "a", ["zone a stalls (app-1)", "zone a stalls (app-3)"]),
+        ("cut", "a", ["zone a is cut off"]),
+        ("cut", "users → shop.main", ["users → shop is cut"]),
+        ("delay", "shop.main → db.main", ["slow network between the machines of shop and db"]),
+        ("cut", "shop.main → cart.main", ["no network between app-1…4"]),
+    ],
+)
+def test_each_act_is_a_fault_with_a_plain_name(do: str, target: str, names: list[str]) -> None:
+    _, *faults = changed(SHOP, state((do, target))).models["plain"].faults
+    assert [fault.name for fault in faults] == names
+    assert {fault.when for fault in faults} == {Once(5.0, 1.5)}
+
+
+def test_every_act_that_is_offered_can_be_done() -> None:
+    targets = {"machine": "app-2", "zone": "b", "call": "users → shop.main"}
+    for what, ways in acts(SHOP, "plain").items():
+        for way in ways:
+            assert len(changed(SHOP, state((way["do"], targets[what]))).models["plain"].faults) > 1
+
+
+@pytest.mark.parametrize(
+    "given, sentence",
+    [
+        (state(("cut", "near → shop.main")), "There is no network between near and shop"),
+        (state(("crash", "db-3"), nodes__db__count="3"), "Nothing runs on db-3"),
+        (state(("crash", "app-9")), "got the unknown machine or zone app-9"),
+        (state(services__db__instances="0"), "Instances of db: got 0; must be an integer from 1"),
+        (state(("pause", "app-1"), variant="nobody"), "unknown variant nobody"),
+    ],
+)
+def test_what_cannot_be_done_is_a_sentence(given: dict[str, Any], sentence: str) -> None:
+    with pytest.raises(DsimError) as told:
+        changed(SHOP, given)
+    assert sentence in str(told.value)
+
+
+def test_a_machine_that_a_knob_has_added_can_die() -> None:
+    more = state(("crash", "app-5"), nodes__app__count="5", services__shop__instances="5")
+    assert changed(SHOP, more).models["plain"].faults[-1].target == "app-5"
+
+
+def test_keys_of_other_variants_are_left_out() -> None:
+    """A reader turns a knob, then looks at another variant."""
+    whole = state(variant="whole", services__db__instances="1", run__load="200%")
+    assert overrides(SHOP, whole) == {"run.load": "200%"}
+    assert changed(SHOP, whole).models["whole"].sources[0].arrivals.mean_rate(1.0) == 160.0

@@ -1,0 +1,34 @@
+"""What the cells of the page hold in each window."""
+
+from __future__ import annotations
+
+from sim.engine import simulate
+from sim.scenario import load_text
+from sim.ui.page.structure import system
+from sim.ui.page.time_series import cells, flows
+from tests.ui.page.systems import STOREFRONT
+
+TEXT = """
+scenario: s
+run: {duration: 5s, warmup: 0s, replications: 1}
+stores: {jobs: {rabbitmq: {queues: {mail: {dead_letters: failed}, failed: {}}}}}
+services:
+  api: {steps: [{publish: jobs.mail}]}
+  mailer: {io: 10ms, consume: {jobs.mail: {prefetch: 1}}}
+traffic: {users: {to: api, arrivals: constant(50/s)}}
+"""
+
+
+def test_flows_count_the_calls_between_two_services_and_their_tries() -> None:
+    run = simulate(load_text(STOREFRONT, "f.yaml").resolve("baseline"), 0)
+    found = {(flow["from"], flow["to"]): flow for flow in flows(run)}
+    well, slow = found["web", "catalog"], found["web", "recommend"]
+    assert found["shoppers", "gateway"]["calls"][5] == well["calls"][5] == slow["calls"][5] == 80
+    assert well["failed"][5] == 0 and slow["failed"][5] > 30
+    assert well["tries"] == sum(well["calls"]) and slow["tries"] > 1.9 * sum(slow["calls"])
+
+
+def test_all_cells_are_busy_by_a_share_also_a_broker_with_dead_letters() -> None:
+    model = load_text(TEXT, "s.yaml").resolve("baseline")
+    busy = cells(simulate(model), system(model), {})["busy"]
+    assert all(0.0 <= share <= 1.0 for cell in busy for share in cell)

@@ -1,0 +1,173 @@
+"""The answer and what a change did, in the words of the page."""
+
+from __future__ import annotations
+
+import re
+from textwrap import dedent
+from typing import Any
+
+import pytest
+
+import sim
+from sim.core.statistics.paired import sign_test
+from sim.ui.page.view_data import Seen, point
+from tests.ui.page.seen import seen
+
+API = """
+scenario: api
+run: {duration: 20s, warmup: 4s, seed: 3}
+services: {api: {cores: 1, cpu: exponential(5ms)}}
+traffic: {users: {to: api, arrivals: poisson(100/s), slo: {latency: 100ms}}}
+"""
+SLOW = {"services.api.cpu": "exponential(9ms)"}
+STORM = {"run.duration": "110s"}
+
+
+def made(changes: dict[str, str], replications: int = 3, text: str = API) -> Seen:
+    return seen(sim.load_text(dedent(text), "api"), "baseline", changes, replications)
+
+
+def answered(changes: dict[str, str], text: str = API) -> dict[str, Any]:
+    answer: dict[str, Any] = point(made(changes, text=text), None, None, None, 3)["answer"]
+    return answer
+
+
+def test_the_share_that_was_answered_in_time() -> None:
+    found = answered({})
+    assert found["text"].endswith(" % answered within 100 ms")
+    assert re.fullmatch(r"99\.\d+ to 100 %", found["spread"])  # ± would reach above 100 %
+    assert answered({"traffic.users.slo.latency": "20ms"})["spread"].startswith("± ")
+    assert found["aside"].startswith("p99 ")
+    all_of_them = answered({"traffic.users.slo": "null"})
+    assert all_of_them["text"] == "100 % answered"
+    assert all_of_them["spread"].startswith("all of ")
+    none = answered({"traffic.users.slo.latency": "1us"})
+    assert none["text"].startswith("0 % answered within")
+    assert none["spread"].startswith("none of ")
+
+
+def test_what_went_wrong_comes_first() -> None:
+    overload = {"services.api.cpu": "exponential(15ms)"}
+    assert answered(overload)["text"] == "api cannot keep up"
+    assert answered(overload | {"run.max_in_flight": "200"})["text"].startswith("Stopped at ")
+    before_the_end_of_the_warmup = {"traffic.users.arrivals": "poisson(50000/s)", "run.max_in_flight": "200"}
+    assert answered(before_the_end_of_the_warmup)["text"].startswith("Stopped at ")
+    assert answered({"traffic.users.arrivals": "poisson(1/d)"})["text"] == "No request arrived"
+
+
+def test_the_class_that_fares_much_worse_is_named() -> None:
+    robots = "robots: {to: api, arrivals: poisson(20/s), slo: {latency: 2ms}}}"
+    found = answered({}, API.replace("100ms}}}", f"100ms}}}}, {robots}"))
+    assert found["text"].endswith("answered in time")
+    assert re.fullmatch(r"robots: \S+ %", found["aside"])
+
+
+def test_no_mean_where_fates_differ() -> None:
+    now, before = (seen("retry-storm", variant, STORM, 5) for variant in ("four_tries", "one_try"))
+    found = point(now, before, None, None, 12)
+    stuck = [square["replication"] for square in found["squares"] if "never recovers" in square["text"]]
+    assert 0 < len(stuck) < 5
+    assert found["answer"]["text"] == f"In {len(stuck)} of 5 runs it never recovers"
+    assert found["answer"]["tone"] == "bad"
+    assert re.fullmatch(r"From 6\d s on no request is answered well", found["alerts"][0])
+    assert found["view"] == stuck[0]
+    assert found["course"]["good"][-1] == 0
+    assert sorted(good[-1] == 0 for good in found["others"]) == [False] * (5 - len(stuck)) + [True] * (len(stuck) - 1)
+    assert found["lines"][0] == ("Shown", f"run {stuck[0] + 1} alone")
+    assert found["changed"]["text"] == f"{len(stuck)} of 5 runs never recover, 0 before"
+
+
+@pytest.mark.parametrize(
+    "before, now, verdict, text",
+    [
+        ({}, SLOW, "worse", "answered in time instead of"),
+        (SLOW, {}, "better", "answered in time instead of"),
+        ({}, {}, "no difference", "answered in time, as before"),
+    ],
+)
+def test_a_change_is_judged(before: dict[str, str], now: dict[str, str], verdict: str, text: str) -> None:
+    states = made(before, 4), made(now, 4)
+    found = point(states[1], states[0], states[0], None, 4)
+    assert found["changed"]["verdict"] == verdict
+    assert text in found["changed"]["text"]
+    assert found["against_file"]["text"] == found["changed"]["text"].replace("as before", "as in the file")
+    first = Seen(states[1].state, states[1].model, states[1].runs[:1], [])
+    assert point(first, states[0], None, None, 4)["changed"]["verdict"] == "first look"
+
+
+def test_all_runs_may_fare_worse_though_few_never_recover() -> None:
+    """A server that is 97 % busy against two: some of its runs look as if they never recovered."""
+    busy = {"services.api.concurrency": "{threads: {workers: 1}}", "services.api.cpu": "exponential(8ms)"}
+    busy |= {"traffic.users.arrivals": "poisson(121/s)", "run.duration": "60s", "run.warmup": "10s", "run.seed": "1"}
+    now, before = made(busy, 6), made(busy | {"services.api.cpu": "exponential(4ms)"}, 6)
+    found = point(now, before, None, None, 6)["changed"]
+    assert re.fullmatch(r"[1-4] of 6 runs never recover, 0 before", found["text"])
+    assert (found["verdict"], found["interval"]) == ("worse", "fewer answered in time in each of 6 runs")
+
+
+def test_runs_that_stopped_are_not_compared_by_their_numbers() -> None:
+    well = made({}, 2)
+    stopped = made({"services.api.cpu": "exponential(15ms)", "run.max_in_flight": "200"}, 2)
+    for now, before, verdict in (
+        (stopped, well, "worse"),
+        (well, stopped, "better"),
+        (stopped, stopped, "not sure yet"),
+    ):
+        assert point(now, before, None, None, 2)["changed"]["verdict"] == verdict
+
+
+def test_states_without_common_traffic_are_not_compared() -> None:
+    other = made({}, 2, API.replace("users", "robots"))
+    found = point(made({}, 2), other, None, None, 2)["changed"]
+    assert (found["verdict"], found["text"]) == ("not sure yet", "The two have no traffic in common")
+
+
+def test_sign_test() -> None:
+    """Mid-p of the binomial distribution with p = ½, by hand."""
+    assert sign_test(5, 0) == sign_test(0, 5) == 2 * 0.5 / 32
+    assert sign_test(4, 1) == 2 * (1 + 0.5 * 5) / 32
+    assert sign_test(3, 3) == sign_test(0, 0) == 1.0
+
+
+@pytest.mark.parametrize(
+    "name, variants, changes, cost",
+    [
+        ("questions/daily-peak", ("peak", "autoscaled"), {"run.duration": "4h"}, r"\d\d % fewer instance-hours"),
+        ("database-failover", ("asynchronous", "synchronous"), {}, r"0 acknowledged writes lost instead of [\d,]+"),
+    ],
+)
+def test_what_else_a_change_costs_or_saves(
+    name: str, variants: tuple[str, str], changes: dict[str, str], cost: str
+) -> None:
+    before, now = (seen(name, variant, changes) for variant in variants)
+    assert re.fullmatch(cost, point(now, before, None, None, 3)["changed"]["interval"])
+
+
+def test_a_rule_that_holds_again_is_told() -> None:
+    before, now = made({}, 2), made(SLOW, 2)
+    before.runs[1].violations.append("fencing: a stale write is accepted")
+    interval = point(now, before, None, None, 2)["changed"]["interval"]
+    assert interval.endswith("; a rule broken 0 times instead of 1")
+
+
+def test_what_got_worse_is_told_beside_what_got_better() -> None:
+    usual = {"services.api.cores": "8", "traffic.users.slo": "null", "run.duration": "60s"}
+    before, now = made({**usual, "services.api.fail": "0.5%"}), made({**usual, "services.api.cpu": "exponential(20ms)"})
+    found = point(now, before, None, None, 3)["changed"]
+    assert found["verdict"] == "better"
+    assert re.fullmatch(r"100 % answered instead of .+ %, but p99 \S+ ms instead of \S+ ms", found["text"])
+
+
+def test_work_in_queues_counts() -> None:
+    """Answers are as fast as before, but what they leave behind is done sooner."""
+    text = """
+run: {duration: 80s, warmup: 0s}
+stores: {stream: {rabbitmq: {queues: {readings: {}}}}}
+services: {processor: {instances: 3, cpu: 10ms, consume: {stream.readings: {prefetch: 20}}}}
+traffic: {sensors: {to: stream.readings, arrivals: {spike: {base: 200/s, peak: 500/s, at: 30s, for: 30s}}}}
+variants: {three: {}, six: {services: {processor: {instances: 6}}}}
+"""
+    before, now = (seen(sim.load_text(text, "stream.yaml"), variant, {}, 3) for variant in ("three", "six"))
+    found = point(now, before, None, None, 3)["changed"]
+    assert found["verdict"] == "better"
+    assert re.fullmatch(r"p99 \S+ ms until all work is done instead of \S+ s", found["text"])

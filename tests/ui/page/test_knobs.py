@@ -1,0 +1,104 @@
+"""What can be changed on the page."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from sim.scenario import load, load_text
+from sim.scenario.ranges import read_range
+from sim.ui.page.controls import knob_of, knobs
+from sim.ui.page.labels import label_of, short_labels, value_label
+
+SHOP = """\
+scenario: s
+run: {duration: 10s}
+defaults: {calls: {timeout: 200ms}}
+services:
+  shop: {instances: 2, steps: [{cpu: 1ms}, {call: db}]}
+  db: {instances: 3, io: 5ms}
+traffic: {users: {to: shop, arrivals: poisson(80/s)}}
+"""
+
+
+def of(text: str, variant: str = "baseline") -> dict[str, dict[str, Any]]:
+    return {knob["key"]: knob for knob in knobs(load_text(SHOP + text, "f.yaml"), variant)}
+
+
+def labels(knob: dict[str, Any]) -> list[str]:
+    return [position["label"] for position in knob["positions"]]
+
+
+def test_declared_knobs_come_first_and_have_the_file_s_own_value() -> None:
+    spread = "Spread: {traffic.users.balance: [random, round_robin]}"
+    found = of(f"play: {{defaults.calls.timeout: 15ms..1s, services.db.instances: 1..8, {spread}}}")
+    timeout, instances, balance, load_ = found.values()
+    assert (timeout["label"], timeout["kind"], timeout["why"]) == ("Timeout", "slider", "declared")
+    assert timeout["positions"][timeout["at"]] == {"value": "200ms", "label": "200 ms"}
+    assert 10 <= len(timeout["positions"]) <= 60
+    assert labels(timeout)[0] == "15 ms"
+    assert labels(instances) == list("12345678")
+    assert instances["at"] == 2
+    assert (balance["label"], balance["kind"], labels(balance), balance["at"]) == (
+        "Spread",
+        "choice",
+        ["random", "round robin"],
+        1,
+    )
+    assert (load_["key"], load_["label"], load_["why"]) == ("run.load", "Users", "load")
+    assert load_["positions"][load_["at"]] == {"value": "100%", "label": "80/s"}
+
+
+def test_the_file_s_own_value_joins_a_range_that_passes_it_by() -> None:
+    knob = of("play: {services.db.instances: [2, 4, 8], defaults.calls.timeout: 1s..2s}")
+    assert labels(knob["services.db.instances"]) == ["2", "3", "4", "8"]
+    assert labels(knob["defaults.calls.timeout"])[:2] == ["200 ms", "1 s"]
+
+
+def test_where_variants_differ_each_offers_the_others_values() -> None:
+    variants = (
+        "variants: {plain: {}, tried: {services: {shop: {calls: {db: {retry: {attempts: 3}}}}}},"
+        " wide: {services: {db: {instances: 6}, log: {cpu: 1ms}}, traffic: {staff: {to: log, arrivals: poisson(1/s)}}}}"
+    )
+    plain, tried = of(variants, "plain"), of(variants, "tried")
+    assert list(plain) == ["run.load", "services.shop.calls.db.retry", "services.db.instances"]
+    assert labels(plain["services.shop.calls.db.retry"]) == ["1", "3"]
+    assert [of["services.shop.calls.db.retry"]["at"] for of in (plain, tried)] == [0, 1]
+    assert labels(plain["services.db.instances"]) == ["3", "6"]
+
+
+def test_labels_are_as_short_as_they_can_be() -> None:
+    keys = ["defaults.calls.timeout", "traffic.users.timeout", "services.shop.calls.db.retry", "services.db.instances"]
+    assert short_labels(keys) == ["Timeout (calls)", "Timeout (users)", "Tries", "Instances of db"]
+
+
+def test_a_knob_without_effect_in_a_variant_is_left_out_there() -> None:
+    scenario = load("quickstart")
+    by_variant = {v: {knob["key"] for knob in knobs(scenario, v)} for v in scenario.variants}
+    assert "defaults.calls.balance" in by_variant["microservices"] - by_variant["monolith"]
+
+
+def test_positions_beyond_what_can_run_are_left_out() -> None:
+    scenario = load_text(f"{SHOP}failures: {{x: {{at: 4s, crash: db-3}}}}", "f.yaml")
+    knob = knob_of(scenario, "baseline", read_range("services.db.instances", "1..8", fine=True), "matters")
+    assert knob is not None
+    assert labels(knob) == list("345678")
+
+
+@pytest.mark.parametrize(
+    "key, value, expected",
+    [
+        ("services.shop.calls.db.timeout", "0.25s", "Timeout of calls to db: 250 ms"),
+        ("services.shop.calls.db.retry", "none", "Tries per call to db: 1"),
+        ("services.shop.calls.db.retry", "{attempts: 3}", "Tries per call to db: 3"),
+        ("traffic.users.balance", "power_of_two", "Balancing of users: best of two"),
+        ("nodes.app.count", "12", "Machines of app: 12"),
+        ("network.across_zones.latency", "exponential(1ms)", "Latency between zones: 1 ms on average"),
+        ("services.db.concurrency.threads.queue", "10k", "Queue limit of db: 10,000"),
+        ("traffic.users.retry.backoff.factor", "2", "Backoff factor of users: 2"),
+        ("run.load", "150%", "Load: 150 %"),
+    ],
+)  # fmt: skip
+def test_keys_and_values_are_said_in_words(key: str, value: str, expected: str) -> None:
+    assert f"{label_of(key)}: {value_label(key, value)}" == expected

@@ -1,0 +1,171 @@
+"""A report holds what a fresh run would say, in one file that needs nothing else."""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import json
+import re
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from sim.core.errors import DsimError
+from sim.engine import simulate
+from sim.engine.observed.blame import sample_of
+from sim.experiment import Results, run_scenario
+from sim.experiment.execution import run_experiments
+from sim.experiment.origin import Origin
+from sim.experiment.results import results_of
+from sim.experiment.store import load_results
+from sim.scenario import Scenario, load_text
+from sim.scenario.ranges import read_ranges
+from sim.ui.page import bundle
+from sim.ui.page.precomputed import Baked, scenario_of
+from sim.ui.page.report import report
+from sim.ui.page.simplified import all_simplifications, simplified
+from sim.ui.page.state_cache import for_page
+from sim.ui.page.view_data import Seen, point
+
+TEXT = """
+scenario: tiny
+title: Is <b>one</b> worker enough?
+run: {duration: 8s, warmup: 1s, replications: 6, seed: 4}
+services: {api: {concurrency: {threads: {workers: 1}}, cpu: exponential(5ms)}}
+traffic: {users: {to: api, arrivals: poisson(150/s), timeout: 1s, slo: {latency: 50ms}}}
+failures: {api dies: {at: 3s, crash: api-1, for: 500ms}}
+variants:
+  one: {}
+  two: {services: {api: {concurrency: {threads: {workers: 2}}, cores: 2}}}
+"""
+RUN = partial(run_experiments, workers=1)
+
+
+def baked(scenario: Scenario, *over: str) -> tuple[Baked, str]:
+    found = Baked(scenario, scenario.variants, read_ranges(over) if over else ())
+    results = results_of(scenario, found.bake_variants(RUN), 1.0)
+    found.bake_positions(RUN)
+    return found, report(found, results, "dsim report tiny.yaml")
+
+
+def held(html: str) -> Any:
+    packed = re.search('id="baked">([^<]+)<', html)
+    assert packed is not None
+    return json.loads(gzip.decompress(base64.b64decode(packed[1])))
+
+
+@pytest.fixture(scope="module")
+def tiny() -> tuple[Baked, str]:
+    return baked(load_text(TEXT, "tiny.yaml"), "run.load=50%..150%:3", "traffic.users.timeout=[1s, 20ms]")
+
+
+def test_every_position_is_what_a_fresh_run_says(tiny: tuple[Baked, str]) -> None:
+    of, html = tiny
+    states = held(html)["states"]
+    assert len(states) == 2 * 3 * 2
+    assert len({json.dumps(of["state"], sort_keys=True) for of in states}) == len(states)
+    for entry in states:
+        state = entry["state"]
+        model = for_page(of.scenario.resolve(state["variant"], state["set"]))
+        runs = [simulate(model, number, tracing=sample_of(model)) for number in range(6)]
+        fresh = Seen({**state, "acts": []}, model, runs, [])
+        expected = json.loads(json.dumps(point(fresh, None, None, None, 6)))
+        for name in ("answer", "cause", "squares", "lines", "course", "cells", "down", "shaded"):
+            assert entry["point"][name] == expected[name], (state, name)
+
+
+def test_it_says_what_a_change_does(tiny: tuple[Baked, str]) -> None:
+    first, second, *_ = held(tiny[1])["states"]
+    assert first["changed"]["1"]["verdict"] != second["changed"]["0"]["verdict"]
+    assert second["point"]["against_file"]["text"] == second["changed"]["0"]["text"]
+
+
+def test_other_runs_and_single_requests_are_there(tiny: tuple[Baked, str]) -> None:
+    entry = held(tiny[1])["states"][0]
+    shown = {str(entry["point"]["view"]), *entry["others"]}
+    assert shown == set("012345")
+    windows = len(entry["point"]["course"]["starts_s"])
+    assert [len(of) for of in entry["journeys"].values()] == [windows, windows]
+    assert entry["journeys"]["slow"][2]["took_s"] > entry["journeys"]["typical"][2]["took_s"]
+
+
+def test_it_is_one_file_without_a_network(tiny: tuple[Baked, str]) -> None:
+    html = tiny[1]
+    assert "default-src 'none'" in html
+    assert not re.search(r"\b(?:src|href)=\"(?!data:)", html)
+    assert not re.search(r"^(?:import|export) ", bundle.script("report"), re.MULTILINE)
+    assert "<b>one</b>" not in html
+
+
+def test_the_same_scenario_gives_the_same_report(tiny: tuple[Baked, str]) -> None:
+    again = baked(load_text(TEXT, "tiny.yaml"))
+    assert held(again[1])["states"][0]["point"] == held(tiny[1])["states"][0]["point"]
+
+
+def test_results_that_were_kept_give_a_report(tmp_path: Path) -> None:
+    run_scenario(load_text(TEXT, "tiny.yaml"), directory=tmp_path / "kept")
+    results = load_results(tmp_path / "kept")
+    scenario = scenario_of(results)
+    assert scenario.models == load_text(TEXT, "tiny.yaml").models
+
+
+def of_files(files: dict[str, str]) -> Results:
+    """As from a folder, which anybody may have written."""
+    return Results({}, [], 0.0, origin=Origin(files))
+
+
+def test_files_beside_the_folder_of_the_scenario_are_found() -> None:
+    include = "include: ../parts/more.yaml\n"
+    files = {"tiny.yaml": include + TEXT, "../parts/more.yaml": "run: {seed: 7}\n"}
+    assert scenario_of(of_files(files)).files == files
+
+
+def test_kept_results_that_lack_a_file_say_what_to_do() -> None:
+    text = TEXT.replace("exponential(5ms)", "{empirical: {file: times.csv}}")
+    with pytest.raises(DsimError, match="from the scenario file"):
+        scenario_of(of_files({"tiny.yaml": text}))
+
+
+def test_kept_results_write_nowhere_else(tmp_path: Path) -> None:
+    above = f"{'../' * 30}{tmp_path}/above"
+    assert scenario_of(of_files({"tiny.yaml": TEXT, above: "x"})).name == "tiny"
+    with pytest.raises(DsimError, match="evil"):
+        scenario_of(of_files({"tiny.yaml": TEXT, str(tmp_path / "evil"): "x"}))
+    assert not list(tmp_path.iterdir())
+
+
+def test_what_is_simplified_belongs_to_the_scenario() -> None:
+    found = [of.feature for of in simplified([{"failures": {"x": {"crash": "api-1"}}, "registry": "etcd@3.5"}])]
+    assert "Crash of a host" in found
+    assert any("etcd" in feature for feature in found)
+    assert not any("Redis" in feature for feature in found)
+
+
+def test_words_of_simplifications_are_those_of_the_language() -> None:
+    schema = (Path(__file__).parents[3] / "scenarios" / "schema.json").read_text()
+    known = set(re.findall("[a-z0-9_]+", schema))
+    assert {word for of in all_simplifications() for word in of.words} <= known
+
+
+@pytest.mark.parametrize(
+    "over, told", [("run.lod=50%..150%", "did you mean load?"), ("description=[a, b]", "changes nothing")]
+)
+def test_a_range_that_makes_no_slider_is_refused(over: str, told: str) -> None:
+    scenario = load_text(TEXT, "tiny.yaml")
+    with pytest.raises(DsimError, match=re.escape(told)):
+        Baked(scenario, scenario.variants, read_ranges([over]))
+
+
+def test_names_prose_and_keys_of_other_features_list_no_simplification() -> None:
+    document = {
+        "title": "crash test",
+        "registry": {"kubernetes": {"nodes": "etcd"}},
+        "stores": {"redis": {"postgres@17": {"replicas": 1}}},
+        "services": {"consul": {"calls": {"kafka": {"hedge": "none"}}, "steps": [{"call": "memcached"}]}},
+    }
+    features = " / ".join(entry.feature for entry in simplified([document]))
+    assert "Kubernetes 1.31" in features and "PostgreSQL" in features
+    for unused in ("Crash", "Redis", "Consul", "Kafka", "memcached", "Hedged", "Autoscaler", "Rolling", "Raft"):
+        assert unused not in features

@@ -1,0 +1,135 @@
+"""Links as input from others, addresses that stay, sliders for any number, faults for the file, and more runs."""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import json
+import os
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from sim.core.errors import DsimError
+from sim.scenario import load, load_text
+from sim.ui.cli.report import Forecast
+from sim.ui.page import link, token
+from sim.ui.page.link import Carried, Linked, read_link
+from sim.ui.page.patch import save_faults
+from sim.ui.page.sequential_comparison import looks, next_look
+from sim.ui.page.values import edits, numbers, slider
+from tests.ui.page.test_server import MORE, ONE, TINY, visit
+
+FILE = {"name": "theirs.yaml", "text": TINY.replace("tiny", "theirs"), "changes": []}
+
+
+@pytest.fixture
+def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.chdir(tmp_path)
+    Path("times.csv").write_text("time\n1ms\n2ms\n")
+    Path("tiny.yaml").write_text(TINY)
+    return tmp_path / "tiny.yaml"
+
+
+def packed(content: Any) -> str:
+    return "#link=" + base64.urlsafe_b64encode(gzip.compress(json.dumps(content).encode())).decode().rstrip("=")
+
+
+def test_a_link_carries_included_files_as_one_text(file: Path) -> None:
+    Path("more.yaml").write_text("include: tiny.yaml\nservices: {api: {cpu: 7ms}}\n")
+    scenario = load("more.yaml", ["run.seed=4"])
+    carried, _ = read_link(packed({"version": 1, "file": Carried.of(scenario).to_dict()}))
+    assert Linked(carried).scenario.models == scenario.models
+
+
+@pytest.mark.parametrize(
+    "text, said",
+    [
+        (packed({"version": 1, "file": FILE})[:-9], "damaged"),
+        (packed([]), "damaged"),
+        ("#link=ä", "damaged"),
+        (packed({"version": 2}), "newer dsim"),
+        (packed("x" * 1_000_000), "too much"),
+    ],
+    ids=["cut", "other", "letters", "newer", "large"],
+)
+def test_a_bad_link_gets_a_sentence(text: str, said: str) -> None:
+    with pytest.raises(DsimError, match=said):
+        read_link(text)
+
+
+def test_a_link_reads_no_file_and_runs_no_plugin(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    law = "empirical(times.csv)"
+    for text, changes in [
+        ("include: tiny.yaml", ()),
+        (TINY.replace("exponential(5ms)", f'"{law}"'), ()),
+        (TINY, (f"services.api.cpu={law}",)),
+    ]:
+        load_text(text, "theirs.yaml", changes)
+        with pytest.raises(DsimError, match="reads no file"):
+            Linked(Carried("theirs.yaml", text, changes))
+    with pytest.raises(DsimError, match="names already"):
+        Linked(Carried.read(FILE)).scenario.changed({"services.api.cpu": law})
+    monkeypatch.setattr(link, "loaded_plugins", lambda: ("one",))
+    with pytest.raises(DsimError, match="runs no plugin"):
+        Linked(Carried.read(FILE))
+
+
+def test_the_scenario_of_a_link_is_shown_and_never_saved(file: Path) -> None:
+    asked = {"file": {**FILE, "name": str(file)}, "state": MORE, "name": "mine"}
+    assert visit(file, lambda tab: tab.post("link", asked)).lines[0]["scenario"] == "theirs"
+    for route in ("save", "save-faults"):
+        assert "came in a link" in visit(file, lambda tab, route=route: tab.post(route, asked)).lines[0]["error"]  # type: ignore[misc]
+    assert file.read_text() == TINY
+
+
+@pytest.mark.skipif(os.name != "posix", reason="modes of files")
+def test_the_address_of_a_port_stays_while_it_is_secret(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(token, "cache_root", lambda: tmp_path)
+    first = token.kept_token(8000)
+    assert first == token.kept_token(8000) != token.kept_token(8001) and len(first) == len(token.new_token())
+    (tmp_path / "addresses" / "8000").chmod(0o644)
+    assert token.kept_token(8000) != first
+
+
+def test_each_number_of_a_value_can_have_a_slider() -> None:
+    scenario = load_text(TINY.replace("exponential(5ms)", '"lognormal(mean=5ms, cv=0.5)"'), "tiny.yaml")
+    assert [of.found[0] for of in numbers(scenario, "two")] == ["5s", "3", "5ms", "0.5", "2", "50/s"]
+    knob = slider(scenario, "one", "services.api.cpu", 1)
+    assert knob and knob["label"] == "CPU time of api: cv" and knob["positions"][knob["at"]]["label"] == "0.5"
+    assert knob["positions"][-1] == {"value": '"lognormal(mean=5ms, cv=5)"', "label": "5"}
+    assert slider(scenario, "one", "services.api.instances", 0) is None
+
+
+def test_an_edit_is_told_value_by_value() -> None:
+    before = {"title": "a", "services": {"api": {"instances": 2}, "db": {"cpu": "1ms"}}}
+    now = {"title": "b", "services": {"api": {"instances": 3, "io": "2ms"}}}
+    told = ["Instances of api: 2 → 3", "Waiting time of api: not set → 2 ms", "services.db is gone"]
+    assert list(edits(before, now)) == told
+
+
+def test_faults_are_written_below_those_of_the_file(file: Path) -> None:
+    state = {**MORE, "acts": [{"do": "crash", "target": "api-host-1", "at_s": 2.0, "for_s": 1.0}]}
+    names = [*save_faults(load(file), state), *save_faults(load(file), state)]
+    assert names == ["api-host-1 dies", "api-host-1 dies (2)"] == [of.cause for of in load(file).resolve("two").faults]
+    assert file.read_text().startswith(TINY.rstrip()) and "150%" not in file.read_text()
+
+
+def test_runs_are_added_until_a_comparison_is_sure_and_no_longer(file: Path) -> None:
+    state = {**ONE, "set": {"run.replications": "1", "traffic.users.timeout": "5ms"}}
+    lines = visit(file, lambda tab: tab.post("ask", {"state": state, "until_sure": True})).lines
+    assert [of["unsure"] for of in lines if of.get("against_file")][-2:] == [True, False]
+    assert lines[-1]["against_file"]["verdict"] == "worse" and lines[-1]["runs"] in (5, 10)
+
+
+def test_more_runs_have_an_end_and_share_their_errors() -> None:
+    levels = looks(10)
+    assert list(levels) == [10, 20, 40, 80, 160] and sum(1 - levels[runs] for runs in list(levels)[1:]) <= 0.05
+    assert [next_look(list(levels), *at) for at in ((20, 9, 5), (20, 40, 20), (160, 1, 1))] == [40, None, None]
+
+
+def test_a_forecast_follows_the_pace_and_is_corrected() -> None:
+    forecast = Forecast(40)
+    told = [forecast.after(done, done / 40, spent_s) for done, spent_s in ((1, 3.0), (4, 4.0), (8, 9.0), (20, 60.0))]
+    assert [text.partition("about ")[2] for text in told] == ["", "40s.", "", "2min."]

@@ -1,0 +1,18 @@
+"""Processes that start before the page's server."""
+
+from __future__ import annotations
+
+import subprocess
+
+import pytest
+
+from sim.ui.page import spawn
+
+
+def test_what_nobody_has_taken_is_ended_and_what_was_taken_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(spawn, "START", "import sys; sys.stdin.read()")
+    with spawn.spawned_ahead():
+        started: list[subprocess.Popen[bytes]] = list(spawn._ahead)
+        taken = spawn.spawn()
+    with taken:
+        assert [process for process in started if process.poll() is None] == [taken]

@@ -1,0 +1,144 @@
+"""What `dsim compare` prints of known comparisons, and what notebooks show."""
+
+from __future__ import annotations
+
+import io
+import math
+from typing import Any
+
+import pytest
+from rich.console import Console
+
+from sim.answer import not_compared, verdicts
+from sim.core.grid import Grid, to_html, within
+from sim.engine.measures import MEASURES
+from sim.engine.observed.journal import Line
+from sim.experiment import Results
+from sim.experiment.origin import Origin
+from sim.ui.report import print_comparison
+from sim.ui.report.comparison import differences
+from tests.experiment import fakes
+from tests.ui.report.made import comparison, difference, withheld
+
+VARIANTS = ("base", "other", "a_third_one", "the_fourth", "number_five", "and_the_last_one")
+
+
+def results(variants: tuple[str, ...] = VARIANTS, **changes: Any) -> Results:
+    runs = [fakes.run(v, r, **(changes if v != "base" else {})) for v in variants for r in range(3)]
+    origin = Origin(texts={"title": "A title", "question": "Which one is it?"})
+    return Results({v: fakes.outlined(v) for v in variants}, runs, wall_s=0.1, origin=origin)
+
+
+def printed(what: Results, width: int, *, full: bool = False) -> str:
+    buffer = io.StringIO()
+    print_comparison(what, what.compare(), Console(file=buffer, width=width), full=full)
+    return buffer.getvalue()
+
+
+@pytest.mark.one_in(2)
+@pytest.mark.parametrize("width", [80, 140])
+@pytest.mark.parametrize("variants", [VARIANTS[:2], VARIANTS])
+@pytest.mark.parametrize("full", [False, True])
+def test_no_line_is_wider_than_the_terminal(width: int, variants: tuple[str, ...], full: bool) -> None:
+    text = printed(results(variants, failed=30), width, full=full)
+    assert max(map(len, text.splitlines())) <= width
+    assert "\x1b" not in text
+    assert all(variant in text for variant in variants)
+    assert text.startswith("A title ")
+
+
+def test_the_worst_verdict_comes_first_and_in_plain_words() -> None:
+    made = comparison(
+        difference("throughput_per_s", -1.0, 1.0, "equal"),
+        difference("latency_p99_s", -0.04, -0.02, "differs"),
+        difference("availability", -0.02, -0.01, "differs", variant="third"),
+        difference("latency_p99_s", -0.01, 0.03, "undecided", variant="third", more_replications=123),
+    )
+    assert [(of.meaning, of.variant, of.text) for of in verdicts(made)] == [
+        ("worse", "third", "availability 96.5 % instead of 98.0 % (by 1–2)"),
+        ("better", "other", "p99 70 ms instead of 100 ms (by 20–40 ms)"),
+        (
+            "undecided",
+            "third",
+            "p99 110 ms instead of 100 ms (−10 to 30 ms): may be chance; about 120 more runs would tell",
+        ),
+        ("equal", "other", "throughput"),
+    ]
+
+
+def test_throughput_that_follows_availability_is_no_second_verdict() -> None:
+    worse = [difference(metric, -0.02, -0.01, "differs") for metric in ("availability", "throughput_per_s")]
+    assert [of.text.split()[0] for of in verdicts(comparison(*worse))] == ["availability"]
+    assert [of.text.split()[0] for of in verdicts(comparison(worse[1]))] == ["throughput"]
+
+
+def test_what_cannot_be_compared_says_why_once() -> None:
+    made = comparison(
+        withheld("latency_p99_s", math.inf, math.inf, "so many requests failed"),
+        difference("availability", 0.0, 0.01, "undecided"),
+    )
+    assert not_compared(made) == ("Not compared: p99 in other, since so many requests failed",)
+    assert [of.meaning for of in verdicts(made)] == ["undecided"]
+
+
+def test_every_metric_stands_behind_full() -> None:
+    made = comparison(
+        difference("latency_p99_s", -0.04, -0.02, "differs"),
+        difference("latency_mean_s", 0.001, 0.003, "undecided"),
+    )
+    (grid,) = differences(made)
+    assert grid.rows == [
+        ["other", "p99", "differs", "70 ±10 ms", "100 ±1 ms", "4.0 ×"],
+        ["other", "mean latency", "(undecided)", "22 ±1 ms", "20.0 ±0.2 ms", "4.0 ×"],
+    ]
+    short, full = (printed(results(VARIANTS[:2], failed=60), 140, full=full) for full in (False, True))
+    assert full.startswith(short)
+    assert "mean latency" in full and "mean latency" not in short
+
+
+def test_notebooks_show_verdicts() -> None:
+    html = (comparison(difference("latency_p99_s", -0.04, -0.02, "differs", variant="a < b & c")))._repr_html_()
+    assert "a &lt; b &amp; c" in html
+    assert "better" in html
+    assert "A title" in results(("base", "other"))._repr_html_()
+
+
+def test_a_grid_is_cut_where_the_terminal_ends() -> None:
+    grid = Grid("t", ["name", "first", "second", "third"], [["x", "1", "2", "3"]])
+    assert [part.headers for part in within(grid, 80, repeated=1)] == [["name", "first", "second", "third"]]
+    narrow = within(grid, 25, repeated=1)
+    assert [(part.title, part.headers) for part in narrow] == [
+        ("t", ["name", "first", "second"]),
+        ("", ["name", "third"]),
+    ]
+    assert narrow[1].rows == [["x", "3"]]
+    assert "<td style='text-align:left'>x</td>" in to_html(grid)
+
+
+@pytest.mark.parametrize(
+    "metric, name",
+    [
+        ("latency_p999_ok_s", "p99.9 of the answered"),
+        ("throughput_per_s", "throughput"),
+        ("availability", "availability"),
+    ],
+)
+def test_names_of_metrics(metric: str, name: str) -> None:
+    assert MEASURES[metric].label == name
+
+
+def test_many_variants_have_their_verdicts_in_the_table() -> None:
+    text = printed(results((*VARIANTS, *(f"v{n}" for n in range(6))), failed=60), 140)
+    assert text.index("against base") < text.index("and_the_last_one")
+    assert "worse" in text and "instead of" not in text
+
+
+def test_many_variants_have_a_column_of_the_writes_that_a_database_lost() -> None:
+    found = results()
+    assert "lost writes" not in printed(found, 140)
+    for run in found.of("a_third_one"):
+        run.journal = [Line(1.0, "orders", "lost_writes", "orders", "17")]
+    lines = printed(found, 140).splitlines()
+    end = next(line.index("lost writes") for line in lines if "lost writes" in line) + len("lost writes")
+    lost = {line.split()[0]: line[end - 5 : end].strip() for line in lines if line.startswith(" ") and "CPU of" in line}
+    assert lost == {variant: "17.0" if variant == "a_third_one" else "0" for variant in VARIANTS}

@@ -1,0 +1,42 @@
+"""Of a system with many services, the screen and the report show those that matter."""
+
+from __future__ import annotations
+
+from io import StringIO
+
+import pytest
+from rich.console import Console
+
+import sim
+from sim.ui.report import print_summary
+
+
+@pytest.fixture(scope="module")
+def results() -> sim.Results:
+    """Sixty services: the last but one is the fullest, and the last holds the most requests."""
+    own = {58: "cpu: 100ms", 59: "io: 5s"}
+    services = "".join(f"  s{n}: {{{own.get(n, 'cpu: 1ms')}}}\n" for n in range(60))
+    to = ", ".join(f"s{n}: 1" for n in range(60))
+    text = f"run: {{duration: 20s, replications: 1}}\nservices:\n{services}"
+    traffic = f"traffic: {{users: {{to: {{{to}}}, arrivals: poisson(300/s)}}}}"
+    return sim.run(sim.load_text(text + traffic, "large.yaml"), workers=1)
+
+
+def printed(results: sim.Results, full: bool) -> tuple[list[str], str]:
+    """The services of their table, and all that is printed."""
+    console = Console(file=StringIO(), width=110)
+    print_summary(results, console, full=full)
+    text = console.file.getvalue()
+    table = text.partition("CPU busy")[2].partition("\n\n")[0]
+    return [line.split()[0] for line in table.splitlines() if line.startswith(" s")], text
+
+
+def test_the_busiest_come_first_and_the_rest_is_counted(results: sim.Results) -> None:
+    names, text = printed(results, full=False)
+    assert len(names) == 20 and names[0] == "s58" and "s59" in names
+    assert "and 40 less busy; dsim run --full shows all" in text
+
+
+def test_all_are_a_flag_away(results: sim.Results) -> None:
+    names, text = printed(results, full=True)
+    assert names == [f"s{n}" for n in range(60)] and "less busy" not in text

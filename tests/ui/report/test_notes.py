@@ -1,0 +1,40 @@
+"""What a reader has to be told stands under the tables and in the documents."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import sim
+from sim.answer.claims import claim_lines
+from sim.ui.report import document
+from sim.ui.report.faults import at_random, fault_sentences
+
+SCENARIO = """
+scenario: told
+run: {duration: 60s, replications: 3}
+nodes: {n: {count: 2}}
+services: {api: {nodes: n, instances: 2, cpu: 2ms}}
+traffic: {u: {to: api, arrivals: poisson(20/s), timeout: 1s}}
+failures:
+  gc: {pause: n-1, mtbf: exponential(20s), mttr: 1s}
+  rare: {crash: n-1, mtbf: 10h, mttr: 10s}
+  planned: {crash: n-2, at: 10s, for: 5s}
+expect: [{that: availability < 99.9%, after: 5s}]
+"""
+
+
+def test_expectations_are_judged_on_the_runs_at_hand(tmp_path: Path) -> None:
+    results = sim.run(sim.load_text(SCENARIO, "told.yaml"), directory=tmp_path / "out")
+    for of in (results, sim.load_results(tmp_path / "out")):
+        assert claim_lines(of)[-1].endswith("% < 99.9 %")
+        assert [judged["status"] for judged in document(of)["expect"]] == ["holds"]
+
+
+def test_faults_at_random_are_told_as_such() -> None:
+    results = sim.run(sim.load_text(SCENARIO, "told.yaml"))
+    assert at_random(results)
+    told = fault_sentences(results)
+    assert any(re.match(r"Fault “gc”: \d+ episodes? in the first replication", sentence) for sentence in told)
+    assert "Fault “rare”: struck in no replication." in told
+    assert "Fault “planned”: from 10 s to 15 s." in told

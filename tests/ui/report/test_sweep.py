@@ -1,0 +1,82 @@
+"""What a sweep says in sentences."""
+
+from __future__ import annotations
+
+import math
+
+import pytest
+
+from sim.core.statistics import Estimate
+from sim.experiment.sweep import Objective, Point, Sweep
+from sim.scenario.ranges import read_ranges
+from sim.ui.report.sweep import sweep_sentences
+from sim.ui.report.sweep_lines import along
+
+
+def sweep(p99_ms: list[float], over: str = "1..4", limit_ms: float = 100.0) -> Sweep:
+    """With intervals of ±10 %."""
+    ranges = read_ranges({"size": over})
+    same = Estimate(1.0, 0.999, 1.0)
+    points = [
+        Point("plain", (value,), {"users": {
+            "latency_p99_s": Estimate(ms / 1e3, 0.9 * ms / 1e3, 1.1 * ms / 1e3) if ms < math.inf else Estimate(ms),
+            "availability": same, "throughput_per_s": Estimate(100.0, 99.0, 101.0),
+        }})
+        for value, ms in zip(ranges[0].values, p99_ms, strict=True)
+    ]  # fmt: skip
+    objectives = {"users": Objective("latency_p99_s", limit_ms / 1e3, at_least=False)}
+    return Sweep("Shop", ranges, ("plain",), objectives, tuple(points), 4, 0)
+
+
+@pytest.mark.parametrize(
+    "p99_ms, change, objective",
+    [
+        (
+            [400, 200, 105, 50],
+            "p99 falls from 400 ms to 50 ms;",
+            "met at 4, not met at 1 to 2, too close to tell at 3.",
+        ),
+        ([10, 10, 10, 10], "p99 stays near 10 ms;", "met at every point."),
+        ([300, 150, 200, 400], "p99 rises from 300 ms to 400 ms (lowest 150 ms at 2);", "met at no point."),
+        ([math.inf] * 4, "p99 is infinite", "met at no point."),
+        ([math.inf, math.inf, 50, 50], "p99 falls from ∞ to 50 ms;", "met at 3 to 4, not met at 1 to 2."),
+    ],
+)
+def test_the_answer(p99_ms: list[float], change: str, objective: str) -> None:
+    first, second = sweep_sentences(sweep(p99_ms))
+    assert first.startswith(f"users: {change}")
+    assert first.endswith("availability stays > 99.9 %; throughput stays near 100/s.")
+    assert second == f"  The objective (p99 at most 100 ms) is {objective}"
+
+
+def test_values_without_an_order_are_named() -> None:
+    first, _ = sweep_sentences(sweep([30, 10], "[random, power_of_two]"))
+    assert first.startswith("users: p99 from 10 ms (power_of_two) to 30 ms (random);")
+
+
+@pytest.mark.parametrize("over", ["1..4", "{log: 1ms..1s:4}", "[a, b, c, d]"])
+def test_a_picture_shows_every_point(over: str) -> None:
+    axes = along(sweep([400, 200, 100, 50], over)).axes[0]
+    assert len(axes.get_xticks()) == 4
+    assert list(axes.lines[0].get_ydata()) == [400, 200, 100, 50]
+
+
+def grid(over: dict[str, str], *points: tuple[float, float, float]) -> list[str]:
+    """Of availability, throughput and p99 at each point, with intervals of ±1 %."""
+    ranges = read_ranges(over)
+    values = [(one, other) for one in ranges[0].values for other in ranges[1].values]
+    metrics = "availability", "throughput_per_s", "latency_p99_s"
+    found = [
+        Point("plain", at, {"users": {m: Estimate(x, 0.99 * x, 1.01 * x) for m, x in zip(metrics, of, strict=True)}})
+        for at, of in zip(values, points, strict=True)
+    ]
+    return sweep_sentences(Sweep("Shop", ranges, ("plain",), {}, tuple(found), 4, 0))
+
+
+def test_a_grid_of_settings_begins_with_its_best_point() -> None:
+    over = {"a.timeout": "[1s, 5s]", "a.tries": "1..2"}
+    points = (0.5, 99.0, 0.1), (0.9, 80.0, 0.2), (0.9, 95.0, 3.0), (0.895, 95.0, 2.0)
+    assert grid(over, *points)[0].startswith("Best: timeout 5s and tries 2, with p99 2.00 s")
+    assert grid(over, *points[:3], points[2])[0].endswith("1 more of the 4 points may be as good.")
+    assert grid(over, *[points[0]] * 4)[0] == "No point is surely better than another."
+    assert not grid({"run.load": "[50%, 99%]", "a.tries": "1..2"}, *points)[0].startswith("Best")

@@ -1,0 +1,24 @@
+"""A cache takes three quarters of the load off the database; an empty one makes an overload that stays."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.validation.gallery.gallery import results
+
+NAME = "questions/cache"
+
+
+@pytest.mark.slow
+def test_a_warm_cache_leaves_the_database_a_quarter() -> None:
+    """Che's formula: 10,000 of 100,000 Zipf keys give 73.7 % hits."""
+    for run in results(NAME, 2).of("cache"):
+        calls = run.scope("call", "shop.main → db.main")
+        assert calls.cached["hits"] / calls.cohort.offered == pytest.approx(0.737, abs=0.005)
+
+
+@pytest.mark.slow
+def test_redis_finds_as_much_as_a_cache_in_the_process() -> None:
+    for run in results(NAME, 2).of("redis"):
+        calls = run.scope("call", "shop.main → hot.get (db.main)")
+        assert calls.cached["hits"] / calls.cohort.offered == pytest.approx(0.737, abs=0.01)

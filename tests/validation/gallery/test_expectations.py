@@ -1,0 +1,16 @@
+"""What each scenario of the gallery expects is true, and `dsim check` finds so with its own budget."""
+
+from __future__ import annotations
+
+import pytest
+from typer.testing import CliRunner
+
+from sim.ui.cli import app
+from tests.validation.gallery.gallery import FOLDER, NAMES
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", NAMES)
+def test_it_holds(name: str) -> None:
+    result = CliRunner().invoke(app, ["check", str(FOLDER / f"{name}.yaml"), "--budget", "10min"])
+    assert result.exit_code == 0, result.output

@@ -1,0 +1,52 @@
+"""The gallery is found by name from any folder, and a person's own files come first."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+import sim
+from sim.core.errors import DsimError
+from sim.scenario.gallery import gallery, locate
+
+
+@pytest.fixture(autouse=True)
+def _folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def test_a_name_is_the_scenarios_own() -> None:
+    assert all(sim.load(name).name == name for name in gallery())
+
+
+def test_the_folder_may_stand_before_the_name() -> None:
+    assert locate("availability/zones") == locate("zones") == gallery()["zones"]
+
+
+def test_own_files_come_first() -> None:
+    Path("quickstart.yaml").write_text("mine")
+    assert locate("quickstart") == Path("quickstart.yaml")
+    Path("quickstart").write_text("mine")
+    assert locate("quickstart") == Path("quickstart")
+
+
+@pytest.mark.parametrize(
+    "given, near",
+    [
+        ("quikstart", "quickstart"),
+        ("quickstart.yaml", "quickstart"),
+        ("scenarios/quickstart.yaml", "quickstart"),
+        ("elsewhere/zones", "zones"),
+        ("shpo", "shop.yaml"),
+    ],
+)
+def test_a_wrong_name_leads_to_the_nearest(given: str, near: str) -> None:
+    Path("shop.yaml").touch()
+    with pytest.raises(DsimError, match=f"^{given}: there is no such file; did you mean {near}?"):
+        locate(given)
+
+
+def test_a_name_like_no_other_leads_to_the_list() -> None:
+    with pytest.raises(DsimError, match="that dsim list shows"):
+        locate("abc")

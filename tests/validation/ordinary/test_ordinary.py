@@ -1,0 +1,84 @@
+"""Ordinary systems with many features at once get an answer, and a true one. No system is refused."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from sim.engine import Simulation, simulate
+from sim.kernel.state.codes import NONE
+from sim.scenario import load_text
+from tests.validation.ordinary.shrink import kind_of, shrink
+from tests.validation.ordinary.systems import system, text_of
+from tests.validation.ordinary.truths import lost_commits, lost_messages, troubles
+
+ROOT = Path(__file__).resolve().parents[3]
+SEEDS = 100
+
+
+@pytest.mark.one_in(4)
+@pytest.mark.parametrize("seed", range(1, SEEDS + 1))
+def test_an_ordinary_system_gets_a_true_answer(seed: int) -> None:
+    tree = system(seed)
+    found = troubles(tree)
+    assert not found, f"{found}\npython -m tests.validation.ordinary.shrink {seed}\n{text_of(shrink(tree))}"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first", range(1001, 3001, 250))
+def test_many_more_do_with_every_index_checked(first: int) -> None:
+    environment = os.environ | {"NUMBA_BOUNDSCHECK": "1", "PYTHONPATH": str(ROOT)}
+    command = [sys.executable, "-m", "tests.validation.ordinary.truths", str(first), str(first + 249)]
+    done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=3600, check=True)
+    wrong = [line for line in done.stdout.splitlines() if line.startswith(" ")]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_a_trouble_is_shown_in_few_lines() -> None:
+    """A planted one: whatever has a queue and a cache is taken to be wrong."""
+    tree = next(tree for tree in map(system, range(1, 99)) if {"jobs", "cache"} <= tree.get("stores", {}).keys())
+    small = shrink(tree, lambda tree: "planted" * ({"jobs", "cache"} <= tree.get("stores", {}).keys()))
+    assert set(small["stores"]) == {"jobs", "cache"}
+    assert len(text_of(small)) < len(text_of(tree)) / 4
+
+
+def test_nothing_is_wrong_with_a_small_system() -> None:
+    assert not kind_of(
+        {"scenario": "s", "services": {"a": {"cpu": "1ms"}}, "traffic": {"u": {"to": "a", "arrivals": "poisson(9/s)"}}}
+    )
+
+
+CUT_OFF = """
+scenario: s
+run: {duration: 12s, drain: 0s}
+stores:
+  db: {postgres: {ttl: 4s, loop_wait: 1s, retry_timeout: 1s}}
+  jobs: {rabbitmq: {queues: {mail: {}}}}
+services:
+  web: {steps: [{publish: jobs.mail}, {call: db.write, timeout: 1s}]}
+  mailer: {io: 1s, consume: {jobs.mail: {prefetch: 1}}}
+traffic: {users: {to: web, arrivals: constant(20/s)}}
+failures: {cut: {at: 2s, partition: [{node: db-host-1}, {node: [db-host-2, db-dcs-host-1]}]}}
+"""
+
+
+def test_a_message_that_vanishes_is_noticed() -> None:
+    simulation = Simulation(load_text(CUT_OFF, "s.yaml").resolve("baseline"))
+    run = simulation.run()
+    assert not list(lost_messages(simulation, run))
+    simulation.tables.state["queue"][0]["ready_head"] = NONE
+    assert list(lost_messages(simulation, run))
+
+
+def test_a_synchronous_write_that_vanishes_is_noticed() -> None:
+    """The run without synchronous commits loses some."""
+    hasty, safe = (
+        load_text(CUT_OFF, "s.yaml", {"stores.db.postgres.synchronous": how}).resolve("baseline")
+        for how in ("off", "on")
+    )
+    assert not list(lost_commits(safe, simulate(safe)))
+    assert list(lost_commits(safe, simulate(hasty)))

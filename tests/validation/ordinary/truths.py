@@ -1,0 +1,151 @@
+"""What must be true of every ordinary system: it gets an answer, its numbers add up, and they agree with each other.
+
+python -m tests.validation.ordinary.truths 1 200                          # seeds; prints what is wrong, or refused
+NUMBA_BOUNDSCHECK=1 python -m tests.validation.ordinary.truths 1 200      # and checks each index of a table
+"""
+
+from __future__ import annotations
+
+import io
+import sys
+import time
+import traceback
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any
+
+from rich.console import Console
+
+import sim
+from sim.answer import Answer, answer
+from sim.core.errors import ScenarioErrors
+from sim.core.names import Backlog
+from sim.engine import Run, Simulation
+from sim.engine.measures.availability import good_share
+from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
+from sim.experiment import Results
+from sim.kernel.state.codes import NONE
+from sim.model import Model
+from sim.scenario import Scenario, load_text
+from sim.systems.stores.postgres import Postgres
+from sim.systems.stores.redis import RedisCache
+from sim.ui.report import document, print_summary
+from tests.systems.stores.kafka_truths import lost_records
+from tests.validation.ordinary.systems import Tree, system, text_of
+from tests.validation.swarm.conservation import accounts_of, unbalanced
+
+CHANCE = 0.03
+"""By how much a system with faults may have the better availability."""
+ALIKE = 1.25
+"""Factor between the loads at which `run` and `explain` say that something is full."""
+LEAST_BUSY = 0.05
+"""Below this, what is measured is too little to tell when it is full."""
+NOT_COUNTED = "failures", "chaos", "cache", "closed", "rollouts", "limit", "fail:"
+"""What `explain` leaves out, or knows only roughly."""
+
+
+def troubles(tree: Tree) -> list[str]:
+    """A sentence for each thing that is wrong. Raises ScenarioErrors where the system is refused."""
+    text = text_of(tree)
+    scenario = load_text(text, "system.yaml")
+    results = sim.run(scenario, workers=1)
+    found = answer(results, "baseline")
+    return [*_counts(scenario), *_screens(results), *_saturation(text, scenario, found), *_faults(text, results)]
+
+
+def _counts(scenario: Scenario) -> Iterator[str]:
+    """Every request ends in one place, and nothing that was confirmed is lost, in one run."""
+    model = scenario.resolve("baseline")
+    model = replace(model, run=replace(model.run, record="all"))
+    with TemporaryDirectory() as folder:
+        simulation = Simulation(model, requests_path=Path(folder) / "rows")
+        run = simulation.run()
+        yield from unbalanced(accounts_of(simulation, run))
+    yield from lost_messages(simulation, run)
+    yield from lost_commits(model, run)
+
+
+def lost_messages(simulation: Simulation, run: Run) -> Iterator[str]:
+    """A message that the broker has confirmed was handled, was given up, or is still in its queue."""
+    for row, name in enumerate(simulation.tables.queue_row):
+        if Backlog.read(name).group:
+            yield from lost_records(simulation, run, name)
+            continue
+        confirmed, queue = run.scope("endpoint", name).total.outcomes["ok"], run.scope("queue", name).total
+        calls = [scope.total for scope in run.scopes if scope.kind == "call" and scope.name.startswith(f"{name} → ")]
+        handled = min(queue.outcomes["ok"], sum(call.outcomes["ok"] for call in calls))
+        given_up, kept = queue.outcomes["error"], _kept(simulation.tables.state, row)
+        if handled + given_up + kept < max(confirmed, queue.offered):
+            yield f"lost: {name} confirmed {confirmed} of {queue.offered}; {handled=}, {given_up=}, {kept=}"
+
+
+def _kept(state: Any, queue: int) -> int:
+    """Messages that wait in a queue, or that its consumers have."""
+    consumers = state["consumer"][: int(state["consumers"])]
+    lists = [(state["queue"][queue][f"{which}_head"], "next") for which in ("returned", "ready")]
+    lists += [(first, "after") for first in consumers["first"][consumers["queue"] == queue]]
+    count = 0
+    for message, link in lists:
+        following = state["message"][link]
+        while message != NONE:
+            count, message = count + 1, following[message]
+    return count
+
+
+def lost_commits(model: Model, run: Run) -> Iterator[str]:
+    """A write that waited for a replica survives the primary."""
+    safe = {of.name for of in model.components if isinstance(of, Postgres) and of.needed}
+    is_one_crash = sum(line.event == "down" for line in run.journal if line.component == "truth") <= 1
+    safe |= {of.name for of in model.components if isinstance(of, RedisCache) and of.wait and is_one_crash}
+    for _, _, event, database, count in run.journal:
+        if event == LOST_WRITES and database in safe:
+            yield f"lost: {count} synchronous writes of {database}"
+
+
+def _screens(results: Results) -> Iterator[str]:
+    """Each has something to say."""
+    document(results)
+    screen = io.StringIO()
+    print_summary(results, Console(file=screen, width=110), full=True)
+    if "Load" not in screen.getvalue():
+        yield "no answer"
+
+
+def _saturation(text: str, scenario: Scenario, found: Answer) -> Iterator[str]:
+    """What is full first is so at one load."""
+    explained, station = sim.explain(scenario), found.bottleneck
+    if any(word in text for word in NOT_COUNTED) or explained.is_steered:
+        return
+    if station is not None and station.busy >= LEAST_BUSY and not station.in_calls:
+        explained_per_s = sum(source.saturation_per_s for source in explained.sources)
+        if not 1 / ALIKE < station.full_at_per_s / explained_per_s < ALIKE:
+            yield f"run says: {station.sentence}; explain says: {' '.join(explained.verdict[:2])}"
+
+
+def _faults(text: str, results: Results) -> Iterator[str]:
+    """A fault does not help."""
+    if without := {section: "null" for section in ("failures", "chaos") if f"{section}:" in text}:
+        calm = sim.run(load_text(text, "system.yaml", without), workers=1, replications=1)
+        struck, well = (good_share(of.runs[:1]) for of in (results, calm))
+        if struck > well + CHANCE:
+            yield f"availability {struck:.4f} with faults, {well:.4f} without"
+
+
+def main() -> None:
+    first, last = (int(word) for word in sys.argv[1:3])
+    for seed in range(first, last + 1):
+        began_s = time.perf_counter()
+        print(f"{seed}:", end=" ", flush=True)
+        try:
+            found = troubles(system(seed))
+        except ScenarioErrors as error:
+            found = [f"refused: {error}"]
+        except Exception:  # whatever it is, it is one of ours
+            found = ["traceback: " + traceback.format_exc()[-900:]]
+        print(f"{time.perf_counter() - began_s:.1f} s", *found, sep="\n    " if found else " ", flush=True)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,172 @@
+"""Planted mistakes in the kernel's source, which the comparison with the reference must catch.
+
+`NUMBA_DISABLE_JIT=1 python -m tests.validation.reference.kernel_mutants` plants one after the other in the interpreted
+kernel and prints, for each, the first random model that tells; exit status 1 if one goes unnoticed.
+"""
+
+from __future__ import annotations
+
+import importlib
+import inspect
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from textwrap import dedent
+from types import FunctionType
+from typing import NamedTuple
+
+import numpy as np
+
+from sim.kernel.rpc import hooked
+
+SEEDS = (*dict.fromkeys((1, 0, 2, 3, 8, 24, 46, 68, 79, 84, 89, *range(60))),)
+"""Those first that told when the mutants were planted."""
+
+
+class Mutant(NamedTuple):
+    module: str
+    function: str
+    right: str
+    wrong: str
+    hedges: bool = False
+    """Is it about hedged calls?"""
+
+
+MUTANTS = {
+    "a full queue takes one more": Mutant(
+        "sim.kernel.rpc.admission", "has_room", "< instance.queue_bound", "<= instance.queue_bound"
+    ),
+    "workers take the last in the queue": Mutant(
+        "sim.kernel.rpc.admission", "choose_next", "following = instance.queue_head", "following = instance.queue_tail"
+    ),
+    "one retry too many": Mutant("sim.model.filters.retry", "Retry.next_attempt", "sent >= ", "sent > "),
+    "back-off grows one retry early": Mutant(
+        "sim.model.filters.retry", "Retry.next_attempt", "(1.0 * (sent - 1))", "(1.0 * sent)"
+    ),
+    "fair shares are not given back": Mutant(
+        "sim.kernel.resources.processors", "fair_level", "level = left / hungry", "return left / hungry"
+    ),
+    "paused processes compute on": Mutant("sim.kernel.resources.pauses", "change_cap", "is_paused(S, host)", "False"),
+    "pauses do not stop handlers": Mutant(
+        "sim.kernel.resources.pauses",
+        "waits",
+        "    if kind == REPLY:",
+        "    if kind == 4:\n        return False\n    if kind == REPLY:",
+    ),
+    "timeouts that strike in a pause are lost": Mutant("sim.engine.dispatch", "strike", "== codes.STRUCK", "== 9"),
+    "a crash forgets who waits at the door": Mutant(
+        "sim.kernel.resources.pauses", "waits", "(instance.down > 0 and node.paused == 0)", "False"
+    ),
+    "running bursts do not notice a slowdown": Mutant(
+        "sim.kernel.resources.processors", "change_speed", "grant(S, row, instance.share)", "pass"
+    ),
+    "speed is ignored": Mutant("sim.kernel.resources.processors", "grant", " * instance.speed", ""),
+    "a dead host answers": Mutant("sim.kernel.rpc.servers", "kill", "if silent:", "if False:"),
+    "a timeout stops the callee": Mutant(
+        "sim.engine.dispatch",
+        "time_out",
+        "    if S.task[row].state == codes.SILENT",
+        "    cancel(S, row)\n    if S.task[row].state == codes.SILENT",
+    ),
+    "a join fails late": Mutant(
+        "sim.kernel.rpc.servers", "end_branch", "waiting.join_open < waiting.join_needed", "waiting.join_open == 0"
+    ),
+    "cancel messages are lost": Mutant(
+        "sim.kernel.rpc.call_completion", "drop_attempts", "elif notify", "elif not notify"
+    ),
+    "responses draw the request's latency": Mutant(
+        "sim.kernel.rpc.latency", "attempt_latency", "NETWORK_BACK if back else", ""
+    ),
+    "kept draws are fresh": Mutant("sim.kernel.rpc.calls", "send", "derive(call.kept, _ZERO)", "attempt_key"),
+    "loop turns repeat their draws": Mutant(
+        "sim.model.steps.repeat", "turn", "task.visit += ONE", "task.visit += ONE * 0"
+    ),
+    "a balancer survives its client": Mutant(
+        "sim.kernel.rpc.servers", "crash_instance", "reset_channel(S, channel)", "pass"
+    ),
+    "one hedge too many": Mutant("sim.model.filters.hedge", "Hedge.next_attempt", "sent >= ", "sent > ", hedges=True),
+    "a failure does not hurry the next hedge": Mutant(
+        "sim.model.filters.hedge", "Hedge.next_attempt", " if failure == UNDER_WAY else 0.0", "", hedges=True
+    ),
+    "other hedges run on": Mutant(
+        "sim.kernel.rpc.call_completion", "end_attempt", "wait_s == filters.CANCEL_OTHERS)", "0)", hedges=True
+    ),
+    "hedges leave at the old time too": Mutant(
+        "sim.kernel.rpc.client_queues", "plan_attempt", "call.generation += 1", "pass", hedges=True
+    ),
+    "an event loop takes the last": Mutant(
+        "sim.kernel.resources.processors", "leave_processor", "else instance.queue_head", "else instance.queue_tail"
+    ),
+}
+
+
+@contextmanager
+def planted(mutant: Mutant) -> Iterator[None]:
+    """The mutant in place of the right function, wherever that is known."""
+    home = importlib.import_module(mutant.module)
+    owner, _, name = mutant.function.rpartition(".")
+    place = getattr(home, owner) if owner else home
+    right = getattr(place, name)
+    source = dedent(inspect.getsource(right))
+    assert mutant.right in source, f"{mutant.function} has changed: {mutant.right!r} is not in it"
+    text = source[source.index("def ") :].replace(mutant.right, mutant.wrong)
+    space: dict[str, FunctionType] = {}
+    exec(compile(text, f"<mutant of {mutant.function}>", "exec"), home.__dict__, space)
+    wrong = space[name]
+    if owner:
+        is_hook = isinstance(inspect.getattr_static(place, name), staticmethod)
+        setattr(place, name, staticmethod(wrong) if is_hook else wrong)
+        hooked._known.pop(place, None)
+        try:
+            yield
+        finally:
+            setattr(place, name, staticmethod(right) if is_hook else right)
+            hooked._known.pop(place, None)
+        return
+    known = [(m, n) for m in list(sys.modules.values()) for n, v in list(vars(m).items()) if v is right]
+    kinds = [kind for kind in vars(home).values() if isinstance(kind, type) and issubclass(kind, hooked.Hooked)]
+    hooks = [(kind, hook) for kind in kinds for hook in kind.hooks if getattr(kind, hook, None) is right]
+    for module, name in known:
+        setattr(module, name, wrong)
+    for kind, hook in hooks:
+        setattr(kind, hook, staticmethod(wrong))
+    try:
+        yield
+    finally:
+        for module, name in known:
+            setattr(module, name, right)
+        for kind, hook in hooks:
+            setattr(kind, hook, staticmethod(right))
+
+
+def first_seed_that_tells(mutant: Mutant) -> str | None:
+    from tests.validation.reference.compare import differences
+    from tests.validation.reference.generate import random_model
+    from tests.validation.reference.hedges import with_hedges
+    from tests.validation.reference.kernel import kernel_rows
+    from tests.validation.reference.model import simulate
+
+    for seed in SEEDS:
+        model = with_hedges(random_model(seed)) if mutant.hedges else random_model(seed)
+        expected = simulate(model)
+        with planted(mutant), np.errstate(all="ignore"):
+            try:
+                wrong = differences(model, expected, kernel_rows(model))
+            except (AssertionError, IndexError) as error:
+                return f"seed {seed}: {type(error).__name__}"
+        if wrong:
+            return f"seed {seed}: {len(wrong)} requests differ"
+    return None
+
+
+def main() -> int:
+    unnoticed = 0
+    for name, mutant in MUTANTS.items():
+        told = first_seed_that_tells(mutant)
+        unnoticed += told is None
+        print(f"{name}: {told or 'unnoticed'}", flush=True)
+    return 1 if unnoticed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

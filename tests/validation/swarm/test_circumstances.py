@@ -1,0 +1,40 @@
+"""Whatever the machine lacks, a command works or says what is missing. `make test` takes a part, `make verify` all."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from sim.engine import prepare
+from tests.validation.swarm.circumstances import CIRCUMSTANCES, COMMANDS, attempt, wrong
+
+
+def check(command: str, circumstance: str, folder: Path) -> None:
+    prepare()  # else each command that cannot keep the kernel compiles it
+    assert not wrong(attempt(command, circumstance, folder))
+
+
+@pytest.mark.parametrize(
+    "command, circumstance",
+    [
+        ("--help", "full output"),
+        ("run small.yaml --out out", "no room for any file"),
+        ("run small.yaml", "no home, and ASCII"),
+        ("explain small.yaml", "a home that is none, and Latin-1"),
+    ],
+)
+def test_some_commands(command: str, circumstance: str, tmp_path: Path) -> None:
+    check(command, circumstance, tmp_path)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("circumstance", [name for name in CIRCUMSTANCES if name != "no room, and no cache"])
+@pytest.mark.parametrize("command", COMMANDS)
+def test_every_command(command: str, circumstance: str, tmp_path: Path) -> None:
+    check(command, circumstance, tmp_path)
+
+
+@pytest.mark.slow
+def test_without_room_for_the_kernel(tmp_path: Path) -> None:
+    check("states small.yaml --years 0.005 --requests", "no room, and no cache", tmp_path)

@@ -1,0 +1,25 @@
+"""Acknowledged and synchronously replicated writes survive crashes, partitions, pauses and retries."""
+
+from __future__ import annotations
+
+import pytest
+
+from sim.systems.stores.postgres.patroni import Patroni
+from tests.validation.swarm.databases import failures
+
+
+def test_no_replicated_write_is_lost() -> None:
+    for seed in range(3):
+        assert not failures(seed), f"python -m tests.validation.swarm.databases {seed}"
+
+
+@pytest.mark.slow
+def test_no_replicated_write_is_lost_in_many_systems() -> None:
+    for seed in range(100, 250):
+        assert not failures(seed), f"python -m tests.validation.swarm.databases {seed}"
+
+
+@pytest.mark.slow
+def test_a_replica_that_is_promoted_without_votes_is_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Patroni, "_race", lambda self, state: self._acquire())
+    assert any("writes were acknowledged" in sentence for seed in range(40) for sentence in failures(seed))

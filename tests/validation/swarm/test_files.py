@@ -1,0 +1,45 @@
+"""Mutated files and command lines work or are refused with sentences, never with another exception."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.validation.swarm.files import FINE, command_line, outcome, outcome_of
+
+
+def check(seeds: range, run: bool = False) -> None:
+    """What replays a seed: python -m tests.validation.swarm.files --seed N."""
+    found = {seed: outcome(seed, run) for seed in seeds}
+    assert not {seed: what for seed, what in found.items() if what not in FINE}
+    assert {"works", "refused"} <= set(found.values()), "the mutations are too mild or too wild"
+
+
+@pytest.mark.slow
+def test_files() -> None:
+    check(range(150))
+
+
+def test_files_that_run() -> None:
+    check(range(280, 340), run=True)
+
+
+def check_commands(seeds: range) -> None:
+    """What replays a seed: python -m tests.validation.swarm.files --commands --seed N."""
+    lines = {seed: command_line(seed) for seed in seeds}
+    found = {seed: outcome_of(line) for seed, line in lines.items()}
+    assert not {seed: (lines[seed], what) for seed, what in found.items() if what not in FINE}
+
+
+def test_command_lines() -> None:
+    check_commands(range(20))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("part", range(4))
+def test_many_files(part: int) -> None:
+    check(range(1000 * (part + 1), 1000 * (part + 2)), run=part == 0)
+
+
+@pytest.mark.slow
+def test_many_command_lines() -> None:
+    check_commands(range(1000, 1400))

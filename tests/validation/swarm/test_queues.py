@@ -1,0 +1,22 @@
+"""Under random faults no message is lost, and none is waited for in vain."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.validation.swarm import queues
+
+SEEDS = 400
+
+
+def test_each_message_is_handled_given_up_or_still_there() -> None:
+    for seed in range(8):
+        found = queues.failures(seed)
+        assert not found, queues.told(seed, found)
+
+
+@pytest.mark.slow
+def test_so_it_is_in_many_random_systems() -> None:
+    for seed in range(1000, 1000 + SEEDS):
+        found = queues.failures(seed)
+        assert not found, queues.told(seed, found)
