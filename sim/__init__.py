@@ -14,7 +14,8 @@ import sys
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
-from sim.core.moved import OldNames
+from sim.core.moved import OldNames, current_path
+from sim.core.version import __version__
 
 if TYPE_CHECKING:
     from sim.answer.least import find_least as least
@@ -38,7 +39,6 @@ if TYPE_CHECKING:
 
 sys.meta_path.insert(0, OldNames())
 
-__version__ = "0.1.0"
 __all__ = [
     "Results",
     "__version__",
@@ -86,10 +86,10 @@ _HOMES = {
 
 
 def __getattr__(name: str) -> Any:
-    if name not in __all__:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}; it offers {', '.join(__all__)}")
-    if name not in _HOMES:
+    if current_path(f"sim.{name}") != f"sim.{name}":  # `network`, `report`, and the other paths of earlier releases
         return import_module(f"sim.{name}")
+    if name not in _HOMES:
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}; it offers {', '.join(__all__)}")
     module, attribute = _HOMES[name]
     value = getattr(import_module(module), attribute)
     globals()[name] = value

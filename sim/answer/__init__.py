@@ -1,4 +1,8 @@
-"""One model of the answer, which terminal, page, notebook and report share: they say the same in the same words."""
+"""Turn `Results` into conclusions: verdicts, causes of failures and the bottleneck, as data and sentences.
+
+The terminal, the web page, notebooks and JSON all show the same `Answer` (see `answer`). `linting` looks for design
+weaknesses in a scenario and confirms each by simulation.
+"""
 
 from sim.answer.answer import Answer, Service, answer, answers, runs_sentence
 from sim.answer.verdicts import Verdict, not_compared, verdicts

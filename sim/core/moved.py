@@ -1,111 +1,90 @@
-"""Modules and classes that have moved since a release are still found by their old names."""
+"""Keep the module paths and names of earlier releases working. `moved.json` lists them:
+
+- `packages`: a package or module that moved into one of the top-level packages, with everything in it. Plugins import
+  these paths, so they give no warning.
+- `modules`: a module that was renamed, by its released path. Importing it gives a `DeprecationWarning`.
+- `names`: a class, function or constant that was renamed or moved, under the current path of the module that had it.
+"""
 
 from __future__ import annotations
 
+import json
+import os
 import sys
+import warnings
+from collections.abc import Sequence
 from importlib import import_module
-from importlib.machinery import ModuleSpec
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import ModuleType
 
-MOVED = {
-    "sim.answer.junit": "sim.answer.claims",
-    "sim.answer.ranking": "sim.answer.traffic",
-    "sim.answer.stations": "sim.experiment.bottleneck",
-    "sim.distributions.codes": "sim.distributions.base",
-    "sim.distributions.parameters": "sim.parameters",
-    "sim.engine.run": "sim.observed.run",
-    "sim.engine.series": "sim.observed.series",
-    "sim.engine.traces": "sim.observed.traces",
-    "sim.experiment.control": "sim.observed.control",
-    "sim.experiment.costs": "sim.measures.instance_hours",
-    "sim.experiment.losses": "sim.measures.lost_writes",
-    "sim.experiment.measures": "sim.experiment.estimates",
-    "sim.experiment.outline": "sim.observed.outline",
-    "sim.experiment.patience": "sim.observed.outline",
-    "sim.experiment.pools": "sim.observed.pools",
-    "sim.experiment.together": "sim.observed.run",
-    "sim.experiment.tracing": "sim.experiment.live",
-    "sim.experiment.windows": "sim.observed.windows",
-    "sim.fitting.configured": "sim.fitting.merging",
-    "sim.forms.health": "sim.forms.clients",
-    "sim.forms.priority": "sim.forms.weights",
-    "sim.forms.transport": "sim.forms.clients",
-    "sim.kernel.addresses": "sim.compiled.addresses",
-    "sim.kernel.compiler": "sim.compiled.compiler",
-    "sim.kernel.consumers": "sim.stores.rabbitmq.consumers",
-    "sim.kernel.deliveries": "sim.stores.rabbitmq.deliveries",
-    "sim.kernel.draws": "sim.compiled.draws",
-    "sim.kernel.histogram": "sim.compiled.histogram",
-    "sim.kernel.jit": "sim.compiled.jit",
-    "sim.kernel.keys": "sim.compiled.keys",
-    "sim.kernel.queue_log": "sim.stores.rabbitmq.log",
-    "sim.kernel.row_types": "sim.compiled.row_types",
-    "sim.kernel.wal": "sim.stores.postgres.wal",
-    "sim.page.gesture": "sim.page.difference",
-    "sim.page.layout": "sim.scenario.layout",
-    "sim.registries.dns.operator": "sim.registries.dns.lookups",
-    "sim.registries.redlock": "sim.stores.redlock",
-    "sim.registries.redlock.locks": "sim.stores.redlock.locks",
-    "sim.registries.store": "sim.registries.locks",
-    "sim.report.caches": "sim.report.evidence",
-    "sim.report.headline": "sim.report.answer",
-    "sim.scenario.quick_yaml": "sim.scenario.syntax",
-    "sim.scenario.schema_parts": "sim.forms.schemas",
-    "sim.special": "scipy",
-    "sim.statistics.multiple": "sim.statistics.verdict",
-    "sim.traffic.labels": "sim.traffic.keys",
-}
-MOVED_CLASSES = {
-    "sim.analysis.reach.MOST_ROUNDS": "sim.analysis.load_spread.MOST_ROUNDS",
-    "sim.analysis.reach.executions": "sim.analysis.load_spread.executions",
-    "sim.analysis.reach.spread_of": "sim.analysis.load_spread.spread_of",
-    "sim.engine.wires.Interference": "sim.engine.network_faults.Interference",
-    "sim.engine.wires.add_resolver": "sim.engine.connection_rows.add_resolver",
-    "sim.engine.wires.most_open": "sim.engine.connection_rows.most_open",
-    "sim.kernel.streams.bind": "sim.kernel.connection_state.bind",
-    "sim.kernel.streams.blame": "sim.kernel.connection_state.blame",
-    "sim.kernel.streams.close": "sim.kernel.connection_state.close",
-    "sim.kernel.streams.cut_off": "sim.kernel.connection_state.cut_off",
-    "sim.kernel.streams.enlist": "sim.kernel.connection_state.enlist",
-    "sim.kernel.streams.is_replaced": "sim.kernel.connection_state.is_replaced",
-    "sim.kernel.streams.put_first": "sim.kernel.connection_state.put_first",
-    "sim.kernel.streams.take_out": "sim.kernel.connection_state.take_out",
-    "sim.kernel.streams.time_out_packet": "sim.kernel.connection_state.time_out_packet",
-    "sim.kernel.streams.unbind": "sim.kernel.connection_state.unbind",
-    "sim.kernel.streams.unlist": "sim.kernel.connection_state.unlist",
-    "sim.messaging.Broker": "sim.stores.rabbitmq.rules.QuorumQueues",
-    "sim.messaging.MessageQueue": "sim.stores.rabbitmq.rules.MessageQueue",
-    "sim.model.Broker": "sim.stores.rabbitmq.rules.QuorumQueues",
-    "sim.model.Commit": "sim.stores.postgres.Commit",
-    "sim.model.StreamedLog": "sim.stores.postgres.StreamedLog",
-    "sim.registries.locks.Election": "sim.registries.election.Election",
-}
+with open(os.path.join(os.path.dirname(__file__), "moved.json"), encoding="utf-8") as _file:
+    _TABLES: dict[str, dict[str, str]] = json.load(_file)
+MOVED_PACKAGES, MOVED, MOVED_CLASSES = _TABLES["packages"], _TABLES["modules"], _TABLES["names"]
+
+
+def _in_current_package(path: str) -> str:
+    package = ".".join(path.split(".")[:2])
+    return MOVED_PACKAGES.get(package, package) + path.removeprefix(package)
+
+
+_RENAMED_MODULES = {_in_current_package(old): new for old, new in MOVED.items()}
+_HAVE_OLD_NAMES = {path.rpartition(".")[0] for path in (*_RENAMED_MODULES, *MOVED_CLASSES)}
+
+
+def current_path(path: str) -> str:
+    """Return the current path of a module, given any path that it has had."""
+    path = _in_current_package(path)
+    return _RENAMED_MODULES.get(path, path)
 
 
 def keep_old_classes(module: str) -> None:
-    """Let a module still offer the classes that have left it."""
+    """Give a module a `__getattr__` (PEP 562) that finds its renamed members and submodules."""
+    namespace = vars(sys.modules[module])
+    fallback = namespace.get("__getattr__")
 
     def find(name: str) -> object:
-        home, _, new = MOVED_CLASSES.get(f"{module}.{name}", "").rpartition(".")
-        if not home:
-            raise AttributeError(f"module {module!r} has no attribute {name!r}")
-        return getattr(import_module(home), new)
+        path = f"{module}.{name}"
+        if path in MOVED_CLASSES:
+            home, _, new = MOVED_CLASSES[path].rpartition(".")
+            return getattr(import_module(home), new)
+        if path in _RENAMED_MODULES:
+            return import_module(path)
+        if fallback is not None:
+            return fallback(name)
+        raise AttributeError(f"module {module!r} has no attribute {name!r}")
 
-    vars(sys.modules[module])["__getattr__"] = find
+    namespace["__getattr__"] = find
+
+
+class _LoaderWithOldNames(SourceFileLoader):
+    def exec_module(self, module: ModuleType) -> None:
+        super().exec_module(module)
+        keep_old_classes(module.__name__)
 
 
 class OldNames:
-    """The first of Python's finders: the others would load a module of a folder that has moved a second time."""
+    """Import hook for old paths. It must be the first finder: the others would load a moved module a second time."""
 
-    def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
-        return ModuleSpec(name, self) if name in MOVED else None  # type: ignore[arg-type]
+    def find_spec(self, name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
+        if not name.startswith("sim."):
+            return None
+        if (current := current_path(name)) != name:
+            exists = current != _in_current_package(name) or name in MOVED_PACKAGES or PathFinder.find_spec(name, path)
+            return ModuleSpec(name, self) if exists else None  # type: ignore[arg-type]
+        spec = PathFinder.find_spec(name, path) if name in _HAVE_OLD_NAMES else None
+        if spec is not None and isinstance(spec.loader, SourceFileLoader):
+            spec.loader = _LoaderWithOldNames(name, spec.loader.path)
+        return spec
 
     def create_module(self, spec: ModuleSpec) -> None:
         return None
 
     def exec_module(self, module: ModuleType) -> None:
-        import warnings
-
-        old, new = module.__name__, MOVED[module.__name__]
-        warnings.warn(f"{old} is now {new}; the old name still works", DeprecationWarning, stacklevel=2)
+        old, new = module.__name__, current_path(module.__name__)
+        if new != _in_current_package(old):
+            warnings.warn(f"{old} is now {new}; the old name still works", DeprecationWarning, stacklevel=2)
         sys.modules[old] = import_module(new)
+        # Importing a submodule binds it in its package, which could replace a function of the same name.
+        for name, submodule in list(sys.modules.items()):
+            if name.startswith(f"{new}.") and name == submodule.__name__:
+                sys.modules.setdefault(old + name.removeprefix(new), submodule)

@@ -9,7 +9,6 @@ from typing import Any
 import numpy as np
 
 from sim.core.distributions import Constant, DistributionTable
-from sim.core.moved import keep_old_classes
 from sim.engine.devices import add_device, add_node, check_room
 from sim.kernel.state.codes import EVENT_LOOP, GOROUTINES, IDEAL, NONE, TCP, UDP
 from sim.kernel.state.tables import annex
@@ -162,6 +161,3 @@ class Wires:
             at = np.where(links < 0, goals, self.state.link["receiver"][links])
             if (at == goals).all():
                 return
-
-
-keep_old_classes(__name__)

@@ -1,4 +1,9 @@
-"""Experiments: variants × replications, in parallel, and their results in tables and on disk."""
+"""Experiments: a `Scenario` goes in, and `Results` come out.
+
+`runner` simulates every variant and replication in parallel (`jobs`), reusing stored runs (`run_store`). `results`
+estimates metrics, `comparison` tests differences, and `store` reads and writes result folders. `sweep`, `capacity` and
+`states` are experiments that run many variations of a scenario.
+"""
 
 from sim.experiment.execution import Progress
 from sim.experiment.results import Results

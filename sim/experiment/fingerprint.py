@@ -15,7 +15,6 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-import sim
 from sim.core.plugins import loaded_plugins
 from sim.experiment.origin import versions
 from sim.model import Model
@@ -30,8 +29,8 @@ from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS
 from sim.systems.stores import STORES
 
-PACKAGE = Path(sim.__file__).parent
-READERS = ("answer", "cli", "page", "report")
+PACKAGE = Path(__file__).parents[1]
+READERS = ("answer", "ui")
 """Folders of the package that only read results."""
 REGISTERED: tuple[Mapping[str, type], ...] = (
     POLICIES, *FILTERS.values(), LIMITS, SCALERS, STRATEGIES, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES,

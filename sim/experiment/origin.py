@@ -9,7 +9,7 @@ from functools import cache
 from importlib.metadata import version
 from typing import Any
 
-import sim
+from sim.core.version import __version__
 from sim.model.claims import Expectation
 
 PACKAGES = ("numba", "numpy", "pandas", "pyarrow", "scipy", "simpy")
@@ -19,7 +19,7 @@ PACKAGES = ("numba", "numpy", "pandas", "pyarrow", "scipy", "simpy")
 def versions() -> dict[str, str]:
     """Of dsim, Python and the packages that the numbers depend on."""
     return {
-        "dsim": sim.__version__,
+        "dsim": __version__,
         "python": platform.python_version(),
         **{package: version(package) for package in PACKAGES},
     }

@@ -14,7 +14,6 @@ from dataclasses import dataclass, field
 from typing import Any, ClassVar, Literal
 
 from sim.core.distributions import Distribution
-from sim.core.moved import keep_old_classes
 from sim.core.parameters import Settings, choice, needed, setting, words
 from sim.core.traffic import Arrivals, Keys
 from sim.model.clients import Accepting as Accepting
@@ -630,6 +629,3 @@ def prefetch_of(services: Sequence[Service], with_spare: bool = False) -> dict[s
             name, count = one.backlog(service.name), len(service.all_instances if with_spare else service.instances)
             found[name] = int(min(found[name] + one.how.at_once * count, brokers[one.broker].most_at_once(one.queue)))
     return found
-
-
-keep_old_classes(__name__)

@@ -7,7 +7,6 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar, Literal
 
-from sim.core.moved import keep_old_classes
 from sim.core.names import Backlog, Endpoint
 from sim.core.parameters import Settings, choice, setting
 
@@ -117,6 +116,3 @@ class BrokerRules(ABC):
     def news(self, own: Any, what: int, subject: int, detail: int, instances: Sequence[str]) -> tuple[str, str, str]:
         """Event, subject and detail of the journal's line for a SIGNAL_NEWS. `instances` are all names, by row."""
         raise NotImplementedError
-
-
-keep_old_classes(__name__)

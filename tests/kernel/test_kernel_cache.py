@@ -88,17 +88,17 @@ def test_edits_take_effect(copy: Path) -> None:
     assert (users["offered"].tolist(), announced) == ([0, 100], False)
 
     edit(
-        copy / "sim" / "kernel" / "processors.py",
+        copy / "sim/kernel/resources/processors.py",
         "rate = share / instance.running",
         "rate = 2.0 * share / instance.running",
     )
-    edit(copy / "sim" / "balancing" / "round_robin.py", "client.cursor += 1", "client.cursor += 2")
+    edit(copy / "sim/model/balancing" / "round_robin.py", "client.cursor += 1", "client.cursor += 2")
     edited, announced = dsim(copy, "round_robin")
     assert announced
     assert edited["offered"].tolist() == [100, 0]
     assert edited.loc["api-1", "latency_mean_s"] == pytest.approx(0.002)
 
-    edit(copy / "sim" / "steps" / "cpu.py", "start_burst(S, row, work)", "start_burst(S, row, 3.0 * work)")
+    edit(copy / "sim/model/steps" / "cpu.py", "start_burst(S, row, work)", "start_burst(S, row, 3.0 * work)")
     for compiled in (True, False):
         edited, announced = dsim(copy, "round_robin")
         assert announced == compiled
@@ -115,7 +115,7 @@ def test_the_key_covers_every_source_of_compiled_code() -> None:
     }
     assert len(compiled) > 20
     assert compiled <= covered
-    assert set((ROOT / "sim" / "balancing").glob("*.py")) <= covered
+    assert set((ROOT / "sim/model/balancing").glob("*.py")) <= covered
 
 
 def imports(path: Path) -> set[str]:

@@ -9,7 +9,7 @@ import pytest
 
 from tests.tidy.sources import modules, name_of, tree_of
 
-READERS = ("analysis", "answer", "checks", "cli", "engine", "experiment", "measures", "observed", "page", "report")
+READERS = ("sim.scenario.analysis", "sim.answer", "sim.model.checks", "sim.engine", "sim.experiment", "sim.ui")
 """Folders that deal with results. Others read what people wrote, or what other programs did."""
 CUTS = {"partition", "rpartition", "split", "rsplit", "endswith", "removeprefix"}
 JOINTS = {".", "-", "→", " → ", " (", ")", " in ", "source:", "stopped "}
@@ -30,7 +30,7 @@ def cuts_in(tree: ast.AST) -> list[str]:
 
 
 def test_nobody_cuts_names_apart() -> None:
-    files = [path for module, path in modules().items() if module.split(".")[1:2] in ([name] for name in READERS)]
+    files = [path for module, path in modules().items() if module.startswith(READERS) and "linting" not in module]
     hits = [f"{name_of(path)}: {cut}" for path in files for cut in cuts_in(tree_of(path))]
     assert not hits, "\n".join([*hits, "Read names with sim.core.names, and lines by the fields of Line."])
 

@@ -12,7 +12,7 @@ import pytest
 from sim.systems.stores import STORES, Store
 from tests.tidy.sources import ROOT, modules, tree_of
 
-FOLDERS = sorted(path.parent.name for path in (ROOT / "sim" / "stores").glob("*/__init__.py"))
+FOLDERS = sorted(path.parent.name for path in (ROOT / "sim/systems/stores").glob("*/__init__.py"))
 ALSO = {"postgres": ("postgresql", "patroni", "wal"), "rabbitmq": ("rabbit",)}
 """Other words that give a store away."""
 MAY_NAME = {"sim.core.moved", "sim.systems.registries", "sim.systems.registries.redis"}
@@ -35,7 +35,7 @@ def words_in(tree: ast.AST) -> Iterator[str]:
 def test_no_code_outside_its_folder_names_a_store() -> None:
     owners = {word: name for name in FOLDERS for word in (name, *ALSO.get(name, ()))}
     hits = [
-        f"{module} names {word}; declare it in sim/systems/stores/{owners[word]}, and ask for it through sim.systems.stores.Store"
+        f"{module} names {word}; declare it in sim/systems/stores/{owners[word]}, and use it through Store"
         for module, path in modules().items()
         if module not in MAY_NAME and not module.startswith("sim.systems.registries.redis.")
         if re.search("|".join(owners), path.read_text(), re.IGNORECASE)  # far quicker than to parse it

@@ -23,12 +23,12 @@ from sim.core.cache import keep, read_kept, writable_root
 from sim.core.compiled.declarations import CHECKED, INTERPRETED, WITHOUT, Declared, declared
 from sim.core.compiled.target import raised, target_machine  # noqa: F401 (re-exported)
 
-PACKAGE = Path(__file__).resolve().parent.parent
-KERNEL_FOLDERS = ("compiled", "kernel", "distributions", "traffic", "steps")
+PACKAGE = Path(__file__).resolve().parents[2]
+KERNEL_FOLDERS = ("core/compiled", "kernel", "core/distributions", "core/traffic", "model/steps")
 KERNEL_LOOP = "engine/loop.py"
 KERNEL_FILES = (KERNEL_LOOP, "engine/arrivals.py", "engine/dispatch.py")
 """The compiled modules outside these folders."""
-HOOK_FOLDERS = ("balancing", "filters", "limits", "stores")
+HOOK_FOLDERS = ("model/balancing", "model/filters", "model/limits", "systems/stores")
 """The kernel calls what stands there by its address, so an edit compiles the hooks anew, and not the kernel."""
 CACHES_KEPT = 32
 

@@ -14,7 +14,6 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.core.compiled.keys import NETWORK_BACK, NETWORK_OUT
-from sim.core.moved import keep_old_classes
 from sim.kernel.rpc.responses import fall_silent
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE, OK
@@ -316,6 +315,3 @@ def acknowledge(S, p):
         shrink(S, p, way, 0.0)
         repeat_lost(S, p, way)
         pump(S, c, way)
-
-
-keep_old_classes(__name__)

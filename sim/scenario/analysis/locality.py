@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core.moved import keep_old_classes
 from sim.model import CallPolicy, Endpoint, Model, Node, Service, Use, clients_site
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.connections import most_servers
@@ -94,6 +93,3 @@ def _idle(service: Service, endpoint: Endpoint, nodes: Mapping[str, Node]) -> np
     if service.replicas:
         return np.arange(len(service.instances)) >= len(service.instances) - service.replicas
     return np.array([nodes[instance.node].reserve for instance in service.instances])
-
-
-keep_old_classes(__name__)

@@ -13,7 +13,6 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import TYPE_CHECKING, Any
 
-from sim.core.moved import keep_old_classes
 from sim.model.checks.events import UNKNOWN, Lease, Operation
 from sim.model.steps.lock import locks_in
 
@@ -200,6 +199,3 @@ def users_of(store: str, cluster: Cluster) -> list[str]:
         if any(lock.store == store for of in (service, service.version) if of for lock in locks_in(of.steps))
         for instance in service.all_instances
     ]
-
-
-keep_old_classes(__name__)

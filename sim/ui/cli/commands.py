@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-import sim
+from sim.core.version import __version__
 from sim.ui.cli.capacity import capacity
 from sim.ui.cli.check import check
 from sim.ui.cli.compare import compare
@@ -52,7 +52,7 @@ COMMANDS: dict[str, Callable[..., None]] = {
 
 def _print_version(wanted: bool) -> None:
     if wanted:
-        print(f"dsim {sim.__version__}")
+        print(f"dsim {__version__}")
         raise typer.Exit
 
 

@@ -15,7 +15,7 @@ from sim.importers.loadtests.reading import read_load_tests
 from sim.importers.loadtests.stage import Stage
 from sim.scenario.unknowns import Unknown
 
-DATA = Path(__file__).parents[2] / "loadtests/data"
+DATA = Path(__file__).parents[2] / "importers/loadtests/data"
 SERVER = """\
 services:
   api: {cores: 1, scheduler: none, cpu: exponential(%s)}

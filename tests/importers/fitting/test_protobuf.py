@@ -19,7 +19,7 @@ from sim.importers.fitting.sources import read_sources
 from sim.importers.telemetry.reading import read_spans
 from tests.importers.fitting.test_real_traces import table, zstd
 
-RECORDED = Path(__file__).parents[2] / "real" / "data" / "django" / "sampled.otlp.pb.zst"
+RECORDED = Path(__file__).parents[2] / "validation/real/data" / "django" / "sampled.otlp.pb.zst"
 
 
 @cache

@@ -65,7 +65,9 @@ def test_a_crash_empties_it_and_frees_its_pages() -> None:
 def test_a_class_that_comes_late_gets_one_page() -> None:
     """The real server had 16 pages of 451 small answers, and then one of 48 large ones beyond its limit. The large
     ones push out no small one."""
-    measured = json.loads((Path(__file__).parents[2] / "real/data/memcached.json").read_text())["fitting"][-1]
+    measured = json.loads((Path(__file__).parents[2] / "validation/real/data/memcached.json").read_text())["fitting"][
+        -1
+    ]
     assert measured == {"megabytes": 16, "sizes": [2000, 20_000], "items": 16 * 451 + 48}
     simulation = simulation_of(
         SCAN

@@ -16,7 +16,7 @@ from sim.scenario import load, load_text
 from sim.ui.report.arrangement import arranged, in_columns
 from sim.ui.report.network import network
 
-VALID = Path(__file__).parents[2] / "scenarios" / "valid"
+VALID = Path(__file__).parents[2] / "scenario/files/valid"
 RACKS = """
 scenario: s
 title: Four racks

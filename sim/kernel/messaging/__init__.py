@@ -1,0 +1,1 @@
+"""Asynchronous work: message queues, Go channels, and the end-to-end completion of a request."""

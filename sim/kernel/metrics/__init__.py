@@ -1,0 +1,1 @@
+"""Counters, latency histograms, and the time windows in which they are reported."""

@@ -1,0 +1,1 @@
+"""Replicated logs: appends, acknowledgements and commits, as traffic between the members of a group."""

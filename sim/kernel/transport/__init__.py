@@ -1,0 +1,1 @@
+"""The TCP model: packets, handshakes, connection pools and streams. The kernel calls it through `entry`."""
