@@ -12,7 +12,7 @@ look_at: >-
   Look at availability by zone, and at the sentence about wasted work. complete: both attempts fail for (2/3)^2 of the
   requests in a, and for (1/3)^2 in b and c. partial: a and b lose one request in nine, c none; c could pass messages
   on, but nobody asks it. one_way loses exactly as many, on both sides. A caller hears nothing in either case, whether
-  its request or the answer was lost. If it tries again, the work may be done twice. one_way_ideal: b does some 860
+  its request or the answer was lost. If it tries again, the work may be processed twice. one_way_ideal: b does some 860
   requests in vain, one in 21. With HTTP/1.1 it is only the two on idle connections, because a new connection needs both
   directions. With gRPC it is about 15, as many as the window lets out. But one_way_grpc does not recover with the link:
   its one connection tries again after 0.2, 0.4, 0.8 s and so on, and next at 45 s. Complete, partial and one-way

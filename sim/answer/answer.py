@@ -1,4 +1,4 @@
-"""What a run answers, as plain data and sentences: the terminal, the page, notebooks and reports all show this."""
+"""The summary of a variant's runs, as data and sentences. The terminal, the page, notebooks and reports all show it."""
 
 from __future__ import annotations
 
@@ -8,20 +8,35 @@ from dataclasses import dataclass, replace
 from heapq import nlargest
 from typing import TYPE_CHECKING
 
-from sim.answer.bimodal import fates_sentence
+from sim.answer.bimodal import bimodal_sentence
 from sim.answer.cause import Cause, cause_of
 from sim.answer.claims import spaced
-from sim.answer.connections import connections
+from sim.answer.connections import connection_hazards
 from sim.answer.effects import Effect, effects
 from sim.answer.failures import Failures, failures_of
 from sim.answer.idle_faults import idle_faults
 from sim.answer.outlier_groups import WORST_HIT, minorities_sentence
 from sim.answer.queues import Queue, queues
-from sim.answer.releases import Release, releases
+from sim.answer.releases import ReleaseSummary, releases
 from sim.answer.saturation import bottleneck_sentence, corrected_outlook
 from sim.answer.simplifications import simplifications
-from sim.answer.traffic import PERCENTILES, Traffic, all_work_sentence, classes, complete, in_order, total
-from sim.answer.trends import Growth, Stuck, deadlock_of, growth, hanging, stuck
+from sim.answer.traffic import (
+    PERCENTILES,
+    TrafficSummary,
+    all_work_sentence,
+    display_order,
+    total_traffic,
+    traffic_classes,
+    with_all_estimates,
+)
+from sim.answer.trends import (
+    BacklogGrowth,
+    NoRecovery,
+    deadlock_sentence,
+    find_backlog_growth,
+    find_no_recovery,
+    hanging_calls_sentence,
+)
 from sim.core.names import Stop
 from sim.core.statistics import Estimate
 from sim.core.units import format_duration
@@ -39,44 +54,44 @@ from sim.experiment.groups import Minority, minorities
 if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook
 
-STUCK = "did not recover"
+NOT_RECOVERED = "did not recover"
 
 
 @dataclass(frozen=True, slots=True)
 class Service:
-    """A service as its own instances saw it; shares and sums of means over the runs."""
+    """Load, latency and utilization of one service, measured at its instances and averaged over the runs."""
 
     name: str
     instances: float
-    """On average, where their number changes."""
+    """Number of running instances; the time average if it changes."""
     finished_per_s: float
     p99_s: Estimate
-    """From a request's arrival there to its answer, of those that were answered."""
+    """The p99 time from a request's arrival at the service to its response, over successful requests."""
     cores_busy: float
     workers_busy: float | None
-    """None where it has no pool of threads."""
+    """Utilization of the thread pool, from 0 to 1, or None if the service has no thread pool."""
     waiting: float
-    """Requests, all instances together."""
+    """Mean number of queued requests, summed over all instances."""
 
 
 @dataclass(frozen=True, slots=True)
 class ChannelWorkers:
-    """Those of one kind in all instances of a service; means over the runs."""
+    """Utilization of one kind of channel worker across all instances of a service, averaged over the runs."""
 
     name: str
     count: float
-    """On average, where the number of instances changes."""
+    """Number of workers; the time average if the number of instances changes."""
     working: float
-    """The share of them that does its steps."""
+    """Fraction of the workers that are executing their steps."""
     blocked: float
-    """The share that waits until a channel takes what it sends."""
+    """Fraction of the workers that are blocked on sending to a channel."""
     waiting: float
-    """Work in their channels, with that of senders that wait."""
+    """Mean number of items queued in their channels, including those of blocked senders."""
 
 
 @dataclass(frozen=True, slots=True)
 class Extra:
-    """A measure with a line of its own; no sentence where the variant has nothing to measure."""
+    """An optional measure that gets its own line in the summary. The sentence is empty if the variant has no value."""
 
     estimate: Estimate
     sentence: str
@@ -84,41 +99,43 @@ class Extra:
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """Of one variant."""
+    """The summary of one variant's runs: load, latency, availability, bottleneck, failures and their cause."""
 
     variant: str
-    all_traffic: Traffic
-    classes: tuple[Traffic, ...]
+    all_traffic: TrafficSummary
+    classes: tuple[TrafficSummary, ...]
     bottleneck: Station | None
     failures: Failures
-    stuck: Stuck | None
-    growth: Growth | None
+    stuck: NoRecovery | None
+    growth: BacklogGrowth | None
     alerts: tuple[str, ...]
-    """What has to be known first: it never recovered, it gets worse, it stopped at a limit, it broke a rule."""
+    """Warnings that are shown first: no recovery, growing latency, a run stopped at a limit, a violated invariant."""
     services: tuple[Service, ...]
     done: Mapping[str, Estimate]
-    """Of all traffic, until all that it caused is done; empty where no variant has queues."""
+    """Estimates over all traffic, measured until a request's asynchronous work is done; empty if no variant has
+    queues."""
     queues: tuple[Queue, ...]
     extras: Mapping[str, Extra]
-    """By name, the measures that are told only where they matter in some variant."""
+    """Optional measures by name, included only if they are relevant in some variant."""
     instances_mean: float
-    releases: tuple[Release, ...]
+    releases: tuple[ReleaseSummary, ...]
     workers: tuple[ChannelWorkers, ...]
     fates: tuple[Fates, ...]
-    """Classes of traffic whose runs fall into two groups."""
+    """Traffic classes with a bimodal outcome: their runs fall into two distinct groups."""
     effects: tuple[Effect, ...] = ()
-    """What faults did to services that they do not strike."""
+    """Side effects of faults on services that they do not target."""
     services_left_out: int = 0
-    """So many less busy ones are not among `services`."""
+    """Number of less utilized services that are omitted from `services`."""
     hazards: tuple[str, ...] = ()
-    """What may go wrong with connections, though no request failed by it. What did strike is among `alerts`."""
+    """Connection hazards that failed no request in these runs. Hazards that did occur are in `alerts`."""
     cause: Cause | None = None
     judged: str = ""
-    """The value of what the scenario's question is about, if it says so: `time of a job 7.3 s`."""
+    """The scenario's primary measure with its value, if it names one: `time of a job 7.3 s`."""
     outlook: Outlook | None = None
-    """None where it changes no line, and for results from a folder of an older version."""
+    """The effect of unknowns and extrapolation, or None if it changes no line or the results are from an older
+    version."""
     minorities: tuple[Minority, ...] = ()
-    """Traffic classes and endpoints that fare much worse than the total, the worst first."""
+    """Traffic classes and endpoints that perform much worse than the total, the worst first."""
     simplifications: tuple[str, ...] = ()
     """At most two sentences about simplifications of the model that matter in these runs."""
 
@@ -129,24 +146,26 @@ class Answer:
 
     @property
     def instance_hours(self) -> Estimate | None:
-        """None where no variant starts or stops instances."""
+        """Return the instance-hours used, or None if no variant starts or stops instances."""
         return self.extras["instance_hours"].estimate if "instance_hours" in self.extras else None
 
     @property
     def lost_writes(self) -> Estimate | None:
-        """Acknowledged writes that a database lost; None where no variant lost any."""
+        """Return the number of acknowledged writes that a database lost, or None if no variant lost any."""
         return self.extras["lost_writes"].estimate if "lost_writes" in self.extras else None
 
     @property
     def why(self) -> str:
-        """The cause of what went wrong; nothing where all was well."""
+        """Return the sentence that explains failed or late requests, or "" if there were none."""
         return self.cause.sentence if self.cause and self.cause.is_trouble else ""
 
     @property
     def lines(self) -> dict[str, str]:
-        """The answer in short: a label and a sentence each. What there is nothing to say about is left out. What a
-        fault or a release did comes first: a scenario that has one asks about it."""
-        of = self.all_traffic
+        """Return the summary as sentences by label, without empty ones.
+
+        The effects of faults and releases come first, because a scenario that has them asks about them.
+        """
+        traffic = self.all_traffic
         found = {
             **self.first_lines,
             "Answer": self.judged,
@@ -155,9 +174,9 @@ class Answer:
             "Effects": ". ".join(effect.sentence for effect in self.effects),
             "Released": ". ".join(release.sentence for release in self.releases),
             **({"Queues": ""} if any(queue.has_backlog for queue in self.queues) else {}),
-            "Load": of.load,
-            "Latency": of.latency,
-            "Availability": of.availability,
+            "Load": traffic.load,
+            "Latency": traffic.latency,
+            "Availability": traffic.availability,
         }
         if self.done:
             found["All work done"] = all_work_sentence(self.done)
@@ -172,61 +191,68 @@ class Answer:
 
 
 def answers(results: Results, most_services: int | None = None) -> tuple[Answer, ...]:
-    """Variant by variant; of many, the best first."""
-    return tuple(answer(results, variant, most_services) for variant in in_order(results))
+    """Return the summary of each variant. If there are many variants, the best comes first."""
+    return tuple(answer(results, variant, most_services) for variant in display_order(results))
 
 
 def answer(results: Results, variant: str, most_services: int | None = None) -> Answer:
-    """With all services, or with so many of the busiest."""
-    found, runs = in_short(results, variant), results.of(variant)
-    serving = [of for of in results.models[variant].services if ("service", of.name) in runs[0].scope_of]
-    shown = serving if most_services is None else _busiest(runs, serving, most_services)
+    """Return the summary of one variant, with all services or only the `most_services` busiest."""
+    found, runs = brief_answer(results, variant), results.of(variant)
+    serving = [service for service in results.models[variant].services if ("service", service.name) in runs[0].scope_of]
+    shown = serving if most_services is None else _busiest_services(runs, serving, most_services)
     return replace(
         found,
-        all_traffic=complete(found.all_traffic),
-        classes=classes(results, variant),
-        services=tuple(_service(results, runs, service) for service in shown),
+        all_traffic=with_all_estimates(found.all_traffic),
+        classes=traffic_classes(results, variant),
+        services=tuple(_summarize_service(results, runs, service) for service in shown),
         services_left_out=len(serving) - len(shown),
-        workers=tuple(_workers(results, variant)),
+        workers=tuple(_channel_workers(results, variant)),
         instances_mean=mean_instances(runs, results.models[variant].services),
     )
 
 
-def in_short(results: Results, variant: str) -> Answer:
-    """What `lines` and `alerts` need: without classes, services and workers. It takes a third of the time."""
+def brief_answer(results: Results, variant: str) -> Answer:
+    """Return only the fields that `lines` and `alerts` need, in a third of the time of `answer`."""
     ranked = stations(results, variant)
-    never, growing, fates = stuck(results, variant), growth(results, variant), results.only([variant]).fates()
-    seen = list(connections(results.models[variant], results.of(variant)))
-    waiting, is_deadlocked = queues(results, variant), any(map(deadlock_of, results.of(variant)))
+    no_recovery, growing, bimodal = (
+        find_no_recovery(results, variant),
+        find_backlog_growth(results, variant),
+        results.only([variant]).fates(),
+    )
+    hazards = list(connection_hazards(results.models[variant], results.of(variant)))
+    waiting, is_deadlocked = queues(results, variant), any(map(deadlock_sentence, results.of(variant)))
     return Answer(
         variant,
-        total(results, variant),
+        total_traffic(results, variant),
         (),
         next(iter(ranked), None),
         failures_of(results, variant),
-        never,
-        None if never else growing,
-        (*_alerts(results, variant, never, growing, fates), *(of.sentence for of in seen if of.has_struck)),
+        no_recovery,
+        None if no_recovery else growing,
+        (
+            *_alerts(results, variant, no_recovery, growing, bimodal),
+            *(hazard.sentence for hazard in hazards if hazard.occurred),
+        ),
         (),
-        _done(results, variant),
+        _completion_estimates(results, variant),
         waiting,
-        dict(_extras(results, variant)),
+        dict(_extra_measures(results, variant)),
         math.nan,
         tuple(releases(results, variant)),
         (),
-        fates,
+        bimodal,
         effects(results.models[variant], results.of(variant)),
-        hazards=tuple(of.sentence for of in seen if not of.has_struck),
+        hazards=tuple(hazard.sentence for hazard in hazards if not hazard.occurred),
         cause=None if is_deadlocked else cause_of(results.models[variant], results.of(variant), waiting, ranked),
-        judged=judged_text(results, variant),
+        judged=primary_measure_text(results, variant),
         outlook=corrected_outlook(results.outlook(variant, only_if_shown=True), next(iter(ranked), None)),
         minorities=minorities(results, variant),
         simplifications=simplifications(results.models[variant], results.of(variant)),
     )
 
 
-def _done(results: Results, variant: str) -> dict[str, Estimate]:
-    """Return the measures of requests with all their work; `done_p99_ok_s` leaves out work that was never done."""
+def _completion_estimates(results: Results, variant: str) -> dict[str, Estimate]:
+    """Return the estimates that include asynchronous work; `done_p99_ok_s` excludes work that never finished."""
     if not results.has_queues:
         return {}
     found = results.measured(variant)
@@ -234,13 +260,14 @@ def _done(results: Results, variant: str) -> dict[str, Estimate]:
     return found.of("done") | {f"done_{p}_ok_s": finished[f"latency_{p}_ok_s"] for p in PERCENTILES}
 
 
-def judged_text(results: Results, variant: str, *, spread: bool = True) -> str:
+def primary_measure_text(results: Results, variant: str, *, spread: bool = True) -> str:
+    """Return the scenario's primary measure with its value, or "" if it names none."""
     if (judged := results.judged) is None:
         return ""
     return f"{judged.label} {judged.measure.text(results.measured(variant)[judged.measure.name], spread=spread)}"
 
 
-def _extras(results: Results, variant: str) -> Iterator[tuple[str, Extra]]:
+def _extra_measures(results: Results, variant: str) -> Iterator[tuple[str, Extra]]:
     found = results.measured(variant)
     for measure in results.extra_measures():
         estimate = found[measure.name]
@@ -251,7 +278,7 @@ def _extras(results: Results, variant: str) -> Iterator[tuple[str, Extra]]:
 
 
 def runs_sentence(results: Results) -> str:
-    """`12 runs of 4 min`"""
+    """Return the number and length of the runs: `12 runs of 4 min`."""
     runs = len(results.of(results.variants[0]))
     lengths = {model.run.duration_s for model in results.models.values()}
     length = f" of {spaced(format_duration(lengths.pop(), 3))}" if len(lengths) == 1 else ""
@@ -259,7 +286,11 @@ def runs_sentence(results: Results) -> str:
 
 
 def _alerts(
-    results: Results, variant: str, never: Stuck | None, growing: Growth | None, fates: Sequence[Fates]
+    results: Results,
+    variant: str,
+    no_recovery: NoRecovery | None,
+    growing: BacklogGrowth | None,
+    bimodal: Sequence[Fates],
 ) -> Iterator[str]:
     runs = results.of(variant)
     stopped = [run.stopped for run in runs if run.stopped is not None]
@@ -268,18 +299,18 @@ def _alerts(
         yield f"Stopped in {len(stopped)} of {len(runs)} runs, {first.rstrip('.')}"
     if results.caveat:
         yield f"{results.caveat[:1].upper()}{results.caveat[1:]}"
-    deadlocks = [deadlock for run in runs if (deadlock := deadlock_of(run))]
+    deadlocks = [deadlock for run in runs if (deadlock := deadlock_sentence(run))]
     if deadlocks:
         yield f"Deadlock in {len(deadlocks)} of {len(runs)} runs: {deadlocks[0]}"
-    elif waiting := hanging(results, variant):
+    elif waiting := hanging_calls_sentence(results, variant):
         yield waiting
-    elif never is not None:
-        yield never.sentence
+    elif no_recovery is not None:
+        yield no_recovery.sentence
     elif growing is not None:
         yield growing.sentence
-    for found in fates:
-        if found.happened != STUCK or never is None:
-            yield fates_sentence(found, several=len(results.sources) > 1)
+    for found in bimodal:
+        if found.happened != NOT_RECOVERED or no_recovery is None:
+            yield bimodal_sentence(found, several=len(results.sources) > 1)
     yield from idle_faults(results.models[variant], runs)
     if blocked := next(filter(None, map(blocked_drain, runs)), ""):
         yield blocked
@@ -289,7 +320,7 @@ def _alerts(
         yield f"Rule broken {times}: {violations[0].rstrip('.')}"
 
 
-def _workers(results: Results, variant: str) -> Iterator[ChannelWorkers]:
+def _channel_workers(results: Results, variant: str) -> Iterator[ChannelWorkers]:
     runs = results.of(variant)
     for service in results.models[variant].services:
         for kind, count in service.channel_workers:
@@ -305,24 +336,27 @@ def _workers(results: Results, variant: str) -> Iterator[ChannelWorkers]:
             yield ChannelWorkers(f"{service.name}.{kind}", total, *shares, waiting)
 
 
-def _busiest(runs: Sequence[Run], services: Sequence[ServiceOutline], most: int) -> Sequence[ServiceOutline]:
-    """The busiest first, where some have to be left out. Half are those whose fullest instance is fullest; the others
-    hold the most requests, which is where the time of requests goes."""
+def _busiest_services(runs: Sequence[Run], services: Sequence[ServiceOutline], most: int) -> Sequence[ServiceOutline]:
+    """Return at most `most` services, the busiest first.
+
+    Half are chosen by the utilization of their busiest instance. The rest hold the most requests in flight, so they
+    account for most of the latency.
+    """
     if len(services) <= most or not most:
         return services[:most]
 
-    def fullest(service: ServiceOutline) -> float:
+    def peak_utilization(service: ServiceOutline) -> float:
         uses = [cores_busy, *([] if service.workers is None else [workers_busy(service.workers)])]
         return max(max(mean_use(runs, "instance", service.all_instances, use).values(), default=0.0) for use in uses)
 
-    def present(service: ServiceOutline) -> float:
+    def in_flight(service: ServiceOutline) -> float:
         return sum(mean_use(runs, "instance", service.all_instances, lambda gauge: gauge.in_system_mean).values())
 
-    ranked = [*nlargest(most // 2, services, key=fullest), *nlargest(most, services, key=present)]
+    ranked = [*nlargest(most // 2, services, key=peak_utilization), *nlargest(most, services, key=in_flight)]
     return list({service.name: service for service in ranked}.values())[:most]
 
 
-def _service(results: Results, runs: Sequence[Run], service: ServiceOutline) -> Service:
+def _summarize_service(results: Results, runs: Sequence[Run], service: ServiceOutline) -> Service:
     names, running = service.all_instances, running_instances(runs, service)
     cores = mean_use(runs, "instance", names)
     waiting = mean_use(runs, "instance", names, lambda gauge: gauge.queue_mean)

@@ -1,4 +1,4 @@
-"""Judged claims as sentences, `✗ two_zones: p99 412 ms, must be below 400 ms`, and as JUnit XML for CI systems."""
+"""Format judged claims as sentences (`✗ two_zones: p99 412 ms, must be below 400 ms`) and as JUnit XML for CI."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ _SIGNS: dict[Op, str] = {"<": "<", "<=": "≤", ">": ">", ">=": "≥"}
 _BEFORE_UNIT = re.compile(r"(?<=\d)(?=[a-zµ%]+$)")
 
 
-class Line(NamedTuple):
-    """One line of what was checked: `name` is what was claimed, `text` what was found."""
+class ClaimLine(NamedTuple):
+    """The result of one claim: `name` is the claim, and `text` says what was measured."""
 
     status: Status
     name: str
@@ -33,68 +33,68 @@ class Line(NamedTuple):
         return f"{MARKS[self.status]} {self.text}"
 
 
-def checked_lines(checked: Checked) -> list[Line]:
-    """A line for each claim about each variant that it concerns."""
+def checked_lines(checked: Checked) -> list[ClaimLine]:
+    """Return one line for each claim and each variant that it applies to."""
     several = len(checked.scenario.variants) > 1
     lines = []
     for judged in checked.judged:
         name = f"{judged.variant}: {judged.claim.text}" if several else judged.claim.text
-        lines.append(Line(judged.status, name, claim_text(judged, several=several)))
+        lines.append(ClaimLine(judged.status, name, claim_text(judged, several=several)))
     return lines
 
 
 def claim_lines(results: Results) -> list[str]:
-    """A line for each claim of the scenario's `expect:`, judged on the runs at hand."""
+    """Return one line for each claim under the scenario's `expect:`, judged on the given runs."""
     several = len(results.variants) > 1
     return [f"{MARKS[judged.status]} {claim_text(judged, several=several)}" for judged in judge_all(results)]
 
 
 def claim_text(judged: Judgement, *, several: bool) -> str:
-    """The sentence with its title. With `several` variants, it says which one it is about."""
-    about = ", ".join(text for text in (judged.variant if several else "", _when(judged.claim)) if text)
+    """Return the claim's sentence with its title, and with the variant's name if `several` is true."""
+    about = ", ".join(text for text in (judged.variant if several else "", _time_range_text(judged.claim)) if text)
     return ": ".join(filter(None, (judged.claim.title, about, claim_sentence(judged))))
 
 
 def claim_sentence(judged: Judgement) -> str:
-    """What was measured, and what it had to be."""
+    """Return the measured value together with the limit that the claim sets."""
     claim = judged.claim
     subject = f"{claim.source}.{claim.metric}" if claim.source else claim.metric
     if judged.status == "holds" and math.isfinite(judged.value.value):
-        limit = f"{_SIGNS[claim.op]} {_limit(judged)}"
-        return f"{subject} {_measured(judged)} {f'({limit})' if claim.of else limit}"
-    due = f"must be {_WORDS[claim.op]} {_limit(judged)}"
+        limit = f"{_SIGNS[claim.op]} {_limit_text(judged)}"
+        return f"{subject} {_measured_text(judged)} {f'({limit})' if claim.of else limit}"
+    due = f"must be {_WORDS[claim.op]} {_limit_text(judged)}"
     why = f" ({judged.reason})" if judged.reason else ""
     if judged.status != "undecided":
-        return f"{subject} {_measured(judged)}, {due}{why}"
-    runs = f"not shown after {judged.runs} run{'s' if judged.runs != 1 else ''}"
+        return f"{subject} {_measured_text(judged)}, {due}{why}"
+    runs = f"undecided after {judged.runs} run{'s' if judged.runs != 1 else ''}"
     if claim.of is None and judged.value.has_interval:
-        low, high = (_number(claim, end) for end in (judged.value.low, judged.value.high))
+        low, high = (_format_value(claim, end) for end in (judged.value.low, judged.value.high))
         return f"{subject} between {low} and {high}, {due}: {runs}"
-    return f"{subject} {_measured(judged)}, {due}: {runs}{why}"
+    return f"{subject} {_measured_text(judged)}, {due}: {runs}{why}"
 
 
-def _when(claim: Claim) -> str:
-    """`after 70 s`; nothing where the whole run counts."""
+def _time_range_text(claim: Claim) -> str:
+    """Return the claim's time range, such as `after 70 s`, or "" if it covers the whole run."""
     after, before = ("" if t is None else spaced(format_duration(t)) for t in (claim.after_s, claim.before_s))
     if after and before:
         return f"{after} to {before}"
     return f"after {after}" if after else f"before {before}" if before else ""
 
 
-def _measured(judged: Judgement) -> str:
+def _measured_text(judged: Judgement) -> str:
     value, base = judged.value.value, judged.base
     if math.isnan(value):
         return "unknown"
     if math.isinf(value):
         return CLAIMED[judged.claim.metric].infinite
-    number = _number(judged.claim, value)
+    number = _format_value(judged.claim, value)
     if base is None or not _has_ratio(judged):
         return number
     share = spaced(format_share(value / base.value, 3))
-    return f"{number}, {share} of the {_number(judged.claim, base.value)} of {judged.claim.of}"
+    return f"{number}, {share} of the {_format_value(judged.claim, base.value)} of {judged.claim.of}"
 
 
-def _limit(judged: Judgement) -> str:
+def _limit_text(judged: Judgement) -> str:
     claim = judged.claim
     if claim.of is None:
         return spaced(CLAIMED[claim.metric].exact(claim.limit, None))
@@ -102,12 +102,12 @@ def _limit(judged: Judgement) -> str:
 
 
 def _has_ratio(judged: Judgement) -> bool:
-    """Is there another variant's value to divide by?"""
+    """Return whether the claim compares with another variant whose value can be divided by."""
     return judged.base is not None and 0.0 < judged.base.value < math.inf and math.isfinite(judged.value.value)
 
 
-def _number(claim: Claim, value: float) -> str:
-    """With three digits, or with as many as it takes to tell it from the limit."""
+def _format_value(claim: Claim, value: float) -> str:
+    """Format a value with three significant digits, or with as many as are needed to distinguish it from the limit."""
     for digits in range(3, MOST_DIGITS):
         text = CLAIMED[claim.metric].exact(value, digits)
         if claim.of is not None or text != CLAIMED[claim.metric].exact(claim.limit, None) or value == claim.limit:
@@ -116,19 +116,19 @@ def _number(claim: Claim, value: float) -> str:
 
 
 def spaced(quantity: str) -> str:
-    """`400ms` as it is printed: 400 ms."""
+    """Insert a space between number and unit: `400ms` becomes `400 ms`."""
     return _BEFORE_UNIT.sub(" ", quantity, count=1)
 
 
 def junit_xml(checked: Mapping[str, Checked]) -> str:
-    """A test suite for each path, a test case for each claim. One that was not shown is a failure, `undecided`."""
+    """Return JUnit XML with a test suite per path and a test case per claim. An undecided claim counts as a failure."""
     root = ElementTree.Element("testsuites")
-    for path, of in checked.items():
-        lines = checked_lines(of)
+    for path, result in checked.items():
+        lines = checked_lines(result)
         failures = sum(line.status != "holds" for line in lines)
-        facts = {"name": path, "tests": str(len(lines)), "failures": str(failures), "time": f"{of.wall_s:.3f}"}
+        facts = {"name": path, "tests": str(len(lines)), "failures": str(failures), "time": f"{result.wall_s:.3f}"}
         suite = ElementTree.SubElement(root, "testsuite", facts)
-        each_s = f"{of.wall_s / len(lines):.3f}"
+        each_s = f"{result.wall_s / len(lines):.3f}"
         for line in lines:
             case = ElementTree.SubElement(suite, "testcase", classname=path, name=line.name, time=each_s)
             if line.status != "holds":

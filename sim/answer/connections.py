@@ -1,4 +1,4 @@
-"""What runs saw of the hazards of connections: those that struck, and those that only did not this time."""
+"""Report the scenario's connection hazards, and whether each one occurred in the runs."""
 
 from __future__ import annotations
 
@@ -12,39 +12,39 @@ from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.run import CALLS, Run
 
 RARE = (
-    "None was in these runs: it takes a connection that rests just so long, to within a round trip. "
-    "That is likeliest where many clients each send little"
+    "It did not happen in these runs: a connection must be idle for exactly that long, to within a round trip. "
+    "That is most likely when many clients each send few requests"
 )
 UNEVEN = 1.4
-"""A server that gets so many times what the busiest would with evenly spread connections has too many."""
+"""A server is overloaded if it gets this multiple of what the busiest would get with evenly spread connections."""
 
 
-class Seen(NamedTuple):
+class ObservedHazard(NamedTuple):
     sentence: str
-    has_struck: bool
+    occurred: bool
 
 
-def connections(outline: Outline, runs: Sequence[Run]) -> Iterator[Seen]:
+def connection_hazards(outline: Outline, runs: Sequence[Run]) -> Iterator[ObservedHazard]:
     services = {service.name: service for service in outline.services}
     for hazard in outline.hazards:
         service = services[hazard.service]
         if hazard.kind == "too_many":
-            yield _too_many(hazard, service, runs)
+            yield _connection_limit_hazard(hazard, service, runs)
         elif hazard.kind == "closed_idle":
-            count = _failed(hazard, runs, "closed_idle")
-            seen = f"That happened {count:,} times" if count > 1 else "That happened once" if count else RARE
-            yield Seen(f"{hazard.fact}. {seen}. {hazard.cure}", count > 0)
+            count = _failed_attempts(hazard, runs, "closed_idle")
+            observation = f"That happened {count:,} times" if count > 1 else "That happened once" if count else RARE
+            yield ObservedHazard(f"{hazard.fact}. {observation}. {hazard.cure}", count > 0)
         elif hazard.kind == "few":
-            yield Seen(f"{hazard.fact}; {hazard.cure}", False)
+            yield ObservedHazard(f"{hazard.fact}; {hazard.cure}", False)
         elif hazard.kind == "uneven" and (count := sum(_is_uneven(hazard, service, run) for run in runs)):
-            seen = f"In {count} of {len(runs)} runs one got far more than its share"
-            yield Seen(f"{hazard.fact}. {seen}; {hazard.cure}", True)
-        elif hazard.kind == "dead_end" and _failed(hazard, runs, "dead_end"):
-            yield Seen(f"{hazard.fact}. {hazard.cure}", True)
+            observation = f"In {count} of {len(runs)} runs one got far more than its share"
+            yield ObservedHazard(f"{hazard.fact}. {observation}; {hazard.cure}", True)
+        elif hazard.kind == "dead_end" and _failed_attempts(hazard, runs, "dead_end"):
+            yield ObservedHazard(f"{hazard.fact}. {hazard.cure}", True)
 
 
-def _failed(hazard: Hazard, runs: Sequence[Run], *causes: str) -> int:
-    """Attempts of its clients at its service."""
+def _failed_attempts(hazard: Hazard, runs: Sequence[Run], *causes: str) -> int:
+    """Return the number of attempts from the hazard's clients to its service that failed for one of `causes`."""
     return sum(
         scope.causes.get(cause, 0)
         for run in runs
@@ -55,22 +55,22 @@ def _failed(hazard: Hazard, runs: Sequence[Run], *causes: str) -> int:
     )
 
 
-def _too_many(hazard: Hazard, service: ServiceOutline, runs: Sequence[Run]) -> Seen:
-    if _failed(hazard, runs, "too_many", "no_session"):
-        return Seen(f"{hazard.fact}. {hazard.cure}", True)
+def _connection_limit_hazard(hazard: Hazard, service: ServiceOutline, runs: Sequence[Run]) -> ObservedHazard:
+    if _failed_attempts(hazard, runs, "too_many", "no_session"):
+        return ObservedHazard(f"{hazard.fact}. {hazard.cure}", True)
     names = set(service.all_instances)
     most = max((line.number for run in runs for line in run.logged(MOST_OPEN) if line.subject in names), default=0)
-    seen = f"At most {most:,} were open in these runs"
+    observation = f"At most {most:,} were open in these runs"
     if hazard.opens_on_demand:
-        seen += (
+        observation += (
             f", as pools open one only when all theirs are busy; a slow moment of {service.name} fills them. "
             f"{AT_THE_START}"
         )
-    return Seen(f"{hazard.fact}. {seen}. {hazard.cure}", False)
+    return ObservedHazard(f"{hazard.fact}. {observation}. {hazard.cure}", False)
 
 
 def _is_uneven(hazard: Hazard, service: ServiceOutline, run: Run) -> bool:
-    """Not known where instances come and go."""
+    """Return whether one instance got far more than its share of requests; False if the set of instances changes."""
     if service.changes or run.faults:
         return False
     got = [run.scope("instance", place.name).total.offered for place in service.instances]

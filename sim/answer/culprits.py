@@ -1,4 +1,4 @@
-"""Who is to blame for requests that were followed to a service: it, a neighbour, one that it waits for, or a fault."""
+"""Attribute traced requests to a culprit: the service itself, a noisy neighbour, a dependency or a fault."""
 
 from __future__ import annotations
 
@@ -6,79 +6,85 @@ from collections import defaultdict
 from collections.abc import Collection, Sequence
 from functools import cached_property
 
-from sim.answer.window_counts import Counted, Followed
+from sim.answer.window_counts import PeriodMetrics, TracedRequests
 from sim.engine.observed.amplifiers import Cache
 from sim.engine.observed.outline import FaultOutline, Outline
 from sim.experiment.bottleneck import Station
 
 FULL = 0.95
 FEW = 0.1
-"""Runs with less than this share of the worst one's trouble do not count for the numbers."""
-DUPLICATES = 5.0
-"""So many misses of one key during its refill are a stampede."""
-OF_NETWORK = ("link", "traffic")
+"""Runs with less than this share of the worst run's affected requests are excluded from the reported numbers."""
+STAMPEDE_MISSES = 5.0
+"""Number of misses of one key during its refill that counts as a cache stampede."""
+NETWORK_TARGETS = ("link", "traffic")
 CUT_OFF = ("dead", "silent", "way")
 
 
 class Culprit:
-    """Of requests that were followed to one service, or to those that one fault struck.
+    """The cause of the failed or slow requests that were traced to one service, or to the services hit by one fault.
 
-    `blamed` is the service that most of them were followed to, and `how` and `first` say what was the matter with most.
+    `blamed` is the service that most requests were traced to. `how` and `first` describe the most common problem.
     """
 
-    def __init__(self, outline: Outline, followed: Sequence[Followed], stations: Sequence[Station] = ()) -> None:
+    def __init__(self, outline: Outline, followed: Sequence[TracedRequests], stations: Sequence[Station] = ()) -> None:
         self.all, self.stations = followed, stations
         weights: dict[tuple[str, str], float] = defaultdict(float)
-        last_s = max((of.blame.last_s for of in followed if of.blame.how != "barred"), default=0.0)
-        for _, blame in followed:  # a breaker opens because of something else, unless it outlasts that by far
+        last_s = max((traced.blame.last_s for traced in followed if traced.blame.how != "barred"), default=0.0)
+        for _, blame in followed:  # an open breaker is a symptom, unless it long outlasts the other problems
             is_effect = blame.how == "barred" and last_s > (blame.first_s + blame.last_s) / 2.0
             weights[blame.how, blame.path[-1]] += blame.requests * (FEW * FEW if is_effect else 1.0)
         self.how, self.blamed = max(weights, key=weights.__getitem__)
-        self.parts = [of for of in followed if (of.blame.how, of.blame.path[-1]) == (self.how, self.blamed)]
-        self.first = max(self.parts, key=lambda of: of.blame.requests).blame
-        self.counted = Counted(outline, [of for of in self.parts if of.blame.requests >= FEW * self.first.requests])
+        self.parts = [
+            traced for traced in followed if (traced.blame.how, traced.blame.path[-1]) == (self.how, self.blamed)
+        ]
+        self.first = max(self.parts, key=lambda traced: traced.blame.requests).blame
+        self.counted = PeriodMetrics(
+            outline, [traced for traced in self.parts if traced.blame.requests >= FEW * self.first.requests]
+        )
         self.chain = tuple(self.first.path)
         self.holds_threads = False
-        """The requests waited for its caller, whose workers waited for it."""
+        """True if the requests waited for the culprit's caller, whose workers were all waiting for the culprit."""
         below = self.first.held_by
         if below and (self.counted.use(below).cpu >= FULL or self._fault_at(below, ())):
             self.how, self.blamed, self.chain, self.holds_threads = "work", below, (*self.chain, below), True
 
     @cached_property
     def instances(self) -> dict[str, int]:
-        """How many of the requests each had."""
+        """Return the number of affected requests at each instance."""
         found: dict[str, int] = defaultdict(int)
-        for name, count in (item for of in self.parts for item in of.blame.instances.items() if not self.holds_threads):
+        for name, count in (
+            item for traced in self.parts for item in traced.blame.instances.items() if not self.holds_threads
+        ):
             found[name] += count
         return dict(found)
 
     @cached_property
     def fault(self) -> FaultOutline | None:
-        """One that was in force there while the requests came."""
+        """Return a fault that was active at the culprit when the requests arrived, or None."""
         instances = () if self.how == "queue" else self.instances
         return None if self.how == "barred" else self._fault_at(self.blamed, instances)
 
     def _fault_at(self, service: str, instances: Collection[str]) -> FaultOutline | None:
-        of = self.counted.service(service)
-        places = [place for place in of.instances + of.spare if not instances or place.name in instances]
+        outline = self.counted.service(service)
+        places = [place for place in outline.instances + outline.spare if not instances or place.name in instances]
         here = {("service", service), *(("instance", at.name) for at in places), *(("node", at.node) for at in places)}
         for fault in self.counted.faults(0.0 if self.how in CUT_OFF else 1.0 / 3.0):
-            is_network = fault.target[0] in OF_NETWORK and self.how in CUT_OFF
+            is_network = fault.target[0] in NETWORK_TARGETS and self.how in CUT_OFF
             if is_network or not here.isdisjoint((fault.target, *fault.takes_down)):
                 return fault
         return None
 
     @cached_property
-    def crowded(self) -> tuple[str, str] | None:
-        """A full node on which its work was slow, and the service that used most of it."""
+    def noisy_neighbour(self) -> tuple[str, str] | None:
+        """Return a saturated node that slowed the culprit and the service that used most of its CPU, or None."""
         if self.how not in ("work", "queue") or not 0.0 < self.counted.use(self.blamed).cpu < FULL or self.fault:
             return None
         nodes = sorted({at.node for at in self.counted.service(self.blamed).instances if at.name in self.instances})
         node = next((node for node in nodes if self.counted.mean("node", [node], "utilization") >= FULL), None)
         gauges, used = self.counted.run.gauge_of, defaultdict[str, float](float)
-        for of in self.counted.outline.services if node else ():
-            for place in (place for place in of.instances + of.spare if place.node == node):
-                used[of.name] += gauges["instance", place.name].busy_cores_mean
+        for service in self.counted.outline.services if node else ():
+            for place in (place for place in service.instances + service.spare if place.node == node):
+                used[service.name] += gauges["instance", place.name].busy_cores_mean
         is_shared = used[self.blamed] < (1.0 - FEW) * sum(used.values())
         return (node, max(used, key=used.__getitem__)) if node and is_shared else None
 
@@ -99,26 +105,26 @@ class Culprit:
             if cache.service in self.chain and cache.can_stampede(run):
                 lookups, misses = cache.lookups(run)
                 duplicates = lookups * hottest / cache.copies * self.first.spent_s
-                if misses < lookups / 2.0 and duplicates >= DUPLICATES and cache.ttl_s < run.end_s:
+                if misses < lookups / 2.0 and duplicates >= STAMPEDE_MISSES and cache.ttl_s < run.end_s:
                     return cache
         return None
 
     @property
     def is_fault(self) -> bool:
-        """Is it a fault that may strike several services alike?"""
+        """Return whether the cause is a fault that can affect several services in the same way."""
         return self.fault is not None and (self.how in CUT_OFF or self.fault.target[0] == "node")
 
     @property
     def key(self) -> str:
-        """Equal for culprits that are one."""
+        """Return a key that is equal for culprits with the same underlying cause."""
         if self.fault and self.is_fault:
             return f"“{self.fault.cause}”"
-        return self.crowded[1] if self.crowded else self.blamed
+        return self.noisy_neighbour[1] if self.noisy_neighbour else self.blamed
 
     @property
     def services(self) -> tuple[str, ...]:
-        struck = (self.blamed, *(of.blame.path[-1] for of in self.all if not self.holds_threads))
-        return tuple(dict.fromkeys(struck)) if self.is_fault else (self.key,)
+        affected = (self.blamed, *(traced.blame.path[-1] for traced in self.all if not self.holds_threads))
+        return tuple(dict.fromkeys(affected)) if self.is_fault else (self.key,)
 
     @property
     def name(self) -> str:

@@ -1,7 +1,7 @@
-"""How much of something is enough: the first value of a range with which a claim holds.
+"""Capacity search: find the first value of a range for which a claim holds.
 
-The claim is taken to hold from some value on. So the search halves the range again and again, with the same requests at
-each value. The value that it finds is then confirmed on fresh runs; if that fails, the search goes on upwards.
+The claim is assumed to hold from some value on, so the search bisects the range, with the same requests at each value.
+The value found is then confirmed on fresh runs; if that fails, the search continues upwards.
 """
 
 from __future__ import annotations
@@ -31,21 +31,22 @@ from sim.scenario.expectations import parse_claims
 from sim.scenario.ranges import Range, read_ranges
 from sim.scenario.unknowns import Corner, Unknown
 
-MANY = 0.01
-"""Share of failed requests from which on they are the reason, not the bottleneck."""
-MOST_WHOLE = 10_000
+MANY_FAILURES = 0.01
+"""Share of failed requests above which the failures are reported instead of the bottleneck alone."""
+MAX_INTEGER_RANGE = 10_000
 HOLDS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
 
 
 @dataclass(frozen=True, slots=True)
 class Tried:
-    """What the runs with one value say."""
+    """The outcome of the runs with one value of the range."""
 
     value: str
     holds: bool
     judged: tuple[Judgement, ...]
     why: str
-    """The bottleneck: `CPU of api: 45 % busy, full at 1,341/s`. Where many requests failed: what was full, and how."""
+    """The bottleneck: `CPU of api: 45 % utilization, saturates at 1,341/s`. If many requests failed, also how they
+    failed."""
     confirmation: Confirmation | None = None
     """Set if the value passed the search, and `holds` and `judged` are those of the fresh runs."""
 
@@ -57,14 +58,14 @@ class Tried:
 
 @dataclass(frozen=True, slots=True)
 class Least:
-    """`enough` is the first value with which the claim holds; None: it holds with none."""
+    """The result of `find_least`. `enough` is the first value for which the claim holds, or None if there is none."""
 
     scenario: str
     key: str
     claim: str
     enough: Tried | None
     tried: tuple[Tried, ...]
-    """In the order of the range."""
+    """The values that were simulated, in the order of the range."""
     corners: Mapping[Corner, str | None] = field(default_factory=dict)
     """The first value that is enough in each corner of the unknowns, or None if none is; empty without unknowns."""
     depends_on: tuple[Unknown, ...] = ()
@@ -73,7 +74,7 @@ class Least:
 
     @property
     def too_little(self) -> Tried | None:
-        """The last value with which it fails."""
+        """Return the last value for which the claim fails, or None."""
         below = self.tried if self.enough is None else self.tried[: self.tried.index(self.enough)]
         return next((one for one in reversed(below) if not one.holds), None)
 
@@ -99,13 +100,13 @@ class Least:
         return f"{self.key}: {text}; {dependence(self.depends_on)}"
 
     def _point_sentences(self) -> list[str]:
-        """`services.api.instances: 14 is enough for p99 < 400ms. With 13: p99 512 ms, must be below 400 ms`"""
+        """Return `services.api.instances: 14 is enough for p99 < 400ms`, followed by why the previous value is not."""
         little = self.too_little
         short = "" if little is None else f"With {little.value}: {claim_sentence(little.worst)}. {little.why}"
         rejected = [] if little is None else _rejection(little)
         if self.enough is None:
             assert little is not None
-            verdict = "is not shown to be enough" if _holds(little.worst) else "is not enough"
+            verdict = "is not proven to be enough" if _holds(little.worst) else "is not enough"
             return [f"{self.key}: even {little.value} {verdict} for {self.claim}", short, *rejected]
         confirmed = [self.enough.confirmation.sentence] if self.enough.confirmation else []
         if little is None:
@@ -140,22 +141,22 @@ def find_least(
 
     Args:
         claim: `[source.]metric < quantity`, several joined by `and`.
-        over: a key and its range, such as `services.api.instances=4..40`, from little to much.
+        over: a key and its range, such as `services.api.instances=4..40`, in increasing order.
         variant: by default the scenario's baseline.
-        replications, seed, workers, executor: as `run_scenario` takes them.
+        replications, seed, workers, executor: see `run_scenario`.
         progress: called with each value that is tried.
     Raises: DsimError for a claim or a range that cannot be read.
     """
     scenario = scenario_of(scenario)
     (span,) = read_ranges([over])
-    key, values = span.key, _every(span)
-    claims = _claims(claim)
+    key, values = span.key, _candidate_values(span)
+    claims = _parse_single_variant_claims(claim)
     name = variant or scenario.baseline
-    scenario.resolve(name)  # refuses a name that is no variant
+    scenario.resolve(name)  # raises for an unknown variant
     plan = {"replications": replications, "seed": seed, "workers": workers, "executor": executor}
     search = _Search(scenario, name, key, values, claims, plan, progress)
     enough = search.confirmed(search.first(0, len(values)))
-    tried = {place: one for place, one in sorted(search.tried.items()) if not (one.holds and place < enough)}
+    tried = {index: one for index, one in sorted(search.tried.items()) if not (one.holds and index < enough)}
     found = Least(scenario.name, key, claim, tried.get(enough), tuple(tried.values()))
     if not scenario.unknowns_in(name) and scenario.recorded is None:
         return found
@@ -170,7 +171,7 @@ def find_least(
         "pessimistic": pessimistic.confirmed(pessimistic.first(enough, len(values))),
         "optimistic": optimistic.first(0, enough),
     }
-    corners = {corner: values[place] if place < len(values) else None for corner, place in places.items()}
+    corners = {corner: values[index] if index < len(values) else None for corner, index in places.items()}
     return replace(found, corners=corners, depends_on=limit.saturation.depends_on or chosen.unknowns_in(name))
 
 
@@ -190,48 +191,48 @@ class _Search:
     tried: dict[int, Tried] = field(default_factory=dict)
     """The latest outcome, by position in `values`."""
     fresh_runs: int = 0
-    """How many runs confirm a value; it follows from the work of the last runs in which the claim held."""
+    """Number of runs that confirm a value, derived from the cost of the last runs in which the claim held."""
 
-    def with_value(self, place: int) -> Scenario:
-        return self.scenario.changed({self.key: self.values[place]}, [self.variant])
+    def with_value(self, index: int) -> Scenario:
+        return self.scenario.changed({self.key: self.values[index]}, [self.variant])
 
     def first(self, start: int, stop: int) -> int:
         """Return the first position in [start, stop) at which the claim holds in a few runs, or `stop`."""
-        return _first(self._passes, start, stop)
+        return _bisect(self._passes, start, stop)
 
     def confirmed(self, start: int) -> int:
         """Return the first position from `start` on that fresh runs confirm, or the number of values."""
         last, rejected, step = len(self.values) - 1, start - 1, 1
         while rejected < last:
-            place = min(rejected + step, last)
-            if self._confirms(place):
-                return _first(self._confirms, rejected + 1, place + 1)
-            rejected, step = place, step if place == start else 2 * step
+            index = min(rejected + step, last)
+            if self._confirms(index):
+                return _bisect(self._confirms, rejected + 1, index + 1)
+            rejected, step = index, step if index == start else 2 * step
         return last + 1
 
-    def _passes(self, place: int) -> bool:
-        results, tried = self._run(place, is_fresh=False)
+    def _passes(self, index: int) -> bool:
+        results, tried = self._run(index, is_fresh=False)
         if tried.holds:
             self.fresh_runs = runs_to_confirm(results.runs, self.plan["replications"])
-        self.tried[place] = tried
+        self.tried[index] = tried
         return tried.holds
 
-    def _confirms(self, place: int) -> bool:
+    def _confirms(self, index: int) -> bool:
         """An undecided claim is confirmed only if it holds in every single run, as when nothing ever fails."""
-        if place not in self.tried or self.tried[place].confirmation is None:
-            results, tried = self._run(place, is_fresh=True)
+        if index not in self.tried or self.tried[index].confirmation is None:
+            results, tried = self._run(index, is_fresh=True)
             undecided = [one.claim for one in tried.judged if one.status == "undecided"]
             singles = (replace(results, runs=[run]) for run in results.runs)
             holds = tried.holds and all(
                 _holds(judge(one, claim, self.variant)) for one in singles for claim in undecided
             )
-            self.tried[place] = replace(tried, holds=holds, confirmation=confirmation_of(results, self.variant))
-        return self.tried[place].holds
+            self.tried[index] = replace(tried, holds=holds, confirmation=confirmation_of(results, self.variant))
+        return self.tried[index].holds
 
-    def _run(self, place: int, *, is_fresh: bool) -> tuple[Results, Tried]:
+    def _run(self, index: int, *, is_fresh: bool) -> tuple[Results, Tried]:
         stage = ", ".join(filter(None, (self.corner, "confirming" if is_fresh else "")))
-        self.progress(f"{self.key}: {self.values[place]}{f' ({stage})' if stage else ''}")
-        changed, name, plan = self.with_value(place), self.variant, dict(self.plan)
+        self.progress(f"{self.key}: {self.values[index]}{f' ({stage})' if stage else ''}")
+        changed, name, plan = self.with_value(index), self.variant, dict(self.plan)
         model = changed.at_corner(name, self.corner).model if self.corner else changed.resolve(name)
         model = replace(model, run=replace(model.run, record="none"))
         if is_fresh:
@@ -241,11 +242,11 @@ class _Search:
             plan["replications"] = min(plan["replications"] or model.run.replications, SCOUTS)
         results = run_scenario(replace(self.scenario, variants=(name,), models={name: model}), **plan)
         judged = tuple(judge(results, one, name) for one in self.claims)
-        why = "" if self.corner else _why(results, name, has_unknowns=bool(changed.unknowns_in(name)))
-        return results, Tried(self.values[place], all(map(_holds, judged)), judged, why)
+        why = "" if self.corner else _limiting_factor(results, name, has_unknowns=bool(changed.unknowns_in(name)))
+        return results, Tried(self.values[index], all(map(_holds, judged)), judged, why)
 
 
-def _first(holds: Callable[[int], bool], start: int, stop: int) -> int:
+def _bisect(holds: Callable[[int], bool], start: int, stop: int) -> int:
     """Return the first position in [start, stop) at which a monotonic condition holds, or `stop` if there is none."""
     fails, enough = start - 1, stop - 1
     if start >= stop or not holds(enough):
@@ -256,26 +257,32 @@ def _first(holds: Callable[[int], bool], start: int, stop: int) -> int:
     return enough
 
 
-def _every(of: Range) -> Sequence[str]:
-    """Of whole numbers each one: the search needs few of them."""
-    whole = [int(number) for number in of.numbers if float(number).is_integer()]
-    if of.unit or of.logarithmic or not whole or len(whole) < len(of.values) or whole[-1] - whole[0] > MOST_WHOLE:
-        return of.values
+def _candidate_values(span: Range) -> Sequence[str]:
+    """Return the values to search. An integer range yields every integer, since bisection tries only a few."""
+    whole = [int(number) for number in span.numbers if float(number).is_integer()]
+    if (
+        span.unit
+        or span.logarithmic
+        or not whole
+        or len(whole) < len(span.values)
+        or whole[-1] - whole[0] > MAX_INTEGER_RANGE
+    ):
+        return span.values
     return [str(number) for number in range(whole[0], whole[-1] + 1)]
 
 
-def _why(results: Results, variant: str, *, has_unknowns: bool) -> str:
+def _limiting_factor(results: Results, variant: str, *, has_unknowns: bool) -> str:
     def describe(station: Station) -> str:
         return f"{station.what}: {station.utilization_text}" if has_unknowns else station.sentence
 
     failures, busiest = failures_of(results, variant), stations(results, variant)[:1]
-    if failures.failed <= MANY * failures.offered:
+    if failures.failed <= MANY_FAILURES * failures.offered:
         return "".join(map(describe, busiest))
     full = [describe(station) for station in busiest if station.busy >= FULL or station.full_s > 0.0]
     return ". ".join([*full, f"Failed {failures.sentence}"])
 
 
-def _claims(text: str) -> Sequence[Claim]:
+def _parse_single_variant_claims(text: str) -> Sequence[Claim]:
     try:
         claims = parse_claims(text)
     except MistakeError as error:
@@ -286,7 +293,7 @@ def _claims(text: str) -> Sequence[Claim]:
 
 
 def _holds(judged: Judgement) -> bool:
-    """Surely, or by what was measured where that decides nothing."""
+    """Return whether a claim holds; if it is undecided, go by the point estimate."""
     if judged.status != "undecided":
         return judged.status == "holds"
     return bool(HOLDS[judged.claim.op](float(judged.value.value), float(judged.claim.limit)))

@@ -1,5 +1,4 @@
-"""Kept for programs written against an earlier release. New code uses `sim.engine.measures` and
-`Difference.meaning`."""
+"""Backward-compatible metric helpers. New code uses `sim.engine.measures` and `Difference.meaning`."""
 
 from __future__ import annotations
 

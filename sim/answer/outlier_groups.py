@@ -1,4 +1,4 @@
-"""Sentences about traffic classes and endpoints that fare much worse than the total."""
+"""Sentences about traffic classes and endpoints that perform much worse than the total."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The sentences about an overloaded culprit: its limit per instance, and the load at the time of the trouble."""
+"""Sentences about an overloaded service: its capacity per instance, and its load while requests failed or were late."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ RETRIED = 1.15
 """Retries are mentioned from this many attempts per call."""
 AT_LIMIT = 0.8
 """A rate limit is the cause if the service admitted this share of it."""
-RUSH = 1.1
-"""Arrivals above this multiple of the capacity are more than chance brings."""
+SURGE_RATIO = 1.1
+"""Arrivals above this multiple of the capacity count as a surge, not as random variation."""
 SHORT_S = 5.0
 """A burst up to this length is given as a number of requests, a longer one as a rate."""
 
@@ -28,10 +28,10 @@ def rate_limit_sentence(culprit: Culprit) -> str:
     is_burst_over = burst and burst.rate_per_s > each_per_s * running and culprit.first.turned_away >= 0.5
     if use.done_per_s < AT_LIMIT * each_per_s * running and not is_burst_over:
         return ""
-    who = culprit.blamed if running == 1 else f"Each of {running} instances of {culprit.blamed}"
+    subject = culprit.blamed if running == 1 else f"Each of {running} instances of {culprit.blamed}"
     bucket = f", and bursts of up to {service.rate_limit_burst:,g}" if burst and service.rate_limit_burst else ""
     load = arrivals_text(culprit, unit="" if running == 1 else " a second in all")
-    return f"{who} admits {_count(each_per_s, 'request')} a second{bucket}; {load}"
+    return f"{subject} admits {_format_count(each_per_s, 'request')} a second{bucket}; {load}"
 
 
 def capacity_sentence(culprit: Culprit) -> str:
@@ -41,24 +41,24 @@ def capacity_sentence(culprit: Culprit) -> str:
     busy, each = (use.cpu, use.cores) if is_cpu else (use.workers, culprit.counted.service(culprit.blamed).workers or 0)
     done_per_s = _served_per_s(culprit) if is_cpu else use.done_per_s
     time = write(busy * use.running * each / done_per_s, "time", 2)
-    size = _count(each, "core" if is_cpu else "thread", digits=3)
+    size = _format_count(each, "core" if is_cpu else "thread", digits=3)
     size = f"a limit of {size}" if is_cpu and use.throttled > 0.01 else size
     cost = f"{time} of CPU per request" if is_cpu else f"a thread for {time} per request"
     if not is_cpu and culprit.first.held_by:
         cost += f" (mostly waiting for {culprit.first.held_by})"
     capacity_per_s = done_per_s / min(busy, 1.0)
-    serves = f"can serve {_count(capacity_per_s, 'request')} a second"
+    serves = f"can serve {_format_count(capacity_per_s, 'request')} a second"
     if use.running < 1.1:
         text = f"{culprit.blamed} has {size}, needs {cost} and {serves}"
     else:
         is_steady = abs(use.running - round(use.running)) < 0.1
-        count = f"{round(use.running):,}" if is_steady else f"On average {_number(use.running)}"
+        count = f"{round(use.running):,}" if is_steady else f"On average {_format_number(use.running)}"
         text = f"{count} instances of {culprit.blamed}, each with {size}, need {cost} and {serves} together"
-    return f"{text}; {_load(culprit, capacity_per_s)}"
+    return f"{text}; {_load_text(culprit, capacity_per_s)}"
 
 
 def _served_per_s(culprit: Culprit) -> float:
-    """Return the requests' worth of CPU time that was spent a second, including that on unfinished requests."""
+    """Return the CPU time spent per second, in requests' worth, including the time spent on unfinished requests."""
     counted = culprit.counted
     use, demand_s = counted.use(culprit.blamed), cpu_per_request_s(counted.run, counted.service(culprit.blamed).cpu_s)
     if use.cpu < FULL or not demand_s > 0.0 or use.arrive_per_s <= use.done_per_s:
@@ -66,43 +66,44 @@ def _served_per_s(culprit: Culprit) -> float:
     return max(use.done_per_s, min(use.cpu * use.running * use.cores / demand_s, use.arrive_per_s))
 
 
-def _load(culprit: Culprit, capacity_per_s: float) -> str:
+def _load_text(culprit: Culprit, capacity_per_s: float) -> str:
     arrive_per_s, burst = culprit.counted.use(culprit.blamed).arrive_per_s, culprit.counted.burst(culprit.blamed)
     if burst and burst.length_s <= SHORT_S:
         return arrivals_text(culprit)
-    rush_per_s = culprit.counted.rush_per_s(culprit.blamed)
-    if arrive_per_s < RUSH * capacity_per_s < rush_per_s:
-        return f"for a while {_number(rush_per_s)} arrive, and the backlog takes long to drain"
+    rush_per_s = culprit.counted.surge_per_s(culprit.blamed)
+    if arrive_per_s < SURGE_RATIO * capacity_per_s < rush_per_s:
+        return f"for a while {_format_number(rush_per_s)} arrive, and the backlog takes long to drain"
     text = arrivals_text(culprit, capacity_per_s)
     return f"{text}, and at times they pile up" if arrive_per_s < FULL * capacity_per_s else text
 
 
 def arrivals_text(culprit: Culprit, capacity_per_s: float = math.nan, unit: str = "") -> str:
-    """Return the load during the trouble. Retries get the blame only if they use capacity that would do without them.
+    """Describe the load during the overload. Retries are blamed only if the capacity would suffice without them.
 
-    Attempts that are rejected at once cost next to nothing, so retrying them is never the cause.
+    Attempts that are rejected at once cost almost nothing, so retrying them is never the cause.
     """
     counted = culprit.counted
     arrive_per_s, tries = counted.use(culprit.blamed).arrive_per_s, counted.tries(culprit.chain[1:])
     is_tipped_over = arrive_per_s / tries < capacity_per_s <= arrive_per_s / FULL
     if tries >= RETRIED and is_tipped_over and culprit.first.turned_away < 0.5:
-        times = "twice" if 1.85 <= tries < 2.15 else f"{_number(tries)} times"
-        return f"{_number(arrive_per_s)}{unit} arrive, because each request is tried {times}"
+        times = "twice" if 1.85 <= tries < 2.15 else f"{_format_number(tries)} times"
+        return f"{_format_number(arrive_per_s)}{unit} arrive, because each request is tried {times}"
     if (burst := counted.burst(culprit.blamed)) and burst.length_s <= SHORT_S:
-        return f"{_count(burst.rate_per_s * burst.length_s, 'request')} arrive within {declared_time(burst.length_s)}"
+        requests = _format_count(burst.rate_per_s * burst.length_s, "request")
+        return f"{requests} arrive within {declared_time(burst.length_s)}"
     if burst:
         return f"the load peaks at {burst.text}"
     if tries >= RETRIED:
-        return f"{_number(arrive_per_s / tries)}{unit} arrive ({_number(arrive_per_s)} with retries)"
-    return f"{_number(arrive_per_s)}{unit} arrive"
+        return f"{_format_number(arrive_per_s / tries)}{unit} arrive ({_format_number(arrive_per_s)} with retries)"
+    return f"{_format_number(arrive_per_s)}{unit} arrive"
 
 
-def _number(value: float, digits: int = 2) -> str:
+def _format_number(value: float, digits: int = 2) -> str:
     """Return `2`, `3.5` or `180`."""
     text = write(value, digits=digits)
     return text.rstrip("0").removesuffix(".") if "." in text else text
 
 
-def _count(value: float, noun: str, digits: int = 2) -> str:
-    number = _number(value, digits)
+def _format_count(value: float, noun: str, digits: int = 2) -> str:
+    number = _format_number(value, digits)
     return f"{number} {noun}" if number == "1" else f"{number} {noun}s"

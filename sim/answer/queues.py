@@ -1,4 +1,4 @@
-"""What became of the messages of each queue."""
+"""Summarize the backlog and the message outcomes of each queue."""
 
 from __future__ import annotations
 
@@ -15,33 +15,34 @@ from sim.engine.observed.run import Run
 from sim.experiment import Results
 
 BACKLOG = 20.0
-"""Messages from which on it is worth a word when the queue was empty again."""
+"""Smallest backlog, in messages, for which the time to drain it is reported."""
 
 
 @dataclass(frozen=True, slots=True)
 class Queue:
-    """Means over the runs, but for the longest backlog and the oldest message, which are the largest of any window."""
+    """The backlog and message outcomes of one queue. `longest` and `oldest_s` are maxima; the rest are means over
+    runs."""
 
     name: str
     longest: float
-    """Messages that waited, in the worst window."""
+    """Largest number of waiting messages in any window."""
     oldest_s: float
-    """Age of the oldest of them, in the worst window."""
+    """Largest age of a waiting message in any window, in seconds."""
     empty_after_s: float
-    """From then until no message waited any more; inf: that never came, nan: there was no backlog."""
+    """Seconds from the peak backlog until the queue was empty; inf if it never was, nan if there was no backlog."""
     given_up: float
     redelivered: float
     doubled: float
-    """Messages whose handler did again what one had done."""
+    """Number of messages that were processed more than once."""
     is_read: bool = True
-    """By a service; otherwise its messages wait until somebody looks, as dead letters do."""
+    """True if a service consumes the queue; otherwise messages accumulate, as in a dead-letter queue."""
     out_of_order: float = 0.0
-    """Times that a handler did a message after a later one of the same key."""
+    """Number of messages that were processed after a later message with the same key."""
     late: float = 0.0
-    """Those of the messages given up that came when their window was closed."""
+    """Number of the `given_up` messages that arrived after their window had closed."""
     rebalances: float = 0.0
     prefetched: float = 0.0
-    """Those of the `longest` backlog that waited inside consumers. `oldest_s` does not include their age."""
+    """The part of the `longest` backlog that waited inside consumers. `oldest_s` does not include its age."""
 
     @property
     def has_backlog(self) -> bool:
@@ -49,42 +50,43 @@ class Queue:
 
     @property
     def sentence(self) -> str:
-        """`jobs.mail: up to 1,210 messages waited, the oldest 24.1 s; 12 done twice`"""
+        """Return `jobs.email: up to 1,210 messages waited, the oldest 24.1 s; 12 processed twice`."""
         if not self.is_read:
-            return f"{self.name}: {_whole(self.longest)} messages wait; no service reads them"
+            return f"{self.name}: {_format_count(self.longest)} messages wait; no service reads them"
         counts = {
             "given up": round(self.given_up - self.late, 9),
             "too late for their window": self.late,
             "delivered again": self.redelivered,
-            "done twice": self.doubled,
+            "processed twice": self.doubled,
             "out of order": self.out_of_order,
             "rebalances" if self.rebalances > 1.0 else "rebalance": self.rebalances,
         }
-        told = [f"{_whole(count)} {what}" for what, count in counts.items() if count]
+        details = [f"{_format_count(count)} {label}" for label, count in counts.items() if count]
         waited = f"{self.name}: never more than one message waited"
         if self.longest > 1.0 and self.prefetched > self.longest / 2.0:
-            waited = f"{self.name}: up to {_whole(self.longest)} messages waited, mostly prefetched inside consumers"
-        elif self.longest > 1.0:
             waited = (
-                f"{self.name}: up to {_whole(self.longest)} messages waited, the oldest {write(self.oldest_s, 'time')}"
+                f"{self.name}: up to {_format_count(self.longest)} messages waited, mostly prefetched inside consumers"
             )
+        elif self.longest > 1.0:
+            oldest = write(self.oldest_s, "time")
+            waited = f"{self.name}: up to {_format_count(self.longest)} messages waited, the oldest {oldest}"
         if self.has_backlog:
             never = math.isinf(self.empty_after_s)
             waited += ", some to the end" if never else f"; empty {write(self.empty_after_s, 'time', 2)} later"
-        return "; ".join([waited, *told])
+        return "; ".join([waited, *details])
 
 
-def _whole(count: float) -> str:
+def _format_count(count: float) -> str:
     return f"{math.ceil(count):,}"
 
 
 def queues(results: Results, variant: str) -> tuple[Queue, ...]:
     runs = results.of(variant)
     names = [scope.name for scope in runs[0].scopes if scope.kind == "queue"]
-    return tuple(_queue(runs, results.models[variant], name) for name in names)
+    return tuple(_summarize_queue(runs, results.models[variant], name) for name in names)
 
 
-def waiting(run: Run, outline: Outline, name: str) -> np.ndarray:
+def backlog_by_window(run: Run, outline: Outline, name: str) -> np.ndarray:
     """Return the messages that waited in each window, at the broker or inside a consumer; shape (windows,)."""
     return np.asarray(dict(run.windows.some("queue", [name]))[name]["queue"] + _prefetched(run, outline, name))
 
@@ -98,9 +100,9 @@ def _prefetched(run: Run, outline: Outline, name: str) -> np.ndarray:
     return np.asarray(np.clip(for_workers, 0.0, np.maximum(columns["in_system"] - columns["queue"], 0.0)))
 
 
-def _queue(runs: Sequence[Run], outline: Outline, name: str) -> Queue:
+def _summarize_queue(runs: Sequence[Run], outline: Outline, name: str) -> Queue:
     scopes = [run.scope("queue", name) for run in runs]
-    backlogs = [waiting(run, outline, name) for run in runs]
+    backlogs = [backlog_by_window(run, outline, name) for run in runs]
     worst = max(range(len(runs)), key=lambda number: backlogs[number].max(initial=0.0))
     longest = float(backlogs[worst].max(initial=0.0))
 
@@ -115,7 +117,7 @@ def _queue(runs: Sequence[Run], outline: Outline, name: str) -> Queue:
         float(np.mean([scope.total.outcomes["error"] for scope in scopes])),
         mean("redeliveries"),
         mean("doubled"),
-        str(Backlog.read(name).queue) in read_queues(runs[0]),
+        str(Backlog.read(name).queue) in consumed_queues(runs[0]),
         mean("out_of_order"),
         mean("late"),
         mean("rebalances"),
@@ -124,7 +126,7 @@ def _queue(runs: Sequence[Run], outline: Outline, name: str) -> Queue:
 
 
 def _empty_after_s(run: Run, backlog: np.ndarray) -> float:
-    """From the window with most messages to the next one without a message, on average."""
+    """Return the seconds from the window with the largest backlog to the next one with a mean backlog below 1."""
     if not len(backlog):
         return math.nan
     most = int(np.argmax(backlog))
@@ -132,6 +134,6 @@ def _empty_after_s(run: Run, backlog: np.ndarray) -> float:
     return float(run.windows.start_s[most + int(empty[0])] - run.windows.start_s[most]) if len(empty) else math.inf
 
 
-def read_queues(run: Run) -> set[str]:
-    """Queues whose messages go to a service."""
+def consumed_queues(run: Run) -> set[str]:
+    """Return the names of the queues that some service consumes."""
     return {str(scope.call.caller) for scope in run.scopes if scope.kind == "call"}

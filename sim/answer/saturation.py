@@ -1,4 +1,4 @@
-"""One saturation load for a run's answer, from the analysis and from the utilization that the run measured."""
+"""Combine the analytic and the measured saturation load into the one figure that the summary reports."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ AGREEMENT = 0.05
 
 @dataclass(frozen=True, slots=True)
 class SaturationLoad:
-    """User requests a second, all traffic together: inf where there is no bound, nan where it cannot be computed."""
+    """The saturation load in user requests per second, over all traffic; inf if unbounded, nan if not computable."""
 
     value: float = math.nan
     low: float = math.nan
@@ -26,14 +26,14 @@ class SaturationLoad:
 
 
 def corrected_outlook(outlook: Outlook | None, bottleneck: Station | None) -> Outlook | None:
-    """Return the outlook with what a run adds to its range: the analysis sees neither skew nor growing work.
+    """Return the outlook corrected by the run's measurements, since the analysis ignores skew and load-dependent work.
 
     Skew lowers the most likely load to the measured one, and the low end by the same factor. The high end stays,
     because another station may set it.
     """
     if outlook is None or bottleneck is None or not outlook.unknowns:
         return outlook
-    found, measured = outlook.saturation, _measured(bottleneck)
+    found, measured = outlook.saturation, _measured_saturation(bottleneck)
     if not bottleneck.skew or math.isnan(measured) or math.isinf(found.value):
         found = replace(found, ignores=" and that ".join(filter(None, (bottleneck.skew, bottleneck.nonlinear))))
     elif measured < (1.0 - AGREEMENT) * found.value:
@@ -53,7 +53,7 @@ def saturation_load(outlook: Outlook | None, bottleneck: Station | None) -> Satu
     if bottleneck is not None and bottleneck.nonlinear:
         return SaturationLoad()
     analytic = math.nan if outlook is None else outlook.saturation.value
-    measured = _measured(bottleneck)
+    measured = _measured_saturation(bottleneck)
     if math.isnan(measured) and bottleneck is not None and bottleneck.skew:
         return SaturationLoad()  # the analysis spreads keys and connections evenly
     agrees = math.isnan(measured) or abs(analytic - measured) <= AGREEMENT * measured
@@ -76,7 +76,7 @@ def bottleneck_sentence(outlook: Outlook | None, bottleneck: Station | None) -> 
     return bottleneck.sentence
 
 
-def _measured(bottleneck: Station | None) -> float:
+def _measured_saturation(bottleneck: Station | None) -> float:
     """Return the saturation load by the utilization law, or nan if it was not measured in user requests."""
     if bottleneck is None or bottleneck.in_calls or not bottleneck.full_at_per_s > 0.0:
         return math.nan
@@ -86,4 +86,4 @@ def _measured(bottleneck: Station | None) -> float:
 def _workers_run_out_first(outlook: Outlook | None, bottleneck: Station | None) -> bool:
     if outlook is None or bottleneck is None or not outlook.is_contended or bottleneck.busy >= FULL:
         return False
-    return outlook.saturation.value < (1.0 - AGREEMENT) * _measured(bottleneck)
+    return outlook.saturation.value < (1.0 - AGREEMENT) * _measured_saturation(bottleneck)

@@ -14,7 +14,7 @@ from sim.engine.observed.run import Run
 SIMPLIFIED = "Simplified"
 MOST_LINES = 2
 BUSY = 0.7
-"""From this utilization on, the model of a resource decides the answer."""
+"""Utilization from which the way a resource is modelled determines the result."""
 LONG_OUTAGE_S = 300.0
 """An orchestrator would have replaced the instances of a node that is down for this long."""
 
@@ -31,7 +31,7 @@ def most_important(sentences: Iterable[str]) -> tuple[str, ...]:
 
 
 def _episodes(outline: Outline, runs: Sequence[Run]) -> Iterator[tuple[FaultOutline, float]]:
-    """Yield each fault that struck, with its duration in seconds: infinite if it lasted to the end of the run."""
+    """Yield each fault that occurred, with its duration in seconds: infinite if it lasted to the end of the run."""
     faults = {fault.name: fault for fault in outline.faults}
     for run in runs:
         for name, start_s, end_s in run.faults:
@@ -48,7 +48,9 @@ def _loses_instances(outline: Outline, runs: Sequence[Run]) -> bool:
         if kind == "node"
     }
     has_other_nodes = any(node.name not in lost for node in outline.nodes)
-    return has_other_nodes and any(place.node in lost for service in outline.services for place in service.instances)
+    return has_other_nodes and any(
+        instance.node in lost for service in outline.services for instance in service.instances
+    )
 
 
 def _is_busy(runs: Sequence[Run], kind: str, names: Collection[str] | None = None) -> bool:
@@ -58,8 +60,8 @@ def _is_busy(runs: Sequence[Run], kind: str, names: Collection[str] | None = Non
 
 def _log_broker_is_busy(outline: Outline, runs: Sequence[Run]) -> bool:
     """Return whether a broker that replicates each message over links and disks is close to its CPU or disk limit."""
-    brokers = [place for service in outline.services if service.carries for place in service.instances]
-    names, nodes = {place.name for place in brokers}, {place.node for place in brokers}
+    brokers = [instance for service in outline.services if service.carries for instance in service.instances]
+    names, nodes = {instance.name for instance in brokers}, {instance.node for instance in brokers}
     return bool(brokers) and (_is_busy(runs, "instance", names) or _is_busy(runs, "disk", nodes))
 
 

@@ -1,4 +1,4 @@
-"""The answer in three numbers: how much load there was, how long answers took, and how many requests were answered."""
+"""Summarize traffic in three numbers: offered load, latency and availability."""
 
 from __future__ import annotations
 
@@ -14,67 +14,70 @@ from sim.experiment.estimates import Estimates
 
 ALL = "all traffic"
 PERCENTILES = ("p50", "p99")
-MOST_IN_ORDER = 10
-"""With more variants than these, the first lines of a table are its answer. Fewer keep the order of the scenario."""
+MAX_UNSORTED_VARIANTS = 10
+"""With more variants than this, tables are sorted best first; otherwise they keep the scenario's order."""
 
 
 @dataclass(frozen=True, slots=True)
-class Traffic:
-    """One class of traffic, or all of them together. `estimates` are by metric, as in `Results.estimates`."""
+class TrafficSummary:
+    """Load, latency and availability of one traffic class or of all traffic. See `Results.estimates` for the keys."""
 
     name: str
     slo_latency_s: float | None
-    """Up to when an answer is in time; None where any is, or where the classes differ."""
+    """The latency objective in seconds, or None if there is none or it differs between classes."""
     has_slo: bool
     estimates: Mapping[str, Estimate]
 
     @property
     def well(self) -> str:
-        """What a request has to be to count as available: `answered within 300 ms`."""
+        """Return what a request must do to count as available: `answered within 300 ms`."""
         if self.slo_latency_s is not None:
             return f"answered within {declared_time(self.slo_latency_s)}"
         return "answered in time" if self.has_slo else "answered"
 
     @property
     def load(self) -> str:
-        """`400 requests a second`"""
+        """Return the offered load: `400 requests a second`."""
         return f"{measured(self.estimates['offered_per_s'], spread=False)} requests a second"
 
     @property
     def latency(self) -> str:
-        """`p50 22.3 ms, p99 313 ±9 ms`. Where so many requests fail that a quantile is among them, both are of the
-        answered ones, and it says so."""
+        """Return `p50 22.3 ms, p99 313 ±9 ms`.
+
+        If so many requests fail that a percentile is infinite, both cover only successful requests, and the text says
+        so.
+        """
         if not self._is_infinite:
             return _percentiles(self.estimates, "latency_{}_s")
         if not math.isnan(self.estimates["latency_p50_ok_s"].value):
-            return f"{_percentiles(self.estimates, 'latency_{}_ok_s')} of what was answered"
+            return f"{_percentiles(self.estimates, 'latency_{}_ok_s')} of successful requests"
         if self.estimates["answered_share"].value == 0.0:
-            return "no request was answered"
+            return "no request succeeded"
         return "too few requests succeeded in some runs to estimate a percentile"
 
     @property
     def availability(self) -> str:
-        """`99.49 ±0.02 % answered within 300 ms`"""
+        """Return `99.49 ±0.02 % answered within 300 ms`."""
         return f"{measured(self.estimates['availability'], 'share')} {self.well}"
 
     @property
     def notes(self) -> tuple[str, ...]:
-        """Why numbers or their intervals are missing; infinite ones need no reason."""
+        """Return sentences that explain why estimates or their confidence intervals are missing."""
         reasons: dict[str, list[str]] = {}
         for name, metric in {"p50": "latency_p50_s", "p99": "latency_p99_s", "availability": "availability"}.items():
-            of = self.estimates[metric]
+            estimate = self.estimates[metric]
             if name != "availability" and self._is_infinite:
-                continue  # those of the answered requests are told instead
-            if math.isnan(of.value) or not of.has_interval:
-                reasons.setdefault(of.reason.removeprefix(f"{name} "), []).append(name)
+                continue  # percentiles of successful requests are shown instead
+            if math.isnan(estimate.value) or not estimate.has_interval:
+                reasons.setdefault(estimate.reason.removeprefix(f"{name} "), []).append(name)
         return tuple(f"{listed(names)}: {reason}." for reason, names in reasons.items())
 
     @property
     def _is_infinite(self) -> bool:
-        return ranks_failures([self.estimates])
+        return has_infinite_percentile([self.estimates])
 
 
-def ranks_failures(
+def has_infinite_percentile(
     rows: Iterable[Mapping[str, Estimate]], key: str = "latency_{}_s", percentiles: Sequence[str] = PERCENTILES
 ) -> bool:
     """Return whether so many requests failed in any row that one of these percentiles is infinite."""
@@ -94,7 +97,7 @@ def late_share(estimates: Mapping[str, Estimate]) -> float:
 def all_work_sentence(done: Mapping[str, Estimate]) -> str:
     """Return which share of the requests had all their work done, and how long that took."""
     share = f"{measured(done['done_share'], 'share')} of the requests"
-    if not ranks_failures([done], "done_{}_s"):
+    if not has_infinite_percentile([done], "done_{}_s"):
         return f"{share}, {_percentiles(done, 'done_{}_s')} after their arrival"
     if math.isnan(done["done_p50_ok_s"].value):
         return share
@@ -105,37 +108,39 @@ def _percentiles(estimates: Mapping[str, Estimate], key: str) -> str:
     return ", ".join(f"{p} {measured(estimates[key.format(p)], 'time')}" for p in PERCENTILES)
 
 
-def classes(results: Results, variant: str) -> tuple[Traffic, ...]:
-    """A class each."""
+def traffic_classes(results: Results, variant: str) -> tuple[TrafficSummary, ...]:
+    """Return the summary of each traffic class."""
     return tuple(
-        Traffic(s.name, s.slo_latency_s, s.slo_latency_s is not None, results.estimates(variant, s.name))
+        TrafficSummary(s.name, s.slo_latency_s, s.slo_latency_s is not None, results.estimates(variant, s.name))
         for s in results.models[variant].sources
     )
 
 
-def total(results: Results, variant: str) -> Traffic:
-    """Of all classes together."""
+def total_traffic(results: Results, variant: str) -> TrafficSummary:
+    """Return the summary of all traffic classes together."""
     sources = results.models[variant].sources
     name = sources[0].name if len(sources) == 1 else ALL
     slos = [source.slo_latency_s for source in sources]
-    return Traffic(name, slos[0] if len(set(slos)) == 1 else None, any(slos), results.measured(variant))
+    return TrafficSummary(name, slos[0] if len(set(slos)) == 1 else None, any(slos), results.measured(variant))
 
 
-def complete(traffic: Traffic) -> Traffic:
-    """With all estimates made."""
+def with_all_estimates(traffic: TrafficSummary) -> TrafficSummary:
+    """Return the summary with all its lazy estimates computed."""
     found = traffic.estimates
     assert isinstance(found, Estimates)
     return replace(traffic, estimates=found.of("traffic"))
 
 
-def in_order(results: Results) -> list[str]:
-    """The variants as tables and pictures show them: of many the best first, by p99. Where too many requests fail for
-    that, by the share that is answered, in tenths, and then by p50."""
-    if len(results.variants) <= MOST_IN_ORDER:
+def display_order(results: Results) -> list[str]:
+    """Return the variants in the order of tables and plots: if there are many, the lowest p99 first.
+
+    Variants with an infinite p99 are ordered by availability, rounded to tenths, and then by p50.
+    """
+    if len(results.variants) <= MAX_UNSORTED_VARIANTS:
         return results.variants
 
     def badness(variant: str) -> tuple[float, ...]:
-        found = total(results, variant).estimates
+        found = total_traffic(results, variant).estimates
         p99, p50 = found["latency_p99_s"].value, found["latency_p50_s"].value
         return math.inf if math.isnan(p99) else p99, -round(found["availability"].value, 1), p50
 

@@ -1,4 +1,4 @@
-"""The first lines of an answer about several variants of a scenario with unknowns or a recorded load."""
+"""The leading summary lines for several variants of a scenario that has unknowns or a recorded load."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from sim.experiment.comparison import Comparison
 if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook
 
-Line = tuple[str, str]
+LabelledLine = tuple[str, str]
 """A label and a sentence. The label is empty if it would repeat the one above."""
 
 
-def variant_lines(outlooks: Mapping[str, Outlook], offered_per_s: Mapping[str, float]) -> list[Line]:
+def variant_lines(outlooks: Mapping[str, Outlook], offered_per_s: Mapping[str, float]) -> list[LabelledLine]:
     """Return each variant's first lines. Variants that share a line are named together, or not at all if all do."""
     if not outlooks:
         return []
@@ -43,7 +43,7 @@ def variant_lines(outlooks: Mapping[str, Outlook], offered_per_s: Mapping[str, f
     ]
 
 
-def comparison_lines(comparison: Comparison, corrected: Mapping[str, Outlook] | None = None) -> list[Line]:
+def comparison_lines(comparison: Comparison, corrected: Mapping[str, Outlook] | None = None) -> list[LabelledLine]:
     """Return whether the verdicts hold across the unknowns, followed by the first lines of the variants.
 
     `corrected` are the outlooks of the variants' answers, which include what the runs showed.

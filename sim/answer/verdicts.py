@@ -17,12 +17,12 @@ MOST_NAMED = 3
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """One finding about a variant, against the baseline."""
+    """One conclusion about how a variant compares with the baseline."""
 
     meaning: Outcome
     variant: str
     text: str
-    """`p99 743 ms instead of 220 ms (by 511–532 ms)`"""
+    """The finding in words: `p99 743 ms instead of 220 ms (by 511–532 ms)`."""
 
 
 def verdicts(comparison: Comparison) -> tuple[Verdict, ...]:
@@ -35,7 +35,9 @@ def verdicts(comparison: Comparison) -> tuple[Verdict, ...]:
     primary = [entry for entry in comparison.differences if entry.primary]
     several = len({entry.source for entry in primary}) > 1 or bool(comparison.endpoints)
     decided = [*(entry for entry in primary if entry.verdict == "differs"), *comparison.endpoints]
-    found = [Verdict(entry.meaning, entry.variant, _text(entry, several)) for entry in _largest_first(decided)]
+    found = [
+        Verdict(entry.meaning, entry.variant, _difference_text(entry, several)) for entry in _largest_first(decided)
+    ]
     found += [Verdict(*change) for change in comparison.changes]
     for variant in dict.fromkeys(entry.variant for entry in primary):
         if sides := trade_off(entry for entry in decided if entry.variant == variant):
@@ -44,7 +46,7 @@ def verdicts(comparison: Comparison) -> tuple[Verdict, ...]:
     return tuple(sorted(found, key=lambda verdict: ORDER.index(verdict.meaning)))
 
 
-def in_a_word(comparison: Comparison) -> dict[str, str]:
+def verdict_words(comparison: Comparison) -> dict[str, str]:
     """Return all verdicts of each variant in one phrase: `better`, `trade-off`, `worse and better`."""
     words = {comparison.baseline: MISSING}
     for verdict in verdicts(comparison):  # "undecided" comes before "equal"
@@ -63,8 +65,8 @@ def not_compared(comparison: Comparison) -> tuple[str, ...]:
         if entry.primary and entry.verdict == "undecided" and not entry.difference.has_interval:
             reasons.setdefault(entry.other.reason or entry.base.reason or entry.difference.reason, []).append(entry)
     return tuple(
-        f"Not compared: {_metrics(entries, several)} in {listed(dict.fromkeys(entry.variant for entry in entries))}, "
-        f"since {reason}"
+        f"Not compared: {_metric_names(entries, several)} "
+        f"in {listed(dict.fromkeys(entry.variant for entry in entries))}, since {reason}"
         for reason, entries in reasons.items()
     )
 
@@ -95,7 +97,7 @@ def interval_text(entry: Difference) -> str:
     """Return `difference 3.43 to 3.56 points`; empty if there is no interval."""
     if not entry.difference.has_interval or entry.difference.low == entry.difference.high:
         return ""
-    text = f"difference {_span(entry).replace('–', ' to ')}"
+    text = f"difference {_interval_span(entry).replace('–', ' to ')}"
     return f"{text} points" if entry.measure.unit == "share" else text
 
 
@@ -104,7 +106,7 @@ def _short_values(entry: Difference) -> list[str]:
     return [in_percent(end) if unit == "share" else write(end.value, unit) for end in (entry.base, entry.other)]
 
 
-def _span(entry: Difference) -> str:
+def _interval_span(entry: Difference) -> str:
     """Return the interval of a difference, cut so that the baseline's value plus either end is a possible value."""
     base, unit = entry.base.value, entry.measure.unit
     lowest = -base if min(base, entry.other.value) >= 0.0 else -math.inf
@@ -117,13 +119,13 @@ def _largest_first(decided: Sequence[Difference]) -> list[Difference]:
     explained = {(entry.variant, entry.source, entry.meaning) for entry in decided if entry.metric == "availability"}
     return [
         entry
-        for entry in sorted(decided, key=_factor, reverse=True)
+        for entry in sorted(decided, key=_change_factor, reverse=True)
         if (entry.variant, entry.source, entry.meaning) not in explained
         or not (entry.metric == "throughput_per_s" or math.isinf(entry.difference.value))
     ]
 
 
-def _factor(entry: Difference) -> float:
+def _change_factor(entry: Difference) -> float:
     """Return how many times better or worse the variant is; shares are judged by their distance from 100 %."""
     ends = [entry.base.value, entry.other.value]
     if entry.measure.unit == "share":
@@ -147,9 +149,9 @@ def _not_different(entries: Sequence[Difference], several: bool) -> Iterator[Ver
     """Yield the undecided and equal verdicts of one variant."""
     for entry in entries:
         if entry.verdict == "undecided" and entry.difference.has_interval:
-            yield Verdict("undecided", entry.variant, f"{_undecided_text(entry, several)}{_more_runs(entry)}")
+            yield Verdict("undecided", entry.variant, f"{_undecided_text(entry, several)}{_more_runs_hint(entry)}")
     if equal := [entry for entry in entries if entry.verdict == "equal"]:
-        yield Verdict("equal", equal[0].variant, _metrics(equal, several))
+        yield Verdict("equal", equal[0].variant, _metric_names(equal, several))
 
 
 def _values_text(entry: Difference, several: bool) -> str:
@@ -158,22 +160,22 @@ def _values_text(entry: Difference, several: bool) -> str:
     return f"{label}{f' of {entry.source}' if several else ''} {new} instead of {old}"
 
 
-def _text(entry: Difference, several: bool) -> str:
+def _difference_text(entry: Difference, several: bool) -> str:
     """Return `p99 743 ms instead of 220 ms (by 511–532 ms)`."""
     text = _values_text(entry, several)
     if math.isinf(entry.difference.value):
         return f"{text}: {entry.difference.reason}"
-    return f"{text} ({'by ' if entry.verdict == 'differs' else ''}{_span(entry)})"
+    return f"{text} ({'by ' if entry.verdict == 'differs' else ''}{_interval_span(entry)})"
 
 
 def _undecided_text(entry: Difference, several: bool) -> str:
     """Equal values stay undecided, because two systems without a failure may still differ in rare ones."""
     if entry.base.value == entry.other.value:
-        return f"{_metrics([entry], several)}: the same so far"
-    return f"{_text(entry, several)}: may be chance"
+        return f"{_metric_names([entry], several)}: no difference so far"
+    return f"{_difference_text(entry, several)}: may be noise"
 
 
-def _metrics(entries: Sequence[Difference], several: bool) -> str:
+def _metric_names(entries: Sequence[Difference], several: bool) -> str:
     """Return `p99 and availability`, or `p99 of users and robots`."""
     sources: dict[str, dict[str, None]] = {}
     for entry in entries:
@@ -186,9 +188,9 @@ def _metrics(entries: Sequence[Difference], several: bool) -> str:
     )
 
 
-def _more_runs(entry: Difference) -> str:
+def _more_runs_hint(entry: Difference) -> str:
     """Return how many more runs would decide, rounded to the two digits that are known."""
     more = entry.more_replications
     if more is None:
         return ""
-    return f"; about {int(float(f'{more:.2g}')):,} more runs would tell" if more > 1 else "; one more run may tell"
+    return f"; about {int(float(f'{more:.2g}')):,} more runs needed" if more > 1 else "; one more run may decide it"

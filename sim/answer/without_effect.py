@@ -1,4 +1,4 @@
-"""Kept for programs written against an earlier release. New code reads `Results.notes`."""
+"""Backward-compatible access to ineffective policies. New code reads `Results.notes`."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 if TYPE_CHECKING:
-    from sim.answer.claims import Line
+    from sim.answer.claims import ClaimLine
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -49,7 +49,7 @@ class ScenarioFile(pytest.File):
             yield ClaimItem.from_parent(self, name=f"{variant}: {claim.text}", number=number)
 
     @cached_property
-    def lines(self) -> list[Line]:
+    def lines(self) -> list[ClaimLine]:
         from sim.answer.claims import checked_lines
         from sim.experiment import run_scenario
         from sim.experiment.checking import Budget, check_scenario

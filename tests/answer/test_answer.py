@@ -9,7 +9,7 @@ import pytest
 
 import sim
 from sim.answer import Answer, answer
-from sim.answer.bimodal import fates_sentence
+from sim.answer.bimodal import bimodal_sentence
 from sim.experiment import Results
 
 HEAD = "scenario: s\nrun: {duration: 40s, warmup: 4s, replications: 4, seed: 3}\n"
@@ -56,8 +56,8 @@ def test_what_a_breaker_stopped_is_not_laid_to_the_servers_load() -> None:
     traffic: {users: {to: db, arrivals: constant(50/s), breaker: resilience4j}}
     """
     found = answered(dedent(text), "run.warmup=0s")
-    assert found.failures.sentence == "100 %: 7,600 stopped in front of db by a breaker or a limit"
-    assert found.lines["Latency"] == "no request was answered"
+    assert found.failures.sentence == "100 %: 7,600 blocked before db by a circuit breaker or a limit"
+    assert found.lines["Latency"] == "no request succeeded"
 
 
 FAN_OUT = """
@@ -185,7 +185,7 @@ def test_two_fates_are_counted() -> None:
     results = run(STORM, "traffic.users.arrivals.spike.peak=620/s", "run.replications=12")
     for fates in results.fates():
         worse, better = fates.groups
-        assert fates_sentence(fates, several=False).startswith(
+        assert bimodal_sentence(fates, several=False).startswith(
             f"{worse.count} of {worse.count + better.count} runs did"
         )
 

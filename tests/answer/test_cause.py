@@ -46,7 +46,7 @@ def test_a_storm_of_retries_is_told_with_its_numbers_and_what_set_it_off(tmp_pat
     numbers = re.fullmatch(
         r"recommend has 2 threads, needs a thread for 20 ms per request and can serve (\d+) requests a second; "
         r"(\d+) arrive, because each request is tried twice\. It began with “hiccup”\. "
-        r"Users feel it through web and gateway",
+        r"It reaches users through web and gateway",
         found.lines["Why"],
     )
     assert numbers and int(numbers[1]) == 100
@@ -100,7 +100,7 @@ failures: {gone: {at: 10s, crash: mailer-1, for: 30s}}
 
 def test_a_host_with_several_services_is_one_cause() -> None:
     cause = answer(sim.run("quickstart", replications=2, workers=1), "microservices").cause
-    assert len(cause.culprits) > 2 and cause.sentence.endswith("get no answer at all, during “app-2 dies”")
+    assert len(cause.culprits) > 2 and cause.sentence.endswith("get no response at all, during “app-2 dies”")
 
 
 def test_two_culprits_are_no_single_cause() -> None:

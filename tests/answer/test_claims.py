@@ -29,7 +29,7 @@ def judged(claim: str, status: Status, value: Estimate, **given: object) -> Judg
         (judged("p99 < 400ms", "fails", Estimate(0.40004)), "p99 400.04 ms, must be below 400 ms"),
         (
             judged("u.p99 < 400ms", "undecided", Estimate(0.4, 0.391, 0.408)),
-            "u.p99 between 391 ms and 408 ms, must be below 400 ms: not shown after 40 runs",
+            "u.p99 between 391 ms and 408 ms, must be below 400 ms: undecided after 40 runs",
         ),
         (
             judged("p99 < 1s", "fails", Estimate(float("inf"))),
@@ -41,13 +41,13 @@ def judged(claim: str, status: Status, value: Estimate, **given: object) -> Judg
         ),
         (
             judged("errors < 50% of plain", "undecided", Estimate(0.1), base=Estimate(0.0)),
-            "errors 10 %, must be below 50 % of plain: not shown after 40 runs",
+            "errors 10 %, must be below 50 % of plain: undecided after 40 runs",
         ),
         (judged("throughput > 90/s", "holds", Estimate(99.96)), "throughput 100/s > 90/s"),
         (judged("throughput > 1k/s", "holds", Estimate(7700.0)), "throughput 7.7k/s > 1k/s"),
         (
             judged("errors < 1%", "undecided", Estimate(0.001), reason="one run tells nothing"),
-            "errors 0.1 %, must be below 1 %: not shown after 40 runs (one run tells nothing)",
+            "errors 0.1 %, must be below 1 %: undecided after 40 runs (one run tells nothing)",
         ),
     ],
 )

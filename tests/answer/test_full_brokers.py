@@ -49,4 +49,4 @@ def test_what_is_full_is_the_cause() -> None:
     assert lines(system(disk="1MB/s"))["Why"].startswith("The disk of data-")
     assert lines(system(link="8Mbps"))["Why"].startswith("The link ")
     why = lines(system(link="8Mbps", replicas=1))["Why"]
-    assert why.startswith("While log.orders/billing grows") and "link hub → leaf-6 is always busy" in why
+    assert why.startswith("While log.orders/billing grows") and "link hub → leaf-6 is saturated" in why

@@ -12,7 +12,7 @@ from rich.console import Console
 
 import sim
 from sim.answer import answer, verdicts
-from sim.answer.verdicts import in_a_word
+from sim.answer.verdicts import verdict_words
 from sim.experiment import Results
 from sim.experiment.robustness import verdict_on
 from sim.ui.page.difference import changed
@@ -111,7 +111,7 @@ def test_a_fair_queue_is_a_trade_off_and_a_lower_percentile_shows_its_gain() -> 
     (gain,) = (verdict.text for verdict in others if verdict.meaning == "better")
     times = re.match(r"time until all work is done, p95 of small (\d\.\d) s instead of (\d+) s", gain)
     assert times and float(times[1]) == pytest.approx(3.3, rel=0.3) and float(times[2]) == pytest.approx(221, rel=0.15)
-    assert in_a_word(comparison)["fair"] == verdict_on(comparison, "fair") == "trade-off"
+    assert verdict_words(comparison)["fair"] == verdict_on(comparison, "fair") == "trade-off"
     assert comparison_document(results, comparison)["comparison"]["verdicts"][0]["meaning"] == "trade-off"
     on_page = changed(Look(results.only(["fifo"])), Look(results.only(["fair"])), "fair queueing")
     assert (on_page["verdict"], on_page["text"]) == (first.meaning, first.text)

@@ -12,7 +12,7 @@ from scipy import stats
 
 import sim
 from sim.answer import not_compared, verdicts
-from sim.answer.bimodal import fates_sentence
+from sim.answer.bimodal import bimodal_sentence
 from sim.core.errors import DsimError
 from sim.core.statistics import holm
 from sim.experiment.comparison import Comparison, Difference, compare
@@ -109,8 +109,8 @@ def test_undecided_says_about_how_many_more() -> None:
     assert difference.verdict == "undecided"
     assert difference.more_replications is not None and difference.more_replications > 5
     assert re.fullmatch(
-        r"p99 \d+ ms instead of \d\d(\.\d)? ms \(−\d+(\.\d)? to \d+(\.\d)? ms\): may be chance; "
-        r"about \d+ more runs would tell",
+        r"p99 \d+ ms instead of \d\d(\.\d)? ms \(−\d+(\.\d)? to \d+(\.\d)? ms\): may be noise; "
+        r"about \d+ more runs needed",
         said(comparison),
     ), said(comparison)
 
@@ -120,7 +120,7 @@ def test_without_failures_there_is_a_bound_never_plus_minus_zero() -> None:
     difference = comparison.of("other", "users", "availability")
     assert difference.difference.value == 0.0
     assert difference.difference.low < 0.0 < difference.difference.high
-    assert said(comparison, "availability").startswith("availability: the same so far")
+    assert said(comparison, "availability").startswith("availability: no difference so far")
     assert difference.verdict == "undecided"
     assert difference.more_replications is not None
     many = compared(common_luck(requests=10_000), common_luck(requests=10_000))
@@ -223,7 +223,7 @@ def test_two_fates_are_counted_and_no_verdict_averages_over_them_silently() -> N
     assert fates.groups[0].high < 0.45 < 0.99 < fates.groups[1].low
     assert re.fullmatch(
         r"3 of 8 runs did not recover \(availability \d+ % to \d+ %; the other 5: 99\.9\d* % to 100 %\)",
-        sentence := fates_sentence(fates, several=False),
+        sentence := bimodal_sentence(fates, several=False),
     ), sentence
     assert compared(common_luck(1.4)).fates == ()
 
@@ -244,7 +244,7 @@ def test_fates_of_the_baseline_and_of_latency() -> None:
     assert slow.metric == "latency_mean_s"
     assert re.fullmatch(
         r"2 of 8 runs were much slower \(mean latency \d+ ms to \d+ ms; the other 6: [\d.]+ ms to [\d.]+ ms\)",
-        sentence := fates_sentence(slow, several=False),
+        sentence := bimodal_sentence(slow, several=False),
     ), sentence
 
 

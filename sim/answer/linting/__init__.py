@@ -1,1 +1,1 @@
-"""What is likely to hurt a system first: rules suspect it without simulating, and trials prove it."""
+"""Find design weaknesses in a scenario: static rules raise suspicions, and simulated trials confirm them."""

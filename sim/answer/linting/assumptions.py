@@ -1,18 +1,18 @@
-"""What a finding rests on that nobody has measured, according to the sections `origins:` and `unknowns:`."""
+"""The unmeasured assumptions behind a lint finding, taken from the sections `origins:` and `unknowns:`."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from sim.answer.linting.rule import Suspicion
-from sim.answer.linting.system import System
+from sim.answer.linting.rule import LintSuspicion
+from sim.answer.linting.system import LintedSystem
 from sim.core.words import first_few, listed
 from sim.scenario.unknowns import Unknown
 
 HANDLER_KEYS = ("steps", "endpoints", "cpu", "io")
 INDEPENDENT_OF_SPEED = ("single_replica", "pre_stop", "no_timeout")
-"""The rules whose trials do harm however fast the services are."""
+"""Rules whose trials cause harm regardless of how fast the services are."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,13 +52,13 @@ class Assumptions:
         return ""
 
 
-def assumptions_of(system: System, suspicion: Suspicion | None = None) -> Assumptions:
+def assumptions_of(system: LintedSystem, suspicion: LintSuspicion | None = None) -> Assumptions:
     """Return the assumptions on the routes through the subject of a suspicion; without one, those of the whole file."""
     if not system.scenario.origins and not system.scenario.unknowns_in(system.variant):
         return Assumptions()
     subjects = [name for name in (suspicion.subject.split(" → ") if suspicion else ()) if name in system.services]
     subjects = subjects or list(system.services)
-    behind = {name for subject in subjects[-1:] if suspicion for name in system.behind(subject)}
+    behind = {name for subject in subjects[-1:] if suspicion for name in system.downstream(subject)}
     callers, sources = _upstream(system, subjects)
     services = [name for name in system.form.services if name in callers or name in behind]
     handlers = [name for name in services if any(_is_assumed(system, f"services.{name}", key) for key in HANDLER_KEYS)]
@@ -71,7 +71,7 @@ def assumptions_of(system: System, suspicion: Suspicion | None = None) -> Assump
     return Assumptions(tuple(handlers), tuple(traffic), unknowns)
 
 
-def _upstream(system: System, services: Iterable[str]) -> tuple[set[str], list[str]]:
+def _upstream(system: LintedSystem, services: Iterable[str]) -> tuple[set[str], list[str]]:
     """Return these services with all their direct and indirect callers, and the traffic classes that reach them."""
     found, sources = set(services), set()
     waiting = list(found)
@@ -85,7 +85,7 @@ def _upstream(system: System, services: Iterable[str]) -> tuple[set[str], list[s
     return found, sorted(sources)
 
 
-def _is_assumed(system: System, entry: str, field: str) -> bool:
+def _is_assumed(system: LintedSystem, entry: str, field: str) -> bool:
     """Return whether the file has this field and any part of it is assumed. A value given by `--set` is not."""
     key, origins = f"{entry}.{field}", system.scenario.origins
     given = {change.partition("=")[0].strip() for change in system.scenario.overrides}

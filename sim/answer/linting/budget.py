@@ -13,12 +13,12 @@ from sim.core.units import UnitError, parse_duration
 DEFAULT_EVENTS = 100_000_000
 SETUP_EVENTS = 10_000
 """The cost of setting up one instance for one run, as a number of events."""
-ONE_PART = 0.5
-"""The largest share of the budget that the runs of one trial or cure may take."""
+MAX_TRIAL_SHARE = 0.5
+"""The largest share of the budget that the runs of one trial or fix may take."""
 
 
 @dataclass
-class Budget:
+class LintBudget:
     """A limit on wall time in `seconds`, or on `work` as a multiple of `DEFAULT_EVENTS`; the other one is infinite."""
 
     seconds: float = math.inf
@@ -29,8 +29,8 @@ class Budget:
     def next_part(self) -> tuple[float, float]:
         """Return the deadline of the next trial on `time.perf_counter`, and the events that it may take."""
         events = self.work * DEFAULT_EVENTS
-        deadline_s = min(self.began_s + self.seconds, time.perf_counter() + ONE_PART * self.seconds)
-        return deadline_s, min(events - self.spent_events, ONE_PART * events)
+        deadline_s = min(self.began_s + self.seconds, time.perf_counter() + MAX_TRIAL_SHARE * self.seconds)
+        return deadline_s, min(events - self.spent_events, MAX_TRIAL_SHARE * events)
 
     @property
     def text(self) -> str:

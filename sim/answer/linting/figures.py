@@ -1,4 +1,4 @@
-"""The numbers by which trials are judged. `dsim run` shows each of them."""
+"""The metrics by which lint trials are judged. `dsim run` shows each of them."""
 
 from __future__ import annotations
 
@@ -11,21 +11,21 @@ from sim.engine.measures.amplification import amplification
 from sim.engine.measures.availability import good_share
 from sim.engine.observed.run import Run, taken_together
 
-CURED_PART = 1.0 / 3.0
-"""A cure takes away at least so much of the harm. The rest may have other causes, such as the fault itself."""
+MIN_FIXED_SHARE = 1.0 / 3.0
+"""A fix must remove at least this fraction of the harm. The rest may have other causes, such as the fault itself."""
 FAILING = ((1.0, "no"), (0.999, "very few"), (0.95, "some"), (0.5, "many"), (-math.inf, "most"))
 """How many requests fail, by the lowest availability that gets each word."""
 
 
 @dataclass(frozen=True)
-class Figure:
-    """Harm is the loss of a share, or the growth of anything else."""
+class TrialMetric:
+    """A metric that measures a trial's harm: a drop if the metric is a share, and a rise otherwise."""
 
     name: str
     kind: Kind
-    of: Callable[[Sequence[Run]], float]
+    compute: Callable[[Sequence[Run]], float]
     least: float
-    """The smallest harm that is worth a word: a difference of shares, or else a factor."""
+    """The smallest harm that is reported: a difference for shares, and a factor otherwise."""
 
     def text(self, value: float) -> str:
         return write(value, self.kind)
@@ -40,16 +40,16 @@ class Figure:
         return f"{self.name} roughly {declared_time(rounded) if self.kind == 'time' else f'{rounded:g}'}"
 
     def harm(self, worse: float, better: float) -> float:
-        """From 0 to 1; negative where `worse` is the better one, nan where one is unknown."""
+        """Return the harm, from 0 to 1; negative if `worse` is actually better, and nan if either value is unknown."""
         if self.kind == "share":
             return better - worse
         return 1.0 - better / worse if worse > 0.0 else 0.0
 
     def is_worse(self, one: Sequence[Run], other: Sequence[Run]) -> bool:
-        """By enough, and in every pair of runs with the same requests."""
+        """Return whether `one` is significantly worse than `other` overall, and worse in every pair of runs."""
         least = self.least if self.kind == "share" else 1.0 - 1.0 / self.least
-        pairs = (self.harm(self.of([a]), self.of([b])) for a, b in zip(one, other, strict=False))
-        return self.harm(self.of(one), self.of(other)) >= least and all(harm > 0.0 for harm in pairs)
+        pairs = (self.harm(self.compute([a]), self.compute([b])) for a, b in zip(one, other, strict=False))
+        return self.harm(self.compute(one), self.compute(other)) >= least and all(harm > 0.0 for harm in pairs)
 
 
 def _mean(values: Iterable[float]) -> float:
@@ -66,13 +66,13 @@ def _amplification(runs: Sequence[Run]) -> float:
 
 
 def _p99_s(runs: Sequence[Run]) -> float:
-    """Of what was answered in all runs together."""
+    """Return the p99 latency of successful requests, pooled over all runs, in seconds."""
     latency = taken_together([scope for run in runs for scope in run.scopes if scope.kind == "source"]).latency
     return latency.quantile_s(0.99) if latency.count else math.nan
 
 
-AVAILABILITY = Figure("availability", "share", _availability, 0.001)
-RARE_FAILURES = Figure("availability", "share", _availability, 0.00003)
-"""Where nothing should fail at all."""
-P99 = Figure("p99", "time", _p99_s, 1.5)
-AMPLIFICATION = Figure("amplification", "count", _amplification, 1.5)
+AVAILABILITY = TrialMetric("availability", "share", _availability, 0.001)
+RARE_FAILURES = TrialMetric("availability", "share", _availability, 0.00003)
+"""Availability with a much lower threshold, for cases in which no request should fail."""
+P99 = TrialMetric("p99", "time", _p99_s, 1.5)
+AMPLIFICATION = TrialMetric("amplification", "count", _amplification, 1.5)

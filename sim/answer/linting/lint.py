@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from sim.answer.linting.budget import Budget
-from sim.answer.linting.proof import Dropped, Finding, Prover
+from sim.answer.linting.budget import LintBudget
+from sim.answer.linting.proof import Dropped, LintFinding, Prover
 from sim.answer.linting.rule import RULES
 from sim.answer.linting.suspects import command, suspicions
-from sim.answer.linting.system import System
+from sim.answer.linting.system import LintedSystem
 from sim.core.errors import DsimError
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
 from sim.experiment.display import NotebookDisplay
@@ -27,19 +27,22 @@ OBVIOUS_RULE = "single_replica"
 
 @dataclass(frozen=True, repr=False)
 class Lint(NotebookDisplay):
-    """`findings` has the worst first: what hurts soonest, and of those what hurts most. Single instances are last."""
+    """The result of `sim.lint`: confirmed `findings` and `dropped` suspicions.
 
-    system: System
-    findings: tuple[Finding, ...]
+    Findings are ordered by how soon they hurt, then by how much. Those about single instances come last.
+    """
+
+    system: LintedSystem
+    findings: tuple[LintFinding, ...]
     dropped: tuple[Dropped, ...]
-    budget: Budget
+    budget: LintBudget
     availability: float
-    """Of the file as it is; nan where there was no time to run it."""
+    """Availability of the unmodified scenario, from 0 to 1; nan if the budget did not allow running it."""
     options: tuple[str, ...] = ()
-    """What `dsim run` needs beside the changes, to give the same figures."""
+    """Extra options that `dsim run` needs to reproduce the figures."""
 
     def __repr__(self) -> str:
-        return f"<Lint of {self.system.scenario.name}: {[of.suspicion.title for of in self.findings]}>"
+        return f"<Lint of {self.system.scenario.name}: {[finding.suspicion.title for finding in self.findings]}>"
 
     @property
     def budget_s(self) -> float:
@@ -48,10 +51,10 @@ class Lint(NotebookDisplay):
 
     @property
     def not_tried(self) -> list[Dropped]:
-        return [of for of in self.dropped if of.outcome == "not_tried"]
+        return [entry for entry in self.dropped if entry.outcome == "not_tried"]
 
-    def command(self, finding: Finding) -> str:
-        """Runs its trial."""
+    def command(self, finding: LintFinding) -> str:
+        """Return the `dsim run` command that reproduces a finding's trial."""
         return command(self.system, finding.trial, self.options)
 
 
@@ -68,42 +71,43 @@ def lint_scenario(
     progress: Callable[[str], None] = lambda doing: None,
     file: str | None = None,
 ) -> Lint:
-    """Find what is likely to hurt a system first, each with a simulated proof.
+    """Find the weaknesses that are likely to hurt a system first, and confirm each by simulation.
 
     Args:
-        scenario: or the path of its file, or a name of the gallery.
-        variant: by default the baseline.
-        rules: only these; by default all.
+        scenario: a scenario, the path of its file, or the name of a gallery scenario.
+        variant: the variant to check; by default the baseline.
+        rules: the names of the rules to apply; by default all.
         budget_s: a limit on wall time in seconds, instead of the limit on work.
-        work: how much may be simulated, as a multiple of 100 million events. What is left is in `not_tried`.
-        progress: called again and again with the suspicion that is being tried.
-        file: what commands and lines call the scenario.
-    Raises: DsimError for what cannot be run.
+        work: the simulation budget, in units of 100 million events. Suspicions beyond it are in `not_tried`.
+        progress: called repeatedly with the suspicion that is being tried.
+        file: the scenario's name in printed commands and source locations.
+
+    Raises: DsimError if the scenario cannot be run.
     """
     from sim.engine import prepare
 
-    _check(rules or (), budget_s, work)
+    _check_arguments(rules or (), budget_s, work)
     check_plan(None, seed)
     check_workers(workers, executor)
     read = scenario_of(scenario)
     assert read.file is not None
     name = file or (read.file.name if isinstance(scenario, Scenario) else str(scenario))
-    system = System(read, variant or read.baseline, name)
-    suspected = [of for of in suspicions(system) if not rules or of.rule in rules]
+    system = LintedSystem(read, variant or read.baseline, name)
+    suspected = [suspicion for suspicion in suspicions(system) if not rules or suspicion.rule in rules]
     suspected.sort(key=lambda suspicion: suspicion.rule == OBVIOUS_RULE)
-    prepare()  # compiling is not paid from the budget
-    budget = Budget(work=work) if budget_s is None else Budget(budget_s, math.inf)
+    prepare()  # compile time does not count against the budget
+    budget = LintBudget(work=work) if budget_s is None else LintBudget(budget_s, math.inf)
     prover = Prover(system, budget, {"seed": seed, "workers": workers, "executor": executor})
     judged = [
-        prover.judge(of, partial(progress, f"{number} of {len(suspected)}: {of.title}"))
-        for number, of in enumerate(suspected, 1)
+        prover.judge(suspicion, partial(progress, f"{number} of {len(suspected)}: {suspicion.title}"))
+        for number, suspicion in enumerate(suspected, 1)
     ]
-    findings = sorted((of for of in judged if isinstance(of, Finding)), key=_rank)
-    dropped = tuple(of for of in judged if isinstance(of, Dropped))
+    findings = sorted((result for result in judged if isinstance(result, LintFinding)), key=_rank)
+    dropped = tuple(result for result in judged if isinstance(result, Dropped))
     return Lint(system, tuple(findings), dropped, budget, prover.availability(), _options(seed))
 
 
-def _rank(finding: Finding) -> tuple[bool, int, bool, float]:
+def _rank(finding: LintFinding) -> tuple[bool, int, bool, float]:
     return finding.suspicion.rule == OBVIOUS_RULE, finding.trial.when, finding.suspicion.is_symptom, -finding.harm
 
 
@@ -112,7 +116,7 @@ def _options(seed: int | None) -> tuple[str, ...]:
     return (*plugins, *(() if seed is None else ("--seed", str(seed))))
 
 
-def _check(rules: Sequence[str], budget_s: float | None, work: float) -> None:
+def _check_arguments(rules: Sequence[str], budget_s: float | None, work: float) -> None:
     if wrong := next((name for name in rules if name not in RULES), None):
         raise DsimError(f"--rule: {unknown('rule', wrong, RULES)}")
     if not work > 0.0:

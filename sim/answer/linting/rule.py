@@ -1,4 +1,4 @@
-"""What a rule of `dsim lint` is made of: a suspicion, the trials that may show it, and the cures that may end it."""
+"""The parts of a `dsim lint` rule: a suspicion, the trials that may confirm it, and the fixes that may remove it."""
 
 from __future__ import annotations
 
@@ -7,80 +7,83 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import TYPE_CHECKING
 
-from sim.answer.linting.figures import AVAILABILITY, Figure
+from sim.answer.linting.figures import AVAILABILITY, TrialMetric
 
 if TYPE_CHECKING:
-    from sim.answer.linting.system import System
+    from sim.answer.linting.system import LintedSystem
 
 Changes = Mapping[str, str]
-"""Keys and values as `--set` takes them."""
+"""Scenario overrides: dotted keys and values in the syntax of `--set`."""
 
 
-class When(IntEnum):
-    """What it takes to hurt. Findings are told in this order."""
+class Urgency(IntEnum):
+    """The conditions under which a weakness causes harm. Findings are reported in this order."""
 
     NOW = 0
     BUSY = 1
-    """A busy day, or a short hiccup that the system never gets over."""
+    """A busy day, or a short disruption from which the system never recovers."""
     ROUTINE = 2
-    """A crash, a release, an upgrade of the nodes."""
+    """Routine events: a crash, a release or a node upgrade."""
     TROUBLE = 3
-    """Something hangs, or is down as a whole."""
+    """A dependency hangs or is completely down."""
     FAR = 4
-    """Many times today's load."""
+    """Many times the current load."""
 
 
 @dataclass(frozen=True)
-class Trial:
-    """`text` completes "when …": `stock is down for 30 s`. Without it, nothing is done to the system."""
+class LintTrial:
+    """A stress test of the scenario, expressed as overrides.
+
+    `text` completes "when …", as in `stock is down for 30 s`. It is empty if the scenario runs unmodified.
+    """
 
     text: str
     changes: Changes
-    when: When
-    figure: Figure = AVAILABILITY
+    when: Urgency
+    figure: TrialMetric = AVAILABILITY
     runs: int = 3
     lasting: bool = False
-    """Does it count only if some runs never recover?"""
+    """True if the trial counts only when some runs never recover."""
 
 
 @dataclass(frozen=True)
-class Cure:
-    """`text` completes "with …": `two instances`."""
+class Fix:
+    """A proposed fix, expressed as overrides. `text` completes "with …", as in `two instances`."""
 
     text: str
     changes: Changes
 
 
 @dataclass(frozen=True)
-class Suspicion:
-    """Trials and cures are tried in their order, until one of each is confirmed."""
+class LintSuspicion:
+    """A possible weakness found by a rule. Its trials and fixes are tried in order until one of each is confirmed."""
 
     subject: str
     """A service, or `caller → callee`."""
     title: str
     why: str
     place: str
-    """The line of the file, from `System.line`."""
-    trials: tuple[Trial, ...]
-    cures: tuple[Cure, ...]
-    """None where the scenario language cannot say one."""
+    """The source location, from `line` of the system."""
+    trials: tuple[LintTrial, ...]
+    cures: tuple[Fix, ...]
+    """Candidate fixes; empty if the scenario language cannot express one."""
     weight: float
-    """A guess of the harm, to choose what is tried first: the share of all requests that are at stake."""
+    """The share of all requests at risk; it decides which suspicion is tried first."""
     is_symptom: bool = field(default=False, kw_only=True)
-    """Is it told after other findings that hurt as soon, since these may be its cause?"""
+    """True if it is reported after equally urgent findings, because those may be its cause."""
     rule: str = field(default="", kw_only=True)
 
     @property
-    def likely(self) -> Trial:
-        """The first trial that does something to the system, if there is one."""
+    def likely(self) -> LintTrial:
+        """Return the first trial that modifies the scenario, or else the first trial."""
         return next((trial for trial in self.trials if trial.text), self.trials[0])
 
 
-Rule = Callable[["System"], Iterable[Suspicion]]
+Rule = Callable[["LintedSystem"], Iterable[LintSuspicion]]
 RULES: dict[str, Rule] = {}
 
 
 def rule(suspect: Rule) -> Rule:
-    """Register a rule under the name of its function. It simulates nothing."""
+    """Register a lint rule under the name of its function. A rule only inspects the scenario and does not simulate."""
     RULES[suspect.__name__] = suspect
     return suspect

@@ -1,4 +1,4 @@
-"""One variant as rules see it: who calls whom, how busy each service is, and where the file says so."""
+"""A variant as lint rules see it: the call graph, the utilization of each service, and source locations."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ from sim.scenario.tree import Map, Seq, locate, without
 
 
 @dataclass(frozen=True, eq=False)
-class Edge:
-    """Calls of a service, or of a class of traffic, to an endpoint."""
+class CallEdge:
+    """The calls from a service or traffic class to one endpoint."""
 
     section: str
-    """`services` or `traffic`"""
+    """The scenario section that defines the caller: `services` or `traffic`."""
     caller: str
     to: Endpoint
     policy: CallPolicy
@@ -45,8 +45,8 @@ class Edge:
         return self.policy.retry.attempts if self.policy.retry else 1
 
 
-class System:
-    """Keys are dotted, as `--set` takes them."""
+class LintedSystem:
+    """One variant of a scenario, with the queries that lint rules need. Keys are dotted, as for `--set`."""
 
     def __init__(self, scenario: Scenario, variant: str, file: str) -> None:
         self.scenario, self.variant, self.file = scenario, variant, file
@@ -56,11 +56,11 @@ class System:
         self.services = {service.name: service for service in self.model.services}
         self.endpoints = {endpoint.name: endpoint for endpoint in self.loads.endpoints}
         self.edges = [
-            Edge(*place, Endpoint(*callee), policy)
+            CallEdge(*place, Endpoint(*callee), policy)
             for place, callee, policy in calls_of(self.model.services, self.model.sources)
         ]
-        self.calls_to: dict[str, list[Edge]] = defaultdict(list)
-        self.calls_from: dict[str, list[Edge]] = defaultdict(list)
+        self.calls_to: dict[str, list[CallEdge]] = defaultdict(list)
+        self.calls_from: dict[str, list[CallEdge]] = defaultdict(list)
         for edge in self.edges:
             self.calls_to[edge.callee].append(edge)
             if not edge.is_source:
@@ -68,7 +68,7 @@ class System:
 
     @cached_property
     def outlook(self) -> Outlook | None:
-        """The saturation range, if the scenario has unknowns or a recorded load."""
+        """Return the saturation range, or None unless the scenario has unknowns or a recorded load."""
         is_fitted = self.scenario.unknowns_in(self.variant) or self.scenario.recorded
         return outlook(self.scenario, self.variant) if is_fitted else None
 
@@ -78,33 +78,35 @@ class System:
 
     @cached_property
     def rates_per_s(self) -> dict[str, float]:
-        """Requests that reach each service."""
+        """Return the rate of requests that reach each service, per second."""
         found = dict.fromkeys(self.services, 0.0)
         for endpoint in self.loads.endpoints:
             found[Endpoint.read(endpoint.name).service] += endpoint.rate_per_s
         return found
 
     def share(self, service: str) -> float:
-        """Of the users' requests that may need a service."""
+        """Return the share of user requests that may depend on a service."""
         share = self.rates_per_s[service] / self.rate_per_s if self.rate_per_s > 0.0 else 0.0
         return min(share, 1.0) if math.isfinite(share) else 1.0
 
     @cached_property
-    def own(self) -> list[Service]:
-        """The entries of `services` that get requests."""
+    def active_services(self) -> list[Service]:
+        """Return the entries of `services` that receive requests."""
         return [self.services[name] for name in self.form.services if self.share(name) > 0.0]
 
     @cached_property
     def autoscaled(self) -> list[Service]:
-        return [service for service in self.own if self.form.services[service.name].autoscale is not None]
+        return [service for service in self.active_services if self.form.services[service.name].autoscale is not None]
 
     @cached_property
     def busiest(self) -> dict[str, StationLoad]:
-        """Of each service, the station that is full first: its cores or workers, or its nodes."""
+        """Return the station that saturates first for each service: its cores, its workers or its nodes."""
         users: dict[str, list[str]] = defaultdict(list)
-        for of in self.model.services:
-            for name in (name for instance in of.all_instances[: of.most] for name in (instance.name, instance.node)):
-                users[name].append(of.name)
+        for owner in self.model.services:
+            for name in (
+                name for instance in owner.all_instances[: owner.most] for name in (instance.name, instance.node)
+            ):
+                users[name].append(owner.name)
         found: dict[str, StationLoad] = {}
         for station in self.loads.stations:
             for service in users.get(station.name, ()) if 0.0 < station.utilization < math.inf else ():
@@ -112,11 +114,11 @@ class System:
         return found
 
     def utilization(self, service: str) -> float:
-        """At the mean load, with all instances that an autoscaler may start."""
+        """Return a service's utilization at the mean load, with all instances that an autoscaler may start."""
         return self.busiest[service].utilization if service in self.busiest else 0.0
 
-    def behind(self, service: str) -> list[str]:
-        """A service, and all that it calls, however indirectly."""
+    def downstream(self, service: str) -> list[str]:
+        """Return a service and all its direct and indirect dependencies."""
         found = {service: None}
         waiting = [service]
         while waiting:
@@ -127,11 +129,16 @@ class System:
 
     @cached_property
     def on_kubernetes(self) -> frozenset[str]:
-        return frozenset(name for of in self.model.directories if of.kind == "kubernetes" for name in of.services)
+        return frozenset(
+            name
+            for directory in self.model.directories
+            if directory.kind == "kubernetes"
+            for name in directory.services
+        )
 
     @cached_property
     def tree(self) -> Map:
-        """What the file says for this variant, with what was changed on the way."""
+        """Return the YAML tree of this variant, with overrides applied."""
         assert self.scenario.file is not None
         whole = self.scenario.file.document.tree
         tree, _ = apply_variant(without(whole, *FILE_ONLY), read_variants(whole)[0][self.variant])
@@ -140,7 +147,7 @@ class System:
         return tree
 
     def written(self, key: str) -> Any:
-        """None where the file has nothing."""
+        """Return the value that the file gives for a key, or None if it is absent."""
         section, name, rest = [*key.split(".", 2), "", ""][:3]
         entries = self.tree.get(section)
         if isinstance(entries, Map) and name in entries:  # without a search through hundreds of services
@@ -148,12 +155,12 @@ class System:
         return value_of(self.tree, key)
 
     def line(self, key: str) -> str:
-        """`shop.yaml:12`, of a key or of what stands nearest above it."""
+        """Return the location of a key, or of its nearest ancestor: `shop.yaml:12`."""
         mark = locate(self.tree, [int(part) if part.isdigit() else part for part in self._parts(key)])
         return mark.origin or f"{mark.file or self.file}:{mark.line}"
 
     def _parts(self, key: str) -> list[str]:
-        """Names of endpoints have a dot of their own."""
+        """Split a dotted key into parts, keeping endpoint names such as `api.get` whole."""
         parts = key.split(".")
         if len(parts) > 4 and parts[2] == "calls" and self.written(".".join(parts[:5])) is not None:
             joined = ".".join(parts[3:5])
@@ -161,7 +168,7 @@ class System:
         return parts
 
     def within(self, key: str, **values: object) -> dict[str, str]:
-        """Changes that give values to the kind that stands at a key, as `kind` or as `{kind: {…}}`."""
+        """Return overrides that set parameters of the component at `key`, written as `kind` or as `{kind: {…}}`."""
         there = self.written(key)
         if isinstance(there, Map) and len(there) == 1 and isinstance(there[kind := next(iter(there))], Map):
             return {f"{key}.{kind}.{name}": str(value) for name, value in values.items()}
@@ -169,37 +176,37 @@ class System:
             return {f"{key}.{name}": str(value) for name, value in values.items()}
         return {key: f"{{{there}: {{{', '.join(f'{name}: {value}' for name, value in values.items())}}}}}"}
 
-    def is_written(self, edge: Edge) -> bool:
-        """Is its policy the file's to say? Not where a store calls, such as a broker."""
+    def is_written(self, edge: CallEdge) -> bool:
+        """Return whether the file can set this call's policy; it cannot for calls made by a store, such as a broker."""
         return edge.is_source or edge.caller in self.form.services
 
-    def givers(self, edge: Edge, key: str) -> list[str]:
-        """The keys from which a call has a key of its policy; none where that is a default."""
+    def defining_keys(self, edge: CallEdge, key: str) -> list[str]:
+        """Return the dotted keys that set the policy field `key` of a call; empty if it has its default."""
         if edge.is_source:
             return [f"traffic.{edge.caller}.{key}"]
         own = f"services.{edge.caller}"
-        if inline := list(_steps_with(self.written(own), own, (edge.callee, str(edge.to)), key)):
+        if inline := list(_inline_policy_keys(self.written(own), own, (edge.callee, str(edge.to)), key)):
             return inline
         layers = [*(f"{own}.calls.{name}" for name in (edge.to, edge.callee, EVERY_CALLEE)), "defaults.calls"]
         return [f"{layer}.{key}" for layer in layers if self.written(f"{layer}.{key}") is not None][:1]
 
-    def line_of(self, edge: Edge, key: str) -> str:
-        return self.line(next(iter(self.givers(edge, key)), f"services.{edge.caller}"))
+    def line_of(self, edge: CallEdge, key: str) -> str:
+        return self.line(next(iter(self.defining_keys(edge, key)), f"services.{edge.caller}"))
 
-    def setting(self, edges: Iterable[Edge], key: str, value: str) -> dict[str, str]:
-        """Changes that give some calls a key of their policy, and leave the calls to other services alone."""
+    def setting(self, edges: Iterable[CallEdge], key: str, value: str) -> dict[str, str]:
+        """Return overrides that set a policy field for these calls, without affecting calls to other services."""
         found: dict[str, str] = {}
         for edge in filter(self.is_written, edges):
             wide = ("defaults.", f"services.{edge.caller}.calls.{EVERY_CALLEE}.")
-            narrow = [giver for giver in self.givers(edge, key) if not giver.startswith(wide)]
+            narrow = [source for source in self.defining_keys(edge, key) if not source.startswith(wide)]
             found |= dict.fromkeys(narrow or [f"services.{edge.caller}.calls.{edge.callee}.{key}"], value)
         return found
 
 
-def _steps_with(here: Any, way: str, callees: tuple[str, ...], key: str) -> Iterator[str]:
-    """Of the steps that call one of some callees, the keys that stand beside `call`."""
-    if isinstance(here, Map) and here.get("call") in callees and key in here:
-        yield f"{way}.{key}"
-    elif isinstance(here, Map | Seq):
-        for part, below in here.entries():
-            yield from _steps_with(below, f"{way}.{part}", callees, key)
+def _inline_policy_keys(node: Any, path: str, callees: tuple[str, ...], key: str) -> Iterator[str]:
+    """Yield the dotted path of `key` in each step that calls one of `callees`."""
+    if isinstance(node, Map) and node.get("call") in callees and key in node:
+        yield f"{path}.{key}"
+    elif isinstance(node, Map | Seq):
+        for part, below in node.entries():
+            yield from _inline_policy_keys(below, f"{path}.{part}", callees, key)

@@ -41,9 +41,9 @@ def check(
 ) -> None:
     """Check whether what scenarios expect is true.
 
-    Each line of expect: holds (✓), fails (✗), or is not shown (?). Runs are added
+    Each line of expect: holds (✓), fails (✗), or is undecided (?). Runs are added
     until every line is decided, or the budget ends. The exit status is 0 if all
-    hold, 1 if one fails, and 4 if one is not shown.
+    hold, 1 if one fails, and 4 if one is undecided.
     """
     with exit_status() as stage:
         from sim.answer.claims import checked_lines

@@ -8,9 +8,9 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any, Literal
 
-from sim.answer.answer import STUCK, Answer, in_short, judged_text
+from sim.answer.answer import NOT_RECOVERED, Answer, brief_answer, primary_measure_text
 from sim.answer.outlier_groups import outcome
-from sim.answer.traffic import total
+from sim.answer.traffic import total_traffic
 from sim.core.names import Stop
 from sim.core.numbers import fits_plus_minus, in_percent, interval_ends, measured, spread_of, write
 from sim.core.statistics import Estimate
@@ -43,7 +43,7 @@ class Trouble:
 
 TROUBLES = {
     "stopped": ("it stops at a limit", "stops at a limit", "stop at a limit"),
-    STUCK: ("it never recovers", "never recovers", "never recover"),
+    NOT_RECOVERED: ("it never recovers", "never recovers", "never recover"),
     "fared worse": ("many more requests fail", "many more requests fail", "fail many more requests"),
     "were much slower": ("it is much slower", "is much slower", "are much slower"),
 }
@@ -58,7 +58,7 @@ class Look:
 
     @cached_property
     def answer(self) -> Answer:
-        return in_short(self.results, self.variant)
+        return brief_answer(self.results, self.variant)
 
     def estimates(self, sources: Sequence[str]) -> Estimates:
         """Of some classes of traffic together."""
@@ -74,7 +74,7 @@ class Look:
         if stopped:
             return Trouble(*TROUBLES["stopped"], frozenset(stopped))
         if self.answer.stuck:
-            return Trouble(*TROUBLES[STUCK], frozenset(self.answer.stuck.replications))
+            return Trouble(*TROUBLES[NOT_RECOVERED], frozenset(self.answer.stuck.replications))
         for fates in self.answer.fates:
             return Trouble(*TROUBLES[fates.happened], frozenset(fates.groups[0].replications))
         return None
@@ -94,7 +94,7 @@ def headline(look: Look) -> dict[str, Any]:
     share = of.estimates["availability"]
     text, spread = share_and_spread(share, answer.failures.offered)
     in_time = f"{text} {of.well}"
-    if judged := judged_text(look.results, look.variant, spread=False):
+    if judged := primary_measure_text(look.results, look.variant, spread=False):
         return _line(judged[0].upper() + judged[1:] if judged[1].isalpha() else judged, aside=in_time)
     if answer.growth is not None and share.value < GOOD:
         return _line(f"{answer.growth.service} cannot keep up", aside=in_time, tone="bad")
@@ -110,7 +110,7 @@ def _slowest(answer: Answer) -> str:
     estimates = answer.all_traffic.estimates
     fails = math.isinf(estimates["latency_p99_s"].value)
     told = (
-        {"p99 {} of what was answered": estimates["latency_p99_ok_s"]}
+        {"p99 {} of successful requests": estimates["latency_p99_ok_s"]}
         if fails
         else {"p99 {}": estimates["latency_p99_s"]}
     )
@@ -125,7 +125,7 @@ def _of_trouble(look: Look, found: Trouble) -> dict[str, Any]:
     runs = look.results.runs
     others = [run for run in runs if run.replication not in found.runs]
     if others:
-        rest = total(replace(look.results, runs=others), look.variant)
+        rest = total_traffic(replace(look.results, runs=others), look.variant)
         share = measured(rest.estimates["availability"], "share", spread=False)
         text = f"In {len(found.runs)} of {len(runs)} runs {found.one}"
         return _line(text, aside=f"in the others {share} {rest.well}", tone="bad")

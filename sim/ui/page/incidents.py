@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import reduce
 from typing import Any
 
-from sim.answer.releases import released
+from sim.answer.releases import release_events
 from sim.core.names import cause_of
 from sim.engine.observed.control_plane import Span, common, merged, states
 from sim.engine.observed.run import Run
@@ -136,7 +136,7 @@ def hurt_instances(run: Run, model: Model) -> list[tuple[str, float, float]]:
 
 def shaded(run: Run) -> list[dict[str, Any]]:
     """Faults and roll-outs; what strikes several targets at once is one."""
-    rollouts = {line.detail for line in released(run)}
+    rollouts = {line.detail for line in release_events(run)}
     struck = {}
     for name, start_s, end_s in run.faults:
         kind = "release" if name in rollouts else "fault"

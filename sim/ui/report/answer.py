@@ -9,7 +9,7 @@ from dataclasses import dataclass
 import numpy as np
 from matplotlib.axes import Axes
 
-from sim.answer.traffic import MOST_IN_ORDER, in_order
+from sim.answer.traffic import MAX_UNSORTED_VARIANTS, display_order
 from sim.core.compiled.histogram import quantile
 from sim.core.numbers import in_percent, measured
 from sim.core.statistics import Estimate
@@ -57,8 +57,8 @@ def answer(results: Results, source: str | None = None) -> style.Picture:
     names = chosen_sources(results, source)
     if load_alone(results):
         return against_load(results, names)
-    order = in_order(results)
-    many = len(order) > MOST_IN_ORDER  # then there is no room for single runs
+    order = display_order(results)
+    many = len(order) > MAX_UNSORTED_VARIANTS  # then there is no room for single runs
     fates = [] if many else [of for of in results.fates() if of.source in names]
     with_it = {name: [v for v in order if v in results.variants_with(name)] for name in names}
     estimates = {name: {v: _estimates(results, v, name) for v in of} for name, of in with_it.items()}
@@ -142,7 +142,7 @@ def _draw_block(panels: Sequence[Axes], rows: Sequence[Row], known: Sequence[str
         panel.grid(visible=False)
         panel.spines[["left", "bottom"]].set_visible(False)
         panel.tick_params(left=False, bottom=False, labelbottom=False, labelcolor=style.BLACK)
-    letters = LETTERS if len(rows) <= MOST_IN_ORDER else CLOSE_LETTERS
+    letters = LETTERS if len(rows) <= MAX_UNSORTED_VARIANTS else CLOSE_LETTERS
     names = [style.folded(row.variant, letters) for row in rows]
     panels[0].set_yticks(range(len(rows)), names)
     panels[0].set_ylim(len(rows) - 0.5, -0.5)
@@ -238,7 +238,7 @@ def _of_source(found: Mapping[str, Estimates], whose: str) -> tuple[float, str]:
     """By which factor variants differ, and the sentence."""
     bad = {variant: of["latency_p99_s"] for variant, of in found.items()}
     failing = [variant for variant, of in bad.items() if math.isinf(of.value)]
-    if len(found) > MOST_IN_ORDER and 0 < len(failing) <= FEW * len(found):
+    if len(found) > MAX_UNSORTED_VARIANTS and 0 < len(failing) <= FEW * len(found):
         good = {variant: found[variant]["availability"] for variant in failing}
         worst = min(good, key=lambda v: good[v].value)
         factor, text = _of_source({v: of for v, of in found.items() if v not in failing}, whose)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 
-from sim.answer.traffic import PERCENTILES, failed_share, late_share, ranks_failures
+from sim.answer.traffic import PERCENTILES, failed_share, has_infinite_percentile, late_share
 from sim.core.numbers import measured, write
 from sim.core.statistics import Estimate
 
@@ -34,7 +34,7 @@ def latency_columns(
     If failures make a percentile infinite in any row, all rows show successful requests only, so that they stay
     comparable, and the headers say so.
     """
-    is_successful = ranks_failures(rows, family + "_{}_s", percentiles)
+    is_successful = has_infinite_percentile(rows, family + "_{}_s", percentiles)
     label, suffix = (SUCCESSFUL, "ok_s") if is_successful else ("", "s")
     return {f"{p}{label}": partial(_latency, f"{family}_{p}_{suffix}", spread) for p in percentiles}
 

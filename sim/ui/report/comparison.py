@@ -9,7 +9,7 @@ from rich.console import Console
 from rich.text import Text
 
 from sim.answer import Answer, answers, not_compared, runs_sentence, verdicts
-from sim.answer.traffic import MOST_IN_ORDER, PERCENTILES
+from sim.answer.traffic import MAX_UNSORTED_VARIANTS, PERCENTILES
 from sim.answer.unknowns import comparison_lines
 from sim.core.grid import Grid, paragraph, to_html
 from sim.core.numbers import MISSING, measured
@@ -46,7 +46,7 @@ MEANINGS = 10
 def print_comparison(results: Results, comparison: Comparison, console: Console, *, full: bool = False) -> None:
     """The verdicts, then the values. Of many variants the values come first, with the verdicts as a column."""
     found = answers(results, most_services=0)
-    many = len(found) > MOST_IN_ORDER
+    many = len(found) > MAX_UNSORTED_VARIANTS
     heading(console, results.title, runs_sentence(results))
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     print_first_lines([*comparison_lines(comparison, outlooks), *minority_lines(found)], console)

@@ -7,7 +7,7 @@ from dataclasses import asdict, fields, replace
 from typing import TYPE_CHECKING, Any
 
 from sim.answer import Answer, answer, verdicts
-from sim.answer.bimodal import fates_sentences
+from sim.answer.bimodal import bimodal_sentences
 from sim.answer.claims import claim_sentence
 from sim.answer.saturation import saturation_load
 from sim.core.statistics import Estimate
@@ -37,7 +37,7 @@ def document(results: Results) -> dict[str, Any]:
             "directory": None if results.directory is None else str(results.directory),
             "variants": {variant: _variant(results, variant) for variant in results.variants},
             "warmup": None if results.warmup is None else asdict(results.warmup),
-            "fates": [{**asdict(of), "sentence": sentence} for of, sentence in fates_sentences(results).items()],
+            "fates": [{**asdict(of), "sentence": sentence} for of, sentence in bimodal_sentences(results).items()],
             "faults": fault_sentences(results),
             "wasted_work": unheard_sentences(results),
             **{name: table.to_dict("records") for name, table in _tables(results).items()},

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from sim.answer.bimodal import fates_sentences
+from sim.answer.bimodal import bimodal_sentences
 from sim.core.grid import Grid
 from sim.core.numbers import measured
 from sim.core.statistics import Estimate, Shares
@@ -31,7 +31,7 @@ def evidence(results: Results) -> Iterator[Grid | str]:
 def remarks(results: Results) -> list[str]:
     """Fates, faults, wasted work, limits, broken rules, and what was measured."""
     return [
-        *(f"{sentence}." for sentence in fates_sentences(results).values()),
+        *(f"{sentence}." for sentence in bimodal_sentences(results).values()),
         *fault_sentences(results),
         *unheard_sentences(results),
         *stop_sentences(results),

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from sim.answer.releases import released
+from sim.answer.releases import release_events
 from sim.core.names import drawn_kind
 from sim.experiment import Results
 from sim.experiment.downtime import causes_of
@@ -131,7 +131,7 @@ def _several(those: list[Episode], results: Results) -> str:
 
 def _called(name: str, results: Results) -> str:
     """`Fault “app dies”`, or `Roll-out “version 2”`."""
-    rollouts = {line.detail for run in results.runs for line in released(run)}
+    rollouts = {line.detail for run in results.runs for line in release_events(run)}
     return f"{'Roll-out' if name in rollouts else 'Fault'} “{name}”"
 
 

@@ -13,7 +13,7 @@ from rich.console import Console
 
 from sim.answer.linting.rule import RULES
 from sim.answer.linting.suspects import command, likeliest
-from sim.answer.linting.system import System
+from sim.answer.linting.system import LintedSystem
 from sim.core.grid import Grid, paragraph, to_html
 from sim.core.numbers import write
 from sim.core.words import first_few
@@ -124,7 +124,7 @@ def _when(of: Assumption) -> str:
 
 def suspected(found: Fit, file: str, most: int = MOST_TOLD) -> list[dict[str, Any]]:
     """The likeliest suspicions of `dsim lint`, each with the command that shows it."""
-    system = System(found.scenario, found.scenario.baseline, file)
+    system = LintedSystem(found.scenario, found.scenario.baseline, file)
     return [
         suspicion_document(of) | {"likewise": others, "trial": of.likely.text, "command": command(system, of.likely)}
         for of, others in likeliest(system, most)

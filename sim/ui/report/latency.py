@@ -86,7 +86,7 @@ def _curves(results: Results, source: str) -> dict[str, Exceedance]:
 
 def _draw(axes: Axes, curves: Mapping[str, Exceedance], looks: Mapping[str, Any], ticks: int) -> None:
     if not curves:
-        axes.text(0.5, 0.5, "no request was answered well", transform=axes.transAxes, ha="center", color=style.GREY)
+        axes.text(0.5, 0.5, "no request succeeded", transform=axes.transAxes, ha="center", color=style.GREY)
         return
     style.logarithmic_times(axes, *_limits(list(curves.values())), ticks)
     axes.set_xlabel("latency")

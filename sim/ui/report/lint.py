@@ -13,8 +13,8 @@ from rich.console import Console
 from sim.answer.linting.assumptions import assumptions_of
 from sim.answer.linting.figures import AVAILABILITY
 from sim.answer.linting.lint import OBVIOUS_RULE, Lint
-from sim.answer.linting.proof import Dropped, Finding, Seen
-from sim.answer.linting.rule import Suspicion, When
+from sim.answer.linting.proof import Dropped, LintFinding, TrialResult
+from sim.answer.linting.rule import LintSuspicion, Urgency
 from sim.answer.linting.suspects import options
 from sim.core.grid import paragraph
 from sim.core.numbers import write
@@ -55,10 +55,10 @@ def first_sentences(found: Lint) -> list[str]:
     return system.outlook.sentences(sum(system.loads.rates_per_s.values())) if system.outlook else []
 
 
-def proof(of: Finding) -> list[tuple[str, str]]:
+def proof(of: LintFinding) -> list[tuple[str, str]]:
     """Under which conditions, and the figure then."""
 
-    def told(seen: Seen) -> str:
+    def told(seen: TrialResult) -> str:
         if of.assumptions.is_guess:
             rough = of.trial.figure.phrase(seen.value, is_rough=True)
             return f"{rough}; it may never recover" if seen.stuck else rough
@@ -76,9 +76,9 @@ def proof(of: Finding) -> list[tuple[str, str]]:
     return [*rows, (f"{'the same with' if of.calm else 'with'} {of.cure.text}", told(of.cured))]
 
 
-def _groups(found: Lint, full: bool) -> Iterator[tuple[Finding, list[Finding]]]:
+def _groups(found: Lint, full: bool) -> Iterator[tuple[LintFinding, list[LintFinding]]]:
     """The worst finding of each kind, and the others of this kind."""
-    kinds: dict[object, list[Finding]] = {}
+    kinds: dict[object, list[LintFinding]] = {}
     for number, of in enumerate(found.findings):
         if of.suspicion.rule == OBVIOUS_RULE and not full:
             continue
@@ -89,7 +89,7 @@ def _groups(found: Lint, full: bool) -> Iterator[tuple[Finding, list[Finding]]]:
     return ((first, others) for first, *others in kinds.values())
 
 
-def _likewise(others: Sequence[Finding]) -> str:
+def _likewise(others: Sequence[LintFinding]) -> str:
     named = [
         other.suspicion.subject
         if other.assumptions.is_guess
@@ -117,7 +117,7 @@ def remarks(found: Lint) -> list[str]:
     """What was left out."""
     late = [of for of in found.not_tried if of.is_late]
     told = [f"Not tried: {of.suspicion.title}; {of.why}." for of in found.not_tried if not of.is_late][:3]
-    if found.availability < UNEXPLAINED and not any(of.trial.when is When.NOW for of in found.findings):
+    if found.availability < UNEXPLAINED and not any(of.trial.when is Urgency.NOW for of in found.findings):
         state = f"its availability is {write(found.availability, 'share')}"
         if guesses := assumptions_of(found.system).guesses:
             state = f"{AVAILABILITY.phrase(found.availability, is_rough=True)} with {guesses}"
@@ -165,7 +165,7 @@ def print_lint(found: Lint, console: Console, full: bool) -> None:
         say(console, text)
 
 
-def _print_finding(found: Lint, of: Finding, number: int, console: Console) -> None:
+def _print_finding(found: Lint, of: LintFinding, number: int, console: Console) -> None:
     say(console, of.suspicion.title, f"{number}. ", indent=4, style="bold")
     say(console, f"{of.suspicion.place}: {of.suspicion.why}", indent=4)
     if of.assumptions.sentence:
@@ -182,11 +182,11 @@ def _print_finding(found: Lint, of: Finding, number: int, console: Console) -> N
         print_command(console, "Cure it: add ", options(of.cure.changes))
 
 
-def suspicion_document(of: Suspicion) -> dict[str, Any]:
+def suspicion_document(of: LintSuspicion) -> dict[str, Any]:
     return {"rule": of.rule, "subject": of.subject, "title": of.title, "why": of.why, "place": of.place}
 
 
-def _finding_document(found: Lint, of: Finding) -> dict[str, Any]:
+def _finding_document(found: Lint, of: LintFinding) -> dict[str, Any]:
     command = found.command(of)
     seen = {"calm": of.calm, "under_trial": of.tried, "with_cure": of.cured}
     cure = of.cure and {

@@ -7,7 +7,7 @@ from functools import partial
 from io import BytesIO
 from pathlib import Path
 
-from sim.answer.traffic import in_order
+from sim.answer.traffic import display_order
 from sim.core.errors import DsimError
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
@@ -29,7 +29,7 @@ def write_pictures(results: Results, comparison: Comparison, folder: Path) -> li
 
     Raises: DsimError where the folder cannot be written to.
     """
-    results = results.only(in_order(results))
+    results = results.only(display_order(results))
     drawings: dict[str, Callable[[], Picture]] = {"answer.png": partial(answer, results)}
     for source in results.sources:
         name = f"time-{source}.png" if len(results.sources) > 1 else "time.png"

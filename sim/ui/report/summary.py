@@ -15,8 +15,8 @@ from sim.answer import Answer, answers, runs_sentence
 from sim.answer.claims import claim_lines
 from sim.answer.outlier_groups import WORST_HIT, minorities_sentence
 from sim.answer.simplifications import SIMPLIFIED, most_important
-from sim.answer.unknowns import Line, variant_lines
-from sim.answer.verdicts import in_a_word
+from sim.answer.unknowns import LabelledLine, variant_lines
+from sim.answer.verdicts import verdict_words
 from sim.core.grid import Grid, paragraph, to_html
 from sim.core.numbers import MISSING, measured, write
 from sim.core.words import first_few, listed
@@ -85,7 +85,7 @@ def _print_block(answer: Answer, console: Console, named: bool) -> None:
         say(console, text, Text(f"  {label}", "dim"), indent=LABELS)
 
 
-def print_first_lines(lines: Sequence[Line], console: Console) -> None:
+def print_first_lines(lines: Sequence[LabelledLine], console: Console) -> None:
     """Print labelled lines as a paragraph, if there are any."""
     if lines:
         console.print()
@@ -93,18 +93,18 @@ def print_first_lines(lines: Sequence[Line], console: Console) -> None:
         say(console, text, Text(label, "dim"), indent=LABELS - 2)
 
 
-def first_lines_html(lines: Sequence[Line]) -> str:
+def first_lines_html(lines: Sequence[LabelledLine]) -> str:
     """Return the same lines for a notebook or a report."""
     return to_html(Grid("", ["", ""], [list(line) for line in lines], names=2)) if lines else ""
 
 
-def _first_lines(found: Sequence[Answer]) -> list[Line]:
+def _first_lines(found: Sequence[Answer]) -> list[LabelledLine]:
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     offered = {answer.variant: answer.all_traffic.estimates["offered_per_s"].value for answer in found}
     return [*variant_lines(outlooks, offered), *minority_lines(found)]
 
 
-def minority_lines(found: Sequence[Answer]) -> list[Line]:
+def minority_lines(found: Sequence[Answer]) -> list[LabelledLine]:
     """Return a line for each variant in which a class or endpoint suffers; of many variants, for the worst."""
     affected = sorted(
         (answer for answer in found if answer.minorities), key=lambda answer: -answer.minorities[0].bad_share
@@ -115,12 +115,12 @@ def minority_lines(found: Sequence[Answer]) -> list[Line]:
     return _labelled(WORST_HIT, texts)
 
 
-def simplified_lines(found: Sequence[Answer]) -> list[Line]:
+def simplified_lines(found: Sequence[Answer]) -> list[LabelledLine]:
     """Return at most two lines about the simplifications that matter in any of these variants."""
     return _labelled(SIMPLIFIED, most_important(text for answer in found for text in answer.simplifications))
 
 
-def _labelled(label: str, texts: Sequence[str]) -> list[Line]:
+def _labelled(label: str, texts: Sequence[str]) -> list[LabelledLine]:
     return [("" if number else label, text) for number, text in enumerate(texts)]
 
 
@@ -198,7 +198,7 @@ def variants_grid(found: Sequence[Answer], comparison: Comparison | None = None)
     """The answers side by side: a row a variant, with its verdict where there is a comparison."""
     verdict = {}
     if comparison is not None:
-        words = in_a_word(comparison)
+        words = verdict_words(comparison)
         verdict = {f"against {comparison.baseline}": lambda of: words.get(of.variant, MISSING)}
     columns = {
         "": lambda of: of.variant,

@@ -7,10 +7,10 @@ from dataclasses import replace
 import pytest
 
 import sim
-from sim.answer.linting.rule import RULES, When
+from sim.answer.linting.rule import RULES, Urgency
 from sim.answer.linting.suspects import suspicions
-from sim.answer.linting.system import System
-from sim.answer.linting.trials import calm
+from sim.answer.linting.system import LintedSystem
+from sim.answer.linting.trials import baseline_changes
 
 USERS = "traffic: {users: {to: web, arrivals: poisson(20/s), timeout: 5s}}\n"
 KUBERNETES = "registry: kubernetes\n"
@@ -107,7 +107,7 @@ def lint(scenario, *rules: str):
 
 
 def suspected(text: str) -> list:
-    return suspicions(System(sim.load_text(text, "my.yaml"), "baseline", "my.yaml"))
+    return suspicions(LintedSystem(sim.load_text(text, "my.yaml"), "baseline", "my.yaml"))
 
 
 def test_every_rule_has_a_case_that_it_suspects() -> None:
@@ -131,13 +131,13 @@ def test_a_weakness_is_found_and_its_cure_ends_it(case: str) -> None:
     assert not after.findings and not after.not_tried
 
 
-def idle_trials(system: System, of):
+def idle_trials(system: LintedSystem, of):
     """Nothing strikes. A trial of the file as it is runs another file, which lacks the weakness."""
-    harmless = (calm(system) | ({} if trial.text else dict(of.cures[0].changes)) for trial in of.trials)
+    harmless = (baseline_changes(system) | ({} if trial.text else dict(of.cures[0].changes)) for trial in of.trials)
     return replace(of, trials=tuple(replace(trial, changes=next(harmless)) for trial in of.trials))
 
 
-def idle_cures(system: System, of):
+def idle_cures(system: LintedSystem, of):
     return replace(of, cures=tuple(replace(cure, changes={}) for cure in of.cures))
 
 
@@ -213,4 +213,4 @@ def test_the_line_and_the_cure_are_where_the_policy_is_written(policy: str, line
 )
 def test_the_first_finding_of_an_incident_is_its_lesson(incident: str, rule: str) -> None:
     first = lint(incident).findings[0]
-    assert (first.suspicion.rule, first.trial.when) == (rule, When.NOW)
+    assert (first.suspicion.rule, first.trial.when) == (rule, Urgency.NOW)

@@ -12,7 +12,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.answer.trends import deadlock_of
+from sim.answer.trends import deadlock_sentence
 from sim.core.traffic import Trace
 from sim.engine import Run, Simulation
 from sim.kernel.rpc.caches import link, unlink
@@ -308,5 +308,5 @@ def test_a_call_that_comes_back_waits_for_itself(timeout: str, is_deadlock: bool
     model = load_text(text, "s.yaml").resolve("baseline")
     ran = Simulation(model).run()
     assert (ran.scope("source", "users").cohort.unfinished > 0) == is_deadlock
-    assert ("a.main → b.main" in deadlock_of(ran)) == is_deadlock
+    assert ("a.main → b.main" in deadlock_sentence(ran)) == is_deadlock
     assert sum("Only a timeout ends that" in sentence for sentence in explain(model).verdict) == 2

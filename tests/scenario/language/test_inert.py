@@ -20,7 +20,7 @@ import pandas as pd
 import pytest
 
 import sim
-from sim.answer.answer import judged_text
+from sim.answer.answer import primary_measure_text
 from sim.core import distributions, traffic
 from sim.core.distributions import Parameter
 from sim.core.parameters import Settings
@@ -220,7 +220,7 @@ def shown(what: str, scenario: Scenario, model: Model, folder: Path) -> Any:
         case "replications":
             return len(run_scenario(scenario).runs)
         case "judged":
-            return judged_text(sim.run(scenario, replications=1, workers=1), scenario.baseline)
+            return primary_measure_text(sim.run(scenario, replications=1, workers=1), scenario.baseline)
         case "texts":
             return dict(scenario.texts)
         case _:

@@ -69,7 +69,7 @@ def test_no_mean_where_fates_differ() -> None:
     assert 0 < len(stuck) < 5
     assert found["answer"]["text"] == f"In {len(stuck)} of 5 runs it never recovers"
     assert found["answer"]["tone"] == "bad"
-    assert re.fullmatch(r"From 6\d s on no request is answered well", found["alerts"][0])
+    assert re.fullmatch(r"From 6\d s on no request succeeds", found["alerts"][0])
     assert found["view"] == stuck[0]
     assert found["course"]["good"][-1] == 0
     assert sorted(good[-1] == 0 for good in found["others"]) == [False] * (5 - len(stuck)) + [True] * (len(stuck) - 1)

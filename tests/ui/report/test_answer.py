@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.answer.traffic import in_order
+from sim.answer.traffic import display_order
 from sim.core.numbers import in_percent, measured
 from sim.core.statistics import Estimate
 from sim.experiment import Results
@@ -119,6 +119,6 @@ def test_a_bar_that_is_far_too_long_is_broken() -> None:
 
 def test_many_variants_are_told_from_the_best_to_the_worst() -> None:
     found = many(500.0)
-    assert in_order(found)[-2:] == ["v0", "v3"]
-    assert [text.get_text() for text in answer(found, "users").axes[0].get_yticklabels()] == in_order(found)
-    assert in_order(found.only(["v3", "v0"])) == ["v3", "v0"]
+    assert display_order(found)[-2:] == ["v0", "v3"]
+    assert [text.get_text() for text in answer(found, "users").axes[0].get_yticklabels()] == display_order(found)
+    assert display_order(found.only(["v3", "v0"])) == ["v3", "v0"]

@@ -60,7 +60,7 @@ def test_the_worst_verdict_comes_first_and_in_plain_words() -> None:
         (
             "undecided",
             "third",
-            "p99 110 ms instead of 100 ms (−10 to 30 ms): may be chance; about 120 more runs would tell",
+            "p99 110 ms instead of 100 ms (−10 to 30 ms): may be noise; about 120 more runs needed",
         ),
         ("equal", "other", "throughput"),
     ]

@@ -86,7 +86,7 @@ def test_a_source_of_which_nothing_was_answered() -> None:
     for run in found.runs:
         run.scopes[0] = fakes.scope("source", "users", np.array([]), failed=50)
     (text,) = latency_ccdf(found, "users").axes[0].texts
-    assert text.get_text() == "no request was answered well"
+    assert text.get_text() == "no request succeeded"
 
 
 @pytest.mark.parametrize("slow, axis", [(100, (0.018, 0.025)), (0, (1e-6, 1e-3))])

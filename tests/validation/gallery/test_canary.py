@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from sim.answer.releases import Release, releases
+from sim.answer.releases import ReleaseSummary, releases
 from tests.validation.gallery.gallery import results
 
 
-def release(variant: str) -> Release:
+def release(variant: str) -> ReleaseSummary:
     [found] = releases(results("questions/canary", 2), variant)
     return found
 

@@ -68,7 +68,7 @@ def _counts(scenario: Scenario) -> Iterator[str]:
 
 
 def lost_messages(simulation: Simulation, run: Run) -> Iterator[str]:
-    """A message that the broker has confirmed was handled, was given up, or is still in its queue."""
+    """A message that the broker has confirmed was handled, was abandoned, or is still in its queue."""
     for row, name in enumerate(simulation.tables.queue_row):
         if Backlog.read(name).group:
             yield from lost_records(simulation, run, name)

@@ -1,4 +1,4 @@
-"""One file a rule. Importing it registers it."""
+"""The lint rules, one per file. Importing a file registers its rule."""
 
 import sim.answer.linting.rules.blind_balancing
 import sim.answer.linting.rules.connections

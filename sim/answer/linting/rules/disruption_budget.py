@@ -1,27 +1,27 @@
-"""Without a PodDisruptionBudget, an upgrade of the nodes evicts instances before their replacements are ready."""
+"""Lint rule: without a PodDisruptionBudget, a node upgrade evicts instances before their replacements are ready."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterator
 
-from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
-from sim.answer.linting.system import System
-from sim.answer.linting.trials import STRIKES_AT_S, as_written, calm
+from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
+from sim.answer.linting.system import LintedSystem
+from sim.answer.linting.trials import FAULT_AT_S, as_written, baseline_changes
 from sim.core.units import ascii_duration, plain_number
 from sim.model import Service
 from sim.systems.failures.drain import Drain
 
 POOL = "upgraded"
-"""The nodes of a service that has none in the file."""
+"""Name of the node pool that is added for a service without one."""
 DOWN_S, LONGEST_S = 15.0, 900.0
 
 
 @rule
-def disruption_budget(system: System) -> Iterator[Suspicion]:
-    drained = {host for of in system.model.faults if isinstance(of, Drain) for host in of.hosts}
-    for service in system.own:
-        is_drained = any(of.node in drained for of in service.instances)
+def disruption_budget(system: LintedSystem) -> Iterator[LintSuspicion]:
+    drained = {host for entry in system.model.faults if isinstance(entry, Drain) for host in entry.hosts}
+    for service in system.active_services:
+        is_drained = any(instance.node in drained for instance in service.instances)
         if (
             service.budget is None
             and len(service.instances) > 1
@@ -29,13 +29,16 @@ def disruption_budget(system: System) -> Iterator[Suspicion]:
         ):
             key = f"services.{service.name}"
             at_once = (1, 2) if _boot_s(service) > DOWN_S * (len(service.instances) - 1) else (2,)
-            yield Suspicion(
+            yield LintSuspicion(
                 service.name,
                 f"{service.name} has no disruption budget",
                 "A drain of nodes waits until the old instances are gone, not until the new ones are ready.",
                 system.line(key),
-                (*[as_written(system)] * is_drained, *(_upgrade(system, service, of) for of in at_once)),
-                (Cure("a budget of one missing instance", {f"{key}.disruption_budget": "{max_unavailable: 1}"}),),
+                (
+                    *([as_written(system)] if is_drained else []),
+                    *(_upgrade(system, service, count) for count in at_once),
+                ),
+                (Fix("a budget of one missing instance", {f"{key}.disruption_budget": "{max_unavailable: 1}"}),),
                 system.share(service.name) / len(service.instances),
             )
 
@@ -44,24 +47,24 @@ def _boot_s(service: Service) -> float:
     return service.start.shortest_boot_s(service.instances[0].cores) if service.start else 0.0
 
 
-def _upgrade(system: System, service: Service, at_once: int) -> Trial:
-    """Long enough for a drain that waits for each instance to start."""
-    length_s = STRIKES_AT_S + 60.0 + min(len(service.instances) * (_boot_s(service) + 2.0 * DOWN_S), LONGEST_S)
-    changes = dict(calm(system, 10.0 * math.ceil(length_s / 10.0)))
+def _upgrade(system: LintedSystem, service: Service, at_once: int) -> LintTrial:
+    """Return a node-upgrade trial that is long enough for a drain that waits for each instance to start."""
+    length_s = FAULT_AT_S + 60.0 + min(len(service.instances) * (_boot_s(service) + 2.0 * DOWN_S), LONGEST_S)
+    changes = dict(baseline_changes(system, 10.0 * math.ceil(length_s / 10.0)))
     pools = system.form.services[service.name].nodes
     if pools is None:
         changes |= _own_nodes(system, service)
     drain = f"drain: [{', '.join(pools or [POOL])}], at_once: {at_once}, for: {ascii_duration(DOWN_S)}"
     how = "one after the other" if at_once == 1 else f"{at_once} at a time"
-    changes["failures"] = f"{{trial: {{at: {ascii_duration(STRIKES_AT_S)}, {drain}}}}}"
-    return Trial(f"the nodes of {service.name} are upgraded, {how}", changes, When.ROUTINE)
+    changes["failures"] = f"{{trial: {{at: {ascii_duration(FAULT_AT_S)}, {drain}}}}}"
+    return LintTrial(f"the nodes of {service.name} are upgraded, {how}", changes, Urgency.ROUTINE)
 
 
-def _own_nodes(system: System, service: Service) -> dict[str, str]:
-    """One for each instance, with room for those of two others."""
+def _own_nodes(system: LintedSystem, service: Service) -> dict[str, str]:
+    """Return overrides that give each instance its own node, with room for two more instances."""
     key, host = (
         f"services.{service.name}",
-        next(of for of in system.model.nodes if of.name == service.instances[0].node),
+        next(node for node in system.model.nodes if node.name == service.instances[0].node),
     )
     form = system.form.services[service.name]
     zones = f", zones: [{form.zone}]" if form.zone else ""

@@ -9,20 +9,20 @@ import math
 from collections.abc import Iterator
 
 from sim.answer.linting.figures import AMPLIFICATION
-from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
-from sim.answer.linting.system import Edge, System
-from sim.answer.linting.trials import WARMUP_S, at_load, calm, fault, instances, slowed
+from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
+from sim.answer.linting.system import CallEdge, LintedSystem
+from sim.answer.linting.trials import WARMUP_S, at_load, baseline_changes, fault, instances, slowdown_fault
 from sim.core.units import ascii_duration
 from sim.core.words import listed
 
 HARMLESS = 4
-"""Attempts for one request that are still usual."""
+"""Number of attempts per request that is still considered normal."""
 SLOW_S, DOWN_S, FEW_PER_S = 20.0, 30.0, 10.0
-Chain = tuple[Edge, ...]
+Chain = tuple[CallEdge, ...]
 
 
 @rule
-def layered_retries(system: System) -> Iterator[Suspicion]:
+def layered_retries(system: LintedSystem) -> Iterator[LintSuspicion]:
     chains = _worst_chains(system)
     inner = {chain[:end] for chain in chains.values() for end in range(len(chain))}
     for service, chain in chains.items():
@@ -35,44 +35,47 @@ def _product(chain: Chain) -> int:
     return math.prod(edge.attempts for edge in chain)
 
 
-def _worst_chains(system: System) -> dict[str, Chain]:
-    """For each service, the calls with retries on the way to it that multiply most. No way goes in a circle."""
+def _worst_chains(system: LintedSystem) -> dict[str, Chain]:
+    """Return, for each service, the acyclic chain of retrying calls to it that has the largest amplification."""
     chains: dict[str, Chain] = {}
-    ways: list[tuple[Edge, Chain, tuple[str, ...]]] = [(edge, (), ()) for edge in system.edges if edge.is_source]
-    for edge, before, passed in ways:
+    routes: list[tuple[CallEdge, Chain, tuple[str, ...]]] = [(edge, (), ()) for edge in system.edges if edge.is_source]
+    for edge, before, passed in routes:
         chain = (*before, edge) if edge.policy.retry else before
         if edge.callee not in passed and (edge.callee not in chains or _product(chain) > _product(chains[edge.callee])):
             chains[edge.callee] = chain
-            ways += [(out, chain, (*passed, edge.callee)) for out in system.calls_from[edge.callee]]
+            routes += [(out, chain, (*passed, edge.callee)) for out in system.calls_from[edge.callee]]
     return chains
 
 
-def _suspicion(system: System, service: str, chain: Chain) -> Suspicion:
+def _suspicion(system: LintedSystem, service: str, chain: Chain) -> LintSuspicion:
     layers = [(edge.caller, edge.callee) for edge in chain[:-1]]
     outer = [
-        of for caller, callee in layers for of in system.calls_to[callee] if of.caller == caller and of.policy.retry
+        call
+        for caller, callee in layers
+        for call in system.calls_to[callee]
+        if call.caller == caller and call.policy.retry
     ]
     outer += [edge for edge in system.calls_to[chain[0].callee] if edge.is_source and edge.policy.retry]
     times = listed([f"{edge.caller} {edge.attempts} times" for edge in chain])
-    return Suspicion(
+    return LintSuspicion(
         service,
         f"Retries in {len(chain)} layers multiply to {_product(chain):,} attempts at {service}",
         f"Each layer repeats all that the next one does: {times}.",
         system.line_of(chain[0], "retry"),
         tuple(_trials(system, service)),
-        (Cure(f"retries only in {chain[-1].caller}", system.setting(outer, "retry", "none")),),
+        (Fix(f"retries only in {chain[-1].caller}", system.setting(outer, "retry", "none")),),
         system.share(service),
     )
 
 
-def _trials(system: System, service: str) -> Iterator[Trial]:
-    """First what users feel. Then the attempts themselves, which are as many at any load."""
+def _trials(system: LintedSystem, service: str) -> Iterator[LintTrial]:
+    """Yield a trial that measures the effect on users, then trials that measure the amplification itself."""
     if 0.0 < system.utilization(service) < 1.0:
-        slow = fault(system, slowed(system, service, 1.5), SLOW_S)
-        yield Trial(f"{service} can do only two thirds of its work for {SLOW_S:g} s", slow, When.TROUBLE)
+        slow = fault(system, slowdown_fault(system, service, 1.5), SLOW_S)
+        yield LintTrial(f"{service} can serve only two thirds of its load for {SLOW_S:g} s", slow, Urgency.TROUBLE)
     few = at_load(system, FEW_PER_S / system.rate_per_s) if system.rate_per_s > 10.0 * FEW_PER_S else {}
-    everyone = instances(of.name for of in system.services[service].instances)
+    everyone = instances(instance.name for instance in system.services[service].instances)
     for kind, state in (("crash", "is down"), ("pause", "hangs")):
         broken = {"failures": f"{{trial: {{at: {ascii_duration(1.0)}, {kind}: {everyone}}}}}"}
-        changes = calm(system, WARMUP_S + DOWN_S) | few | broken
-        yield Trial(f"{service} {state}", changes, When.TROUBLE, AMPLIFICATION)
+        changes = baseline_changes(system, WARMUP_S + DOWN_S) | few | broken
+        yield LintTrial(f"{service} {state}", changes, Urgency.TROUBLE, AMPLIFICATION)

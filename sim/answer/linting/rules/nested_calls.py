@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
-from sim.answer.linting.system import System
+from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
+from sim.answer.linting.system import LintedSystem
 from sim.answer.linting.trials import as_written, fault, instances
 from sim.model import Threads
 
@@ -14,19 +14,21 @@ PLENTY = 100
 
 
 @rule
-def nested_calls(system: System) -> Iterator[Suspicion]:
-    for service in system.own:
+def nested_calls(system: LintedSystem) -> Iterator[LintSuspicion]:
+    for service in system.active_services:
         name, pool = service.name, service.concurrency
-        if not isinstance(pool, Threads) or not any(name in system.behind(of.callee) for of in system.calls_from[name]):
+        if not isinstance(pool, Threads) or not any(
+            name in system.downstream(of.callee) for of in system.calls_from[name]
+        ):
             continue
         key = f"services.{name}.concurrency"
         stall = fault(system, f"pause: {instances(of.name for of in service.instances)}", 2.0)
-        yield Suspicion(
+        yield LintSuspicion(
             name,
             f"Requests hold a worker of {name} while they wait for another one",
             f"Once all {pool.workers:,} workers wait like this, none becomes free again.",
             system.line(key),
-            (as_written(system), Trial(f"{name} stands still for 2 s", stall, When.BUSY)),
-            (Cure("more workers than requests at once", system.within(key, workers=PLENTY * pool.workers)),),
+            (as_written(system), LintTrial(f"{name} stands still for 2 s", stall, Urgency.BUSY)),
+            (Fix("more workers than requests at once", system.within(key, workers=PLENTY * pool.workers)),),
             system.share(name),
         )

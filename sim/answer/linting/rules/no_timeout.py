@@ -6,9 +6,9 @@ import math
 from collections import defaultdict
 from collections.abc import Iterator
 
-from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
-from sim.answer.linting.system import Edge, System
-from sim.answer.linting.trials import LENGTH_S, fault, has_story, instances, its_story
+from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
+from sim.answer.linting.system import CallEdge, LintedSystem
+from sim.answer.linting.trials import LENGTH_S, fault, has_events, instances, own_events_trial
 from sim.core.names import Endpoint
 from sim.core.numbers import declared_time
 from sim.core.units import ascii_duration
@@ -19,7 +19,7 @@ TIMES_THE_MEAN, LEAST_S = 10.0, 0.5
 
 
 @rule
-def no_timeout(system: System) -> Iterator[Suspicion]:
+def no_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
     """Only where a timeout can save requests: another instance can answer, or others need the workers."""
     means_s: dict[str, float] = defaultdict(float)
     for call in system.loads.calls:
@@ -31,12 +31,12 @@ def no_timeout(system: System) -> Iterator[Suspicion]:
             continue
         has_other = len(service.instances) > 1 and service.log is None
         holds = any(_holds_workers_of_others(system, edge) for edge in edges)
-        if has_other or holds or has_story(system):
+        if has_other or holds or has_events(system):
             timeout_s = float(f"{max(TIMES_THE_MEAN * means_s[name], LEAST_S):.1g}")
             yield _suspicion(system, edges, timeout_s, has_other=has_other, holds=holds)
 
 
-def _waits_for_ever(system: System, edge: Edge) -> bool:
+def _waits_for_ever(system: LintedSystem, edge: CallEdge) -> bool:
     """Users are not the system's to change, and a deadline of theirs holds for all calls made for them."""
     policy = edge.policy
     is_bounded = policy.timeout_s or policy.deadline_s or "hedge" in policy.filters
@@ -46,27 +46,29 @@ def _waits_for_ever(system: System, edge: Edge) -> bool:
     )
 
 
-def _holds_workers_of_others(system: System, edge: Edge) -> bool:
+def _holds_workers_of_others(system: LintedSystem, edge: CallEdge) -> bool:
     has_workers = isinstance(system.services[edge.caller].concurrency, Threads)
     return has_workers and system.rates_per_s[edge.callee] < 0.99 * system.rates_per_s[edge.caller]
 
 
-def _suspicion(system: System, edges: list[Edge], timeout_s: float, *, has_other: bool, holds: bool) -> Suspicion:
+def _suspicion(
+    system: LintedSystem, edges: list[CallEdge], timeout_s: float, *, has_other: bool, holds: bool
+) -> LintSuspicion:
     name, callers = edges[0].callee, list(dict.fromkeys(edge.caller for edge in edges))
     who = f"{callers[0]} waits" if len(callers) == 1 else f"{callers[0]} and other callers wait"
     first = system.services[name].instances[0].name
-    hangs = Trial(f"{first} hangs", fault(system, f"pause: {instances([first])}", 2.0 * LENGTH_S), When.TROUBLE)
+    hangs = LintTrial(f"{first} hangs", fault(system, f"pause: {instances([first])}", 2.0 * LENGTH_S), Urgency.TROUBLE)
     timeout, text = (
         system.setting(edges, "timeout", ascii_duration(timeout_s)),
         f"a timeout of {declared_time(timeout_s)}",
     )
     again = system.setting([edge for edge in edges if not edge.policy.retry], "retry", "{attempts: 2, server: another}")
-    return Suspicion(
+    return LintSuspicion(
         name,
         f"{who} for {name} without a timeout",
         "A call to an instance that hangs never ends." + " It holds a worker that other requests need." * holds,
         system.line_of(edges[0], "timeout"),
-        (*its_story(system), *([hangs] if has_other or holds else [])),
-        (Cure(text, timeout), *([Cure(f"{text}, and a try at another instance", timeout | again)] * has_other)),
+        (*own_events_trial(system), *([hangs] if has_other or holds else [])),
+        (Fix(text, timeout), *([Fix(f"{text}, and a try at another instance", timeout | again)] * has_other)),
         system.share(name) * (1.0 if holds else 0.5 * has_other),
     )

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
-from sim.answer.linting.system import System
-from sim.answer.linting.trials import STRIKES_AT_S, fault, its_story, slowed
+from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
+from sim.answer.linting.system import LintedSystem
+from sim.answer.linting.trials import FAULT_AT_S, fault, own_events_trial, slowdown_fault
 from sim.core.numbers import declared_time
 from sim.core.units import ascii_duration
 from sim.model import Goroutines, Service
@@ -18,13 +18,13 @@ PATIENT_S, PATIENT_FAILURES = 10.0, 6
 
 
 @rule
-def probes(system: System) -> Iterator[Suspicion]:
+def probes(system: LintedSystem) -> Iterator[LintSuspicion]:
     readiness = {
         probe.service: probe.policy.timeout_s
         for probe in system.model.probes
         if "readiness" in probe.name and probe.policy.timeout_s and probe.policy.timeout_s < PATIENT_S
     }
-    for service in system.own:
+    for service in system.active_services:
         liveness = service.probes.get("liveness")
         if liveness is not None and (liveness.endpoint is None or liveness.timeout_s >= PATIENT_S):
             liveness = None
@@ -33,7 +33,7 @@ def probes(system: System) -> Iterator[Suspicion]:
             yield _suspicion(system, service, liveness, readiness.get(service.name))
 
 
-def _may_wait(system: System, service: Service) -> bool:
+def _may_wait(system: LintedSystem, service: Service) -> bool:
     """Not where probes have a cheap endpoint of their own, and no queue of workers stands before it."""
     asked = {probe.endpoint for probe in system.model.probes if probe.service == service.name}
     loads = [system.endpoints.get(f"{service.name}.{name}") for name in asked]
@@ -41,7 +41,9 @@ def _may_wait(system: System, service: Service) -> bool:
     return not (is_cheap and isinstance(service.concurrency, Goroutines) and not service.limits)
 
 
-def _suspicion(system: System, service: Service, liveness: ContainerProbe | None, ready_s: float | None) -> Suspicion:
+def _suspicion(
+    system: LintedSystem, service: Service, liveness: ContainerProbe | None, ready_s: float | None
+) -> LintSuspicion:
     name, key = service.name, f"services.{service.name}.liveness_probe"
     patient = {"timeout": ascii_duration(PATIENT_S), "failures": str(PATIENT_FAILURES)}
     changes = {f"{key}.{name}": value for name, value in patient.items()} if liveness else {}
@@ -49,20 +51,23 @@ def _suspicion(system: System, service: Service, liveness: ContainerProbe | None
     if ready_s:
         own = {f"{ready}.{name}": value for name, value in patient.items()}
         changes |= own if service.readiness else system.within(ready, **patient)
-    slow = fault(system, slowed(system, name, OVERLOAD), OVERLOAD_S, STRIKES_AT_S + OVERLOAD_S + AFTERWARDS_S)
+    slow = fault(system, slowdown_fault(system, name, OVERLOAD), OVERLOAD_S, FAULT_AT_S + OVERLOAD_S + AFTERWARDS_S)
     waits = declared_time(liveness.timeout_s if liveness else ready_s or 0.0)
-    return Suspicion(
+    return LintSuspicion(
         name,
         f"The liveness probe restarts {name} when it is only busy"
         if liveness
         else f"The readiness probe takes {name} out when it is only busy",
         f"The probe waits in the same queue as requests, and gives up after {waits}.",
         system.line(key if liveness else ready),
-        (*its_story(system), Trial(f"{name} has 10 % more work than it can do for 1 min", slow, _when(system, name))),
-        (Cure(f"probes that wait {declared_time(PATIENT_S)} and may fail {PATIENT_FAILURES} times", changes),),
+        (
+            *own_events_trial(system),
+            LintTrial(f"{name} has 10 % more work than it can do for 1 min", slow, _when(system, name)),
+        ),
+        (Fix(f"probes that wait {declared_time(PATIENT_S)} and may fail {PATIENT_FAILURES} times", changes),),
         system.share(name) * system.utilization(name) * (1.0 if liveness else 0.5),
     )
 
 
-def _when(system: System, service: str) -> When:
-    return When.BUSY if system.utilization(service) >= 0.3 else When.TROUBLE
+def _when(system: LintedSystem, service: str) -> Urgency:
+    return Urgency.BUSY if system.utilization(service) >= 0.3 else Urgency.TROUBLE

@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 
-from sim.answer.linting.rule import Changes, Cure, Suspicion, Trial, When, rule
-from sim.answer.linting.system import Edge, System
-from sim.answer.linting.trials import NEAR, at_load, calm, fault, instances, its_story
+from sim.answer.linting.rule import Changes, Fix, LintSuspicion, LintTrial, Urgency, rule
+from sim.answer.linting.system import CallEdge, LintedSystem
+from sim.answer.linting.trials import BUSY_DAY_FACTOR, at_load, baseline_changes, fault, instances, own_events_trial
 from sim.core.numbers import declared_time, write
 from sim.core.words import listed
 
@@ -24,20 +24,22 @@ LUCKY_RUNS = 8
 
 
 @rule
-def retry_collapse(system: System) -> Iterator[Suspicion]:
-    by_bottleneck: dict[str, list[Edge]] = defaultdict(list)
+def retry_collapse(system: LintedSystem) -> Iterator[LintSuspicion]:
+    by_bottleneck: dict[str, list[CallEdge]] = defaultdict(list)
     behind: dict[str, str] = {}
     for edge in system.edges:
         if edge.policy.timeout_s and edge.policy.retry and "timeout" in edge.policy.retry.on:
             if edge.callee not in behind:
-                behind[edge.callee] = max(reversed(system.behind(edge.callee)), key=system.utilization)
+                behind[edge.callee] = max(reversed(system.downstream(edge.callee)), key=system.utilization)
             by_bottleneck[behind[edge.callee]].append(edge)
     for service, edges in by_bottleneck.items():
         if system.utilization(service) > 0.0 and (trials := tuple(_trials(system, service, edges))):
             yield _suspicion(system, service, edges, trials)
 
 
-def _suspicion(system: System, service: str, edges: list[Edge], trials: tuple[Trial, ...]) -> Suspicion:
+def _suspicion(
+    system: LintedSystem, service: str, edges: list[CallEdge], trials: tuple[LintTrial, ...]
+) -> LintSuspicion:
     edge = max(edges, key=lambda of: (of.callee == service, of.attempts))
     others = sorted({of.caller for of in edges} - {edge.caller})
     also = f" {listed(others) if len(others) <= 3 else f'{len(others)} more callers'} retry too." if others else ""
@@ -45,7 +47,7 @@ def _suspicion(system: System, service: str, edges: list[Edge], trials: tuple[Tr
     limit = write(system.rate_per_s / system.utilization(service), "rate", 2)
     waits = declared_time(edge.policy.timeout_s or 0.0)
     no_retry = system.setting(edges, "retry", "none")
-    return Suspicion(
+    return LintSuspicion(
         f"{edge.caller} → {edge.callee}",
         f"The retry of {edge.caller} after its timeout of {waits} towards {edge.callee} can make the system collapse",
         f"{service} is full when users send {limit}. Once its queue is longer than {waits}, {edge.caller} makes up to "
@@ -53,36 +55,38 @@ def _suspicion(system: System, service: str, edges: list[Edge], trials: tuple[Tr
         system.line_of(edge, "retry"),
         trials,
         (
-            Cure("no retry", no_retry),
-            Cure("no retry, and calls that are cancelled", no_retry | system.setting(edges, "on_timeout", "cancel")),
+            Fix("no retry", no_retry),
+            Fix("no retry, and calls that are cancelled", no_retry | system.setting(edges, "on_timeout", "cancel")),
         ),
         system.share(service),
     )
 
 
-def _trials(system: System, service: str, edges: list[Edge]) -> Iterator[Trial]:
+def _trials(system: LintedSystem, service: str, edges: list[CallEdge]) -> Iterator[LintTrial]:
     """From what needs least to what needs most."""
-    yield from its_story(system, lasting=True)
+    yield from own_events_trial(system, lasting=True)
     used, busiest = system.utilization(service), max(of.utilization for of in system.busiest.values())
     attempts = max(edge.attempts for edge in edges)
     if busiest >= 1.0:
         return
     if used * attempts > 1.0:
-        yield _hiccup(system, service, edges, "", {}, When.BUSY)
+        yield _hiccup(system, service, edges, "", {}, Urgency.BUSY)
     for level in (NEARLY_FULL, BUSY):
         factor = level / busiest
         if factor <= 1.0 or factor * used * attempts <= 1.0 or factor * system.rate_per_s > MOST_PER_S:
             continue
-        load, when = at_load(system, factor), When.BUSY if factor <= NEAR else When.FAR
+        load, when = at_load(system, factor), Urgency.BUSY if factor <= BUSY_DAY_FACTOR else Urgency.FAR
         users = f"users send {write(factor * system.rate_per_s, 'rate', 2)} ({write(factor, digits=2)} times the load)"
         if level == NEARLY_FULL:
-            yield Trial(users, calm(system) | load, when, runs=LUCKY_RUNS, lasting=True)
+            yield LintTrial(users, baseline_changes(system) | load, when, runs=LUCKY_RUNS, lasting=True)
         else:
             yield _hiccup(system, service, edges, f"{users} and ", load, when)
 
 
-def _hiccup(system: System, service: str, edges: list[Edge], users: str, load: Changes, when: When) -> Trial:
+def _hiccup(
+    system: LintedSystem, service: str, edges: list[CallEdge], users: str, load: Changes, when: Urgency
+) -> LintTrial:
     for_s = min(max(5.0, 3.0 * min(edge.policy.timeout_s or 0.0 for edge in edges)), 45.0)
     pause = f"pause: {instances(of.name for of in system.services[service].all_instances)}"
     text = f"{users}{service} stands still for {declared_time(for_s)}"
-    return Trial(text, {**fault(system, pause, for_s), **load}, when, lasting=True)
+    return LintTrial(text, {**fault(system, pause, for_s), **load}, when, lasting=True)

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from sim.answer.linting.rule import Cure, Suspicion, rule
-from sim.answer.linting.system import Edge, System
+from sim.answer.linting.rule import Fix, LintSuspicion, rule
+from sim.answer.linting.system import CallEdge, LintedSystem
 from sim.answer.linting.trials import as_written
 from sim.core.names import Endpoint
 from sim.core.numbers import declared_time, write
@@ -21,12 +21,12 @@ MOST_BUSY = 0.9
 
 
 @rule
-def short_timeout(system: System) -> Iterator[Suspicion]:
+def short_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
     bounded = [edge for edge in system.edges if _limit_s(edge) < math.inf and system.share(edge.callee) > 0.0]
     if not bounded:
         return
     p99s_s = _p99s_s(system, {edge.to for edge in bounded})
-    pairs: dict[tuple[str, str], list[Edge]] = defaultdict(list)
+    pairs: dict[tuple[str, str], list[CallEdge]] = defaultdict(list)
     for edge in bounded:
         if _limit_s(edge) < p99s_s[edge.to] < math.inf:
             pairs[edge.caller, edge.callee].append(edge)
@@ -34,15 +34,15 @@ def short_timeout(system: System) -> Iterator[Suspicion]:
         yield _suspicion(system, edges, max(p99s_s[edge.to] for edge in edges))
 
 
-def _key(edge: Edge) -> str:
+def _key(edge: CallEdge) -> str:
     return "timeout" if edge.policy.timeout_s == _limit_s(edge) else "deadline"
 
 
-def _limit_s(edge: Edge) -> float:
+def _limit_s(edge: CallEdge) -> float:
     return min(edge.policy.timeout_s or math.inf, edge.policy.deadline_s or math.inf)
 
 
-def _p99s_s(system: System, endpoints: set[Endpoint]) -> dict[Endpoint, float]:
+def _p99s_s(system: LintedSystem, endpoints: set[Endpoint]) -> dict[Endpoint, float]:
     """A rough guess from two moments, the network, and the wait at a busy server. The trial decides."""
     way_s: dict[str, float] = defaultdict(float)
     for call in system.loads.calls:
@@ -57,7 +57,7 @@ def _p99s_s(system: System, endpoints: set[Endpoint]) -> dict[Endpoint, float]:
     return defaultdict(float, found)
 
 
-def _stretch(system: System, service: str) -> float:
+def _stretch(system: LintedSystem, service: str) -> float:
     """How much longer a request takes for waiting: 1 / (1 - ρ^c), near enough to M/M/c."""
     if service not in system.busiest:
         return 1.0
@@ -65,15 +65,15 @@ def _stretch(system: System, service: str) -> float:
     return float(1.0 / (1.0 - min(station.utilization, MOST_BUSY) ** max(station.capacity, 1.0) ** 0.5))
 
 
-def _suspicion(system: System, edges: list[Edge], p99_s: float) -> Suspicion:
+def _suspicion(system: LintedSystem, edges: list[CallEdge], p99_s: float) -> LintSuspicion:
     edge = min(edges, key=_limit_s)
     key, longer_s = _key(edge), float(f"{max(2.0 * p99_s, 3.0 * _limit_s(edge)):.1g}")
-    return Suspicion(
+    return LintSuspicion(
         f"{edge.caller} → {edge.callee}",
         f"The {key} of {declared_time(_limit_s(edge))} from {edge.caller} to {edge.callee} cuts off healthy answers",
         f"The slowest 1 % of them take roughly {write(p99_s, 'time', 1)} or more.",
         system.line_of(edge, key),
         (as_written(system),),
-        (Cure(f"a {key} of {declared_time(longer_s)}", system.setting(edges, key, ascii_duration(longer_s))),),
+        (Fix(f"a {key} of {declared_time(longer_s)}", system.setting(edges, key, ascii_duration(longer_s))),),
         system.share(edge.callee) * (1.0 - _limit_s(edge) / p99_s),
     )

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import fields
 
-from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
-from sim.answer.linting.system import System
+from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
+from sim.answer.linting.system import LintedSystem
 from sim.answer.linting.trials import fault, instances, scaled_up
 from sim.core.numbers import declared_time
 from sim.model import Directory, Service
@@ -19,9 +19,9 @@ REPLICATED = {"replicas": 1, "members": 3, "servers": 3}
 
 
 @rule
-def single_replica(system: System) -> Iterator[Suspicion]:
+def single_replica(system: LintedSystem) -> Iterator[LintSuspicion]:
     growing = scaled_up(system, 1.0)
-    for service in system.own:
+    for service in system.active_services:
         key = f"services.{service.name}.instances"
         if len(service.instances) == 1 and key not in growing:
             yield _suspicion(system, service, key, SERVICE_DOWN_S, (_second_instance(system, service),))
@@ -31,20 +31,22 @@ def single_replica(system: System) -> Iterator[Suspicion]:
             yield _suspicion(system, system.services[store.name], f"stores.{store.name}", STORE_DOWN_S, cures)
 
 
-def _suspicion(system: System, service: Service, key: str, down_s: float, cures: tuple[Cure, ...]) -> Suspicion:
+def _suspicion(
+    system: LintedSystem, service: Service, key: str, down_s: float, cures: tuple[Fix, ...]
+) -> LintSuspicion:
     name, crash = service.name, f"crash: {instances([service.instances[0].name])}"
-    return Suspicion(
+    return LintSuspicion(
         name,
         f"{name} has only one instance",
         "While it restarts, nothing takes its place.",
         system.line(key),
-        (Trial(f"{name} is down for {declared_time(down_s)}", fault(system, crash, down_s), When.ROUTINE),),
+        (LintTrial(f"{name} is down for {declared_time(down_s)}", fault(system, crash, down_s), Urgency.ROUTINE),),
         cures,
         system.share(name),
     )
 
 
-def _second_instance(system: System, service: Service) -> Cure:
+def _second_instance(system: LintedSystem, service: Service) -> Fix:
     """Without a registry, callers go on asking the dead one."""
     key = f"services.{service.name}"
     changes = {f"{key}.instances": "2"}
@@ -54,12 +56,12 @@ def _second_instance(system: System, service: Service) -> Cure:
     blind = [edge for edge in system.calls_to[service.name] if not (edge.policy.retry or edge.policy.health)]
     blind = [edge for edge in blind if "hedge" not in edge.policy.filters]
     if is_registered or not blind:
-        return Cure("two instances", changes)
-    return Cure("two instances, and callers that try the other", changes | system.setting(blind, "retry", TRY_ANOTHER))
+        return Fix("two instances", changes)
+    return Fix("two instances, and callers that try the other", changes | system.setting(blind, "retry", TRY_ANOTHER))
 
 
-def _replicas(system: System, store: Directory) -> Iterator[Cure]:
+def _replicas(system: LintedSystem, store: Directory) -> Iterator[Fix]:
     settings = system.form.stores[store.name]
     keys = {of.name for of in fields(settings) if of.metadata}
     for key in (key for key in REPLICATED if key in keys):
-        yield Cure(f"{key}: {REPLICATED[key]}", system.within(f"stores.{store.name}", **{key: REPLICATED[key]}))
+        yield Fix(f"{key}: {REPLICATED[key]}", system.within(f"stores.{store.name}", **{key: REPLICATED[key]}))

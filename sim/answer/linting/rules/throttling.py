@@ -5,33 +5,33 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from sim.answer.linting.figures import P99
-from sim.answer.linting.rule import Cure, Suspicion, rule
-from sim.answer.linting.system import System
+from sim.answer.linting.rule import Fix, LintSuspicion, rule
+from sim.answer.linting.system import LintedSystem
 from sim.answer.linting.trials import as_written
 from sim.core.names import Endpoint
 from sim.core.units import plain_number
 
 
 @rule
-def throttling(system: System) -> Iterator[Suspicion]:
+def throttling(system: LintedSystem) -> Iterator[LintSuspicion]:
     """Where a few requests at once, or the mean load, come near the quota."""
     cores = {node.name: node.cores for node in system.model.nodes}
     longest_s: dict[str, float] = {}
     for endpoint in system.loads.endpoints:
         name = Endpoint.read(endpoint.name).service
         longest_s[name] = max(longest_s.get(name, 0.0), endpoint.cpu_s)
-    for service in system.own:
+    for service in system.active_services:
         name, cgroup = service.name, service.instances[0].cgroup
         if cgroup is None or cgroup.limit is None or cgroup.limit >= cores[service.instances[0].node]:
             continue
         if 10.0 * longest_s[name] > cgroup.limit * cgroup.period_s or system.utilization(name) > 0.5:
             key = f"services.{name}.cores"
-            yield Suspicion(
+            yield LintSuspicion(
                 name,
                 f"The CPU limit of {plain_number(cgroup.limit)} cores throttles {name}",
                 "When it has used its quota, all its requests stand still until the next period.",
                 system.line(key),
                 (as_written(system, P99),),
-                (Cure("a request and no limit", {key: f"{{request: {plain_number(cgroup.requested)}}}"}),),
+                (Fix("a request and no limit", {key: f"{{request: {plain_number(cgroup.requested)}}}"}),),
                 0.1 * system.share(name),
             )

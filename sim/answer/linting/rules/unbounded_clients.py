@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from sim.answer.linting.rule import Cure, Suspicion, Trial, When, rule
-from sim.answer.linting.system import Edge, System
+from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
+from sim.answer.linting.system import CallEdge, LintedSystem
 from sim.answer.linting.trials import fault, instances
 from sim.core.numbers import declared_time
 from sim.model import Service, Tcp, Threads
@@ -15,7 +15,7 @@ LONGEST_STALL_S, WAITING = 10.0, 10_000
 
 
 @rule
-def unbounded_clients(system: System) -> Iterator[Suspicion]:
+def unbounded_clients(system: LintedSystem) -> Iterator[LintSuspicion]:
     for name, service in system.services.items():
         served, rate_per_s = service.accepting.max_connections, system.rates_per_s[name]
         edges = [edge for edge in system.calls_to[name] if _is_unbounded(system, edge)]
@@ -26,7 +26,7 @@ def unbounded_clients(system: System) -> Iterator[Suspicion]:
                 yield _suspicion(system, service, edges, callers, stall_s)
 
 
-def _is_unbounded(system: System, edge: Edge) -> bool:
+def _is_unbounded(system: LintedSystem, edge: CallEdge) -> bool:
     tcp, is_own = edge.policy.transport, not edge.is_source and edge.caller in system.form.services
     return is_own and "limit" not in edge.policy.filters and not (isinstance(tcp, Tcp) and tcp.max_connections)
 
@@ -35,18 +35,20 @@ def _may_open(caller: Service) -> float:
     return caller.most * caller.concurrency.workers if isinstance(caller.concurrency, Threads) else math.inf
 
 
-def _suspicion(system: System, server: Service, edges: list[Edge], callers: list[Service], stall_s: float) -> Suspicion:
+def _suspicion(
+    system: LintedSystem, server: Service, edges: list[CallEdge], callers: list[Service], stall_s: float
+) -> LintSuspicion:
     name, served, wanted = server.name, server.accepting.max_connections or 0, sum(map(_may_open, callers))
     each = max(served // sum(caller.most for caller in callers), 1)
     stall = fault(system, f"pause: {instances(of.name for of in server.instances)}", stall_s)
     pools = system.setting(edges, "limit", f"{{fixed: {{concurrent: {each}, queue: {WAITING}}}}}")
-    return Suspicion(
+    return LintSuspicion(
         name,
         f"An instance of {name} serves {served:,} connections, and its clients may open "
         + (f"{wanted:,}" if wanted < math.inf else "any number"),
         "When it is slow for a moment, they open more and more, and it refuses them.",
         system.line(f"{'stores' if name in system.form.stores else 'services'}.{name}"),
-        (Trial(f"{name} stands still for {declared_time(stall_s)}", stall, When.TROUBLE),),
-        (Cure(f"a pool of {each} in each client", pools),),
+        (LintTrial(f"{name} stands still for {declared_time(stall_s)}", stall, Urgency.TROUBLE),),
+        (Fix(f"a pool of {each} in each client", pools),),
         0.1 * system.share(name),
     )
