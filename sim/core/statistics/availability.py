@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Sequence
 
 from sim.core.statistics.estimate import NAN, Estimate, withheld
+from sim.core.statistics.inverse_cdf import beta_quantile
 from sim.core.statistics.means import CONFIDENCE, mean_estimate
 
 FEW = 10
@@ -24,18 +25,14 @@ def upper_bound_without_failures(trials: int, confidence: float = CONFIDENCE) ->
     Clopper & Pearson 1934 with zero failures, (1 - p)^n = 1 - confidence; about 3/n, the rule of three. It takes
     requests as independent; failures that come in bursts make it optimistic.
     """
-    from scipy import special
-
-    return float(special.betaincinv(1.0, trials, confidence))
+    return beta_quantile(1.0, trials, confidence)
 
 
 def exact_share(count: int, trials: int, confidence: float = CONFIDENCE) -> tuple[float, float]:
     """Clopper & Pearson's two-sided interval of a probability, from `count` hits in `trials` independent ones."""
-    from scipy import special
-
     tail = 0.5 * (1.0 - confidence)
-    low = float(special.betaincinv(count, trials - count + 1, tail)) if count else 0.0
-    high = float(special.betaincinv(count + 1, trials - count, 1.0 - tail)) if count < trials else 1.0
+    low = beta_quantile(count, trials - count + 1, tail) if count else 0.0
+    high = beta_quantile(count + 1, trials - count, 1.0 - tail) if count < trials else 1.0
     return low, high
 
 

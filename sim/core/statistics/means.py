@@ -12,6 +12,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from sim.core.statistics.estimate import Estimate, withheld
+from sim.core.statistics.inverse_cdf import student_quantile
 
 CONFIDENCE = 0.95
 ONE_REPLICATION = "one run gives no interval; run at least two"
@@ -19,9 +20,7 @@ ONE_REPLICATION = "one run gives no interval; run at least two"
 
 def student_factor(degrees: float, confidence: float = CONFIDENCE) -> float:
     """How many standard errors the two-sided interval reaches, with so many degrees of freedom."""
-    from scipy import special
-
-    return float(special.stdtrit(degrees, 0.5 + confidence / 2))
+    return student_quantile(degrees, 0.5 + confidence / 2)
 
 
 def mean_estimate(values: Sequence[float], confidence: float = CONFIDENCE) -> Estimate:

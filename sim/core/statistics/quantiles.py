@@ -18,12 +18,14 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from statistics import NormalDist
 
 import numpy as np
 
 from sim.core.compiled.histogram import BINS, BINS_PER_OCTAVE, bin_edges, quantile
 from sim.core.statistics.availability import exact_share
 from sim.core.statistics.estimate import Estimate, withheld
+from sim.core.statistics.inverse_cdf import beta_quantile
 from sim.core.statistics.means import CONFIDENCE, ONE_REPLICATION, student_factor
 
 TAIL_OBSERVATIONS_MIN = 10
@@ -87,20 +89,18 @@ def slower_share(
 
 def share_interval(hits: np.ndarray, trials: np.ndarray, confidence: float) -> tuple[float, float]:
     """The interval of a share whose hits come in clusters; shapes (replications,)."""
-    from scipy import special
-
     share = float(hits.sum() / trials.sum())
     if np.count_nonzero(trials) < 2:  # no other replication to compare with
         return share, share
     error = jackknife_error((hits.sum() - hits) / (trials.sum() - trials))
     if error <= ROUNDING * share or not 0.0 < share < 1.0:
         return share, share
-    normal_factor = float(special.ndtri(0.5 + confidence / 2))
+    normal_factor = NormalDist().inv_cdf(0.5 + confidence / 2)
     kept = (normal_factor / student_factor(len(hits) - 1, confidence)) ** 2
     independent = kept * share * (1.0 - share) / error**2
     tail, count = 0.5 * (1.0 - confidence), share * independent
-    low = special.betaincinv(count, independent - count + 1.0, tail)
-    return float(low), float(special.betaincinv(count + 1.0, independent - count, 1.0 - tail))
+    low = beta_quantile(count, independent - count + 1.0, tail)
+    return low, beta_quantile(count + 1.0, independent - count, 1.0 - tail)
 
 
 def deleted_quantiles(histograms: Sequence[np.ndarray], failures: Sequence[int], q: float) -> np.ndarray:

@@ -14,8 +14,7 @@ import sim
 
 HEAVY = ("numba", "numpy", "pandas", "scipy", "simpy", "matplotlib", "pyarrow", "networkx", "pydantic", "rich.progress")
 NOT_FOR_RUNS = (
-    "matplotlib", "networkx", "pandas", "pyarrow", "scipy.optimize", "scipy.sparse", "scipy.stats",
-    "sim.scenario.analysis",
+    "matplotlib", "networkx", "pandas", "pyarrow", "scipy", "sim.scenario.analysis",
     "multiprocessing", "rich.progress", "sim.experiment.registry", "sim.experiment.states", "sim.ui.report.evidence",
 )  # fmt: skip
 """Each takes a noticeable part of the time of a small run."""
