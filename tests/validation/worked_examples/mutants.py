@@ -1,7 +1,7 @@
 """Planted mistakes in what moves messages, which a story must tell.
 
-`NUMBA_DISABLE_JIT=1 python -m tests.importers.telemetry.mutants` plants one after the other in the interpreted kernel
-and runs the story that is named beside it; exit status 1 if one goes unnoticed.
+`NUMBA_DISABLE_JIT=1 python -m tests.validation.worked_examples.mutants` plants one after the other in the interpreted
+kernel and runs the story that is named beside it; exit status 1 if one goes unnoticed.
 """
 
 from __future__ import annotations
@@ -11,8 +11,8 @@ import sys
 
 import numpy as np
 
-from tests.importers.telemetry.test_stories import STORIES, happens
 from tests.validation.reference.kernel_mutants import Mutant, planted
+from tests.validation.worked_examples.test_stories import STORIES, happens
 
 MUTANTS = {
     "SYNs are repeated without doubling": (

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.slow
 
 def test_every_planted_mistake_is_told() -> None:
     done = subprocess.run(
-        [sys.executable, "-m", "tests.importers.telemetry.mutants"],
+        [sys.executable, "-m", "tests.validation.worked_examples.mutants"],
         capture_output=True,
         text=True,
         env={**os.environ, "NUMBA_DISABLE_JIT": "1"},

@@ -19,8 +19,8 @@ import pytest
 from sim.core.traffic import Trace
 from sim.scenario import load_text
 from sim.systems.failures import FAULT_FORMS
-from tests.importers.telemetry.chronicle import Line, chronicle
 from tests.scenario.files.texts import data_of
+from tests.validation.worked_examples.chronicle import Line, chronicle
 
 STORIES = sorted((Path(__file__).parent / "stories").glob("*.yaml"))
 
