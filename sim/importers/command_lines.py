@@ -14,7 +14,7 @@ import re
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from sim.importers.known import Basis, Fact, Server
+from sim.importers.known import Basis, Fact, ServerRuntime
 
 _PROGRAMS = {
     "python": r"python[0-9.]*|pypy3?|gunicorn|uvicorn|uwsgi|hypercorn|daphne|celery|flask|fastapi|manage\.py",
@@ -52,7 +52,8 @@ _TOMCAT_THREADS = tuple(
 
 
 class Variable(NamedTuple):
-    """An environment variable and its place. `value` is None where the file does not give it, and may be a secret."""
+    """An environment variable and its location in the input. `value` may be a secret, and is None if the file does not
+    give it."""
 
     value: str | None
     where: str
@@ -60,7 +61,8 @@ class Variable(NamedTuple):
 
 @dataclass
 class CommandLine:
-    """How a server is started. `command` is the entry point with its arguments; `where` is its place in the input."""
+    """The command that starts a server. `command` is the entry point with its arguments; `where` is its location in the
+    input."""
 
     image: str
     command: str
@@ -94,12 +96,13 @@ class CommandLine:
         return None
 
 
-def server_of(line: CommandLine) -> Server:
-    """Return what the command line says about its server. A default is a guess: an unseen file may override it."""
+def infer_server(line: CommandLine) -> ServerRuntime:
+    """Infer the language, processes and threads of a server. Defaults count as guesses, because a configuration file
+    may override them."""
     language = _language(line)
     if language == "nodejs":
         instances = line.option("-i", "--instances") if line.runs("pm2|pm2-runtime") else None
-        return Server(language, instances, None, is_event_loop=True)
+        return ServerRuntime(language, instances, None, is_event_loop=True)
     processes, threads = configured_workers(line)
     arguments = f"{line.command} {line.variables.get('GUNICORN_CMD_ARGS', Variable('', '')).value}"
     is_event_loop = language == "python" and bool(_ASYNC_PYTHON.search(arguments))
@@ -110,7 +113,7 @@ def server_of(line: CommandLine) -> Server:
         processes = processes or Fact(1, f"{line.where} uvicorn has one worker by default", Basis.GUESSED)
     elif language == "php" and processes:
         threads = Fact(1, f"{processes.why}: a PHP-FPM child serves one request at a time")
-    return Server(language, processes, None if is_event_loop else threads, is_event_loop)
+    return ServerRuntime(language, processes, None if is_event_loop else threads, is_event_loop)
 
 
 def configured_workers(line: CommandLine) -> tuple[Fact | None, Fact | None]:
@@ -133,7 +136,7 @@ def configured_workers(line: CommandLine) -> tuple[Fact | None, Fact | None]:
 
 
 def _language(line: CommandLine) -> str:
-    """Return the language by the command, else by the image, else by a variable; empty where none tells it."""
+    """Infer the language from the command, else the image, else a variable. Return "" if none identifies it."""
     by_image = next((language for language, images in _IMAGES.items() if re.fullmatch(images, line.product)), "")
     by_command = next((language for language, programs in _PROGRAMS.items() if line.runs(programs)), "")
     if line.product == "jruby":

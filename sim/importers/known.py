@@ -1,8 +1,8 @@
-"""What is known about a real system. Each source gives one `Known`; `sim.importers.fitting` merges them and writes a
-scenario.
+"""Facts extracted from the data of a real system.
 
-Values are plain data as a scenario has them (`"500ms"`, `{"limit": "200m"}`). Nothing here may hold a secret, a
-client's address or a query string: readers take names and numbers, never a variable's text.
+Each reader returns one `SystemFacts`; `sim.importers.fitting` merges them and writes a scenario. Values are plain data
+in scenario syntax (`"500ms"`, `{"limit": "200m"}`). Nothing here may hold a secret, a client's address or a query
+string: readers extract names and numbers, never the text of an environment variable.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Basis(IntEnum):
-    """Of two facts about one thing, the higher one holds."""
+    """Strength of the evidence for a fact. If two facts conflict, the one with the higher basis wins."""
 
     ASSUMED = 0
     GUESSED = 1
@@ -26,13 +26,14 @@ class Basis(IntEnum):
 
     @property
     def label(self) -> str:
-        """The word for it in the `origins` of a scenario."""
+        """The name of this basis in the `origins` section of a scenario."""
         return ("assumed", "inferred", "configured", "measured")[self]
 
 
 @dataclass(frozen=True)
 class Fact:
-    """`why` becomes its comment, and begins with where it stands: `cart.yaml:12`."""
+    """A value with its provenance. `why` becomes its YAML comment, and starts with the source location
+    (`cart.yaml:12`)."""
 
     value: Any
     why: str
@@ -43,18 +44,19 @@ class Fact:
 
 Keys = dict[str, Fact]
 Role = Literal["service", "proxy", "database", "broker", "split", "load", "tool"]
-"""A `proxy` passes each request to one of those that it calls. A `database` is any server of data, a cache too. A
-`split` is only a name, whose calls go to other parts by their `weights`. A `load` makes traffic. A `tool` is no part of
-the design, such as a dashboard or a job that runs once."""
+"""The function of a part in the system. A `proxy` forwards each request to one of its backends. A `database` is any
+data store, including caches. A `split` is a virtual name whose calls go to other parts according to its `weights`. A
+`load` is a load generator. A `tool` is outside the request path, such as a dashboard or a one-off job."""
 
 
 @dataclass(frozen=True, eq=False)
-class Latency:
-    """Of answered requests. `sample_s` rises, each value stands for as many requests, and its mean is the true one."""
+class LatencySample:
+    """A latency sample of completed requests. `sample_s` is sorted and equally weighted, and its mean is the measured
+    mean."""
 
     sample_s: np.ndarray
     seen_s: tuple[float, float] = (0.0, math.inf)
-    """Outside of these bounds the sample is a guess, as below the first bucket of a histogram."""
+    """The measured range. Values outside it, such as those below the first bucket of a histogram, are estimates."""
 
     @property
     def mean_s(self) -> float:
@@ -62,34 +64,36 @@ class Latency:
 
 
 @dataclass(eq=False)
-class Load:
-    """What was measured of some requests; None where it was not."""
+class MeasuredLoad:
+    """Measurements of a group of requests. A field is None if it was not measured."""
 
     why: str
     count: float
     per_s: float | None = None
-    latency: Latency | None = None
+    latency: LatencySample | None = None
     errors: float | None = None
-    own: Latency | None = None
-    """The latency without the calls, where each request told it."""
+    own: LatencySample | None = None
+    """Self time (latency minus downstream calls), if it was recorded for each request."""
     course: tuple[np.ndarray, np.ndarray] | None = None
-    """Times in seconds since 1970, and the rate between each two of them."""
+    """Request rate as a time series: Unix timestamps in seconds, and the rate in each interval between them."""
     times_s: np.ndarray | None = None
-    """When each one arrived."""
+    """Arrival time of each request."""
 
 
 @dataclass(frozen=True)
-class Server:
-    """How one replica serves requests, as its command line and variables say. None where they do not say."""
+class ServerRuntime:
+    """The concurrency model of one replica, from its command line and environment. A field is None if they do not set
+    it."""
 
     language: str = ""
-    """As OpenTelemetry's `telemetry.sdk.language` names it: `python`, `ruby`, `nodejs`, `php`, `java`, `go`."""
+    """The language as named by OpenTelemetry's `telemetry.sdk.language`: `python`, `ruby`, `nodejs`, `php`, `java`,
+    `go`."""
     processes: Fact | None = None
     """Worker processes of one replica."""
     threads: Fact | None = None
-    """Requests that one process serves at once."""
+    """Number of requests that one process serves concurrently."""
     is_event_loop: bool = False
-    """Each process runs an event loop, as Node.js, uvicorn and gevent do."""
+    """Whether each process runs an event loop, as Node.js, uvicorn and gevent do."""
 
     @property
     def is_interpreted(self) -> bool:
@@ -98,7 +102,7 @@ class Server:
 
 
 @dataclass(frozen=True)
-class Host:
+class SharedHost:
     """Cores that several parts may share: a machine, or the `cpuset` of containers."""
 
     name: str
@@ -107,7 +111,7 @@ class Host:
 
 
 @dataclass(frozen=True)
-class Uncertain:
+class UncertainRange:
     """The plausible values of a key that the data cannot decide. An end that is None is the scenario's own value."""
 
     pessimistic: Any
@@ -119,26 +123,26 @@ class Uncertain:
 
 
 @dataclass(frozen=True)
-class Observed:
-    """What traces showed of a service's concurrency. Settings that contradict it are not used."""
+class ObservedConcurrency:
+    """The concurrency of a service as observed in traces. Configured values that contradict it are ignored."""
 
     most_at_once: int
     """The highest number of concurrent requests in all instances together."""
     slowest_s: dict[str, float]
     """The slowest successful call to each service that it calls."""
     attempts: dict[str, int]
-    """The most attempts that a call to each of them was seen to make."""
+    """The highest observed number of attempts per call, by called service."""
     has_instances: bool
-    """Whether the spans tell its instances apart."""
+    """Whether the spans identify the instance that served them."""
     limit: str
-    """The limit that was found, or why none was, in words."""
+    """A description of the concurrency limit that was found, or of why none was."""
     has_limit: bool
     pools: dict[str, str]
-    """Its connection pools in words, by the service that they connect to."""
+    """Descriptions of the service's connection pools, by called service."""
 
 
 @dataclass
-class Handler:
+class FittedHandler:
     """An endpoint of a service, as the scenario will have it."""
 
     steps: list[Any]
@@ -147,61 +151,62 @@ class Handler:
     is_block: bool = True
     """Whether each step is written on a line of its own."""
     route: str = ""
-    """Its name in the source, such as `GET /rooms/*`."""
-    recorded: Load | None = None
-    """What the simulated endpoint is checked against."""
+    """The endpoint's name in the input data, such as `GET /rooms/*`."""
+    recorded: MeasuredLoad | None = None
+    """The measurements against which the simulated endpoint is validated."""
     label: str = ""
-    """Its name in the table of recorded and simulated figures; empty if it has no row there."""
+    """The endpoint's label in the table of recorded and simulated values; empty if it has no row there."""
     unseen_s: np.ndarray | None = None
-    """A sample of the time that requests spend at the service outside of what was recorded."""
+    """A sample of the time that requests spend at the service outside of the recorded spans."""
     callees: tuple[str, ...] = ()
     """The endpoints that it calls, as `service.endpoint`."""
     suspicion: str = ""
-    """The likeliest reason, should the simulated endpoint differ from the recorded one."""
+    """The most likely explanation if the simulated endpoint differs from the recorded one."""
 
 
 @dataclass
-class Part:
-    """Something that runs, under its name in the source. `origin` is as `Deployment cart, app.yaml:3`."""
+class SystemPart:
+    """A component of the real system, named as in the input. `origin` locates it, as in `Deployment cart,
+    app.yaml:3`."""
 
     name: str
     origin: str
     role: Role = "service"
     also: list[str] = field(default_factory=list)
-    """Other names: of hosts, and in traces and metrics."""
+    """Aliases of the part: host names, and names used in traces and metrics."""
     keys: Keys = field(default_factory=dict)
-    """Of a service in a scenario."""
+    """The settings of the corresponding service in the scenario."""
     store: Fact | None = None
-    """Its entry under `stores`, where dsim has such a server."""
+    """The part's entry under `stores`, if dsim has a built-in model of this product."""
     called: Keys = field(default_factory=dict)
-    """The call policy of all who call it, users too."""
+    """The call policy that all callers of this part use, including users."""
     calling: Keys = field(default_factory=dict)
-    """The policy of all its own calls."""
+    """The call policy for all outgoing calls of this part."""
     is_entry: bool = False
-    """It can be reached from outside."""
+    """Whether the part is reachable from outside the system."""
     weights: dict[str, float] = field(default_factory=dict)
-    """Of a `split`, by the names of parts."""
+    """Traffic weights of a `split`, by the name of the target part."""
     rollout: Fact | None = None
-    """`by` of its roll-outs."""
+    """The value of `by` in the part's rollouts."""
     remarks: list[str] = field(default_factory=list)
-    """For its comment."""
-    routes: dict[str, Load] = field(default_factory=dict)
-    """Requests that it served, by route (`GET /cart/*`); under "" where routes are not known."""
-    outside: Load | None = None
-    """Those of them that came from users, where callers are told apart."""
+    """Remarks for the YAML comment on this part."""
+    routes: dict[str, MeasuredLoad] = field(default_factory=dict)
+    """The requests that the part served, by route (`GET /cart/*`); under "" if routes are unknown."""
+    outside: MeasuredLoad | None = None
+    """The requests that came from users, if the data identifies callers."""
     cpu_s: Fact | None = None
-    """Core-seconds for each request."""
-    server: Server = Server()
-    host: Host | None = None
-    handlers: dict[str, Handler] = field(default_factory=dict)
-    """By endpoint name. Only parts with handlers become services."""
+    """CPU time per request, in core-seconds."""
+    server: ServerRuntime = ServerRuntime()
+    host: SharedHost | None = None
+    handlers: dict[str, FittedHandler] = field(default_factory=dict)
+    """The part's endpoints by name. Only parts with handlers become services."""
     calls: dict[str, Keys] = field(default_factory=dict)
-    """Its call policies, by service or `service.endpoint`. Every service that it calls has an entry."""
-    unknowns: dict[str, Uncertain] = field(default_factory=dict)
-    """By key of the service."""
-    observed: Observed | None = None
+    """Outgoing call policies, by service or `service.endpoint`. Every called service has an entry."""
+    unknowns: dict[str, UncertainRange] = field(default_factory=dict)
+    """Uncertain settings of the service, by scenario key."""
+    observed: ObservedConcurrency | None = None
     per_s: float = math.nan
-    """Requests a second in the scenario; nan if no rate is known."""
+    """Requests per second in the scenario, or NaN if no rate is known."""
 
     @property
     def cpu_limit(self) -> Fact | None:
@@ -214,39 +219,41 @@ class Part:
 
 
 @dataclass
-class Link:
-    """One part calls another. `keys` is the call policy."""
+class ServiceLink:
+    """A dependency: one part calls another. `keys` is the call policy."""
 
     caller: str
     callee: str
     why: str
     basis: Basis = Basis.GUESSED
     keys: Keys = field(default_factory=dict)
-    load: Load | None = None
+    load: MeasuredLoad | None = None
     each: float | None = None
-    """Calls for each request of the caller, where one source counted both."""
+    """Number of calls per request of the caller, if one source counted both."""
     routes: dict[str, float] = field(default_factory=dict)
-    """Of a proxy: the share of each route's requests that it passes on to this callee."""
+    """For a proxy, the share of each route's requests that it forwards to this callee."""
     is_awaited: bool = True
 
 
 @dataclass
-class Known:
+class SystemFacts:
+    """Everything that one or more input sources reveal about a real system."""
+
     read: list[str] = field(default_factory=list)
-    """What it comes from: `12 Compose services`."""
-    parts: dict[str, Part] = field(default_factory=dict)
-    links: list[Link] = field(default_factory=list)
+    """Descriptions of the inputs, such as `12 Compose services`."""
+    parts: dict[str, SystemPart] = field(default_factory=dict)
+    links: list[ServiceLink] = field(default_factory=list)
     sections: dict[tuple[str, ...], Fact] = field(default_factory=dict)
     """Other values of the scenario, by their paths: `("registry",)`, `("nodes", "zoned")`."""
     busy_cores: dict[str, Fact] = field(default_factory=dict)
-    """Core-seconds a second, by the names of workloads, which need not be parts."""
+    """Mean number of busy cores, by workload name. A workload need not be a part."""
     cpu_series: dict[str, tuple[np.ndarray, np.ndarray]] = field(default_factory=dict)
-    """The same over time: times in seconds since 1970, and the busy cores between each two of them."""
+    """CPU usage as a time series: Unix timestamps in seconds, and the busy cores in each interval between them."""
     machine_cores: Fact | None = None
     """The number of cores, where the metrics describe exactly one machine."""
     traffic: dict[str, Fact] = field(default_factory=dict)
     """The scenario's sources by name; each value is a mapping with `to` and `arrivals`."""
-    unknowns: dict[tuple[str, ...], Uncertain] = field(default_factory=dict)
-    """Those that are not keys of a service, by path."""
+    unknowns: dict[tuple[str, ...], UncertainRange] = field(default_factory=dict)
+    """Uncertain values other than service settings, by key path."""
     warnings: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)

@@ -10,11 +10,18 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.core.numbers import write
-from sim.importers.calibration.candidates import Candidates, combined
+from sim.importers.calibration.candidates import CandidateParameters, combined
 from sim.importers.calibration.evaluation import Evaluator, Point
-from sim.importers.calibration.evidence import MEAN, Evidence, Figures, Observation, measured_figures, typical_latency_s
+from sim.importers.calibration.evidence import (
+    MEAN,
+    LoadTestEvidence,
+    StageObservation,
+    StageStatistics,
+    measured_statistics,
+    typical_latency_s,
+)
 from sim.importers.calibration.narrowing import narrow
-from sim.importers.calibration.parameters import Parameter, position_of
+from sim.importers.calibration.parameters import CalibrationParameter, position_of
 from sim.importers.calibration.result import Calibration, ChangedValue, StageResult
 from sim.importers.calibration.search import Solution, search, undetermined
 from sim.importers.calibration.writing import rewrite
@@ -22,9 +29,9 @@ from sim.importers.loadtests.stage import Stage
 from sim.scenario import load_text
 from sim.scenario.analysis.ranges import saturation_range
 
-MOST_STAGES = 16
-MOST_MISSES = 3
-CLEARLY_BETTER = 2.0
+MAX_STAGES = 16
+MAX_REPORTED_MISSES = 3
+MIN_COST_IMPROVEMENT = 2.0
 """More parameters are only used if they lower the cost by this much."""
 
 
@@ -45,22 +52,28 @@ def calibrate(
         text: the scenario file.
         name: its file name, for messages.
         folder: the folder to which the files that it names are relative.
-        progress: called with what is being done, and the share of the work that is done.
+        progress: called with the name of the current phase and the completed share of the work.
     Raises: DsimError for an invalid scenario, or if there are no stages.
     """
     if not stages:
         raise DsimError(f"{name}: there is no stage of a load test to calibrate it against")
     scenario = load_text(text, name, folder=folder, tries_play=False)
     saturation_before = saturation_range(scenario)
-    evidence = Evidence(_representative(stages))
+    evidence = LoadTestEvidence(_representative_stages(stages))
     evaluator = Evaluator(scenario, evidence, progress)
-    candidates = Candidates(scenario, evaluator)
+    candidates = CandidateParameters(scenario, evaluator)
     solution = _best_solution(evaluator, candidates)
     best = _with_wide_scales(candidates, solution.point) if evidence.is_near_saturation else solution.point
-    ends = narrow(evaluator, best, _spare(evaluator, candidates, best))
+    ends = narrow(evaluator, best, _capacity_scales(evaluator, candidates, best))
     calibrated, warnings = rewrite(scenario, best, ends, evaluator.load_per_s, evidence.is_near_saturation)
     results = tuple(
-        StageResult(entry.stage, measured_figures(entry.stage), before, after, _miss(evaluator, entry, after, 1.0))
+        StageResult(
+            entry.stage,
+            measured_statistics(entry.stage),
+            before,
+            after,
+            _describe_mismatch(evaluator, entry, after, 1.0),
+        )
         for entry, before, after in zip(
             evidence.observations, evaluator.figures({}) or (), evaluator.figures(best) or (), strict=True
         )
@@ -86,29 +99,29 @@ def calibrate(
     )
 
 
-def _representative(stages: Sequence[Stage]) -> list[Stage]:
-    """Return all stages, or of very many the one with the median latency in each of several ranges of load."""
-    if len(stages) <= MOST_STAGES:
+def _representative_stages(stages: Sequence[Stage]) -> list[Stage]:
+    """Return all stages or, if there are too many, the stage with the median latency in each of several load ranges."""
+    if len(stages) <= MAX_STAGES:
         return list(stages)
     ordered = sorted(stages, key=lambda stage: (stage.is_open, stage.rate_per_s or stage.users))
-    groups = np.array_split(np.arange(1, len(ordered) - 1), MOST_STAGES - 2)
+    groups = np.array_split(np.arange(1, len(ordered) - 1), MAX_STAGES - 2)
     middles = [sorted(group, key=lambda n: typical_latency_s(ordered[n]) or 0.0)[len(group) // 2] for group in groups]
     return [ordered[n] for n in (0, *middles, -1)]
 
 
-def _best_solution(evaluator: Evaluator, candidates: Candidates) -> Solution:
+def _best_solution(evaluator: Evaluator, candidates: CandidateParameters) -> Solution:
     """Search with more and more kinds of parameters, until the stages are explained."""
     parameters = candidates.declared()
     best = search(evaluator, parameters, reserve=0.45)
     for more, reserve in ((candidates.scales, 0.2), (candidates.shares, 0.05)):
         figures = evaluator.figures(best.point) or ()
         pairs = zip(evaluator.evidence.observations, figures, strict=True)
-        if parameters and not any(_miss(evaluator, entry, simulated, 0.6) for entry, simulated in pairs):
+        if parameters and not any(_describe_mismatch(evaluator, entry, simulated, 0.6) for entry, simulated in pairs):
             break
         if added := more(_bottleneck(evaluator, best.point)):
             is_first, parameters = not parameters, combined(parameters, added)
             solution = search(evaluator, parameters, reserve)
-            if is_first or solution.cost < best.cost - CLEARLY_BETTER:
+            if is_first or solution.cost < best.cost - MIN_COST_IMPROVEMENT:
                 best = solution
     return best
 
@@ -118,7 +131,7 @@ def _bottleneck(evaluator: Evaluator, point: Point) -> tuple[str, ...]:
     return bounds.bottleneck if bounds else ()
 
 
-def _with_wide_scales(candidates: Candidates, best: Point) -> Point:
+def _with_wide_scales(candidates: CandidateParameters, best: Point) -> Point:
     """Let a declared scale that was fitted to one of its ends go beyond it, so that the new range has both sides."""
     wide = {scale.key: scale for scale in candidates.scales(_bottleneck(candidates.evaluator, best))}
     point = {}
@@ -131,8 +144,8 @@ def _with_wide_scales(candidates: Candidates, best: Point) -> Point:
     return point
 
 
-def _spare(evaluator: Evaluator, candidates: Candidates, best: Point) -> list[Parameter]:
-    """Return the parameters that can give the capacity a range: those that it depends on most, of the scales."""
+def _capacity_scales(evaluator: Evaluator, candidates: CandidateParameters, best: Point) -> list[CalibrationParameter]:
+    """Return the scale parameters to which the capacity is most sensitive. They can give the capacity a range."""
     in_use = {parameter.key: parameter for parameter in best}
     capacity_per_s, effects = evaluator.capacity_per_s(best), {}
     for scale in candidates.scales(_bottleneck(evaluator, best)) if math.isfinite(capacity_per_s) else ():
@@ -142,9 +155,11 @@ def _spare(evaluator: Evaluator, candidates: Candidates, best: Point) -> list[Pa
     return [parameter for parameter, effect in effects.items() if effect > 0.02]
 
 
-def _miss(evaluator: Evaluator, entry: Observation, figures: Figures, tolerance: float) -> str:
+def _describe_mismatch(
+    evaluator: Evaluator, entry: StageObservation, figures: StageStatistics, tolerance: float
+) -> str:
     """Return how a simulated stage differs from the measured one by more than noise times `tolerance`, or ""."""
-    evidence, measured = evaluator.evidence, measured_figures(entry.stage)
+    evidence, measured = evaluator.evidence, measured_statistics(entry.stage)
     ratio = evidence.throughput_ratio(entry, figures, evaluator.background_errors)
     if ratio and abs(math.log(ratio)) > tolerance * (0.7 if entry.is_collapsed else 0.1):
         served = measured.throughput_per_s if measured.throughput_per_s is not None else entry.served_per_s
@@ -163,9 +178,9 @@ def _miss(evaluator: Evaluator, entry: Observation, figures: Figures, tolerance:
 
 def _warnings(evaluator: Evaluator, best: Point, results: Sequence[StageResult]) -> Iterator[str]:
     evidence, misses = evaluator.evidence, [result for result in results if result.miss]
-    for result in misses[:MOST_MISSES]:
+    for result in misses[:MAX_REPORTED_MISSES]:
         yield f"The scenario still misses the stage at {result.stage.load} ({result.stage.source}): {result.miss}."
-    if len(misses) > MOST_MISSES:
+    if len(misses) > MAX_REPORTED_MISSES:
         yield f"It misses {len(misses)} of {len(results)} stages in all."
     if misses:
         yield (

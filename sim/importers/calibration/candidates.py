@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from sim.importers.calibration import parameters
 from sim.importers.calibration.evaluation import Evaluator
-from sim.importers.calibration.parameters import Parameter
+from sim.importers.calibration.parameters import CalibrationParameter
 from sim.model.forms.scalar import written
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
@@ -18,27 +18,27 @@ from sim.scenario.changes import Side
 from sim.scenario.patch import value_of
 from sim.scenario.unknowns import Unknown, key_path
 
-MOST_SERVICES = 6
-"""Only the scales of so many services are varied, besides those of the bottleneck."""
-NEGLIGIBLE = 0.03
+MAX_SERVICES = 6
+"""Maximum number of services whose scales are varied, in addition to those of the bottleneck."""
+NEGLIGIBLE_TIME_SHARE = 0.03
 """A time below this share of all services' time does not matter, unless it is the bottleneck's."""
 
 
-class Work(NamedTuple):
-    """The mean time of a service's own steps for one user request. Branches count as if all were taken."""
+class SelfTime(NamedTuple):
+    """A service's mean CPU and I/O time per user request. Branches count as if all were taken."""
 
     cpu_s: float
     io_s: float
 
 
-class Candidates:
-    """Makes the parameters of a scenario's baseline."""
+class CandidateParameters:
+    """Builds the parameters that calibration may vary in a scenario's baseline."""
 
     def __init__(self, scenario: Scenario, evaluator: Evaluator) -> None:
         self.evaluator, self.form = evaluator, scenario.forms[scenario.baseline]
         self.tree = Side(scenario, scenario.baseline).tree
         self.unknowns = {key_path(unknown.key): unknown for unknown in scenario.unknowns_in(scenario.baseline)}
-        self.work: dict[str, Work] = {}
+        self.work: dict[str, SelfTime] = {}
         for service in evaluator.model.services:
             cpu_s = io_s = 0.0
             for endpoint in service.endpoints:
@@ -46,9 +46,9 @@ class Candidates:
                 cpu_s += visits * sum(step.work.mean() for step in walk(endpoint.steps) if isinstance(step, Cpu))
                 io_s += visits * sum(step.wait.mean() for step in walk(endpoint.steps) if isinstance(step, Io))
             if service.name in self.form.services and cpu_s + io_s > 0.0:
-                self.work[service.name] = Work(cpu_s, io_s)
+                self.work[service.name] = SelfTime(cpu_s, io_s)
 
-    def _written(self, key: str) -> str | None:
+    def _value_in_file(self, key: str) -> str | None:
         section, _, rest = ".".join(key_path(key)).partition(".")
         value = value_of(self.tree[section], rest) if rest and section in self.tree else self.tree.get(section)
         return None if value is None else written(value)
@@ -65,7 +65,7 @@ class Candidates:
             return cores_of(service, service.instances[0].cores)
         return 1.0 if path[-1] in ("cpu_scale", "io_scale", "instances") else None
 
-    def declared(self) -> list[Parameter]:
+    def declared(self) -> list[CalibrationParameter]:
         """Return the parameters of the scenario's unknowns, those of the busiest services first."""
 
         def time_s(unknown: Unknown) -> float:
@@ -73,26 +73,28 @@ class Candidates:
             return sum(self.work.get(path[1], ())) if path[0] == "services" and path[1:] else float("inf")
 
         ranked = sorted(self.unknowns.values(), key=time_s, reverse=True)
-        found = [parameters.from_unknown(entry, self._written(entry.key), self._default(entry)) for entry in ranked]
+        found = [
+            parameters.from_unknown(entry, self._value_in_file(entry.key), self._default(entry)) for entry in ranked
+        ]
         return [parameter for parameter in found if parameter.last > 0]
 
-    def scales(self, bottleneck: Sequence[str]) -> list[Parameter]:
+    def scales(self, bottleneck: Sequence[str]) -> list[CalibrationParameter]:
         """Return `cpu_scale` and `io_scale` of the bottleneck and of the services that take most time."""
         total_s = sum(map(sum, self.work.values()))
-        busiest = sorted(self.work, key=lambda name: -sum(self.work[name]))[:MOST_SERVICES]
+        busiest = sorted(self.work, key=lambda name: -sum(self.work[name]))[:MAX_SERVICES]
         found = []
-        for name in dict.fromkeys([*(name for name in bottleneck[:MOST_SERVICES] if name in self.work), *busiest]):
+        for name in dict.fromkeys([*(name for name in bottleneck[:MAX_SERVICES] if name in self.work), *busiest]):
             form, work = self.form.services[name], self.work[name]
             # With a cpu_share the resolved steps do not show which kind the file wrote, so both scales are tried.
             times_s = (sum(work), sum(work)) if form.cpu_share is not None else work
             for kind, factor, time_s in zip(("cpu", "io"), (form.cpu_scale, form.io_scale), times_s, strict=True):
-                if factor > 0.0 and time_s > (0.0 if name in bottleneck else NEGLIGIBLE * total_s):
+                if factor > 0.0 and time_s > (0.0 if name in bottleneck else NEGLIGIBLE_TIME_SHARE * total_s):
                     unknown = self.unknowns.get(("services", name, f"{kind}_scale"))
                     key = unknown.key if unknown else f"services.{name}.{kind}_scale"
-                    found.append(parameters.scale(key, self._written(key), factor, unknown))
+                    found.append(parameters.scale(key, self._value_in_file(key), factor, unknown))
         return found
 
-    def shares(self, bottleneck: Sequence[str]) -> list[Parameter]:
+    def shares(self, bottleneck: Sequence[str]) -> list[CalibrationParameter]:
         """Return `cpu_share` of the main service if it has only `cpu` or only `io` steps, which scales cannot mix."""
         name = next((name for name in bottleneck if name in self.work), None)
         name = name or max(self.work, key=lambda name: sum(self.work[name]), default=None)
@@ -101,9 +103,9 @@ class Candidates:
         key, work = f"services.{name}.cpu_share", self.work[name]
         if all(work) and self.form.services[name].cpu_share is None:
             return []
-        return [parameters.cpu_share(key, self._written(key), work.cpu_s / sum(work))]
+        return [parameters.cpu_share(key, self._value_in_file(key), work.cpu_s / sum(work))]
 
 
-def combined(*groups: Iterable[Parameter]) -> list[Parameter]:
+def combined(*groups: Iterable[CalibrationParameter]) -> list[CalibrationParameter]:
     """Return the parameters of all groups. For a key in several groups, the last one counts."""
     return list({parameter.key: parameter for group in groups for parameter in group}.values())

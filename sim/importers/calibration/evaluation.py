@@ -10,9 +10,9 @@ import numpy as np
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.traffic import Poisson
-from sim.importers.calibration.evidence import Evidence, Figures, Observation
-from sim.importers.calibration.parameters import Parameter
-from sim.importers.calibration.replay import Workload
+from sim.importers.calibration.evidence import LoadTestEvidence, StageObservation, StageStatistics
+from sim.importers.calibration.parameters import CalibrationParameter
+from sim.importers.calibration.replay import ReplayWorkload
 from sim.importers.loadtests.stage import Stage
 from sim.model import Model
 from sim.scenario import Scenario
@@ -20,22 +20,22 @@ from sim.scenario.analysis.operational import analyse
 from sim.scenario.analysis.ranges import saturation_point
 
 BUDGET = 12_000_000
-"""The simulated requests of a calibration, counted at every service that they visit."""
+"""Number of requests that one calibration may simulate, counted at every service that they visit."""
 EVALUATIONS = 120
-"""The budget is meant to last for about so many simulations of all stages."""
-FEWEST_REQUESTS, MOST_REQUESTS = 800, 12_000
-"""The limits of the user requests in one simulation of a stage."""
+"""Approximate number of simulations of all stages that the budget should cover."""
+MIN_REQUESTS, MAX_REQUESTS = 800, 12_000
+"""Bounds on the number of user requests in one simulation of a stage."""
 SETUP_REQUESTS = 600
-"""Setting up a run costs about as much as so many requests for each service."""
+"""The cost of setting up a run, per service, expressed in simulated requests."""
 NOT_REPLAYED = ("failures", "chaos", "rollouts", "unknowns")
 
-Point = Mapping[Parameter, int]
-"""The position of each parameter. One that is left out keeps the file's value."""
+Point = Mapping[CalibrationParameter, int]
+"""The index of the chosen candidate value of each parameter. An omitted parameter keeps the file's value."""
 
 
 @dataclass(frozen=True)
-class Bounds:
-    """What operational analysis says about a model under the highest load of the test."""
+class AnalyticEstimate:
+    """Capacity and latency of a model at the test's highest load, from operational analysis."""
 
     capacity_per_s: float
     idle_latency_s: float
@@ -46,21 +46,21 @@ class Bounds:
 
 
 class Evaluator:
-    """Evaluates points. Every simulation of a stage uses the same random numbers, and nothing is computed twice."""
+    """Evaluates parameter choices, with common random numbers and cached results."""
 
-    def __init__(self, scenario: Scenario, evidence: Evidence, progress: Callable[[str, float], None]) -> None:
+    def __init__(self, scenario: Scenario, evidence: LoadTestEvidence, progress: Callable[[str, float], None]) -> None:
         assert scenario.file is not None
         self.evidence, self.progress, self.variant = evidence, progress, scenario.baseline
         given = {*scenario.file.document.tree, *(scenario.forms[self.variant].given or ())}
         self.scenario = scenario.changed([f"{key}=null" for key in NOT_REPLAYED if key in given], [self.variant])
         self.model = self.scenario.resolve(self.variant)
-        self.workload = Workload(self.model)
+        self.workload = ReplayWorkload(self.model)
         rates = [entry.stage.rate_per_s or 0.0 for entry in evidence.observations]
         self.load_per_s = evidence.carried_per_s or max(rates) or 1.0
         self.spent = 0.0
         self._models: dict[frozenset[tuple[str, str]], Model | None] = {frozenset(): self.model}
-        self._bounds: dict[frozenset[tuple[str, str]], Bounds | None] = {}
-        self._figures: dict[frozenset[tuple[str, str]], list[Figures]] = {}
+        self._bounds: dict[frozenset[tuple[str, str]], AnalyticEstimate | None] = {}
+        self._figures: dict[frozenset[tuple[str, str]], list[StageStatistics]] = {}
         endpoints = analyse(self._at_highest_load(self.model)).loads().endpoints
         self.visits = {endpoint.name: endpoint.rate_per_s / self.load_per_s for endpoint in endpoints}
         """The mean number of visits to each endpoint for one user request."""
@@ -69,7 +69,7 @@ class Evaluator:
             raise DsimError(f"{scenario.name}: cannot be calibrated, because its requests never end; see dsim explain")
         self._visits_each = max(sum(self.visits.values()), 1.0)
         requests = BUDGET / EVALUATIONS / len(rates) / self._visits_each
-        self.requests = int(np.clip(requests, FEWEST_REQUESTS, MOST_REQUESTS))
+        self.requests = int(np.clip(requests, MIN_REQUESTS, MAX_REQUESTS))
         self.background_errors = self._background_errors(start)
         """The share of simulated requests that fails at a low load."""
 
@@ -85,11 +85,11 @@ class Evaluator:
         return len(self.evidence.observations) * work / BUDGET
 
     def _at_highest_load(self, model: Model) -> Model:
-        return self.workload.loaded(model, Poisson(self.load_per_s))
+        return self.workload.with_arrivals(model, Poisson(self.load_per_s))
 
-    def _background_errors(self, bounds: Bounds) -> float:
+    def _background_errors(self, bounds: AnalyticEstimate) -> float:
         stage = Stage(source="a low load", rate_per_s=0.1 * min(bounds.capacity_per_s, self.load_per_s))
-        entry = Observation(stage, None, 1.0, is_overloaded=False, is_collapsed=False)
+        entry = StageObservation(stage, None, 1.0, is_overloaded=False, is_collapsed=False)
         figures = self.workload.replay(self.model, entry, self.requests, bounds.capacity_per_s, bounds.idle_latency_s)
         return min(figures.error_share or 0.0, 0.9)
 
@@ -103,7 +103,7 @@ class Evaluator:
                 self._models[changes] = None
         return self._models[changes]
 
-    def bounds(self, point: Point) -> Bounds | None:
+    def bounds(self, point: Point) -> AnalyticEstimate | None:
         """Return the analytic figures of a point, or None if it is not valid."""
         changes = _changes(point)
         if changes not in self._bounds:
@@ -117,7 +117,7 @@ class Evaluator:
         bounds = self.bounds(point)
         return bounds.capacity_per_s if bounds else math.nan
 
-    def _analyse(self, model: Model) -> Bounds | None:
+    def _analyse(self, model: Model) -> AnalyticEstimate | None:
         saturation = saturation_point(model)
         if not saturation.rate_per_s > 0.0:
             return None
@@ -135,9 +135,9 @@ class Evaluator:
                     utilization ** math.sqrt(2.0 * station.capacity + 2.0) / (1.0 - utilization) / self.load_per_s
                 )
         capacity_per_s = saturation.rate_per_s * self.load_per_s / float(analysis.wanted.sum())
-        return Bounds(float(capacity_per_s), idle_s, idle_s + waiting_s, saturation.services)
+        return AnalyticEstimate(float(capacity_per_s), idle_s, idle_s + waiting_s, saturation.services)
 
-    def figures(self, point: Point) -> list[Figures] | None:
+    def figures(self, point: Point) -> list[StageStatistics] | None:
         """Simulate all stages, or return None if the point is not valid."""
         changes, model, bounds = _changes(point), self.resolve(point), self.bounds(point)
         if model is None or bounds is None:

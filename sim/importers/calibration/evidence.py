@@ -1,7 +1,7 @@
-"""How much each measured figure says, and how far a simulation is from it.
+"""Weight the measurements of load tests, and compute the residuals of a simulation against them.
 
 A stage is a single run on a machine whose speed drifts by about 10 %. That drift moves the throughput at saturation by
-as much, but latency by 1 / (1 - utilization) times as much, so latency counts less the nearer a stage is to saturation.
+as much, but latency by 1 / (1 - utilization) times as much, so latency has less weight near saturation.
 """
 
 from __future__ import annotations
@@ -17,34 +17,34 @@ from sim.importers.loadtests.stage import Stage
 THROUGHPUT_ERROR, LATENCY_ERROR = 0.03, 0.06
 """Standard deviations of the logarithm: of throughput at saturation, and of p50 or the mean at a low load."""
 LEVEL_ERROR = 0.08
-"""The same for an error that all latencies share, such as the time in the tester."""
+"""Standard deviation of the logarithm of an error common to all latencies, such as time spent in the load generator."""
 TAIL_FACTORS = {0.9: 2.0, 0.95: 2.5, 0.99: 4.0}
-"""A quantile of the tail is so many times less certain than the median."""
+"""The standard error of each tail quantile, as a multiple of the median's."""
 SATURATED_SLOWDOWN = 2.0
 """A closed stage is at saturation if its latency is this many times the lowest one."""
 MEAN = 0.0
-"""Stands for the mean among the quantiles."""
+"""Sentinel that selects the mean where a quantile is expected."""
 
 
 @dataclass(frozen=True)
-class Figures:
-    """What was measured or simulated in one stage. Latencies are those of successful requests; None is unknown."""
+class StageStatistics:
+    """Measured or simulated statistics of one stage. Latencies are those of successful requests; None means unknown."""
 
     throughput_per_s: float | None
     mean_s: float | None = None
     quantiles_s: Mapping[float, float] = field(default_factory=dict)
     error_share: float | None = None
     offered_per_s: float | None = None
-    """The rate that a simulation of an open stage happened to draw."""
+    """The arrival rate that was actually drawn in the simulation of an open-loop stage."""
 
     def latency_s(self, statistic: float) -> float | None:
         """Return a quantile, or the mean for `MEAN`."""
         return self.mean_s if statistic == MEAN else self.quantiles_s.get(statistic)
 
 
-def measured_figures(stage: Stage) -> Figures:
-    """Return the figures of a stage."""
-    return Figures(stage.throughput_per_s, stage.mean_s, dict(stage.quantiles_s), stage.error_share)
+def measured_statistics(stage: Stage) -> StageStatistics:
+    """Return the measured throughput, latency and error share of a stage."""
+    return StageStatistics(stage.throughput_per_s, stage.mean_s, dict(stage.quantiles_s), stage.error_share)
 
 
 def typical_latency_s(stage: Stage) -> float | None:
@@ -53,8 +53,8 @@ def typical_latency_s(stage: Stage) -> float | None:
 
 
 @dataclass(frozen=True)
-class Observation:
-    """A stage, with what the other stages say about it."""
+class StageObservation:
+    """A load-test stage, classified by comparison with the other stages."""
 
     stage: Stage
     served_per_s: float | None
@@ -64,7 +64,7 @@ class Observation:
     is_overloaded: bool
     """Whether an open stage served clearly less than it was offered."""
     is_collapsed: bool
-    """Whether it served less than another stage, as when clients time out. Then it only bounds the capacity."""
+    """Whether the stage served less than another one, as when clients time out. Then it only bounds the capacity."""
 
     @property
     def is_saturated(self) -> bool:
@@ -74,7 +74,7 @@ class Observation:
         return self.slowdown >= SATURATED_SLOWDOWN and self.served_per_s is not None and not self.is_collapsed
 
 
-class Evidence:
+class LoadTestEvidence:
     """The stages of all load tests, and the residuals of a simulation of them."""
 
     def __init__(self, stages: Sequence[Stage]) -> None:
@@ -93,7 +93,7 @@ class Evidence:
         self.capacity_per_s = float(np.median(saturated)) if saturated else None
         """The throughput at saturation, if a stage measured it."""
         self.may_be_saturated = any(
-            not entry.stage.is_open and entry.served_per_s == self.carried_per_s and _is_busy(entry.stage)
+            not entry.stage.is_open and entry.served_per_s == self.carried_per_s and _users_mostly_wait(entry.stage)
             for entry in self.observations
         )
         """Whether the highest throughput is that of users who mostly wait for responses, so it may be the capacity."""
@@ -101,7 +101,7 @@ class Evidence:
             entry.is_overloaded or entry.slowdown >= SATURATED_SLOWDOWN for entry in self.observations
         )
 
-    def _observe(self, stage: Stage, served_per_s: float | None, latency_s: float | None) -> Observation:
+    def _observe(self, stage: Stage, served_per_s: float | None, latency_s: float | None) -> StageObservation:
         slowdown = latency_s / self.lowest_latency_s if latency_s and self.lowest_latency_s else 1.0
         is_overloaded = False
         if stage.rate_per_s and served_per_s is not None:
@@ -110,9 +110,9 @@ class Evidence:
         is_slow = is_overloaded or (not stage.is_open and slowdown >= SATURATED_SLOWDOWN)
         fails = (stage.error_share or 0.0) > (self.background_errors or 0.0) + 0.05
         is_collapsed = is_slow and (fails or not served_per_s) and (served_per_s or 0.0) <= 0.8 * self.carried_per_s
-        return Observation(stage, served_per_s, slowdown, is_overloaded, is_collapsed)
+        return StageObservation(stage, served_per_s, slowdown, is_overloaded, is_collapsed)
 
-    def latency_error(self, entry: Observation) -> float:
+    def latency_error(self, entry: StageObservation) -> float:
         """Return the standard deviation of the logarithm of a stage's median or mean."""
         sampling = 1.0 / math.sqrt(entry.stage.count or 1000)
         if not entry.stage.is_open or entry.stage.max_in_flight:
@@ -121,7 +121,9 @@ class Evidence:
         amplification = min(max(entry.slowdown, 1.0 / max(1.0 - utilization, 0.1)), 10.0)
         return amplification * math.hypot(LATENCY_ERROR, sampling)
 
-    def throughput_ratio(self, entry: Observation, figures: Figures, simulated_background: float) -> float | None:
+    def throughput_ratio(
+        self, entry: StageObservation, figures: StageStatistics, simulated_background: float
+    ) -> float | None:
         """Return simulated over measured throughput, without the requests that fail at every load on either side."""
         if entry.served_per_s is None:
             return None
@@ -132,7 +134,7 @@ class Evidence:
         floor_per_s = 0.02 * (entry.stage.rate_per_s or entry.served_per_s or 1.0)
         return max(served_per_s, floor_per_s) / max(entry.served_per_s, floor_per_s)
 
-    def _throughput_error(self, entry: Observation) -> float:
+    def _throughput_error(self, entry: StageObservation) -> float:
         if entry.is_collapsed:
             return 0.7
         is_highest = entry.served_per_s == self.carried_per_s and not entry.stage.is_open
@@ -141,7 +143,7 @@ class Evidence:
         return THROUGHPUT_ERROR * min(2.0 * entry.slowdown, 4.0)
 
     def residuals(
-        self, simulated: Sequence[Figures], simulated_background: float, level_error: float = LEVEL_ERROR
+        self, simulated: Sequence[StageStatistics], simulated_background: float, level_error: float = LEVEL_ERROR
     ) -> np.ndarray:
         """Return the differences from all measured figures in standard deviations, damped beyond two of them."""
         throughputs, differences, errors = [], [], []
@@ -158,7 +160,7 @@ class Evidence:
         return np.asarray(np.sign(scores) * np.sqrt(8.0 * (np.sqrt(1.0 + scores**2 / 4.0) - 1.0)))  # pseudo-Huber
 
 
-def _is_busy(stage: Stage) -> bool:
+def _users_mostly_wait(stage: Stage) -> bool:
     return stage.think_s <= (typical_latency_s(stage) or 0.0)
 
 

@@ -28,7 +28,7 @@ def calibrate_file(
     Args:
         scenario: a loaded scenario, the path of its file, or a name of the gallery.
         load_tests: files of k6, Locust, JMeter, wrk or vegeta, plain CSV files, or `Stage` objects.
-        progress: called with what is being done, and the share of the work that is done.
+        progress: called with the name of the current phase and the completed share of the work.
     Raises: DsimError for a file that cannot be read.
     """
     loaded = scenario_of(scenario)
@@ -44,7 +44,9 @@ def calibrate_file(
     return calibrate(loaded.text, loaded.file.name, stages, folder=loaded.file.folder, progress=progress)
 
 
-def calibrate_alone(name: str, stages: Sequence[Stage], progress: Progress = lambda doing, share: None) -> Calibration:
+def calibrate_without_scenario(
+    name: str, stages: Sequence[Stage], progress: Progress = lambda doing, share: None
+) -> Calibration:
     """Return a scenario of one service that reproduces the stages, for a load test without any other source."""
     result = calibrate(single_service(name, stages), f"{name}.yaml", stages, progress=progress)
     return replace(result, warnings=(NOTE, *result.warnings))

@@ -1,6 +1,6 @@
-"""Narrow the unknowns of a scenario to what the stages still allow.
+"""Narrow the ranges of a scenario's unknowns to the values that are consistent with the load tests.
 
-Commands answer at two corners: all unknowns pessimistic, and all optimistic. Values that trade off against each other
+Commands evaluate two corners: all unknowns pessimistic, and all optimistic. Values that trade off against each other
 would overstate the range if each kept its own plausible ends. So the range of the capacity is decided first, and the
 ends are then placed such that the two corners have those capacities.
 """
@@ -12,28 +12,30 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from sim.importers.calibration.evaluation import Evaluator, Point
-from sim.importers.calibration.parameters import Parameter
+from sim.importers.calibration.parameters import CalibrationParameter
 
 DRIFT = 0.08
-"""Even a measured capacity is only known to this share, because the speed of a machine drifts."""
+"""Relative uncertainty of a measured capacity, because the speed of a machine drifts."""
 QUEUEING_ERROR = 2.5
-"""Latency tells utilization / (1 - utilization) only to this factor, since it also depends on variability and cores."""
-COMPATIBLE = 4.0
+"""Uncertainty factor of utilization / (1 - utilization) when inferred from latency, which also depends on variability
+and cores."""
+COMPATIBILITY_MARGIN = 4.0
 """A point is compatible with the stages if its squared residuals exceed the best ones by less than this."""
 UNTESTED_FACTOR = 4.0
 """Without a stage near saturation, a hand-written CPU time may overstate the demand by this factor."""
-MOST_WIDENED = 30
+MAX_WIDENED = 30
 
 
-class Ends(NamedTuple):
-    """The two corners after calibration."""
+class Corners(NamedTuple):
+    """The pessimistic and optimistic parameter values after calibration."""
 
     pessimistic: Point
     optimistic: Point
 
 
-def narrow(evaluator: Evaluator, best: Point, spare: Sequence[Parameter]) -> Ends:
-    """Return the new corners. The `spare` parameters join in where the declared unknowns cannot span the range."""
+def narrow(evaluator: Evaluator, best: Point, spare: Sequence[CalibrationParameter]) -> Corners:
+    """Return the narrowed corners. The `spare` parameters are also varied if the declared unknowns cannot span the
+    capacity range."""
     declared = [parameter for parameter in best if parameter.unknown and not parameter.is_open_ended]
     low_per_s, high_per_s = _capacity_range(evaluator, best)
     extra = [parameter for parameter in spare if parameter not in declared]
@@ -58,7 +60,7 @@ def narrow(evaluator: Evaluator, best: Point, spare: Sequence[Parameter]) -> End
         return point
 
     if evaluator.evidence.is_near_saturation:
-        return Ends(corner(low_per_s, -1), corner(high_per_s, 1))
+        return Corners(corner(low_per_s, -1), corner(high_per_s, 1))
     optimistic = _at_end(best, declared, 1)
     if not evaluator.bounds(optimistic):
         optimistic = _corner(evaluator, best, declared, math.inf, 1)
@@ -66,10 +68,10 @@ def narrow(evaluator: Evaluator, best: Point, spare: Sequence[Parameter]) -> End
         high_per_s = max(high_per_s, UNTESTED_FACTOR * evaluator.capacity_per_s(best))
     if evaluator.capacity_per_s(optimistic) < high_per_s < math.inf:
         optimistic = _corner(evaluator, optimistic, extra, high_per_s, 1, widens=False)
-    return Ends(_lowest_compatible(evaluator, best, low_per_s, lambda target: corner(target, -1)), optimistic)
+    return Corners(_lowest_compatible(evaluator, best, low_per_s, lambda target: corner(target, -1)), optimistic)
 
 
-def _at_end(point: Point, parameters: Sequence[Parameter], direction: int) -> Point:
+def _at_end(point: Point, parameters: Sequence[CalibrationParameter], direction: int) -> Point:
     return {**point, **{parameter: 0 if direction < 0 else parameter.last for parameter in parameters}}
 
 
@@ -89,7 +91,7 @@ def _capacity_range(evaluator: Evaluator, best: Point) -> tuple[float, float]:
 def _lowest_compatible(evaluator: Evaluator, best: Point, low_per_s: float, corner: Callable[[float], Point]) -> Point:
     """Return the most pessimistic corner whose latency rises with the load no more than it did in the test.
 
-    The level of the latency counts little here, because it does not tell computing from waiting.
+    The level of the latency counts little here, because it does not distinguish CPU time from waiting.
     """
 
     def misfit(point: Point) -> float:
@@ -105,7 +107,7 @@ def _lowest_compatible(evaluator: Evaluator, best: Point, low_per_s: float, corn
     for factor in (1.0, 1.2, 1.6, 2.5):
         if 0.0 < factor * floor_per_s < low_per_s:
             point = corner(factor * floor_per_s)
-            if misfit(point) < misfit(best) + COMPATIBLE:
+            if misfit(point) < misfit(best) + COMPATIBILITY_MARGIN:
                 return point
     return corner(low_per_s)
 
@@ -113,7 +115,7 @@ def _lowest_compatible(evaluator: Evaluator, best: Point, low_per_s: float, corn
 def _corner(
     evaluator: Evaluator,
     best: Point,
-    parameters: Sequence[Parameter],
+    parameters: Sequence[CalibrationParameter],
     target_per_s: float,
     direction: int,
     *,
@@ -128,7 +130,7 @@ def _corner(
         capacity = evaluator.capacity_per_s(point)
         return capacity >= target_per_s if direction < 0 else capacity <= target_per_s
 
-    def furthest(start: Point, moving: Sequence[Parameter], bisections: int) -> Point:
+    def furthest(start: Point, moving: Sequence[CalibrationParameter], bisections: int) -> Point:
         def moved(share: float) -> Point:
             ends = _at_end({}, moving, direction)
             return {**start, **{p: start[p] + int(share * (end - start[p])) for p, end in ends.items()}}
@@ -140,6 +142,6 @@ def _corner(
         return moved(near)
 
     point = furthest(best, parameters, 10)
-    for parameter in parameters[:MOST_WIDENED] if widens else ():
+    for parameter in parameters[:MAX_WIDENED] if widens else ():
         point = furthest(point, [parameter], 4)
     return point

@@ -13,9 +13,9 @@ import numpy as np
 from sim.scenario.unknowns import Unknown
 
 RESOLUTION = 0.01
-"""Neighbouring candidates of a continuous value differ by this share."""
-PROBE = 0.1
-"""A derivative is taken over a change of about this share."""
+"""Relative difference between neighbouring candidates of a continuous value."""
+DERIVATIVE_STEP = 0.1
+"""Approximate relative step of finite differences."""
 SCALE_RANGE, SCALE_DEVIATION = 200.0, 0.8
 """A hand-written time may be wrong by this factor; the prior has this standard deviation of its logarithm."""
 OPEN_END = 64.0
@@ -27,12 +27,12 @@ _CONTINUOUS_KEYS = re.compile(r"(_scale|_share|speed|cv|factor)$")
 
 
 @dataclass(frozen=True, eq=False)
-class Parameter:
+class CalibrationParameter:
     """A key of the scenario with its candidates. A position is an index into `values`."""
 
     key: str
     values: tuple[str | None, ...]
-    """As `--set` takes them. None is the file's own value, and `null` removes the key."""
+    """Candidate values in `--set` syntax. None is the file's own value, and `null` removes the key."""
     deviations: np.ndarray
     """The distance of each candidate from the file's value in standard deviations of the prior, ascending."""
     start: int
@@ -56,7 +56,7 @@ class Parameter:
         return int(np.abs(self.deviations - deviation).argmin())
 
     def text(self, position: int) -> str:
-        """Return a candidate as `--set` takes it, also where it is the file's own value."""
+        """Return the candidate at a position in `--set` syntax, even if it is the file's own value."""
         return self.values[position] or self.written or "null"
 
 
@@ -75,24 +75,24 @@ class _Template(NamedTuple):
         return f"{self.before}{digits}{self.unit}{self.after}"
 
 
-def from_unknown(unknown: Unknown, written: str | None, default: float | None = None) -> Parameter:
+def from_unknown(unknown: Unknown, written: str | None, default: float | None = None) -> CalibrationParameter:
     """Return the candidates of an unknown. `default` is the number that applies where the file does not set the key."""
     own = written or "null"
     ends = [unknown.pessimistic or own, own, unknown.optimistic or own]
-    template, numbers = _numbers(unknown.key, ends)
+    template, numbers = _template_and_numbers(unknown.key, ends)
     if template is None:
-        return _choices(unknown, written, ends)
+        return _discrete_parameter(unknown, written, ends)
     if written is None and default is not None:
         numbers = [default if text == "null" else number for text, number in zip(ends, numbers, strict=True)]
     known = [number for number in numbers if number is not None]
     first, middle, last = numbers
     if first is None or last is None:  # a number against "no limit", or against another kind of value
         if first is None or (len(set(known)) == 1 and not template.is_integer):
-            return _choices(unknown, written, ends)
+            return _discrete_parameter(unknown, written, ends)
         last = max(known) * OPEN_END if template.is_integer and max(known) == known[-1] else known[-1]
-    ladder = _ladder(first, last, middle, template.is_integer)
+    ladder = _geometric_grid(first, last, middle, template.is_integer)
     if len(ladder) < 2:
-        return _choices(unknown, written, ends)
+        return _discrete_parameter(unknown, written, ends)
     values: list[str | None] = [template.fill(number) for number in ladder]
     logs = np.log(np.maximum(ladder, ladder[ladder > 0.0].min() * 0.9)) * (1.0 if last > first else -1.0)
     deviations = logs / (np.ptp(logs) / 2.0)
@@ -106,17 +106,21 @@ def from_unknown(unknown: Unknown, written: str | None, default: float | None = 
     else:
         start = len(values) - 1 if ends[2] == own else len(values) // 2
     values[start] = None
-    stride = max(min(round(PROBE / float(np.abs(np.diff(logs)).mean())), len(values) // 2), 1)
-    return Parameter(unknown.key, tuple(values), deviations - deviations[start], start, written, stride, unknown)
+    stride = max(min(round(DERIVATIVE_STEP / float(np.abs(np.diff(logs)).mean())), len(values) // 2), 1)
+    return CalibrationParameter(
+        unknown.key, tuple(values), deviations - deviations[start], start, written, stride, unknown
+    )
 
 
-def scale(key: str, written: str | None, factor: float, unknown: Unknown | None = None) -> Parameter:
+def scale(key: str, written: str | None, factor: float, unknown: Unknown | None = None) -> CalibrationParameter:
     """Return a wide range of candidates for `cpu_scale` or `io_scale`, which is `factor` now."""
-    ladder = _ladder(min(factor * SCALE_RANGE, 1000.0), factor / SCALE_RANGE, factor, is_integer=False)
-    return _percentages(key, written, ladder, factor, -np.log(ladder / factor) / SCALE_DEVIATION, unknown, True)
+    ladder = _geometric_grid(min(factor * SCALE_RANGE, 1000.0), factor / SCALE_RANGE, factor, is_integer=False)
+    return _percentage_parameter(
+        key, written, ladder, factor, -np.log(ladder / factor) / SCALE_DEVIATION, unknown, True
+    )
 
 
-def position_of(parameter: Parameter, text: str) -> int:
+def position_of(parameter: CalibrationParameter, text: str) -> int:
     """Return the position of the scale that is closest to a factor such as `150%` or `1.5`."""
 
     def factor(value: str | None) -> float:
@@ -126,14 +130,14 @@ def position_of(parameter: Parameter, text: str) -> int:
     return int(np.argmin([abs(factor(value or parameter.written) - factor(text)) for value in parameter.values]))
 
 
-def cpu_share(key: str, written: str | None, share: float) -> Parameter:
+def cpu_share(key: str, written: str | None, share: float) -> CalibrationParameter:
     """Return all candidates for `cpu_share` of a service whose steps now spend this share on a core."""
-    ladder = _ladder(1.0, 0.0, share, is_integer=False)
+    ladder = _geometric_grid(1.0, 0.0, share, is_integer=False)
     logs = -np.log(np.maximum(ladder, 0.009))
-    return _percentages(key, written, ladder, share, logs / 2.0, None, False)
+    return _percentage_parameter(key, written, ladder, share, logs / 2.0, None, False)
 
 
-def _percentages(
+def _percentage_parameter(
     key: str,
     written: str | None,
     ladder: np.ndarray,
@@ -141,21 +145,23 @@ def _percentages(
     deviations: np.ndarray,
     unknown: Unknown | None,
     is_open_ended: bool,
-) -> Parameter:
+) -> CalibrationParameter:
     start, template = int(np.abs(ladder - own).argmin()), _Template("", "%", "", is_integer=False)
     values = tuple(None if position == start else template.fill(number) for position, number in enumerate(ladder))
-    stride = round(PROBE / RESOLUTION)
-    return Parameter(key, values, deviations - deviations[start], start, written, stride, unknown, is_open_ended)
+    stride = round(DERIVATIVE_STEP / RESOLUTION)
+    return CalibrationParameter(
+        key, values, deviations - deviations[start], start, written, stride, unknown, is_open_ended
+    )
 
 
-def _choices(unknown: Unknown, written: str | None, ends: Sequence[str]) -> Parameter:
+def _discrete_parameter(unknown: Unknown, written: str | None, ends: Sequence[str]) -> CalibrationParameter:
     texts = list(dict.fromkeys(ends))
     start = texts.index(ends[1])
     values = tuple(None if position == start else text for position, text in enumerate(texts))
-    return Parameter(unknown.key, values, 1.5 * (np.arange(len(texts)) - start), start, written, 1, unknown)
+    return CalibrationParameter(unknown.key, values, 1.5 * (np.arange(len(texts)) - start), start, written, 1, unknown)
 
 
-def _ladder(first: float, last: float, own: float | None, is_integer: bool) -> np.ndarray:
+def _geometric_grid(first: float, last: float, own: float | None, is_integer: bool) -> np.ndarray:
     """Return numbers from `first` to `last` in geometric steps, among them the file's `own`."""
     numbers = [first, last] if own is None else [first, last, own]
     high = max(numbers)
@@ -168,8 +174,9 @@ def _ladder(first: float, last: float, own: float | None, is_integer: bool) -> n
     return ladder if last > first else ladder[::-1]
 
 
-def _numbers(key: str, texts: Sequence[str]) -> tuple[_Template | None, list[float | None]]:
-    """Return what the texts have in common and the one number in which they differ, or None for texts unlike them."""
+def _template_and_numbers(key: str, texts: Sequence[str]) -> tuple[_Template | None, list[float | None]]:
+    """Return the template that the texts share, and the one number in which each differs (None if it does not
+    match)."""
     splits = [_QUANTITY.split(text) for text in texts]
     model = next((split for split in splits if len(split) > 1), None)
     if model is None:

@@ -1,4 +1,4 @@
-"""Simulate a model under the load of one stage, open or closed as the tester ran."""
+"""Simulate a model under the load of one stage, open-loop or closed-loop like the load generator."""
 
 from __future__ import annotations
 
@@ -11,24 +11,25 @@ from sim.core.errors import DsimError
 from sim.core.traffic import Arrivals, Closed, ConstantRate, Cron, Every, Poisson
 from sim.engine import simulate
 from sim.engine.observed.run import Run, Scope, taken_together
-from sim.importers.calibration.evidence import Figures, Observation
+from sim.importers.calibration.evidence import StageObservation, StageStatistics
 from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s
 from sim.model import Model, Source, Target
 from sim.model.forms import unknown
 from sim.scenario.analysis.operational import analyse
 from sim.scenario.analysis.rates import mix_of
 
-USUAL_DURATION_S = 60.0
+DEFAULT_DURATION_S = 60.0
 """The assumed length of a stage that does not report one."""
 CONGESTED_SLOWDOWN = 3.0
 """An open stage that is this much slower than the fastest may have a backlog that depends on its length."""
-MOST_REPLICATIONS = 4
-LEAST_PAUSE = 0.01
-"""Closed users pause for this share of their cycle at least. Otherwise one that is rejected at once would spin."""
+MAX_REPLICATIONS = 4
+MIN_THINK_SHARE = 0.01
+"""Minimum think time of closed-loop users, as a share of their cycle. Otherwise a user that is rejected at once would
+spin."""
 
 
-class Workload:
-    """The mix of a scenario's user traffic. Scheduled jobs go on beside a load test as they are declared."""
+class ReplayWorkload:
+    """The mix of a scenario's user traffic. Scheduled jobs keep running as declared during a load test."""
 
     def __init__(self, model: Model) -> None:
         rates = dict(zip((source.name for source in model.sources), analyse(model).wanted.tolist(), strict=True))
@@ -39,7 +40,7 @@ class Workload:
         self.shares = {name: weight / sum(weights.values()) for name, weight in weights.items()}
         self.mixes = {source.name: mix_of(source, model.run.duration_s) for source in users}
 
-    def loaded(self, model: Model, arrivals: Arrivals) -> Model:
+    def with_arrivals(self, model: Model, arrivals: Arrivals) -> Model:
         """Return the model with these arrivals for all its users together."""
         jobs = [source for source in model.sources if source.name not in self.shares]
         users = [source for source in model.sources if self.shares.get(source.name)]
@@ -60,40 +61,41 @@ class Workload:
         return replace(largest, arrivals=arrivals, targets=targets)
 
     def replay(
-        self, model: Model, entry: Observation, requests: int, capacity_per_s: float, latency_s: float
-    ) -> Figures:
-        """Simulate about so many requests of a stage. The analytic capacity and idle latency set the run's length."""
+        self, model: Model, entry: StageObservation, requests: int, capacity_per_s: float, latency_s: float
+    ) -> StageStatistics:
+        """Simulate about `requests` requests of a stage. The analytic capacity and idle latency set the run's
+        length."""
         stage, arrivals = entry.stage, _arrivals(entry.stage)
-        real_s, replications = stage.duration_s or USUAL_DURATION_S, 1
+        real_s, replications = stage.duration_s or DEFAULT_DURATION_S, 1
         is_congested = not isinstance(arrivals, Closed) and (entry.is_overloaded or entry.slowdown > CONGESTED_SLOWDOWN)
         if isinstance(arrivals, Closed):
             per_s = min(arrivals.users / (arrivals.think.mean() + max(latency_s, 1e-5)), capacity_per_s)
             cycle_s = arrivals.users / per_s
             if not arrivals.think.mean():
-                arrivals = replace(arrivals, think=Constant(LEAST_PAUSE * cycle_s))
+                arrivals = replace(arrivals, think=Constant(MIN_THINK_SHARE * cycle_s))
             measured_s = max(requests / per_s, 4.0 * cycle_s)
             warmup_s = max(0.1 * measured_s, 2.0 * cycle_s, min(model.run.warmup_s, 0.3 * measured_s))
         else:
             measured_s = max(requests / (stage.rate_per_s or 1.0), min(20.0 * latency_s, real_s))
             warmup_s = max(0.05 * measured_s, min(model.run.warmup_s, 0.3 * measured_s))
         if is_congested:
-            replications = max(min(round(measured_s / real_s), MOST_REPLICATIONS), 1)
+            replications = max(min(round(measured_s / real_s), MAX_REPLICATIONS), 1)
             measured_s, warmup_s = min(max(measured_s, 5.0 * (stage.timeout_s or 0.0)), real_s), 0.0
-        model = _for_tester(self.loaded(model, arrivals), stage, self.shares, warmup_s, measured_s)
+        model = _with_load_generator(self.with_arrivals(model, arrivals), stage, self.shares, warmup_s, measured_s)
         runs = [simulate(model, replication) for replication in range(replications)]
         figures = self._figures(runs, stage)
         if isinstance(arrivals, Closed):
             return _with_dropped(figures, stage)
         return _with_backlog(figures, real_s - measured_s) if is_congested else figures
 
-    def _figures(self, runs: list[Run], stage: Stage) -> Figures:
+    def _figures(self, runs: list[Run], stage: Stage) -> StageStatistics:
         sources = [
             scope for run in runs for scope in run.scopes if scope.kind == "source" and scope.name in self.shares
         ]
         clients = taken_together(sources)
         latency = (taken_together(_endpoint_scopes(runs, stage)) if stage.endpoints else clients).latency
         quantiles = sorted({*QUANTILES, *stage.quantiles_s}) if latency.count else []
-        return Figures(
+        return StageStatistics(
             throughput_per_s=clients.throughput_per_s / len(runs),
             mean_s=latency.mean_s if latency.count else None,
             quantiles_s={q: latency.quantile_s(q) for q in quantiles},
@@ -122,7 +124,9 @@ def _arrivals(stage: Stage) -> Arrivals:
     return ConstantRate(stage.rate_per_s) if stage.paced else Poisson(stage.rate_per_s)
 
 
-def _for_tester(model: Model, stage: Stage, users: dict[str, float], warmup_s: float, measured_s: float) -> Model:
+def _with_load_generator(
+    model: Model, stage: Stage, users: dict[str, float], warmup_s: float, measured_s: float
+) -> Model:
     """Return the model with the tester as its client, which does not retry and has its own timeout."""
 
     def as_tester(source: Source) -> Source:
@@ -145,15 +149,15 @@ def _for_tester(model: Model, stage: Stage, users: dict[str, float], warmup_s: f
     return replace(model, run=plan, sources=tuple(map(as_tester, model.sources)), checks=())
 
 
-def _with_dropped(figures: Figures, stage: Stage) -> Figures:
-    """Count what closed users could not send of an open stage's rate as errors."""
+def _with_dropped(figures: StageStatistics, stage: Stage) -> StageStatistics:
+    """Count as errors the part of an open-loop stage's rate that the closed-loop users could not send."""
     if stage.rate_per_s is None:
         return replace(figures, offered_per_s=None)
     error_share = max(1.0 - (figures.throughput_per_s or 0.0) / stage.rate_per_s, 0.0)
     return replace(figures, offered_per_s=stage.rate_per_s, error_share=error_share)
 
 
-def _with_backlog(figures: Figures, missing_s: float) -> Figures:
+def _with_backlog(figures: StageStatistics, missing_s: float) -> StageStatistics:
     """Add the waits of the part of a stage that was not simulated, as a fluid queue would have them."""
     accepted_per_s = (figures.offered_per_s or 0.0) * (1.0 - (figures.error_share or 0.0))
     if missing_s <= 0.0 or figures.mean_s is None or not figures.throughput_per_s or (figures.error_share or 0.0) > 0.1:

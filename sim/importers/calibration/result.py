@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.experiment.folder import write_whole
-from sim.importers.calibration.evidence import Figures
+from sim.importers.calibration.evidence import StageStatistics
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import Scenario, load_text
 from sim.scenario.analysis.ranges import SaturationRange
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class ChangedValue:
-    """A key as `--set` takes it, with its values. None means that the key is not set."""
+    """A scenario key that calibration changed, with its old and new values. None means that the key is not set."""
 
     key: str
     old: str | None
@@ -32,9 +32,9 @@ class StageResult:
     """A stage as it was measured, and as the scenario simulates it before and after calibration."""
 
     stage: Stage
-    measured: Figures
-    before: Figures
-    after: Figures
+    measured: StageStatistics
+    before: StageStatistics
+    after: StageStatistics
     miss: str = ""
     """How the calibrated scenario still differs from the stage by more than its noise; empty if it does not."""
 
@@ -47,7 +47,8 @@ class Calibration:
     scenario: Scenario
     changed: tuple[ChangedValue, ...]
     undetermined: tuple[tuple[str, ...], ...]
-    """Groups of keys that the stages could not tell apart. A key alone has too little effect on the stages."""
+    """Groups of keys whose effects the stages could not distinguish. A group of one key has too little effect on the
+    stages."""
     stages: tuple[StageResult, ...]
     saturation: SaturationRange
     saturation_before: SaturationRange
@@ -55,7 +56,7 @@ class Calibration:
     """Whether a stage came near saturation. If none did, the capacity is extrapolated."""
     warnings: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
-    """What the readers had to assume or leave out."""
+    """Assumptions and omissions reported by the load-test readers."""
 
     def save(self, file: str | Path) -> None:
         """Write the scenario, such that the files which it names are found from there. Raises: DsimError."""
@@ -79,7 +80,7 @@ class Calibration:
         for result in self.stages:
             row: dict[str, object] = {"source": result.stage.source, "load": result.stage.load}
             for side in ("measured", "before", "after"):
-                figures: Figures = getattr(result, side)
+                figures: StageStatistics = getattr(result, side)
                 row[f"{side}_throughput_per_s"] = figures.throughput_per_s
                 row[f"{side}_mean_s"] = figures.mean_s
                 row[f"{side}_p50_s"] = figures.quantiles_s.get(0.5)

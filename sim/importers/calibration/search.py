@@ -14,20 +14,20 @@ from functools import partial
 import numpy as np
 
 from sim.importers.calibration.evaluation import Evaluator, Point
-from sim.importers.calibration.parameters import Parameter
+from sim.importers.calibration.parameters import CalibrationParameter
 
-MOST_SCREENED, MOST_VARIED = 40, 10
-LEAST_INFLUENCE = 0.02
+MAX_SCREENED, MAX_VARIED = 40, 10
+MIN_INFLUENCE = 0.02
 """A parameter that moves latency and capacity by less than this share is not varied."""
 FAR_FROM_SATURATION = 3.0
 LONGEST_STEP = 1.5
 """The largest change of a parameter in one step, in standard deviations of its prior."""
-MOST_STEPS, MOST_DESCENTS = 6, 4
+MAX_STEPS, MAX_DESCENTS = 6, 4
 GOOD_ENOUGH = 2.0
 """Below this cost, no other start is tried."""
 NEGLIGIBLE_GAIN = 0.3
 """A search ends when a step lowers the cost by less."""
-WORTH_A_CHANGE = 0.7
+MIN_GAIN_PER_CHANGE = 0.7
 """A value is only changed if that lowers the cost by more than this."""
 
 Residuals = Callable[[Point], np.ndarray | None]
@@ -39,42 +39,47 @@ class Solution:
 
     point: Point
     cost: float
-    varied: Sequence[Parameter]
+    varied: Sequence[CalibrationParameter]
     jacobian: np.ndarray
 
 
-def search(evaluator: Evaluator, parameters: Sequence[Parameter], reserve: float) -> Solution:
+def search(evaluator: Evaluator, parameters: Sequence[CalibrationParameter], reserve: float) -> Solution:
     """Return the best values of the parameters. The search stops when the share `reserve` of the budget is left."""
     point: Point = {parameter: parameter.start for parameter in parameters}
     affordable = (evaluator.budget_left - reserve) / evaluator.share_of_one_evaluation
-    screened = parameters[:MOST_SCREENED]
+    screened = parameters[:MAX_SCREENED]
     start = _toward_capacity(evaluator, point, screened)
     if evaluator.capacity_per_s(start) > FAR_FROM_SATURATION * evaluator.load_per_s:
         # So far from any limit, nothing has an influence. The limits that are nearest show at the pessimistic end.
         corner = {**start, **{parameter: 0 for parameter in screened if not parameter.is_open_ended}}
         start = corner if evaluator.capacity_per_s(corner) > evaluator.load_per_s else start
-    varied = _influential(evaluator, start, screened)[: int(np.clip(affordable / 4, 3, MOST_VARIED))]
+    varied = _influential_parameters(evaluator, start, screened)[: int(np.clip(affordable / 4, 3, MAX_VARIED))]
 
     def has_budget() -> bool:
         return evaluator.budget_left > reserve
 
-    starts = sorted(_starts(evaluator, point, varied), key=lambda trial: cost_of(evaluator.residuals, trial))
+    starts = sorted(_starting_points(evaluator, point, varied), key=lambda trial: cost_of(evaluator.residuals, trial))
     best = _minimize(evaluator.residuals, starts[0], varied, has_budget)
-    tried = {_integers(starts[0])}
+    tried = {_integer_positions(starts[0])}
     # Integers make local minima, so each combination of them gets its own descent. The most pessimistic start comes
     # first, because only there do limits that the file's values never reach have a derivative.
     for start in (min(starts, key=lambda trial: sum(trial[p] / p.last for p in varied)), *starts):
-        if _integers(start) not in tried and len(tried) < MOST_DESCENTS and best.cost > GOOD_ENOUGH and has_budget():
-            tried.add(_integers(start))
+        if (
+            _integer_positions(start) not in tried
+            and len(tried) < MAX_DESCENTS
+            and best.cost > GOOD_ENOUGH
+            and has_budget()
+        ):
+            tried.add(_integer_positions(start))
             best = min(best, _minimize(evaluator.residuals, start, varied, has_budget), key=lambda found: found.cost)
     return _without_needless_changes(evaluator, best)
 
 
-def _integers(point: Point) -> tuple[int, ...]:
+def _integer_positions(point: Point) -> tuple[int, ...]:
     return tuple(position for parameter, position in point.items() if parameter.stride == 1)
 
 
-def _starts(evaluator: Evaluator, point: Point, varied: Sequence[Parameter]) -> list[Point]:
+def _starting_points(evaluator: Evaluator, point: Point, varied: Sequence[CalibrationParameter]) -> list[Point]:
     """Return the file's values, and other points whose analytic capacity and idle latency are about right."""
     residuals = partial(_analytic_residuals, evaluator)
     continuous = [parameter for parameter in varied if parameter.stride > 1]
@@ -99,7 +104,7 @@ def cost_of(residuals: Residuals, point: Point) -> float:
 
 
 def _target_capacity(evaluator: Evaluator) -> tuple[float, float]:
-    """Return the lowest and highest capacity that the stages suggest at a glance."""
+    """Return rough lower and upper bounds on the capacity from the stages."""
     evidence = evaluator.evidence
     if evidence.capacity_per_s:
         return evidence.capacity_per_s, evidence.capacity_per_s
@@ -109,7 +114,7 @@ def _target_capacity(evaluator: Evaluator) -> tuple[float, float]:
     return (1.0 if evidence.may_be_saturated else 1.3) * carried_per_s, math.inf
 
 
-def _toward_capacity(evaluator: Evaluator, point: Point, parameters: Sequence[Parameter]) -> Point:
+def _toward_capacity(evaluator: Evaluator, point: Point, parameters: Sequence[CalibrationParameter]) -> Point:
     """Move all parameters together until the capacity is about right.
 
     Derivatives cannot do that: they are zero for a limit that is not the bottleneck yet.
@@ -132,7 +137,9 @@ def _toward_capacity(evaluator: Evaluator, point: Point, parameters: Sequence[Pa
     return min(valid, key=lambda trial: abs(math.log(min(evaluator.capacity_per_s(trial) / target, 1e6))))
 
 
-def _influential(evaluator: Evaluator, point: Point, parameters: Sequence[Parameter]) -> list[Parameter]:
+def _influential_parameters(
+    evaluator: Evaluator, point: Point, parameters: Sequence[CalibrationParameter]
+) -> list[CalibrationParameter]:
     """Return the parameters that move the latency or the capacity under the tested loads, the strongest first."""
     influence = {}
     for parameter in parameters:
@@ -143,7 +150,7 @@ def _influential(evaluator: Evaluator, point: Point, parameters: Sequence[Parame
         latencies = [bounds.loaded_latency_s for bounds in found]
         influence[parameter] = float(np.ptp(np.log(capacities)) + np.ptp(np.log(latencies)))
     ranked = sorted(parameters, key=lambda parameter: -influence[parameter])
-    return [parameter for parameter in ranked if influence[parameter] >= LEAST_INFLUENCE]
+    return [parameter for parameter in ranked if influence[parameter] >= MIN_INFLUENCE]
 
 
 def _analytic_residuals(evaluator: Evaluator, point: Point) -> np.ndarray | None:
@@ -160,16 +167,16 @@ def _analytic_residuals(evaluator: Evaluator, point: Point) -> np.ndarray | None
 
 
 def _minimize(
-    residuals: Residuals, point: Point, varied: Sequence[Parameter], may_go_on: Callable[[], bool]
+    residuals: Residuals, point: Point, varied: Sequence[CalibrationParameter], may_continue: Callable[[], bool]
 ) -> Solution:
     cost, jacobian = cost_of(residuals, point), np.zeros((0, len(varied)))
-    for step in range(MOST_STEPS if varied else 0):
+    for step in range(MAX_STEPS if varied else 0):
         values = residuals(point)
-        if values is None or (step and not may_go_on()):
+        if values is None or (step and not may_continue()):
             break
         jacobian = np.column_stack([_derivative(residuals, point, values, parameter) for parameter in varied])
         best, best_cost = point, cost
-        for trial in _trials(point, varied, values, jacobian):
+        for trial in _trial_points(point, varied, values, jacobian):
             if (trial_cost := cost_of(residuals, trial)) < best_cost:
                 best, best_cost = trial, trial_cost
                 if cost - best_cost > max(NEGLIGIBLE_GAIN, 0.1 * cost):
@@ -180,7 +187,7 @@ def _minimize(
     return Solution(point, cost, varied, jacobian)
 
 
-def _derivative(residuals: Residuals, point: Point, values: np.ndarray, parameter: Parameter) -> np.ndarray:
+def _derivative(residuals: Residuals, point: Point, values: np.ndarray, parameter: CalibrationParameter) -> np.ndarray:
     """Return a finite difference: toward the optimistic end for a continuous value, else toward the pessimistic one."""
     position = point[parameter]
     stride = parameter.stride if parameter.stride > 1 else -max(position // 4, 1)
@@ -191,15 +198,19 @@ def _derivative(residuals: Residuals, point: Point, values: np.ndarray, paramete
     return np.zeros(len(values))
 
 
-def _trials(point: Point, varied: Sequence[Parameter], values: np.ndarray, jacobian: np.ndarray) -> list[Point]:
+def _trial_points(
+    point: Point, varied: Sequence[CalibrationParameter], values: np.ndarray, jacobian: np.ndarray
+) -> list[Point]:
     """Return the points to try: the Gauss-Newton step, the same with integers held, and shorter steps."""
     steps = [(LONGEST_STEP, False), (LONGEST_STEP, True), (0.4, True), (0.1, True)]
-    return [_step(point, varied, values, jacobian, radius, holds_integers) for radius, holds_integers in steps]
+    return [
+        _gauss_newton_step(point, varied, values, jacobian, radius, holds_integers) for radius, holds_integers in steps
+    ]
 
 
-def _step(
+def _gauss_newton_step(
     point: Point,
-    varied: Sequence[Parameter],
+    varied: Sequence[CalibrationParameter],
     values: np.ndarray,
     jacobian: np.ndarray,
     radius: float,
@@ -230,7 +241,7 @@ def _without_needless_changes(evaluator: Evaluator, solution: Solution) -> Solut
     for parameter in sorted(changed, key=lambda parameter: abs(float(parameter.deviations[point[parameter]]))):
         trial = {**point, parameter: parameter.start}
         trial_cost = cost_of(evaluator.residuals, trial)
-        if trial_cost < min(cost + WORTH_A_CHANGE, solution.cost + 2.0 * WORTH_A_CHANGE):
+        if trial_cost < min(cost + MIN_GAIN_PER_CHANGE, solution.cost + 2.0 * MIN_GAIN_PER_CHANGE):
             point, cost = trial, trial_cost
     return Solution(point, cost, solution.varied, solution.jacobian)
 

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from sim.core.units import format_duration, format_rate, format_share
-from sim.importers.calibration.evidence import Evidence, typical_latency_s
+from sim.importers.calibration.evidence import LoadTestEvidence, typical_latency_s
 from sim.importers.loadtests.stage import Stage
 from sim.model.forms.parameters import as_identifier
 
@@ -27,7 +27,7 @@ _NORMAL_QUANTILES = {0.9: 1.282, 0.95: 1.645, 0.99: 2.326}
 
 def single_service(name: str, stages: Sequence[Stage]) -> str:
     """Return a scenario file with one service whose capacity and idle latency are roughly those of the stages."""
-    evidence = Evidence(stages)
+    evidence = LoadTestEvidence(stages)
     carried_per_s = evidence.carried_per_s or max(stage.rate_per_s or 1.0 for stage in stages)
     is_driven = evidence.is_near_saturation or evidence.may_be_saturated
     capacity_per_s = evidence.capacity_per_s or carried_per_s * (1.1 if is_driven else 2.0)

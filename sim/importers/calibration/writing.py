@@ -10,8 +10,8 @@ from typing import Any
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.units import format_rate
 from sim.importers.calibration.evaluation import Point
-from sim.importers.calibration.narrowing import Ends
-from sim.importers.calibration.parameters import Parameter
+from sim.importers.calibration.narrowing import Corners
+from sim.importers.calibration.parameters import CalibrationParameter
 from sim.model import Model
 from sim.scenario import Scenario, load_text
 from sim.scenario.editing import with_value, without_layout
@@ -34,7 +34,7 @@ Edit = tuple[Sequence[str], Any]
 
 
 def rewrite(
-    scenario: Scenario, best: Point, ends: Ends, load_per_s: float, is_saturated: bool
+    scenario: Scenario, best: Point, ends: Corners, load_per_s: float, is_saturated: bool
 ) -> tuple[Scenario, list[str]]:
     """Return the scenario read from its new text, and a warning if its layout could not be kept.
 
@@ -80,7 +80,7 @@ def _path(scenario: Scenario, key: str) -> Sequence[str]:
     return ("variants", scenario.baseline, *path) if is_replaced or value_of(patch, key) is not None else path
 
 
-def _unknowns(best: Point, ends: Ends, is_saturated: bool) -> Iterator[Edit]:
+def _unknowns(best: Point, ends: Corners, is_saturated: bool) -> Iterator[Edit]:
     removed: list[Edit] = []
     for parameter in {**ends.pessimistic, **ends.optimistic}:
         own = best.get(parameter, parameter.start)
@@ -100,7 +100,7 @@ def _unknowns(best: Point, ends: Ends, is_saturated: bool) -> Iterator[Edit]:
     yield from removed  # last, so that the section keeps its place and its comment
 
 
-def _phrases(parameter: Parameter, is_saturated: bool) -> dict[str, str]:
+def _phrases(parameter: CalibrationParameter, is_saturated: bool) -> dict[str, str]:
     """Return `about` and `narrow` of an unknown. Advice to add a load test is out of date now."""
     path, declared = key_path(parameter.key), parameter.unknown
     about = declared.about if declared else _ABOUT[path[-1]].format(path[1])

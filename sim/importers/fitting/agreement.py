@@ -10,7 +10,7 @@ import numpy as np
 from sim.core.numbers import write
 from sim.engine import simulate
 from sim.engine.observed.run import Run
-from sim.importers.known import Handler, Known
+from sim.importers.known import FittedHandler, SystemFacts
 from sim.importers.monitoring.latency import Draws
 from sim.scenario import Scenario
 
@@ -46,12 +46,12 @@ class Agreement:
     """Where they differ, and what may be the reason; empty where they agree."""
 
 
-def at_recorded_speed(system: Known) -> dict[str, str]:
+def at_recorded_speed(system: SystemFacts) -> dict[str, str]:
     """Return the changes that undo what the scenario assumes of the CPU time under a higher load than the recorded."""
     return {f"services.{name}.cpu_scale": "100%" for name, part in system.parts.items() if "cpu_scale" in part.keys}
 
 
-def agreements(system: Known, scenario: Scenario) -> list[Agreement]:
+def agreements(system: SystemFacts, scenario: Scenario) -> list[Agreement]:
     """Return a row for each endpoint that has a label."""
     handlers = {
         f"{part.name}.{name}": handler for part in system.parts.values() for name, handler in part.handlers.items()
@@ -90,12 +90,12 @@ def simulated_figures(runs: list[Run], endpoints: list[str]) -> Figures:
     return Figures(p50_s, p99_s, 1.0 - int(counts.sum()) / ended if ended else np.nan, ended)
 
 
-def _sample_s(handler: Handler) -> np.ndarray:
+def _sample_s(handler: FittedHandler) -> np.ndarray:
     load = handler.recorded
     return load.latency.sample_s if load and load.latency and load.errors != 1.0 else np.zeros(0)
 
 
-def _recorded(handler: Handler) -> Figures:
+def _recorded(handler: FittedHandler) -> Figures:
     load, sample_s = handler.recorded, _sample_s(handler)
     assert load
     quantiles_s = np.quantile(sample_s, [0.5, 0.99]).tolist() if len(sample_s) else (np.nan, np.nan)
@@ -104,7 +104,7 @@ def _recorded(handler: Handler) -> Figures:
     return Figures(p50_s, p99_s, np.nan if load.errors is None else load.errors, round(load.count))
 
 
-def visible_shares(handler: Handler) -> tuple[float, float]:
+def visible_shares(handler: FittedHandler) -> tuple[float, float]:
     """Return the shares of p50 and p99 at the service that its spans show."""
     sample_s = _sample_s(handler)
     if handler.unseen_s is None or not len(sample_s):
@@ -115,7 +115,7 @@ def visible_shares(handler: Handler) -> tuple[float, float]:
     return float(p50), float(p99)
 
 
-def entry_visibility(handlers: Iterable[Handler]) -> tuple[float, float]:
+def entry_visibility(handlers: Iterable[FittedHandler]) -> tuple[float, float]:
     """Return `visible_shares` for the requests of all entry points together."""
     rows = [(*visible_shares(h), h.recorded.per_s or 0.0) for h in handlers if h.label and h.recorded]
     p50, p99 = np.average(np.array(rows)[:, :2], axis=0, weights=[row[2] for row in rows]) if rows else (1.0, 1.0)
@@ -123,7 +123,7 @@ def entry_visibility(handlers: Iterable[Handler]) -> tuple[float, float]:
 
 
 class _Check:
-    def __init__(self, handlers: dict[str, Handler], runs: list[Run]) -> None:
+    def __init__(self, handlers: dict[str, FittedHandler], runs: list[Run]) -> None:
         self.handlers, self.runs = handlers, runs
 
     def simulated(self, name: str) -> Figures:

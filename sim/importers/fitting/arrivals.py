@@ -13,7 +13,7 @@ from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.measured import Measured
 from sim.importers.fitting.traffic import duration_for, length_text, rate_text
 from sim.importers.fitting.yaml_text import Said
-from sim.importers.known import Basis, Fact, Load
+from sim.importers.known import Basis, Fact, MeasuredLoad
 from sim.importers.monitoring.loads import Course, size_of
 
 MOST_VISITS = 2_000_000
@@ -62,7 +62,7 @@ class Arrivals:
     def _is_logged(self, entry: str) -> bool:
         return self.flows.basis[entry].times_s is not None and self.flows.basis[entry] is self.flows.served.get(entry)
 
-    def _times_s(self, entry: str, load: Load | None = None) -> np.ndarray:
+    def _times_s(self, entry: str, load: MeasuredLoad | None = None) -> np.ndarray:
         times_s = (load or self.flows.basis[entry]).times_s
         assert times_s is not None
         return np.asarray(times_s / self.flows.scale)
@@ -114,7 +114,7 @@ class Arrivals:
         )
         return Fact({"to": to, "arrivals": arrivals}, why, known, len(routes) > 1 or not isinstance(arrivals, str))
 
-    def _logged(self, entry: str, routes: list[tuple[str, Load | None]]) -> Any:
+    def _logged(self, entry: str, routes: list[tuple[str, MeasuredLoad | None]]) -> Any:
         each = [self._times_s(entry, load) for _, load in routes]
         times_s, names = np.concatenate(each), np.repeat(np.arange(len(each)), [len(of) for of in each])
         order = np.argsort(times_s)

@@ -14,7 +14,7 @@ from sim.importers.fitting.cpu_range import percentage
 from sim.importers.fitting.policies import Policy
 from sim.importers.fitting.traffic import Traffic
 from sim.importers.fitting.yaml_text import Path
-from sim.importers.known import Uncertain
+from sim.importers.known import UncertainRange
 
 SMALLEST_STORE_POOL = 5
 """The fewest connections that a database is assumed to have."""
@@ -108,10 +108,10 @@ def likely_most(mean: float) -> int:
     return math.ceil(mean + 3.0 * math.sqrt(mean))
 
 
-def unseen_pool(name: str, most: int, *, is_store: bool = False) -> Uncertain:
+def unseen_pool(name: str, most: int, *, is_store: bool = False) -> UncertainRange:
     """Return the unknown of a service that served `most` requests at once without showing a limit."""
     about = f"how many requests {name} can serve at once"
-    return Uncertain(
+    return UncertainRange(
         {"threads": {"workers": max(most + 1, SMALLEST_STORE_POOL if is_store else 1)}},
         None,
         about,

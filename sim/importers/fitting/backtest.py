@@ -14,7 +14,7 @@ from sim.importers.fitting.agreement import entry_visibility, simulated_figures
 from sim.importers.fitting.cpu_metrics import for_part, on_grid
 from sim.importers.fitting.description import Options, describe_traces
 from sim.importers.fitting.periods import Period
-from sim.importers.known import Known
+from sim.importers.known import SystemFacts
 from sim.importers.monitoring.loads import together
 from sim.importers.telemetry.spans import MISSING, Spans
 
@@ -63,7 +63,7 @@ class Backtest:
 
 
 def backtest_traces(
-    spans: Spans, sources: Sequence[Known], options: Options, named: Container[str], periods: Sequence[Period]
+    spans: Spans, sources: Sequence[SystemFacts], options: Options, named: Container[str], periods: Sequence[Period]
 ) -> Backtest | None:
     """Fit the traces of the quiet periods and the manifests; None if the load was steady.
 
@@ -112,7 +112,7 @@ def _only(spans: Spans, traces: np.ndarray) -> Spans:
     return replace(spans, parent=np.where(parent >= 0, row[parent], parent), **columns)
 
 
-def backtest_metrics(known: Known) -> Backtest | None:
+def backtest_metrics(known: SystemFacts) -> Backtest | None:
     """Predict the CPU usage of the busiest service at its peak from its quiet periods; None if the load was steady."""
     measured = [(part, series) for part in known.parts.values() if (series := for_part(known.cpu_series, part))]
     for part, (edges_s, busy) in sorted(measured, key=lambda pair: -pair[1][1].mean()):

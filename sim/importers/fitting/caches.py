@@ -11,7 +11,7 @@ import numpy as np
 from sim.importers.fitting.assumptions import Assumption
 from sim.importers.fitting.cpu_range import percentage
 from sim.importers.fitting.recording import Recording
-from sim.importers.known import Known, Part
+from sim.importers.known import SystemFacts, SystemPart
 from sim.systems.stores.store import is_cache
 
 READS = ("get", "mget", "hget", "hmget", "hgetall", "getex", "gets", "get_multi")
@@ -21,7 +21,7 @@ MISS_COST = 10.0
 """The pessimistic CPU time of a request that misses, as a multiple of that of one that hits."""
 
 
-def warm_caches(recording: Recording, described: Known) -> Iterator[Assumption]:
+def warm_caches(recording: Recording, described: SystemFacts) -> Iterator[Assumption]:
     """Yield a question for each cache that was only read, and widen the CPU range of its callers by rare misses."""
     for cache in (name for name, kind in recording.stores.items() if is_cache(kind) and name in described.parts):
         numbers = [number for number, endpoint in enumerate(recording.endpoints) if endpoint.service == cache]
@@ -40,7 +40,7 @@ def warm_caches(recording: Recording, described: Known) -> Iterator[Assumption]:
             yield Assumption(math.inf, f"What does a miss of {cache} cost?", assumed, "cpu_scale: 250%", path)
 
 
-def _allow_misses(part: Part, cache: str, requests: int) -> None:
+def _allow_misses(part: SystemPart, cache: str, requests: int) -> None:
     """Up to 3 / n of all requests may miss although none of n did (95 % confidence)."""
     key = next((key for key in ("cpu_scale", "io_scale") if key in part.unknowns), None)
     if key and (unknown := part.unknowns[key]).pessimistic:

@@ -31,7 +31,7 @@ from sim.importers.fitting.slowdown import (
     rivals_at_start,
     speeds,
 )
-from sim.importers.known import Part, Server
+from sim.importers.known import ServerRuntime, SystemPart
 
 MIN_INTERVALS, MAX_INTERVALS, MAX_PAIRED_INTERVALS = 50, 30_000, 8000
 SHARED_BY_PROCESSES, SHARED_BY_SERVICES, SHARED_WITH_STORE = 0.08, 0.4, 0.6
@@ -128,9 +128,9 @@ class Analysis:
         process: np.ndarray,
         slacks_s: Mapping[str, float],
         hosts: Mapping[str, str],
-        servers: Mapping[str, Server],
+        servers: Mapping[str, ServerRuntime],
         skipped: Container[str],
-        parts: Mapping[str, Part],
+        parts: Mapping[str, SystemPart],
     ) -> None:
         self.recording, self.segments, self.process = recording, segments, process
         self.slacks_s, self.hosts, self.servers = slacks_s, hosts, servers
@@ -250,7 +250,7 @@ class Analysis:
     def _cores(self, machine: tuple[str, ...], is_per_process: bool, is_shared: bool) -> tuple[int | None, int]:
         """Return the cores that a manifest gives the machine, and the most that it can have."""
         name = machine[0]
-        server, limit = self.servers.get(name, Server()), None if is_shared else self.limits.get(name)
+        server, limit = self.servers.get(name, ServerRuntime()), None if is_shared else self.limits.get(name)
         counts = [math.ceil(limit)] if limit else []
         counts += [self.pinned[name].cores or 1] if name in self.pinned else []
         configured = min(counts, default=None)

@@ -10,7 +10,7 @@ from typing import TypeVar
 import numpy as np
 
 from sim.core.words import bare
-from sim.importers.known import Known, Load, Part
+from sim.importers.known import MeasuredLoad, SystemFacts, SystemPart
 from sim.importers.monitoring.loads import Course, together
 
 MIN_WINDOWS = 6
@@ -30,13 +30,15 @@ class MeasuredCpu:
     """Each route's demand as a factor on `cpu_s`, where the mix of routes varied enough to tell."""
 
 
-def for_part(values: Mapping[str, T], part: Part) -> T | None:
+def for_part(values: Mapping[str, T], part: SystemPart) -> T | None:
     """Return the entry of a mapping by workload name that belongs to this part."""
     names = {bare(name) for name in (part.name, *part.also)}
     return next((value for name, value in values.items() if bare(name) in names), None)
 
 
-def measured_cpu(known: Known, part: Part, per_s: float | None, users: Load | None = None) -> MeasuredCpu | None:
+def measured_cpu(
+    known: SystemFacts, part: SystemPart, per_s: float | None, users: MeasuredLoad | None = None
+) -> MeasuredCpu | None:
     """Return the CPU demand of a part, if its CPU usage was measured.
 
     Args:

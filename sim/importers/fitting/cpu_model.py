@@ -15,7 +15,7 @@ from sim.importers.fitting.cpu_plan import Cores, Plan, Workload
 from sim.importers.fitting.cpu_range import add_range
 from sim.importers.fitting.names import identifier, unique
 from sim.importers.fitting.slowdown import Evidence
-from sim.importers.known import Basis, Fact, Host, Known, Uncertain
+from sim.importers.known import Basis, Fact, SharedHost, SystemFacts, UncertainRange
 
 UNDECIDED = 0.92
 """Complete traces that allow this CPU share, or more, have not refuted that self time is all CPU time."""
@@ -24,7 +24,7 @@ ROUND_TRIP_S = 5e-4
 MANY_CORES = 8
 
 
-def plan_cpu(known: Known, workloads: Sequence[Workload], result: Known) -> dict[str, Plan]:
+def plan_cpu(known: SystemFacts, workloads: Sequence[Workload], result: SystemFacts) -> dict[str, Plan]:
     """Return the plan for each service. Shared machines and their unknowns are added to `result`."""
     plans = {workload.part.name: _demand(workload) for workload in workloads}
     for host, members in _machines(known, workloads, plans):
@@ -72,35 +72,35 @@ def _unproven_share(workload: Workload, evidence: Evidence) -> float:
 
 
 def _machines(
-    known: Known, workloads: Sequence[Workload], plans: dict[str, Plan]
-) -> list[tuple[Host | None, list[Workload]]]:
+    known: SystemFacts, workloads: Sequence[Workload], plans: dict[str, Plan]
+) -> list[tuple[SharedHost | None, list[Workload]]]:
     """Group the services that compute on the same cores. The host is None for a service with cores of its own."""
     has_nodes = any(path[0] == "nodes" for path in known.sections)
-    by_host: dict[Host | str, list[Workload]] = defaultdict(list)
+    by_host: dict[SharedHost | str, list[Workload]] = defaultdict(list)
     for workload in workloads:
         host = None if has_nodes or not plans[workload.part.name].cpu_s else _host(known, workload)
         by_host[host or workload.part.name].append(workload)
     return [
-        (host if isinstance(host, Host) and (len(members) > 1 or members[0].replicas > 1) else None, members)
+        (host if isinstance(host, SharedHost) and (len(members) > 1 or members[0].replicas > 1) else None, members)
         for host, members in by_host.items()
     ]
 
 
-def _host(known: Known, workload: Workload) -> Host | None:
+def _host(known: SystemFacts, workload: Workload) -> SharedHost | None:
     part, contention = workload.part, workload.contention
     if part.host and part.host.cores:
         return part.host
     if contention and contention.machine:
-        return Host("host", f"{' and '.join(contention.machine)} slowed each other")
+        return SharedHost("host", f"{' and '.join(contention.machine)} slowed each other")
     if "autoscale" in part.keys or (contention and contention.is_observed and not known.machine_cores):
         return None
-    host = part.host or (Host("host", f"the spans name {workload.host}") if workload.host else None)
+    host = part.host or (SharedHost("host", f"the spans name {workload.host}") if workload.host else None)
     if host and known.machine_cores:
-        return Host("host", known.machine_cores.why, known.machine_cores.value)
+        return SharedHost("host", known.machine_cores.why, known.machine_cores.value)
     return None if part.cpu_limit or contention else host
 
 
-def _cores(known: Known, host: Host | None, group: list[tuple[Workload, Plan]]) -> Cores:
+def _cores(known: SystemFacts, host: SharedHost | None, group: list[tuple[Workload, Plan]]) -> Cores:
     workload = group[0][0]
     limit, bound = (None, None) if host else (workload.part.cpu_limit, workload.process_bound)
     pinned = host or workload.part.host
@@ -190,14 +190,14 @@ def _whole(cores: float) -> float:
     return int(cores) if float(cores).is_integer() else cores
 
 
-def _uncertain_cores(cores: Cores, owner: str) -> Uncertain | None:
+def _uncertain_cores(cores: Cores, owner: str) -> UncertainRange | None:
     low, high = (_whole(end) if end and end != cores.count else None for end in (cores.low, cores.high))
     if low is None and high is None:
         return None
-    return Uncertain(low, high, f"how many cores {owner} has", "its manifest or one load test")
+    return UncertainRange(low, high, f"how many cores {owner} has", "its manifest or one load test")
 
 
-def _add_machine(result: Known, host: Host, cores: Cores, group: list[tuple[Workload, Plan]]) -> None:
+def _add_machine(result: SystemFacts, host: SharedHost, cores: Cores, group: list[tuple[Workload, Plan]]) -> None:
     name = unique(identifier(host.name), [path[1] for path in result.sections if path[0] == "nodes"])
     largest = max((limit.value for load, _ in group if (limit := load.part.cpu_limit)), default=0.0)
     result.sections["nodes", name] = Fact({"cores": _whole(max(cores.count, largest))}, cores.why, cores.basis)
@@ -217,7 +217,7 @@ def _add_scheduler(workload: Workload, plan: Plan, available: float) -> None:
         plan.keys["scheduler"] = Fact(value, f"each {server.language} process uses one core", Basis.GUESSED)
 
 
-def _add_cores(known: Known, workload: Workload, plan: Plan) -> None:
+def _add_cores(known: SystemFacts, workload: Workload, plan: Plan) -> None:
     cores, limit = plan.cores, workload.part.cpu_limit
     if not plan.cpu_s:
         return

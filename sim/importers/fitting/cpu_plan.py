@@ -6,15 +6,15 @@ from dataclasses import dataclass, field
 
 from sim.importers.fitting.contention import Contention
 from sim.importers.fitting.cpu_metrics import MeasuredCpu
-from sim.importers.known import Basis, Keys, Part, Server, Uncertain
+from sim.importers.known import Basis, Keys, ServerRuntime, SystemPart, UncertainRange
 
 
 @dataclass
 class Workload:
     """A service's requests, as they were recorded. Times are means for one request, with their queueing."""
 
-    part: Part
-    server: Server
+    part: SystemPart
+    server: ServerRuntime
     per_s: float
     replicas: int
     self_s: float
@@ -72,7 +72,7 @@ class Plan:
     worst_utilization: float = 0.0
     """The highest utilization that is plausible at the recorded load."""
     keys: Keys = field(default_factory=dict)
-    unknowns: dict[str, Uncertain] = field(default_factory=dict)
+    unknowns: dict[str, UncertainRange] = field(default_factory=dict)
 
     @property
     def is_known(self) -> bool:

@@ -7,7 +7,7 @@ import math
 from sim.importers.fitting.contention import Contention
 from sim.importers.fitting.cpu_plan import Plan, Workload
 from sim.importers.fitting.slowdown import Evidence
-from sim.importers.known import Basis, Fact, Uncertain
+from sim.importers.known import Basis, Fact, UncertainRange
 
 DRIFT = 1.10, 0.82
 """How much more, and less, CPU a request may need at saturation than it was measured to need at a low load."""
@@ -41,7 +41,7 @@ def add_range(workload: Workload, plan: Plan, *, is_bottleneck: bool) -> None:
     if workload.measured:
         high, low = DRIFT if scale == 1.0 else EVENT_LOOP_DRIFT
         about = f"how the CPU time of a request in {workload.part.name} changes with the load"
-        plan.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(low), about, "one load test")
+        plan.unknowns["cpu_scale"] = UncertainRange(percentage(high), percentage(low), about, "one load test")
         plan.worst_utilization = utilization * high
     elif contention and contention.is_observed:
         plan.worst_utilization = utilization * _estimated(workload, plan, contention, scale, headroom)
@@ -62,7 +62,7 @@ def _estimated(workload: Workload, plan: Plan, contention: Contention, scale: fl
     high = min(max([(1.0 + error) * reach[0] / min(reach), *all_cpu]), max(headroom, 1.0 + SYSTEMATIC))
     low = scale * reach[0] / max(reach) / (1.0 + 1.3 * error)
     about = f"the CPU time of a request in {workload.part.name}"
-    plan.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(low), about, BY_METRIC)
+    plan.unknowns["cpu_scale"] = UncertainRange(percentage(high), percentage(low), about, BY_METRIC)
     return high
 
 
@@ -73,7 +73,7 @@ def _assumed(workload: Workload, plan: Plan, headroom: float, is_bottleneck: boo
     why = "assumed: nothing shows how much of it is CPU"
     plan.keys["cpu_share"] = Fact(percentage(plan.share), why, Basis.ASSUMED)
     pessimistic = percentage(worst) if plan.share < worst else None
-    plan.unknowns["cpu_share"] = Uncertain(
+    plan.unknowns["cpu_share"] = UncertainRange(
         pessimistic, percentage(LEAST_SHARE), f"whether {name} is CPU-bound", BY_METRIC
     )
     if plan.self_scale < 0.97:
@@ -82,7 +82,7 @@ def _assumed(workload: Workload, plan: Plan, headroom: float, is_bottleneck: boo
     outside = min(OUTSIDE_CALLS if workload.is_store else OUTSIDE_SPANS, max(headroom * plan.share / worst, 1.0))
     if is_bottleneck or not workload.is_store:
         about = f"how much CPU {name} uses outside of its recorded time"
-        plan.unknowns["io_scale"] = Uncertain(percentage(outside * plan.self_scale), None, about, BY_METRIC)
+        plan.unknowns["io_scale"] = UncertainRange(percentage(outside * plan.self_scale), None, about, BY_METRIC)
     return outside * worst / plan.share
 
 
@@ -93,7 +93,7 @@ def _waiting(workload: Workload, plan: Plan, evidence: Evidence) -> float:
     has_known_cores = limit or workload.process_bound == 1
     share = evidence.fit(math.ceil(cores)).bound(2.5) if has_known_cores else 1.0 / evidence.least_parallelism()
     share = max(min(share, 0.8 * cores / busy), 0.001)
-    plan.unknowns["cpu_share"] = Uncertain(percentage(share), None, f"how much CPU {name} uses", BY_METRIC)
+    plan.unknowns["cpu_share"] = UncertainRange(percentage(share), None, f"how much CPU {name} uses", BY_METRIC)
     if "cores" not in workload.part.keys:
-        plan.unknowns["cores"] = Uncertain(1, None, f"how many cores {name} has", "its manifest or one load test")
+        plan.unknowns["cores"] = UncertainRange(1, None, f"how many cores {name} has", "its manifest or one load test")
     return float(share * busy / cores)

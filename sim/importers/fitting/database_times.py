@@ -9,7 +9,7 @@ from sim.importers.fitting.cpu_metrics import for_part, measured_cpu
 from sim.importers.fitting.cpu_model import queueing_factor
 from sim.importers.fitting.graph import Graph
 from sim.importers.fitting.names import identifier
-from sim.importers.known import Known, Latency, Link, Load, Part
+from sim.importers.known import LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
 from sim.importers.monitoring.loads import together
 from sim.systems.stores.store import is_cache
@@ -21,15 +21,17 @@ UNEXPLAINED = 0.85
 LEAST_S = 0.002
 
 
-def add_measured_databases(known: Known) -> None:
+def add_measured_databases(known: SystemFacts) -> None:
     """Add databases of which only the CPU usage is known, as callees of the only service that counts requests."""
     callers = [part for part in known.parts.values() if part.role == "service" and part.routes]
     named = {bare(name) for part in known.parts.values() for name in (part.name, *part.also)}
     for name, busy in known.busy_cores.items():
         if bare(name) not in named and len(callers) == 1 and OWN_STORE.fullmatch(name) and busy.value >= BUSY_CORES:
-            database = Part(identifier(name), busy.why, "database", [name])
+            database = SystemPart(identifier(name), busy.why, "database", [name])
             known.parts[database.name] = database
-            known.links.append(Link(callers[0].name, database.name, f"{name} is busy, and no other service is known"))
+            known.links.append(
+                ServiceLink(callers[0].name, database.name, f"{name} is busy, and no other service is known")
+            )
 
 
 def infer_database_times(graph: Graph) -> set[str]:
@@ -68,18 +70,18 @@ def infer_database_times(graph: Graph) -> set[str]:
     return found
 
 
-def _with_queueing(part: Part, cpu_s: float, per_s: float) -> float:
+def _with_queueing(part: SystemPart, cpu_s: float, per_s: float) -> float:
     replicas = part.keys["instances"].value if "instances" in part.keys else 1
     limit, busy = part.cpu_limit, cpu_s * per_s / replicas
     cores = limit.value if limit else max(1.0, 2.0 * busy)
     return cpu_s * (1.0 + queueing_factor(min(busy / cores, 0.95), cores))
 
 
-def _is_cache(part: Part) -> bool:
+def _is_cache(part: SystemPart) -> bool:
     return bool(part.store and is_cache(next(iter(part.store.value))))
 
 
-def _unexplained_s(graph: Graph, link: Link, latency_s: float, per_s: float) -> float:
+def _unexplained_s(graph: Graph, link: ServiceLink, latency_s: float, per_s: float) -> float:
     """Return the time that the caller is assumed to spend in this database; 0 if it may be waiting for others."""
     caller = graph.parts[link.caller]
     cpu = measured_cpu(graph.known, caller, per_s)
@@ -90,6 +92,6 @@ def _unexplained_s(graph: Graph, link: Link, latency_s: float, per_s: float) -> 
     return time_s if time_s > LEAST_S else 0.0
 
 
-def _scaled(load: Load, share: float) -> Load:
-    latency = load.latency and Latency(share * load.latency.sample_s)
+def _scaled(load: MeasuredLoad, share: float) -> MeasuredLoad:
+    latency = load.latency and LatencySample(share * load.latency.sample_s)
     return replace(load, why="a share of its caller's latency", latency=latency, errors=None, own=None, times_s=None)

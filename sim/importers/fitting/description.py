@@ -29,7 +29,7 @@ from sim.importers.fitting.traffic import Traffic, length_text, rate_text, traff
 from sim.importers.fitting.waiting import waiting_of
 from sim.importers.fitting.writer import Service, Writer, Written
 from sim.importers.fitting.yaml_text import so_many
-from sim.importers.known import Basis, Fact, Known
+from sim.importers.known import Basis, Fact, SystemFacts
 from sim.importers.loadtests.stage import Stage
 from sim.importers.telemetry.spans import Spans
 
@@ -49,9 +49,9 @@ class Description:
     """Everything that a scenario is written from."""
 
     name: str
-    system: Known
+    system: SystemFacts
     """The services and the traffic. Creating a description merges the settings of `known` into it."""
-    known: Known
+    known: SystemFacts
     """The joined manifests, metrics and logs."""
     assumptions: list[Assumption]
     files: dict[str, bytes] = field(default_factory=dict)
@@ -104,7 +104,7 @@ class Description:
         return tuple(row or self.writer.summary(self.system.parts[name]) for name, row in rows.items())
 
 
-def describe_metrics(sources: Sequence[Known], options: Options) -> Description:
+def describe_metrics(sources: Sequence[SystemFacts], options: Options) -> Description:
     """Describe a system of which no traces exist."""
     known = joined(sources, (), options.same)
     add_measured_databases(known)
@@ -118,7 +118,9 @@ def describe_metrics(sources: Sequence[Known], options: Options) -> Description:
     return Description(options.name, sketch.described, known, sketch.assumptions, sketch.arrivals.files, rows=rows)
 
 
-def describe_traces(spans: Spans, sources: Sequence[Known], options: Options, named: Container[str]) -> Description:
+def describe_traces(
+    spans: Spans, sources: Sequence[SystemFacts], options: Options, named: Container[str]
+) -> Description:
     """Describe a traced system. `named` are the services that the other sources have."""
     written = {label.service for label in spans.labels}
     recording = gather(spans, {one: other for one, other in options.same.items() if one in written or one not in named})
@@ -159,7 +161,7 @@ def describe_traces(spans: Spans, sources: Sequence[Known], options: Options, na
     return Description(options.name, system, known, draft.assumptions, periods=periods, is_sampled=traffic.is_sampled)
 
 
-def _add_recorded_load(system: Known, per_s: float, peak_per_s: float) -> None:
+def _add_recorded_load(system: SystemFacts, per_s: float, peak_per_s: float) -> None:
     rates = {"rate": rate_text(per_s)}
     if math.isfinite(peak_per_s) and peak_per_s > 1.2 * per_s:
         rates["peak"] = rate_text(peak_per_s)

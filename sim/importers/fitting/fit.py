@@ -21,7 +21,7 @@ from sim.core.units import UnitError, parse_duration, parse_rate, parse_share
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.folder import write_whole
 from sim.importers.calibration.calibrate import calibrate
-from sim.importers.calibration.files import calibrate_alone
+from sim.importers.calibration.files import calibrate_without_scenario
 from sim.importers.calibration.result import Calibration
 from sim.importers.fitting.agreement import Agreement, agreements
 from sim.importers.fitting.assumptions import Assumption, after_changes, still_open
@@ -125,7 +125,7 @@ def fit_traces(
     places = [place for of in traces for place in ([of] if isinstance(of, str | os.PathLike) else of)]
     sources = read_sources(places, _since_s(since, places), same)
     if not sources.traces and not sources.known:
-        alone = calibrate_alone(identifier(name), sources.stages, progress)
+        alone = calibrate_without_scenario(identifier(name), sources.stages, progress)
         notes = (*alone.notes, *sources.notes)
         return Fit(alone.text, alone.scenario, "a load test", (), (), (), alone.warnings, notes, calibration=alone)
     options = Options(identifier(name), share, per_s, same or {})

@@ -6,7 +6,7 @@ from collections import defaultdict
 
 from sim.core.numbers import write
 from sim.importers.fitting.graph import Graph
-from sim.importers.known import Basis, Link, Load
+from sim.importers.known import Basis, MeasuredLoad, ServiceLink
 from sim.importers.monitoring.loads import size_of, together
 
 USUAL_PER_S = 10.0
@@ -25,13 +25,13 @@ class Flows:
     def __init__(self, graph: Graph, per_s: float | None) -> None:
         self.graph, parts = graph, {name: graph.parts[name] for name in graph.order}
         self.served = {name: together(list(of.routes.values())) for name, of in parts.items() if of.routes}
-        self.into: dict[str, list[Link]] = defaultdict(list)
+        self.into: dict[str, list[ServiceLink]] = defaultdict(list)
         for link in (link for name in parts for link in graph.calls[name]):
             self.into[link.callee].append(link)
         self.has_rates = any(of.per_s for of in self.served.values())
         self.users: dict[str, float] = {}
         """Requests a second from outside, by the part that gets them."""
-        self.basis: dict[str, Load] = {}
+        self.basis: dict[str, MeasuredLoad] = {}
         """What says so."""
         self._users()
         self.rates, self.each = dict[str, float](), dict[tuple[str, str], float]()
@@ -44,13 +44,13 @@ class Flows:
         self.users = {name: rate * self.scale for name, rate in self.users.items()}
         self.rates = {name: rate * self.scale for name, rate in self.rates.items()}
 
-    def _size(self, load: Load | None) -> float:
+    def _size(self, load: MeasuredLoad | None) -> float:
         """0 where it cannot be set beside the others."""
         return size_of(load) if load and (load.per_s is not None) == self.has_rates else 0.0
 
     def _users(self) -> None:
         """An entry that nobody measured gets as many as reach those behind it."""
-        wanted: dict[str, tuple[float, Load]] = {}
+        wanted: dict[str, tuple[float, MeasuredLoad]] = {}
         for name in reversed(self.graph.order):
             behind = [
                 (self._size(of.load), of.load) for of in self.graph.calls[name] if of.load and self._size(of.load)
@@ -70,7 +70,7 @@ class Flows:
         usual = min(USUAL_PER_S, 0.01 * sum(self.users.values())) or USUAL_PER_S
         self.users = {name: self.users.get(name, usual) for name in (*self.graph.entries, *self.users)}
 
-    def _is_open(self, link: Link, wanted: dict[str, tuple[float, Load]]) -> bool:
+    def _is_open(self, link: ServiceLink, wanted: dict[str, tuple[float, MeasuredLoad]]) -> bool:
         """Is nothing else known to send the requests that the callee has?"""
         is_told = self.graph.parts[link.callee].outside or any(of.load for of in self.into[link.callee])
         return link.callee in wanted and not is_told
@@ -93,7 +93,7 @@ class Flows:
                 f"{write(self.rates[name], 'rate')}. The scenario has what they send."
             )
 
-    def _counted(self, link: Link) -> float | None:
+    def _counted(self, link: ServiceLink) -> float | None:
         if link.each is not None:
             return link.each
         return (
@@ -102,7 +102,7 @@ class Flows:
             else None
         )
 
-    def _guessed(self, link: Link) -> float:
+    def _guessed(self, link: ServiceLink) -> float:
         if not self.graph.picks_one(link.caller):
             return 1.0
         weights = self.graph.parts[link.caller].weights
@@ -110,5 +110,5 @@ class Flows:
             sum(weights.get(of.callee, 1) for of in self.graph.calls[link.caller]) or 1
         )
 
-    def is_counted(self, link: Link) -> bool:
+    def is_counted(self, link: ServiceLink) -> bool:
         return link.basis == Basis.OBSERVED or bool(self._size(self.served.get(link.callee)))

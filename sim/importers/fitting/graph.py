@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 
 from sim.core.words import first_few, listed
-from sim.importers.known import Basis, Known, Link
+from sim.importers.known import Basis, ServiceLink, SystemFacts
 
 MOST_VISITS = 100
 """Of one request, by calls that are only guessed. Beyond it, each service calls one of its callees, not all."""
@@ -15,10 +15,10 @@ PASSIVE = ("database", "broker")
 class Graph:
     """`calls` has no circle. In `order`, callers stand before those that they call."""
 
-    def __init__(self, known: Known) -> None:
+    def __init__(self, known: SystemFacts) -> None:
         self.known = known
         self.parts = {name: part for name, part in known.parts.items() if part.role not in ("tool", "load")}
-        self.calls: dict[str, list[Link]] = defaultdict(list)
+        self.calls: dict[str, list[ServiceLink]] = defaultdict(list)
         links = self._links()
         called = {link.callee for link in links}
         loaded = {link.callee for link in known.links if known.parts[link.caller].role == "load"}
@@ -32,7 +32,7 @@ class Graph:
         self.is_wide = False
         self.is_wide = sum(self.visits().values()) > MOST_VISITS * len(self.entries)
 
-    def _links(self) -> list[Link]:
+    def _links(self) -> list[ServiceLink]:
         """Where calls of a service were seen, guesses add none."""
         links = [of for of in self.known.links if of.caller in self.parts and of.callee in self.parts]
         seen = {link.caller for link in links if link.basis == Basis.OBSERVED}
@@ -42,9 +42,9 @@ class Graph:
             if link.basis == Basis.OBSERVED or (link.caller not in seen and self.parts[link.caller].role not in PASSIVE)
         ]
         splits = [part for part in self.parts.values() if part.role == "split" and part.name not in seen]
-        return links + [Link(of.name, name, of.origin, Basis.CONFIGURED) for of in splits for name in of.weights]
+        return links + [ServiceLink(of.name, name, of.origin, Basis.CONFIGURED) for of in splits for name in of.weights]
 
-    def _consumers(self, links: list[Link], called: set[str]) -> dict[str, str]:
+    def _consumers(self, links: list[ServiceLink], called: set[str]) -> dict[str, str]:
         """Of those who know a broker, the ones that nobody calls, if there are others who can publish."""
         clients: dict[str, list[str]] = defaultdict(list)
         for link in links:
@@ -56,9 +56,9 @@ class Graph:
             found = (dict.fromkeys(idle, broker) if len(idle) < len(names) else {}) | found
         return found
 
-    def _walk(self, links: list[Link], active: list[str]) -> list[str]:
+    def _walk(self, links: list[ServiceLink], active: list[str]) -> list[str]:
         """Depth first, from the entries; a call back to a caller is left out."""
-        out: dict[str, list[Link]] = defaultdict(list)
+        out: dict[str, list[ServiceLink]] = defaultdict(list)
         for link in links:
             out[link.caller].append(link)
         done, back = dict[str, None](), list[str]()

@@ -1,4 +1,4 @@
-"""What several sources know, as one `Known` whose parts have their names in the scenario."""
+"""What several sources know, as one `SystemFacts` whose parts have their names in the scenario."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any
 from sim.core.numbers import write
 from sim.core.words import bare
 from sim.importers.fitting.names import identifier, unique
-from sim.importers.known import Fact, Keys, Known, Link, Part, Server
+from sim.importers.known import Fact, Keys, ServerRuntime, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
 from sim.importers.monitoring.spelling import are_alike
 from sim.systems.stores.store import is_cache, store_named
@@ -23,8 +23,11 @@ UPSTREAM = "upstream"
 
 
 def joined(
-    sources: Sequence[Known], traced: Collection[str], same: Mapping[str, str], stores: Mapping[str, str] | None = None
-) -> Known:
+    sources: Sequence[SystemFacts],
+    traced: Collection[str],
+    same: Mapping[str, str],
+    stores: Mapping[str, str] | None = None,
+) -> SystemFacts:
     """Join the parts of all sources by name.
 
     Args:
@@ -32,7 +35,7 @@ def joined(
         same: other names for some.
         stores: the kind of each traced service that is a database.
     """
-    found, links = Known(), dict[tuple[str, str], Link]()
+    found, links = SystemFacts(), dict[tuple[str, str], ServiceLink]()
     same = _store_names(sources, traced, stores or {}) | _upstream_name(sources, traced) | dict(same)
     for source in sources:
         names = _names(source, found, traced, same)
@@ -63,7 +66,7 @@ def joined(
     return found
 
 
-def _store_names(sources: Sequence[Known], traced: Collection[str], stores: Mapping[str, str]) -> dict[str, str]:
+def _store_names(sources: Sequence[SystemFacts], traced: Collection[str], stores: Mapping[str, str]) -> dict[str, str]:
     """Match databases by their kind. Spans call them `postgresql` or by an address, and manifests call them `db`."""
     parts = {name: part for source in reversed(sources) for name, part in source.parts.items()}
     kinds = {name: next(iter(part.store.value)) if part.store else "" for name, part in parts.items()}
@@ -86,7 +89,7 @@ def _store_names(sources: Sequence[Known], traced: Collection[str], stores: Mapp
     return found | ({others[0]: next(iter(unmatched))} if len(others) == len(unmatched) == 1 else {})
 
 
-def _upstream_name(sources: Sequence[Known], traced: Collection[str]) -> dict[str, str]:
+def _upstream_name(sources: Sequence[SystemFacts], traced: Collection[str]) -> dict[str, str]:
     """Name the upstream of a log that does not name it: the only service that users or a proxy can be calling."""
     others = [source for source in sources if UPSTREAM not in source.parts]
     if len(others) == len(sources):
@@ -107,7 +110,9 @@ def best(*keys: Keys) -> Keys:
     return found
 
 
-def _names(source: Known, before: Known, traced: Collection[str], same: Mapping[str, str]) -> dict[str, str]:
+def _names(
+    source: SystemFacts, before: SystemFacts, traced: Collection[str], same: Mapping[str, str]
+) -> dict[str, str]:
     """A part is one that was there before if they share a name; else if one name ends with the other, `shop-cart` with
     `cart`, and no other does."""
     there = {name: [name] for name in traced} | {name: [name, *of.also] for name, of in before.parts.items()}
@@ -132,7 +137,7 @@ def _names(source: Known, before: Known, traced: Collection[str], same: Mapping[
     return found
 
 
-def _misspelt(source: Known, names: Mapping[str, str], before: Sequence[str]) -> Iterator[str]:
+def _misspelt(source: SystemFacts, names: Mapping[str, str], before: Sequence[str]) -> Iterator[str]:
     """Measured services that are new, with nearly the name of another. The less busy one is taken for the mistake."""
     calls = {frozenset((of.caller, of.callee)) for of in source.links}
     measured = {name for of in source.links if of.load for name in (of.caller, of.callee)}
@@ -152,14 +157,14 @@ def _ends_alike(one: str, other: str) -> bool:
     return long.endswith(f"-{short}")
 
 
-def _doors(known: Known, traced: Iterable[str]) -> list[str]:
+def _doors(known: SystemFacts, traced: Iterable[str]) -> list[str]:
     """Where users come in."""
     called = {link.callee for link in known.links if known.parts[link.caller].role != "load"}
     serving = [of for of in known.parts.values() if of.role in ("service", "proxy", "split") and of.name not in called]
     return [of.name for of in serving if of.is_entry] or [of.name for of in serving] or list(traced)[:1]
 
 
-def _apart(old: Part, new: Part) -> list[str]:
+def _apart(old: SystemPart, new: SystemPart) -> list[str]:
     """Where a log and metrics count the requests of one service."""
     rates = [sum(load.per_s or 0.0 for load in part.routes.values()) for part in (old, new)]
     if not min(rates) or max(rates) < 1.3 * min(rates):
@@ -171,16 +176,16 @@ def _apart(old: Part, new: Part) -> list[str]:
     return [f"{old.name}: {one}, {other}. The scenario has the first."]
 
 
-def _both(old: Part, new: Part) -> Part:
+def _both(old: SystemPart, new: SystemPart) -> SystemPart:
     found: dict[str, Any] = {key: best(getattr(new, key), getattr(old, key)) for key in ("keys", "called", "calling")}
     for key in ("store", "rollout", "cpu_s", "routes", "outside", "weights", "is_entry", "host"):
         found[key] = getattr(old, key) or getattr(new, key)
-    found["server"] = new.server if old.server == Server() else old.server
+    found["server"] = new.server if old.server == ServerRuntime() else old.server
     role = new.role if old.role == "service" else old.role
     return replace(old, role=role, also=old.also + new.also, remarks=old.remarks + new.remarks, **found)
 
 
-def _as_one(known: Known, split: Part, traced: Collection[str]) -> None:
+def _as_one(known: SystemFacts, split: SystemPart, traced: Collection[str]) -> None:
     """Traces know several versions under one name: so they are one service, with the instances of all."""
     versions = [known.parts[name] for name in split.weights if name not in traced]
     if len(versions) < len(split.weights) or not versions:

@@ -17,7 +17,7 @@ from sim.importers.fitting.flows import Flows
 from sim.importers.fitting.names import endpoint_name, unique
 from sim.importers.fitting.self_time import Work, evenly, rest_of, sample_of, without_queueing
 from sim.importers.fitting.yaml_text import Said
-from sim.importers.known import Link, Load, Part
+from sim.importers.known import MeasuredLoad, ServiceLink, SystemPart
 from sim.importers.monitoring.latency import SIZE, Draws
 from sim.importers.monitoring.loads import size_of
 from sim.model.steps.parallel import MOST_TIMES
@@ -31,7 +31,7 @@ IN_TURN, AT_ONCE, ALL_AT_ONCE = range(3)
 class Call:
     """Of an endpoint: how often for each request, how long it takes, and how many fail."""
 
-    link: Link
+    link: ServiceLink
     steps: list[Any]
     each: float
     sample_s: np.ndarray
@@ -46,7 +46,9 @@ class Measured:
         work: the step that is assumed of a part, where nothing was measured.
     """
 
-    def __init__(self, flows: Flows, call: Callable[[Link], list[Said]], work: Callable[[Part], Said]) -> None:
+    def __init__(
+        self, flows: Flows, call: Callable[[ServiceLink], list[Said]], work: Callable[[SystemPart], Said]
+    ) -> None:
         self.flows, self.graph, self.call, self.work = flows, flows.graph, call, work
         self.draws = Draws()
         self.endpoints = {name: self._endpoints(self.graph.parts[name]) for name in self.graph.order}
@@ -62,18 +64,18 @@ class Measured:
         for name in reversed(self.graph.order):
             self._service(self.graph.parts[name])
 
-    def _endpoints(self, part: Part) -> dict[str, tuple[str, Load | None]]:
+    def _endpoints(self, part: SystemPart) -> dict[str, tuple[str, MeasuredLoad | None]]:
         """Routes are told apart where it is known who asks for which."""
         into = self.flows.into[part.name]
         if not any(part.routes) or not all(of.routes and of.routes.keys() <= part.routes.keys() for of in into):
             return {"": ("main", self.flows.served.get(part.name))}
-        found: dict[str, tuple[str, Load | None]] = {}
+        found: dict[str, tuple[str, MeasuredLoad | None]] = {}
         for route, load in part.routes.items():
             method, _, path = route.partition(" ") if " /" in route else ("", "", route or "other")
             found[route] = unique(endpoint_name(method, path), [name for name, _ in found.values()]), load
         return found
 
-    def _service(self, part: Part) -> None:
+    def _service(self, part: SystemPart) -> None:
         routes = self.endpoints[part.name]
         calls = self._shared_out(part, {route: self._calls(part, route) for route in routes})
         for route, (_, load) in routes.items():
@@ -87,7 +89,7 @@ class Measured:
             means_s = [self.parts[part.name, route][0].mean() for route in routes]
             self.own_s[part.name] = float(np.average(means_s, weights=sizes))
 
-    def steps(self, part: Part, route: str, plan: Plan, factor: float | None) -> list[Any]:
+    def steps(self, part: SystemPart, route: str, plan: Plan, factor: float | None) -> list[Any]:
         """Return the steps of a route. `factor` is its CPU demand relative to the service's, where that is known."""
         (sample_s, calls), load = self.parts[part.name, route], self.endpoints[part.name][route][1]
         if not load or not load.latency:
@@ -101,7 +103,7 @@ class Measured:
             sample_s = without_queueing(sample_s, plan.self_scale)
         return [*work.steps(sample_s, _why(load, bool(self.graph.calls[part.name]))), *calls, *work.background()]
 
-    def _calls(self, part: Part, route: str) -> list[Call]:
+    def _calls(self, part: SystemPart, route: str) -> list[Call]:
         found = []
         for link in self.graph.calls[part.name]:
             each = link.routes.get(route, 0.0) if link.routes and route else self.flows.each[part.name, link.callee]
@@ -112,7 +114,7 @@ class Measured:
                 found.append(Call(link, steps, min(each, MOST_TIMES - 1.0), *self.took[link.callee, to]))
         return found
 
-    def _shared_out(self, part: Part, calls: dict[str, list[Call]]) -> dict[str, list[Call]]:
+    def _shared_out(self, part: SystemPart, calls: dict[str, list[Call]]) -> dict[str, list[Call]]:
         """Metrics count calls by service. If some routes are too quick for them, each makes them by its latency."""
         means_s = {
             route: of.latency.mean_s for route, (_, of) in self.endpoints[part.name].items() if of and of.latency
@@ -124,10 +126,12 @@ class Measured:
         usual_s = np.average(list(means_s.values()), weights=[size_of(part.routes[route]) for route in means_s])
         return {route: [replace(of, each=of.each * means_s[route] / usual_s) for of in calls[route]] for route in calls}
 
-    def _picks_one(self, part: Part, calls: list[Call]) -> bool:
+    def _picks_one(self, part: SystemPart, calls: list[Call]) -> bool:
         return bool(calls) and self.graph.picks_one(part.name) and sum(of.each for of in calls) < 1.1
 
-    def _plan(self, part: Part, load: Load | None, calls: list[Call]) -> tuple[np.ndarray, np.ndarray, int]:
+    def _plan(
+        self, part: SystemPart, load: MeasuredLoad | None, calls: list[Call]
+    ) -> tuple[np.ndarray, np.ndarray, int]:
         """Own times, those of the calls, and in which way these are made: in turn, unless that takes too long."""
         whole_s = evenly(load.latency.sample_s) if load and load.latency else None
         if not self.is_timed:
@@ -140,7 +144,7 @@ class Measured:
             return sample_of(next(iter(self.work(part).value.values()))), called_s, way
         return evenly(load.own.sample_s) if load and load.own else rest_of(whole_s, called_s), called_s, way
 
-    def _called_s(self, part: Part, calls: list[Call], way: int) -> np.ndarray:
+    def _called_s(self, part: SystemPart, calls: list[Call], way: int) -> np.ndarray:
         found = np.zeros(SIZE)
         if self._picks_one(part, calls):
             chosen = np.searchsorted(np.cumsum([of.each for of in calls]), self.draws.uniform(SIZE))
@@ -155,7 +159,9 @@ class Measured:
             found = found + spent_s if way == IN_TURN else np.maximum(found, spent_s)
         return found
 
-    def _with_calls(self, part: Part, load: Load | None, calls: list[Call], way: int) -> tuple[list[Any], float]:
+    def _with_calls(
+        self, part: SystemPart, load: MeasuredLoad | None, calls: list[Call], way: int
+    ) -> tuple[list[Any], float]:
         """With the share that fails. Calls that fail much more often than their caller are optional."""
         errors, is_one = load.errors if load else None, self._picks_one(part, calls)
         kept = 1.0
@@ -172,7 +178,7 @@ class Measured:
             steps.append(Said({"fail": f"{plain_number(100 * own, most_decimals=6)}%"}, load.why))
         return steps, 1.0 - kept if errors is None else errors
 
-    def _one_of(self, part: Part, calls: list[Call]) -> list[Any]:
+    def _one_of(self, part: SystemPart, calls: list[Call]) -> list[Any]:
         """By the weights of a manifest, as they stand there, unless calls were counted."""
         if len(calls) > 1 and not any(self.flows.is_counted(of.link) for of in calls):
             return [{"choose": [{"weight": part.weights.get(of.link.callee, 1), "steps": of.steps} for of in calls]}]
@@ -182,7 +188,7 @@ class Measured:
         return _choice(shares, branches)
 
 
-def _why(load: Load, has_calls: bool) -> str:
+def _why(load: MeasuredLoad, has_calls: bool) -> str:
     assert load.latency
     if math.isinf(load.latency.seen_s[0]):
         return f"{load.why}: only the mean is known"

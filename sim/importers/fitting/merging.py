@@ -14,7 +14,7 @@ from sim.core.words import first_few, listed
 from sim.importers.fitting.database_times import BUSY_CORES
 from sim.importers.fitting.joining import best
 from sim.importers.fitting.yaml_text import Path, Said, bare, so_many
-from sim.importers.known import Basis, Fact, Handler, Keys, Known, Part
+from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
 from sim.importers.manifests.calls import duration_of
 from sim.model.forms.scalar import written
 
@@ -34,12 +34,12 @@ class Merge:
         known: the joined manifests, metrics and logs. Disagreements are added to its warnings.
     """
 
-    def __init__(self, described: Known, known: Known) -> None:
+    def __init__(self, described: SystemFacts, known: SystemFacts) -> None:
         self.described, self.known = described, known
         self.settings: dict[Path, Fact] = {}
         self.links = {(link.caller, link.callee): link.keys for link in known.links}
         for name, service in described.parts.items():
-            configured = known.parts.get(name, Part(name, ""))
+            configured = known.parts.get(name, SystemPart(name, ""))
             service.origin, service.remarks = configured.origin, [*configured.remarks, *service.remarks]
             self._keys(service, configured)
             self._calls(service, configured)
@@ -57,7 +57,7 @@ class Merge:
             f"{name}: {seen} seen, {configured} configured ({fact.why}). The scenario has what was seen."
         )
 
-    def _keys(self, service: Part, configured: Part) -> None:
+    def _keys(self, service: SystemPart, configured: SystemPart) -> None:
         keys = configured.keys
         if service.observed and configured.role in ("database", "broker"):
             keys = {key: fact for key, fact in keys.items() if key == "cores"}
@@ -77,10 +77,10 @@ class Merge:
                 service.unknowns.pop(key, None)
         probes = [bare(service.keys[key].value) for key in PROBES if key in service.keys]
         if any(probe != "none" and probe.get("endpoint") != "none" for probe in probes):
-            health = Handler([{"cpu": "100us"}], Basis.ASSUMED, "assumed: what probes ask", is_block=False)
+            health = FittedHandler([{"cpu": "100us"}], Basis.ASSUMED, "assumed: what probes ask", is_block=False)
             service.handlers.setdefault("health", health)  # Else probes would ask a real endpoint, with all its calls.
 
-    def _instances(self, service: Part, configured: Part, fact: Fact) -> bool:
+    def _instances(self, service: SystemPart, configured: SystemPart, fact: Fact) -> bool:
         """Return whether the configured number holds. Spans that name no instance show the threads of all together."""
         assert service.observed
         seen = _instances(service)
@@ -96,7 +96,7 @@ class Merge:
             self._disagree(service.name, so_many(seen, "instance"), str(fact.value), fact)
         return bool(seen == fact.value)
 
-    def _threads(self, service: Part, seen: Fact | None, fact: Fact) -> bool:
+    def _threads(self, service: SystemPart, seen: Fact | None, fact: Fact) -> bool:
         assert service.observed
         observed, workers = _workers(seen), _workers(fact)
         most = math.ceil(service.observed.most_at_once / _instances(service))
@@ -108,11 +108,11 @@ class Merge:
             return True
         return False
 
-    def _policy(self, caller: Part, callee: str) -> Keys:
+    def _policy(self, caller: SystemPart, callee: str) -> Keys:
         called = self.known.parts[callee].called if callee in self.known.parts else {}
         return best(called, caller.calling, self.links.get((caller.name, callee), {}))
 
-    def _call_settings(self, service: Part, configured: Part, callee: str) -> Keys:
+    def _call_settings(self, service: SystemPart, configured: SystemPart, callee: str) -> Keys:
         """A proxy's balancer is left out where it has one server and never retries. It has no effect there, except that
         nginx's would silently forbid any retry that the user adds."""
         settings, target = (
@@ -130,14 +130,14 @@ class Merge:
             )
         return settings
 
-    def _calls(self, service: Part, configured: Part) -> None:
+    def _calls(self, service: SystemPart, configured: SystemPart) -> None:
         for callee, policy in service.calls.items():
             for key, fact in self._call_settings(service, configured, callee).items():
                 seen = policy[key].value if key in policy else "none"
                 if joint := self._reconciled(service, callee, key, seen, fact):
                     self._set(policy, ("services", service.name, "calls", callee, key), joint, seen != "none")
 
-    def _reconciled(self, caller: Part, callee: str, key: str, seen: Any, fact: Fact) -> Fact | None:
+    def _reconciled(self, caller: SystemPart, callee: str, key: str, seen: Any, fact: Fact) -> Fact | None:
         """Return the setting to use; None if the traces contradict it. They show only the attempts that were needed."""
         observed = caller.observed
         if seen == "none" or observed is None:
@@ -161,7 +161,7 @@ class Merge:
         for name, source in self.described.traffic.items():
             to = bare(source.value["to"])
             callee = Endpoint.read(to if isinstance(to, str) else next(iter(to))).service
-            caller = next((part for part in loads if (part.name, callee) in self.links), Part("", ""))
+            caller = next((part for part in loads if (part.name, callee) in self.links), SystemPart("", ""))
             for key, fact in self._policy(caller, callee).items():
                 if key not in source.value:
                     source.value[key] = Said(fact.value, fact.why, basis=fact.basis)
@@ -171,7 +171,7 @@ class Merge:
         """Roll-outs are a variant, so that the system as it is stays undisturbed."""
         sections = dict(self.known.sections)
         for number, (name, service) in enumerate(self.described.parts.items()):
-            by, stop = self.known.parts.get(name, Part(name, "")).rollout, service.keys.get("stop")
+            by, stop = self.known.parts.get(name, SystemPart(name, "")).rollout, service.keys.get("stop")
             if by and by.value == "kubernetes" and number >= MOST_ROLLED:
                 if stop and not stop.value:
                     del service.keys["stop"], self.settings["services", name, "stop"]
@@ -205,7 +205,7 @@ class Merge:
             self.known.notes.append(f"The CPU usage of {usage} is not in the scenario. {hint}")
 
 
-def _instances(service: Part) -> int:
+def _instances(service: SystemPart) -> int:
     return int(service.keys["instances"].value) if "instances" in service.keys else 1
 
 
@@ -220,7 +220,7 @@ def _attempts(retry: Any) -> int:
     return int(retry["attempts"]) if "attempts" in retry else _attempts(next(iter(retry.values())))
 
 
-def _value(part: Part, key: str) -> Any:
+def _value(part: SystemPart, key: str) -> Any:
     """Return a configured value in the form in which traces show it."""
     return part.cpu_limit.value if key == "cores" and part.cpu_limit else part.keys[key].value
 

@@ -8,26 +8,26 @@ from sim.core.names import Endpoint
 from sim.importers.fitting.distributions import law_of
 from sim.importers.fitting.names import unique
 from sim.importers.fitting.yaml_text import Said
-from sim.importers.known import Basis, Fact, Handler, Known, Part
+from sim.importers.known import Basis, Fact, FittedHandler, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import mixed
 from sim.importers.monitoring.loads import size_of
 
 
-def add_proxies(described: Known, known: Known) -> None:
+def add_proxies(described: SystemFacts, known: SystemFacts) -> None:
     """Send traffic through the proxy that manifests or a log show in front of its traced entry point."""
     links = [link for link in known.links if known.parts[link.caller].role == "proxy"]
     in_front = {link.callee: link for link in reversed(links) if link.caller not in described.parts}
-    proxies: dict[str, Part] = {}
+    proxies: dict[str, SystemPart] = {}
     for name, fact in described.traffic.items():
         endpoint = Endpoint.read(fact.value["to"])
         handler = described.parts[endpoint.service].handlers[endpoint.name]
         if endpoint.service not in in_front or not handler.route.partition(" ")[0].isupper() or not handler.recorded:
             continue
         link, source = in_front[endpoint.service], dict(fact.value)
-        proxy = proxies.setdefault(link.caller, Part(link.caller, "", remarks=["writes no spans"], per_s=0.0))
+        proxy = proxies.setdefault(link.caller, SystemPart(link.caller, "", remarks=["writes no spans"], per_s=0.0))
         own, basis = _self_time(known.parts[link.caller])
         route = unique(endpoint.name, proxy.handlers)
-        proxy.handlers[route] = Handler([own, {"call": source["to"]}], basis, is_block=False)
+        proxy.handlers[route] = FittedHandler([own, {"call": source["to"]}], basis, is_block=False)
         proxy.per_s += handler.recorded.per_s or 0.0
         policy = proxy.calls.setdefault(endpoint.service, {})
         policy |= {key: Fact("none", "not seen: write yours", Basis.ASSUMED) for key in ("timeout", "retry")}
@@ -37,7 +37,7 @@ def add_proxies(described: Known, known: Known) -> None:
     described.parts = proxies | described.parts
 
 
-def _self_time(proxy: Part) -> tuple[Said, Basis]:
+def _self_time(proxy: SystemPart) -> tuple[Said, Basis]:
     timed = [load for load in proxy.routes.values() if load.own]
     if not timed:
         return Said({"io": "200us"}, "assumed"), Basis.ASSUMED

@@ -17,21 +17,23 @@ from sim.importers.fitting.contention import shares_cores
 from sim.importers.fitting.instances import count_of
 from sim.importers.fitting.recording import Recording, groups, parts_of
 from sim.importers.fitting.segments import Segments
-from sim.importers.known import Basis, Fact, Known, Part, Server
+from sim.importers.known import Basis, Fact, ServerRuntime, SystemFacts, SystemPart
 
 
 @dataclass(frozen=True)
 class Replicas:
     """How a traced service runs."""
 
-    server: Server
+    server: ServerRuntime
     host: str = ""
     """The machine of all its processes; empty if they have several, or do not say."""
     is_synchronous: bool = False
     """Each process served one request at a time."""
 
 
-def group_processes(recording: Recording, known: Known, is_sampled: bool) -> tuple[dict[str, Replicas], np.ndarray]:
+def group_processes(
+    recording: Recording, known: SystemFacts, is_sampled: bool
+) -> tuple[dict[str, Replicas], np.ndarray]:
     """Renumber `visits.instance` from processes to replicas.
 
     Returns: how each traced service runs, and the process of each visit.
@@ -43,7 +45,7 @@ def group_processes(recording: Recording, known: Known, is_sampled: bool) -> tup
     for (number,), rows in groups(service_of[visits.endpoint], among=is_traced & (process >= 0)):
         name, parts = names[number], parts_of(process[rows])
         members = [recording.processes[process[rows[part[0]]]] for part in parts]
-        part, count = known.parts.get(name, Part(name, "")), count_of(recording, [rows[part] for part in parts])
+        part, count = known.parts.get(name, SystemPart(name, "")), count_of(recording, [rows[part] for part in parts])
         server = _joined(part.server, members[0].server)
         levels = limits.at_once(visits.start_s[rows], visits.end_s[rows], parts, clocks.COARSE_S)[0]
         is_synchronous = not server.is_event_loop and bool(np.mean(levels > 1) < 0.002)
@@ -66,8 +68,8 @@ def group_processes(recording: Recording, known: Known, is_sampled: bool) -> tup
     return found, process
 
 
-def _joined(configured: Server, traced: Server) -> Server:
-    return Server(
+def _joined(configured: ServerRuntime, traced: ServerRuntime) -> ServerRuntime:
+    return ServerRuntime(
         traced.language or configured.language,
         configured.processes or traced.processes,
         configured.threads or traced.threads,
@@ -75,7 +77,9 @@ def _joined(configured: Server, traced: Server) -> Server:
     )
 
 
-def _replica_numbers(containers: list[str], hosts: list[str], part: Part, server: Server) -> np.ndarray | None:
+def _replica_numbers(
+    containers: list[str], hosts: list[str], part: SystemPart, server: ServerRuntime
+) -> np.ndarray | None:
     """Return the replica of each process, numbered from 0; None if neither attributes nor settings say."""
     if all(containers):
         return np.asarray(np.unique(containers, return_inverse=True)[1])

@@ -26,7 +26,18 @@ from sim.importers.fitting.trace_cpu import TraceCpu
 from sim.importers.fitting.traffic import Traffic, duration_for
 from sim.importers.fitting.writer import Service
 from sim.importers.fitting.yaml_text import so_many
-from sim.importers.known import Basis, Fact, Handler, Keys, Known, Latency, Load, Observed, Part, Server
+from sim.importers.known import (
+    Basis,
+    Fact,
+    FittedHandler,
+    Keys,
+    LatencySample,
+    MeasuredLoad,
+    ObservedConcurrency,
+    ServerRuntime,
+    SystemFacts,
+    SystemPart,
+)
 from sim.systems.stores import BrokerStore, usual
 
 __all__ = ["ASKED", "Draft", "Service", "duration_for"]
@@ -52,12 +63,12 @@ class Draft:
         recording: Recording,
         traffic: Traffic,
         waiting: Waiting,
-        known: Known,
+        known: SystemFacts,
         replicas: Mapping[str, Replicas],
         process: np.ndarray,
     ) -> None:
         self.recording, self.traffic, self.waiting, self.replicas = recording, traffic, waiting, replicas
-        self.described = Known()
+        self.described = SystemFacts()
         self.broker = unique("broker", {endpoint.service for endpoint in recording.endpoints})
         self.policies = policies_of(recording)
         self.handlers = Handlers(recording, waiting, self.policies, self.broker)
@@ -110,8 +121,8 @@ class Draft:
     def _plan(self, service: str) -> Plan:
         return self.cpu.plans.get(service) or Plan()
 
-    def _server(self, service: str) -> Server:
-        return self.replicas[service].server if service in self.replicas else Server()
+    def _server(self, service: str) -> ServerRuntime:
+        return self.replicas[service].server if service in self.replicas else ServerRuntime()
 
     def _pool(self, pool: Pool) -> str:
         busy = write(1.0 / pool.full_at(self.traffic.scale), "share", 2)
@@ -150,9 +161,11 @@ class Draft:
     def _is_fed(self, service: str) -> bool:
         return any(callee == service for _, callee in self.calls)
 
-    def _part(self, service: str) -> Part:
+    def _part(self, service: str) -> SystemPart:
         capacity, role, endpoints = self._capacity(service), self.roles[service], self.recording.endpoints
-        part = Part(service, "", keys=self._keys(service), calls=self._policies(service), per_s=self.per_s(service))
+        part = SystemPart(
+            service, "", keys=self._keys(service), calls=self._policies(service), per_s=self.per_s(service)
+        )
         part.handlers = {endpoints[number].name: self._handler(number) for number in self.endpoints[service]}
         part.unknowns = dict(self._plan(service).unknowns)
         if service in self.unseen_pools and "concurrency" not in part.keys and self._server(service).language != "go":
@@ -163,7 +176,7 @@ class Draft:
             callee: list(policies.values()) for (caller, callee), policies in self.calls.items() if caller == service
         }
         pools = {callee: self.waiting.pools.get((service, callee)) for callee in calls}
-        part.observed = Observed(
+        part.observed = ObservedConcurrency(
             capacity.most * capacity.instances,
             {callee: max(policy.slowest_s for policy in policies) for callee, policies in calls.items()},
             {callee: max(policy.observed_attempts for policy in policies) for callee, policies in calls.items()},
@@ -216,7 +229,7 @@ class Draft:
             return Fact({"threads": {"workers": workers}}, server.threads.why, Basis.ASSUMED)
         return None
 
-    def _handler(self, number: int) -> Handler:
+    def _handler(self, number: int) -> FittedHandler:
         endpoint, steps = self.recording.endpoints[number], self.steps[number]
         is_told = endpoint.role == "pool" or endpoint.shown.replace(" ", "_") == endpoint.name
         comment = ("messages of " if endpoint.role == "consumes" else "") + endpoint.shown[:60]
@@ -224,7 +237,7 @@ class Draft:
             str(self.recording.endpoints[called]) for called in sorted(self.handlers.called.get(number, ()))
         )
         plan = self._plan(endpoint.service)
-        handler = Handler(
+        handler = FittedHandler(
             steps,
             plan.basis if plan.is_known else Basis.OBSERVED,
             "" if is_told else comment,
@@ -236,8 +249,8 @@ class Draft:
             visits, rows = self.recording.visits, self.handlers.visits_of[number]
             good = rows[~visits.failed[rows]]
             length_s = np.sort(self.handlers.length_s[good] + visits.waited_s[good] + self.handlers.lag_s[number])
-            latency = Latency(length_s, (-math.inf, math.inf)) if len(good) else None
-            handler.recorded = Load("the traces", len(rows), None, latency, 1.0 - len(good) / len(rows))
+            latency = LatencySample(length_s, (-math.inf, math.inf)) if len(good) else None
+            handler.recorded = MeasuredLoad("the traces", len(rows), None, latency, 1.0 - len(good) / len(rows))
             handler.suspicion = suspicion(self.handlers, self.traffic, plan, number)
         return handler
 

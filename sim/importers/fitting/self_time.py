@@ -11,7 +11,7 @@ from scipy import special
 
 from sim.importers.fitting.distributions import law_of, time_text
 from sim.importers.fitting.yaml_text import Said
-from sim.importers.known import Basis, Fact, Keys, Known, Part
+from sim.importers.known import Basis, Fact, Keys, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import SHARES, SIZE, Draws
 from sim.model.forms.declared import DISTRIBUTION, read_declared
 
@@ -106,7 +106,7 @@ def sample_of(law: Any) -> np.ndarray:
     return np.asarray(drawn * declared.mean() / drawn.mean())
 
 
-def cores_for(known: Known, part: Part, busy: float) -> Keys:
+def cores_for(known: SystemFacts, part: SystemPart, busy: float) -> Keys:
     """So many that hardly a request waits for one: such waits are in the recorded times already. `busy`: cores of one
     instance, at the peak. Nothing where manifests say it."""
     if {"cores", "concurrency"} & part.keys.keys() or any(path[0] == "nodes" for path in known.sections):

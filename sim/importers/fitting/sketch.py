@@ -25,7 +25,16 @@ from sim.importers.fitting.measured import Measured
 from sim.importers.fitting.self_time import cores_for, sample_of
 from sim.importers.fitting.suspicions import FEW
 from sim.importers.fitting.yaml_text import Said
-from sim.importers.known import Basis, Fact, Handler, Known, Link, Load, Part, Uncertain
+from sim.importers.known import (
+    Basis,
+    Fact,
+    FittedHandler,
+    MeasuredLoad,
+    ServiceLink,
+    SystemFacts,
+    SystemPart,
+    UncertainRange,
+)
 from sim.importers.monitoring.loads import size_of
 from sim.systems.stores import STORES, BrokerStore, Store, usual
 
@@ -48,7 +57,7 @@ class Sketch:
         per_s: the rate of all requests, if the user knows it.
     """
 
-    def __init__(self, name: str, known: Known, per_s: float | None) -> None:
+    def __init__(self, name: str, known: SystemFacts, per_s: float | None) -> None:
         self.known, self.graph = known, Graph(known)
         if not self.graph.parts:
             found = f"only tools, and services that do not start: {listed(first_few(list(known.parts), 6))}"
@@ -62,7 +71,7 @@ class Sketch:
             for broker in self.graph.consumes.values()
         }
         """By broker: one for each consumer."""
-        self.described, self.inferred = Known(), infer_database_times(self.graph)
+        self.described, self.inferred = SystemFacts(), infer_database_times(self.graph)
         self.stores = {name: store for name, part in self.parts.items() if (store := self._store(part))}
         self.flows = Flows(self.graph, per_s)
         self.measured = Measured(self.flows, self._call, _work)
@@ -81,7 +90,7 @@ class Sketch:
         if unused := [of for of in self.graph.parts if of not in self.parts]:
             known.notes.append(f"Nobody is known to call {listed(first_few(unused, 6))}; left out.")
 
-    def _store(self, part: Part) -> Fact | None:
+    def _store(self, part: SystemPart) -> Fact | None:
         """A broker without consumers, and a store that users call, are plain services."""
         if part.name in self.queues:
             kind = self._kind(part) or usual(BrokerStore)
@@ -98,7 +107,7 @@ class Sketch:
             return None
         return self._sized(part, part.store.value, part.origin)
 
-    def _sized(self, part: Part, store: dict[str, Any], why: str) -> Fact:
+    def _sized(self, part: SystemPart, store: dict[str, Any], why: str) -> Fact:
         """With as many brokers as run. Of other servers, their number alone does not say how they work together."""
         ((kind, keys),) = store.items()
         has_brokers = any(of.name == "brokers" for of in fields(STORES[kind]))
@@ -114,11 +123,11 @@ class Sketch:
             keys = keys | {"nodes": part.name}
         return Fact({kind: keys}, why, Basis.CONFIGURED if part.store else Basis.ASSUMED)
 
-    def _kind(self, part: Part) -> type[Store] | None:
+    def _kind(self, part: SystemPart) -> type[Store] | None:
         kind = part.store and STORES[next(iter(part.store.value))]
         return kind if kind and issubclass(kind, Store) else None
 
-    def _workload(self, part: Part) -> Workload | None:
+    def _workload(self, part: SystemPart) -> Workload | None:
         """Return the recorded requests of a part; None if neither their latency nor their CPU time was measured."""
         flows, self_s = self.flows, self.measured.own_s.get(part.name)
         per_s = flows.rates[part.name] / (flows.scale if flows.has_rates else 1.0)
@@ -140,15 +149,17 @@ class Sketch:
         }
         self.described.traffic = self.arrivals.sources
 
-    def _service(self, part: Part) -> Part:
+    def _service(self, part: SystemPart) -> SystemPart:
         plan, workload = self.plans.get(part.name, Plan()), self.workloads.get(part.name)
-        service = Part(part.name, "", keys=dict(plan.keys), unknowns=dict(plan.unknowns), per_s=self.rate(part.name))
+        service = SystemPart(
+            part.name, "", keys=dict(plan.keys), unknowns=dict(plan.unknowns), per_s=self.rate(part.name)
+        )
         service.calls = {link.callee: {} for link in self.graph.calls[part.name]}
         by_route = workload.measured.by_route if workload and workload.measured else {}
         for route, (name, load) in self.measured.endpoints[part.name].items():
             steps = self.measured.steps(part, route, plan, by_route.get(route))
             basis = Basis.ASSUMED if not workload else Basis.GUESSED if part.name in self.inferred else Basis.OBSERVED
-            service.handlers[name] = handler = Handler(steps, basis, route[:60], route=route)
+            service.handlers[name] = handler = FittedHandler(steps, basis, route[:60], route=route)
             if load and self.flows.rates[part.name] and not any(link.routes for link in self.flows.into[part.name]):
                 whole = sum(size_of(other) for _, other in self.measured.endpoints[part.name].values() if other)
                 handler.recorded = replace(load, per_s=self.flows.rates[part.name] * size_of(load) / whole)
@@ -173,10 +184,10 @@ class Sketch:
         """Return a part's requests a second; nan if no rate is known."""
         return self.flows.rates[name] if self.per_s or self.flows.has_rates else math.nan
 
-    def _may_have_pool(self, part: Part) -> bool:
+    def _may_have_pool(self, part: SystemPart) -> bool:
         return part.role != "proxy" and not part.server.is_event_loop and part.server.language != "go"
 
-    def _assume_work(self, part: Part, service: Part) -> None:
+    def _assume_work(self, part: SystemPart, service: SystemPart) -> None:
         """Give the assumed CPU time its range, and enough cores for the load that the service was seen to carry."""
         busy = self._assumed_busy(part)
         if busy > 0.3:
@@ -185,9 +196,9 @@ class Sketch:
             cores = limit.value if (limit := part.cpu_limit) else service.keys["cores"].value if service.keys else 1
             high = max(min(WORK_RANGE[0], 0.9 * cores / busy if busy else math.inf), 1.0)
             about, narrow = f"how long a request takes in {part.name}", "its traces, metrics or one load test"
-            service.unknowns["cpu_scale"] = Uncertain(percentage(high), percentage(WORK_RANGE[1]), about, narrow)
+            service.unknowns["cpu_scale"] = UncertainRange(percentage(high), percentage(WORK_RANGE[1]), about, narrow)
 
-    def _suspicion(self, part: Part, load: Load) -> str:
+    def _suspicion(self, part: SystemPart, load: MeasuredLoad) -> str:
         if (plan := self.plans.get(part.name)) and plan.utilization > 0.15:
             return f"The recorded times of {part.name} include queueing, which metrics only allow to estimate."
         if {"cores", "concurrency"} & part.keys.keys():
@@ -200,12 +211,12 @@ class Sketch:
             else "Its times fit no simple distribution."
         )
 
-    def _assumed_busy(self, part: Part) -> float:
+    def _assumed_busy(self, part: SystemPart) -> float:
         """Cores of an instance. Work that is only assumed must not overload what was seen to carry its load."""
         work_s = sample_of(WORK[part.role]["cpu"]).mean() if self.flows.has_rates and "cpu" in WORK[part.role] else 0.0
         return float(work_s * self.flows.rates[part.name] * self.arrivals.peak / _count(part))
 
-    def _call(self, link: Link) -> list[Said]:
+    def _call(self, link: ServiceLink) -> list[Said]:
         why = f"guessed: {link.why}" if link.basis < Basis.CONFIGURED else link.why
         if link.callee in self.queues:
             return [Said({"publish": f"{link.callee}.{queue}"}, why) for queue in self.queues[link.callee]]
@@ -277,9 +288,9 @@ class Sketch:
                 yield replace(cpu, from_load=0.0)
 
 
-def _work(part: Part) -> Said:
+def _work(part: SystemPart) -> Said:
     return Said(WORK[part.role], "only a name" if part.role == "split" else "assumed")
 
 
-def _count(part: Part) -> int:
+def _count(part: SystemPart) -> int:
     return int(part.keys["instances"].value) if "instances" in part.keys else 1

@@ -10,7 +10,7 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.core.words import first_few
 from sim.importers.fitting.names import routes
-from sim.importers.known import Known
+from sim.importers.known import SystemFacts
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import distinct, format_of, read_load_test
 from sim.importers.loadtests.stage import Stage
@@ -41,7 +41,7 @@ _PLAIN_COMPOSE = re.compile(r"(docker-)?compose\.ya?ml")
 @dataclass
 class Sources:
     traces: list[Path] = field(default_factory=list)
-    known: list[Known] = field(default_factory=list)
+    known: list[SystemFacts] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     merged: set[str] = field(default_factory=set)
     """Services of metrics that are part of others by now."""
@@ -184,7 +184,7 @@ class _Sorting:
             raise DsimError(f"{file}: {what}; {NEEDED}")
         return None
 
-    def _cluster(self, *, is_alone: bool) -> list[Known]:
+    def _cluster(self, *, is_alone: bool) -> list[SystemFacts]:
         """Beside other sources, manifests in which nothing runs are left out."""
         try:
             found = [read_kubernetes(self.objects)] if self.objects else []

@@ -18,11 +18,11 @@ from sim.importers.fitting.segments import Segments
 from sim.importers.fitting.self_time import Work, without_queueing
 from sim.importers.fitting.trace_supplements import counted_requests, matching_route
 from sim.importers.fitting.traffic import Traffic
-from sim.importers.known import Basis, Fact, Known, Part, Server
+from sim.importers.known import Basis, Fact, ServerRuntime, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import SHARES
 from sim.systems.stores.store import store_named
 
-SINGLE_THREADED = Server("server", Fact(1, "it runs commands on one thread", Basis.GUESSED), is_event_loop=True)
+SINGLE_THREADED = ServerRuntime("server", Fact(1, "it runs commands on one thread", Basis.GUESSED), is_event_loop=True)
 
 
 class TraceCpu:
@@ -34,12 +34,12 @@ class TraceCpu:
 
     def __init__(
         self,
-        known: Known,
+        known: SystemFacts,
         handlers: Handlers,
         traffic: Traffic,
         replicas: Mapping[str, Replicas],
         process: np.ndarray,
-        result: Known,
+        result: SystemFacts,
     ) -> None:
         self.known, self.handlers, self.traffic, self.replicas = known, handlers, traffic, replicas
         self.recording = recording = handlers.recording
@@ -104,7 +104,7 @@ class TraceCpu:
         return np.flatnonzero(is_store[visits.endpoint] & is_mine[self.analysis.caller])
 
     def _workload(self, name: str) -> Workload:
-        rows, part = self.rows[name], self.known.parts.get(name, Part(name, ""))
+        rows, part = self.rows[name], self.known.parts.get(name, SystemPart(name, ""))
         per_s = len(rows) * self.traffic.scale / self.traffic.length_s
         users_per_s = sum(entry.per_s for entry in self.traffic.entries)
         replicas = self.replicas.get(name.removesuffix("-slow"), Replicas(part.server))
@@ -131,7 +131,7 @@ class TraceCpu:
         """Remove the callers' waits for their own CPU from calls to databases, before those are modelled."""
         if not any(workload.store_calls_s and not workload.contention for workload in self.workloads.values()):
             return
-        for name, plan in plan_cpu(self.known, list(self.workloads.values()), Known()).items():
+        for name, plan in plan_cpu(self.known, list(self.workloads.values()), SystemFacts()).items():
             if plan.calls_scale < 1.0:
                 self.work_s[self._store_calls(name)] *= plan.calls_scale
         for name, workload in self.workloads.items():

@@ -12,14 +12,14 @@ import numpy as np
 from sim.core.numbers import write
 from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.traffic import Traffic, rate_text
-from sim.importers.known import Known, Load, Part
+from sim.importers.known import MeasuredLoad, SystemFacts, SystemPart
 from sim.importers.monitoring.loads import together
 
 APART = 1.3
 """Factor between two rates or latencies from which they disagree."""
 
 
-def counted_requests(known: Known, recording: Recording, traffic: Traffic) -> tuple[float, Load] | None:
+def counted_requests(known: SystemFacts, recording: Recording, traffic: Traffic) -> tuple[float, MeasuredLoad] | None:
     """Return the rate of user requests according to the counter that is nearest to the users, and that counter."""
     endpoints, sizes = np.unique(recording.visits.endpoint, return_counts=True)
     visits: Counter[str] = Counter()
@@ -50,18 +50,18 @@ def route_key(route: str) -> tuple[str, str]:
     return method, re.sub(r"<[^>]*>|\{[^}]*\}|:\w+", "*", path).strip("^$/").lower()
 
 
-def matching_route(shown: str, part: Part) -> str | None:
+def matching_route(shown: str, part: SystemPart) -> str | None:
     """Return the route of the part's metrics or log that is this traced endpoint."""
     method, path = route_key(shown)
     found = [route for route in part.routes if route and route_key(route) in ((method, path), ("", path))]
     return found[0] if len(found) == 1 else None
 
 
-def with_counted_mix(known: Known, recording: Recording, traffic: Traffic) -> Traffic:
+def with_counted_mix(known: SystemFacts, recording: Recording, traffic: Traffic) -> Traffic:
     """Take each route's share of sampled requests from a counter where one has it. The others share the rest."""
     entries = list(traffic.entries)
     for service in dict.fromkeys(recording.endpoints[entry.endpoint].service for entry in entries):
-        part = known.parts.get(service, Part(service, ""))
+        part = known.parts.get(service, SystemPart(service, ""))
         places = [at for at, entry in enumerate(entries) if recording.endpoints[entry.endpoint].service == service]
         routes = {at: matching_route(recording.endpoints[entries[at].endpoint].shown, part) for at in places}
         total, per_s = sum(load.count for load in part.routes.values()), sum(entries[at].per_s for at in places)
@@ -78,7 +78,7 @@ def with_counted_mix(known: Known, recording: Recording, traffic: Traffic) -> Tr
     return replace(traffic, entries=entries)
 
 
-def disagreements(known: Known, traced: Known) -> Iterator[str]:
+def disagreements(known: SystemFacts, traced: SystemFacts) -> Iterator[str]:
     """Yield a warning for each rate or mean latency that differs between the traces and the metrics or logs."""
     for name, part in traced.parts.items():
         if name not in known.parts or not known.parts[name].routes or not part.observed:

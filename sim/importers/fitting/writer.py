@@ -10,7 +10,7 @@ from typing import Any
 
 from sim.core.errors import ScenarioErrors
 from sim.importers.fitting.yaml_text import Path, Said, inside, so_many, text_of
-from sim.importers.known import Fact, Known, Part, Uncertain
+from sim.importers.known import Fact, SystemFacts, SystemPart, UncertainRange
 from sim.scenario import Scenario, load_text
 
 FIRST = ("scenario", "run", "recorded")
@@ -47,7 +47,7 @@ class Writer:
             `warnings` says why.
     """
 
-    def __init__(self, name: str, system: Known, settings: Mapping[Path, Fact]) -> None:
+    def __init__(self, name: str, system: SystemFacts, settings: Mapping[Path, Fact]) -> None:
         self.system, self.settings, self.warnings = system, dict(settings), list[str]()
         tree: dict[str, Any] = {"scenario": name}
         if any(path[0] == "variants" for path in system.sections):
@@ -64,7 +64,7 @@ class Writer:
         order = [*FIRST, *(key for key in tree if key not in FIRST + LAST), *LAST]
         self.tree = {key: tree[key] for key in order if key in tree}
 
-    def _service(self, part: Part) -> Said:
+    def _service(self, part: SystemPart) -> Said:
         keys = {key: _said(part.keys[key]) for key in sorted(part.keys, key=_rank)}
         calls = {callee: {key: _said(fact) for key, fact in policy.items()} for callee, policy in part.calls.items()}
         if calls := {callee: policy for callee, policy in calls.items() if policy}:
@@ -122,7 +122,7 @@ class Writer:
             parent = inside(parent[str(key)])
         del parent[str(path[-1])]
 
-    def summary(self, part: Part) -> Service:
+    def summary(self, part: SystemPart) -> Service:
         """Return a service's row, with the configured limits where none was observed."""
         cores, serving, scaler = (
             self.settings.get(("services", part.name, key)) for key in ("cores", "concurrency", "autoscale")
@@ -152,7 +152,7 @@ def _key(path: Path) -> str:
     return ".".join(map(str, path))
 
 
-def _given(unknown: Uncertain) -> dict[str, Any]:
+def _given(unknown: UncertainRange) -> dict[str, Any]:
     return {key: value for key, value in asdict(unknown).items() if value is not None}
 
 

@@ -1,1 +1,2 @@
-"""Readers of files that say how a system is deployed. Each gives what it knows as a `sim.importers.known.Known`."""
+"""Readers of files that say how a system is deployed. Each gives what it knows as a
+`sim.importers.known.SystemFacts`."""

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from sim.core.units import UnitError, format_duration, parse_duration
 from sim.core.words import bare
-from sim.importers.known import Basis, Fact, Keys, Link, Part
+from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests.containers import OWN_STORE, Container
 
 ADDRESS = re.compile(
@@ -32,7 +32,7 @@ LONGEST_S = 200
 class Hosts:
     """The parts that names of hosts lead to."""
 
-    def __init__(self, parts: Mapping[str, Part], names: Mapping[str, str]) -> None:
+    def __init__(self, parts: Mapping[str, SystemPart], names: Mapping[str, str]) -> None:
         """`names`: the name of a part, by each name of a host."""
         self.parts, self._exact = parts, {host.lower(): part for host, part in names.items()}
         self._bare = {bare(host): part for host, part in reversed(list(names.items()))}
@@ -62,7 +62,7 @@ class Hosts:
         return found[0].name if len(found) == 1 else None
 
 
-def own_stores(parts: Mapping[str, Part], links: Iterable[Link]) -> list[Link]:
+def own_stores(parts: Mapping[str, SystemPart], links: Iterable[ServiceLink]) -> list[ServiceLink]:
     """Many programs have the address of theirs built in: `orders` calls `orders-db`, if nobody else does. `parts` are
     by their names in the manifests."""
     called = {link.callee for link in links}
@@ -71,21 +71,23 @@ def own_stores(parts: Mapping[str, Part], links: Iterable[Link]) -> list[Link]:
         (OWN_STORE.fullmatch(name), of) for name, of in parts.items() if of.role == "database" and of.name not in called
     )
     return [
-        Link(owner.name, of.name, f"{of.origin.rpartition(', ')[2]} by its name")
+        ServiceLink(owner.name, of.name, f"{of.origin.rpartition(', ')[2]} by its name")
         for stem, of in stems
         if stem and stem[1] and (owner := owners.get(bare(stem[1])))
     ]
 
 
-def links_of(part: Part, container: Container, hosts: Hosts, also: Mapping[str, str] | None = None) -> list[Link]:
+def links_of(
+    part: SystemPart, container: Container, hosts: Hosts, also: Mapping[str, str] | None = None
+) -> list[ServiceLink]:
     """With the policies that the container sets; that for all its calls goes into `part.calling`.
 
     `also`: other parts that it may call, each with the reason to think so.
     """
-    links: dict[str, Link] = {}
+    links: dict[str, ServiceLink] = {}
     for callee, why in (*_addresses(container, hosts), *(also or {}).items()):
         if callee != part.name:
-            links.setdefault(callee, Link(part.name, callee, why))
+            links.setdefault(callee, ServiceLink(part.name, callee, why))
     databases = [name for name in links if hosts.parts[name].role == "database"]
     for whom, keys in _settings(container):
         named = hosts.of_variable(whom) if whom else None
@@ -94,13 +96,13 @@ def links_of(part: Part, container: Container, hosts: Hosts, also: Mapping[str, 
             has_same_prefix = {name for name in databases if f" {whom}_" in links[name].why}  # as DB_HOST
             named = max(databases, key=lambda name: (name in has_same_prefix, _has_rows(hosts.parts[name])))
         if named and named != part.name:
-            links.setdefault(named, Link(part.name, named, next(iter(keys.values())).why)).keys |= keys
+            links.setdefault(named, ServiceLink(part.name, named, next(iter(keys.values())).why)).keys |= keys
         elif not whom and "transport" not in keys:
             part.calling |= {key: Fact(of.value, of.why, Basis.GUESSED) for key, of in keys.items()}
     return list(links.values())
 
 
-def _has_rows(part: Part) -> bool:
+def _has_rows(part: SystemPart) -> bool:
     from sim.systems.stores import STORES, CacheStore
 
     return part.store is None or not issubclass(STORES[next(iter(part.store.value))], CacheStore)

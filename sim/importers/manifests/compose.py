@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 from sim.core.errors import DsimError
 from sim.core.units import format_duration
 from sim.core.words import first_few, listed
-from sim.importers.known import Fact, Host, Known, Link, Part
+from sim.importers.known import Fact, ServiceLink, SharedHost, SystemFacts, SystemPart
 from sim.importers.manifests.calls import Hosts, duration_of, links_of, own_stores
 from sim.importers.manifests.compose_files import Files, merged
 from sim.importers.manifests.containers import Container, Variable, describe, runs_nginx
@@ -27,7 +27,7 @@ IS_NOT_CALLED = re.compile(r"(.*[-_])?(consumer|worker)s?")
 """They fetch their work. Who depends on one only wants it to run."""
 
 
-def read_compose(files: Sequence[tuple[Path, Map]], nginx: Sequence[Path] = ()) -> Known:
+def read_compose(files: Sequence[tuple[Path, Map]], nginx: Sequence[Path] = ()) -> SystemFacts:
     """Read Compose files. Later files override earlier ones; `.env` stands beside the first. Raises: DsimError.
 
     `nginx` are configuration files that the user named; they are read as if the nginx service mounted them.
@@ -37,7 +37,7 @@ def read_compose(files: Sequence[tuple[Path, Map]], nginx: Sequence[Path] = ()) 
 
 class _Reader:
     def __init__(self, files: Sequence[tuple[Path, Map]], nginx: Sequence[Path]) -> None:
-        self.known = Known()
+        self.known = SystemFacts()
         self.files = Files(self.known.notes)
         everything = self.files.services(files)
         self.services = {name: of for name, of in everything.items() if isinstance(of, Map)}
@@ -45,7 +45,7 @@ class _Reader:
         self.values = {name: of.value or "" for name, of in self.outer.items()}
         self.unknown: dict[str, None] = {}
         """Variables without a value that stand where a number is needed."""
-        self.hosts: dict[str, Host] = {}
+        self.hosts: dict[str, SharedHost] = {}
         containers = {name: self._container(of) for name, of in self.services.items()}
         self.is_swarm = any(key in of.map("deploy") for of in self.services.values() for key in OF_SWARM)
         self.heals = self.is_swarm or any(of.product == "autoheal" for of in containers.values())
@@ -102,7 +102,7 @@ class _Reader:
 
     def _join_brokers(self, containers: dict[str, Container]) -> dict[str, str]:
         """`kafka-1` and `kafka-2` are one cluster. Gives the part of each service."""
-        names, firsts = {name: name for name in self.services}, dict[tuple[str, str], Part]()
+        names, firsts = {name: name for name in self.services}, dict[tuple[str, str], SystemPart]()
         for part in [of for of in self.known.parts.values() if of.role == "broker"]:
             first = firsts.setdefault((part.name.rstrip("-_0123456789"), containers[part.name].image), part)
             if first is not part:
@@ -153,8 +153,8 @@ class _Reader:
         ended = {name for of in waits for name in of if "completed" in of.map(name).text("condition")}
         return ended | {name for name in self.services if RUNS_ONCE.fullmatch(name)}
 
-    def _part(self, name: str, service: Map, where: str, container: Container) -> Part:
-        part, deploy = Part(name, where, is_entry=bool(service.list("ports"))), service.map("deploy")
+    def _part(self, name: str, service: Map, where: str, container: Container) -> SystemPart:
+        part, deploy = SystemPart(name, where, is_entry=bool(service.list("ports"))), service.map("deploy")
         networks = service.map("networks")
         aliases = [alias for network in networks for alias in networks.map(network).texts("aliases")]
         part.also = [
@@ -178,7 +178,7 @@ class _Reader:
         self._life(part, service)
         return part
 
-    def _resources(self, part: Part, service: Map) -> None:
+    def _resources(self, part: SystemPart, service: Map) -> None:
         limits, reserved = (service.map("deploy", "resources", key) for key in ("limits", "reservations"))
         of = limits if "cpus" in limits else service
         limit, request = (self._value(place, "cpus", _cores, "a number of cores") for place in (of, reserved))
@@ -192,17 +192,17 @@ class _Reader:
         if size := self._value(of, key, _bytes, "a size, such as 300M"):
             part.keys["memory"] = Fact({"limit": f"{size / 2**20:.10g}MiB"}, of.where(key))
 
-    def _host(self, service: Map) -> Host | None:
+    def _host(self, service: Map) -> SharedHost | None:
         """Return the cores that a service runs on: those of its `cpuset`, or else the machine of all containers."""
         if not service.text("cpuset"):
-            return None if self.is_swarm else Host("host", "Compose runs all containers on one machine")
+            return None if self.is_swarm else SharedHost("host", "Compose runs all containers on one machine")
         cpus = self._value(service, "cpuset", _cpu_numbers, "CPU numbers, such as 0-3 or 0,1")
         if not cpus:
             return None
         name = "cpus-" + "-".join(map(str, cpus))
-        return self.hosts.setdefault(name, Host(name, f"{service.where('cpuset')} cpuset", len(cpus)))
+        return self.hosts.setdefault(name, SharedHost(name, f"{service.where('cpuset')} cpuset", len(cpus)))
 
-    def _life(self, part: Part, service: Map) -> None:
+    def _life(self, part: SystemPart, service: Map) -> None:
         if "stop_grace_period" in service:
             grace = self._time(service, "stop_grace_period", 10.0)
             part.keys["stop"] = Fact({"grace": grace}, service.where("stop_grace_period"))
@@ -238,7 +238,7 @@ class _Reader:
             texts = [*labels, *service.map("deploy").texts("labels")]
             is_routed = any(text.startswith("traefik.") for text in texts) and labels.text("traefik.enable") != "false"
             if proxy and name != proxy and is_routed:
-                self.known.links.append(Link(proxy, self.names[name], f"{service.where('labels')} its labels"))
+                self.known.links.append(ServiceLink(proxy, self.names[name], f"{service.where('labels')} its labels"))
 
 
 def _whole(text: str) -> int | None:

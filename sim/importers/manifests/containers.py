@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
-from sim.importers.command_lines import CommandLine, configured_workers, server_of
+from sim.importers.command_lines import CommandLine, configured_workers, infer_server
 from sim.importers.command_lines import Variable as Variable
-from sim.importers.known import Basis, Fact, Part
+from sim.importers.known import Basis, Fact, SystemPart
 from sim.systems.stores import STORES, BrokerStore, Store, names_of
 
 
@@ -56,7 +56,7 @@ def is_tool(container: Container, name: str = "") -> bool:
     return any(TOOLS.fullmatch(text) for text in (container.product, name.lower()))
 
 
-def describe(part: Part, container: Container, *, needs_others: bool = False) -> None:
+def describe(part: SystemPart, container: Container, *, needs_others: bool = False) -> None:
     """Give a part its role, and the keys that its main container tells. It has its `instances` already.
 
     Where the image is the team's own, the part's name may tell the product: `nginx: {build: ./proxy}`. But a
@@ -93,7 +93,7 @@ def describe(part: Part, container: Container, *, needs_others: bool = False) ->
         _serving(part, container)
 
 
-def runs_nginx(part: Part, container: Container) -> bool:
+def runs_nginx(part: SystemPart, container: Container) -> bool:
     """Return whether a described part is a proxy that reads nginx's configuration."""
     return part.role == "proxy" and bool(re.search("nginx|openresty", f"{container.image} {part.name}"))
 
@@ -107,8 +107,8 @@ def _store(product: str) -> type[Store] | None:
     return next((kind for kind in kinds if re.fullmatch(kind.images, product)), None)
 
 
-def _serving(part: Part, container: Container) -> None:
-    part.server = server = server_of(container)
+def _serving(part: SystemPart, container: Container) -> None:
+    part.server = server = infer_server(container)
     if server.language == "nodejs" and (server.processes is None or server.processes.value == 1):
         part.keys["concurrency"] = Fact("event_loop", f"{container.where} runs node")
     elif not server.is_event_loop and (workers := _workers(container)):
@@ -123,5 +123,5 @@ def _workers(container: Container) -> Fact | None:
     if processes and threads:
         why = f"{processes.why}: {processes.value} processes of {threads.value} threads"
         return Fact(processes.value * threads.value, why)
-    default = server_of(container).processes
+    default = infer_server(container).processes
     return processes or threads or (default and Fact(default.value, default.why))

@@ -12,7 +12,7 @@ from typing import Any
 
 from sim.core.errors import DsimError
 from sim.core.units import format_duration
-from sim.importers.known import Basis, Fact, Keys, Link, Part
+from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests.calls import Hosts, duration_of
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.nginx_syntax import Directive, is_nginx, parse
@@ -34,8 +34,8 @@ NOT_READ = ("limit_req", "limit_conn", "proxy_cache", "fastcgi_cache", "uwsgi_ca
 
 
 def nginx_links(
-    part: Part, container: Container, hosts: Hosts, notes: list[str], *, resolves_replicas: bool
-) -> list[Link]:
+    part: SystemPart, container: Container, hosts: Hosts, notes: list[str], *, resolves_replicas: bool
+) -> list[ServiceLink]:
     """Return the links that the mounted nginx files configure; none if there are no such files.
 
     What cannot be read is added to `notes`. `resolves_replicas`: a service's name has one address for each replica, as
@@ -51,7 +51,7 @@ def nginx_links(
             except DsimError as error:
                 notes.append(f"{error}. It was left out.")
     upstreams = {item.arguments[0]: item for item in root.walk() if item.name == "upstream" and item.arguments}
-    links: dict[str, Link] = {}
+    links: dict[str, ServiceLink] = {}
     unread = [item for item in root.walk() if item.name in NOT_READ and item.arguments != ["off"]]
     for directive, settings in sorted(_passes(root, {}), key=lambda found: not _is_root_location(found[1])):
         host = _host(directive.arguments[0], settings)
@@ -60,7 +60,7 @@ def nginx_links(
         for callee in dict.fromkeys(servers):
             instances = hosts.parts[callee].keys.get("instances") if resolves_replicas else None
             keys = _policy(directive, settings, upstream, servers.count(callee), instances.value if instances else 1)
-            link = Link(part.name, callee, f"{directive.where} {directive.name}", Basis.CONFIGURED, keys)
+            link = ServiceLink(part.name, callee, f"{directive.where} {directive.name}", Basis.CONFIGURED, keys)
             if callee != part.name and _values(links.setdefault(callee, link).keys) != _values(keys):
                 notes.append(f"{link.why} has other settings for {callee}; those of {links[callee].why} were used.")
     if unread:

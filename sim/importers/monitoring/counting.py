@@ -12,7 +12,7 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.core.words import first_few, listed
-from sim.importers.known import Known
+from sim.importers.known import SystemFacts
 from sim.importers.monitoring import families
 from sim.importers.monitoring.families import CLOCKS, FILE, PROCESS, Metric, metric_of
 from sim.importers.monitoring.series import Series
@@ -79,7 +79,7 @@ def _is_counter(series: Series) -> bool:
     return metric is not None and metric.piece != "quantile"
 
 
-def counted(scrapes: Sequence[Scrape], known: Known, left_out: list[str]) -> list[Counted]:
+def counted(scrapes: Sequence[Scrape], known: SystemFacts, left_out: list[str]) -> list[Counted]:
     """What is assumed on the way is told in `known`; a result that may be anything, in `left_out`."""
     processes: list[list[Scrape]] = []
     for scrape in sorted(scrapes, key=lambda of: (of.at_s, sum(one.last for one in of.series if _is_counter(one)))):
@@ -100,7 +100,7 @@ def counted(scrapes: Sequence[Scrape], known: Known, left_out: list[str]) -> lis
     return found
 
 
-def _of_process(scrapes: list[Scrape], known: Known) -> Iterator[Counted]:
+def _of_process(scrapes: list[Scrape], known: SystemFacts) -> Iterator[Counted]:
     if len(scrapes) > 1 and not all(of.said_s for of in scrapes) and scrapes[-1].at_s - scrapes[0].at_s < APART_S:
         scrapes = scrapes[-1:]
     where, series = listed(first_few([of.where for of in scrapes], 2)), _merged(scrapes)
@@ -148,7 +148,7 @@ def _grid(times: set[float]) -> np.ndarray:
     return ordered if len(ordered) <= MOST_STEPS + 1 else np.linspace(ordered[0], ordered[-1], MOST_STEPS + 1)
 
 
-def _ages_s(scrape: Scrape, known: Known) -> dict[str, float]:
+def _ages_s(scrape: Scrape, known: SystemFacts) -> dict[str, float]:
     """For how long each instance has counted. Go collects its garbage at least every two minutes."""
     starts_s = {of.labels.get("instance", ""): of.last for of in scrape.series if of.name == CLOCKS[0]}
     ups_s = {of.labels.get("instance", ""): of.last for of in scrape.series if of.name == CLOCKS[1]}
@@ -194,7 +194,7 @@ def _only_rises(series: Series) -> bool:
     return bool(is_whole and np.mean(np.diff(values) < 0.0) < 0.05 and (values[-1] != values[0] or not values[0]))
 
 
-def _guessed(series: list[Series], where: str, known: Known) -> Metric:
+def _guessed(series: list[Series], where: str, known: SystemFacts) -> Metric:
     """The result of an expression has no name. Only its labels can tell that it is about requests."""
     labels = {key for of in series for key in of.labels}
     if not labels & _AS_RATES and not labels <= {"job", "namespace"}:

@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
 from sim.core.words import bare
-from sim.importers.known import Basis, Fact, Part
+from sim.importers.known import Basis, Fact, SystemPart
 from sim.importers.monitoring import families
 from sim.importers.monitoring.counting import Counted, Scrape
 from sim.systems.stores import STORES, Store
@@ -39,7 +39,7 @@ def _target(labels: Mapping[str, str]) -> tuple[str, str]:
     return labels.get("job", ""), labels.get("instance", "")
 
 
-def by_service(rows: Sequence[Counted], parts: Sequence[Part]) -> dict[str, list[Counted]]:
+def by_service(rows: Sequence[Counted], parts: Sequence[SystemPart]) -> dict[str, list[Counted]]:
     """Group the CPU counters of one metric family by the service that used the CPU. `parts` are the known services."""
     workloads: dict[str, list[Counted]] = defaultdict(list)
     for row in rows:
@@ -77,17 +77,17 @@ def _is_compose_container(labels: Mapping[str, str]) -> bool:
     return not is_labelled and bool(re.fullmatch(r".+[-_].+[-_][0-9]+", name))
 
 
-def _named(name: str, parts: Sequence[Part]) -> str:
+def _named(name: str, parts: Sequence[SystemPart]) -> str:
     """Return the name unchanged if a part already answers to it."""
     return name if any(bare(name) == bare(alias) for part in parts for alias in (part.name, *part.also)) else ""
 
 
-def _by_suffix(name: str, parts: Sequence[Part]) -> str:
+def _by_suffix(name: str, parts: Sequence[SystemPart]) -> str:
     matches = [part.name for part in parts if name.endswith((f"-{part.name}", f"_{part.name}"))]
     return max(matches, key=len, default="")
 
 
-def _by_product(name: str, parts: Sequence[Part]) -> str:
+def _by_product(name: str, parts: Sequence[SystemPart]) -> str:
     """Return the only store that runs the executable `name`, as `db` for the process group `postgres`."""
     kinds = {key for key, kind in STORES.items() if issubclass(kind, Store) and re.fullmatch(kind.images, name)}
     stores = [part.name for part in parts if part.store and kinds & part.store.value.keys()]

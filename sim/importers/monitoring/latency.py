@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 import numpy as np
 from scipy import special
 
-from sim.importers.known import Latency
+from sim.importers.known import LatencySample
 
 SIZE = 10_000
 SHARES = (np.arange(SIZE) + 0.5) / SIZE
@@ -36,7 +36,7 @@ class Draws:
         return values[np.argsort(self.uniform(len(values)))]
 
 
-def of_buckets(counts: Mapping[float, float], total: float, mean_s: float | None) -> Latency | None:
+def of_buckets(counts: Mapping[float, float], total: float, mean_s: float | None) -> LatencySample | None:
     """`counts`: how many were at most as long as each bound."""
     bounds_s = np.array(sorted(bound for bound in counts if 0.0 < bound < math.inf))
     if not len(bounds_s) or total <= 0.0:
@@ -45,21 +45,21 @@ def of_buckets(counts: Mapping[float, float], total: float, mean_s: float | None
     begin = max(int(np.searchsorted(shares, 0.0, side="right")) - 1, 0)
     end = int(np.searchsorted(shares, 1.0 - 1e-9)) + 1
     sample_s = _through(shares[begin:end], bounds_s[begin:end], mean_s)
-    return Latency(sample_s, (float(bounds_s[0]), float(bounds_s[-1])))
+    return LatencySample(sample_s, (float(bounds_s[0]), float(bounds_s[-1])))
 
 
-def of_quantiles(values_s: Mapping[float, float], mean_s: float | None) -> Latency | None:
+def of_quantiles(values_s: Mapping[float, float], mean_s: float | None) -> LatencySample | None:
     """Those of a summary are of the last minutes, and its mean of all time: where they do not go together, it holds."""
     shares = np.array(sorted(share for share, value in values_s.items() if 0.0 < share < 1.0 and value > 0.0))
     if not len(shares):
         return of_mean(mean_s)
     points_s = np.maximum.accumulate([values_s[share] for share in shares])
-    return Latency(_through(shares, points_s, mean_s), (0.98 * points_s[0], 1.02 * points_s[-1]))
+    return LatencySample(_through(shares, points_s, mean_s), (0.98 * points_s[0], 1.02 * points_s[-1]))
 
 
-def of_mean(mean_s: float | None) -> Latency | None:
+def of_mean(mean_s: float | None) -> LatencySample | None:
     """Exponential: the law that assumes least."""
-    return Latency(-mean_s * np.log1p(-SHARES), (math.inf, math.inf)) if mean_s else None
+    return LatencySample(-mean_s * np.log1p(-SHARES), (math.inf, math.inf)) if mean_s else None
 
 
 def _through(shares: np.ndarray, points_s: np.ndarray, mean_s: float | None) -> np.ndarray:
@@ -87,7 +87,7 @@ def _through(shares: np.ndarray, points_s: np.ndarray, mean_s: float | None) -> 
     return np.asarray(leaning(low) * mean_s / leaning(low).mean())
 
 
-def of_ticks(lengths_s: np.ndarray) -> Latency | None:
+def of_ticks(lengths_s: np.ndarray) -> LatencySample | None:
     """Times of a log, each spread over its tick. If most have one tick or none, they only say that a request was
     quick: these get half a tick."""
     if not len(lengths_s := lengths_s[np.isfinite(lengths_s)]):
@@ -95,7 +95,7 @@ def of_ticks(lengths_s: np.ndarray) -> Latency | None:
     is_quick = lengths_s < QUICK_S
     spread_s = np.maximum(np.abs(lengths_s + (Draws().uniform(len(lengths_s)) - 0.5) * TICK_S), SHORTEST_S)
     spread_s[is_quick & (is_quick.mean() > 0.5)] = TICK_S / 2.0
-    return Latency(thinned(np.sort(spread_s)), (1.5 * TICK_S, math.inf))
+    return LatencySample(thinned(np.sort(spread_s)), (1.5 * TICK_S, math.inf))
 
 
 def thinned(ordered: np.ndarray) -> np.ndarray:
@@ -107,7 +107,7 @@ def thinned(ordered: np.ndarray) -> np.ndarray:
     return np.sort(np.diff(sums) / np.diff(edges))
 
 
-def mixed(latencies: Sequence[Latency], weights: Sequence[float]) -> Latency:
+def mixed(latencies: Sequence[LatencySample], weights: Sequence[float]) -> LatencySample:
     """Of the requests of all."""
     if len(latencies) == 1:
         return latencies[0]
@@ -117,4 +117,4 @@ def mixed(latencies: Sequence[Latency], weights: Sequence[float]) -> Latency:
     shares = np.concatenate(each)[order] / sum(weights)
     below, sums = (np.concatenate([[0.0], np.cumsum(of)]) for of in (shares, shares * values[order]))
     sample_s = np.sort(np.diff(np.interp(np.linspace(0.0, 1.0, SIZE + 1), below, sums)) * SIZE)
-    return Latency(sample_s, (max(of.seen_s[0] for of in latencies), min(of.seen_s[1] for of in latencies)))
+    return LatencySample(sample_s, (max(of.seen_s[0] for of in latencies), min(of.seen_s[1] for of in latencies)))

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 
 import numpy as np
 
-from sim.importers.known import Load
+from sim.importers.known import MeasuredLoad
 from sim.importers.monitoring.latency import mixed
 
 MOST_ROUTES = 20
@@ -20,18 +20,18 @@ PROBE = re.compile(
 Course = tuple[np.ndarray, np.ndarray]
 
 
-def size_of(load: Load) -> float:
+def size_of(load: MeasuredLoad) -> float:
     return load.count if load.per_s is None else load.per_s
 
 
-def together(loads: Sequence[Load]) -> Load:
+def together(loads: Sequence[MeasuredLoad]) -> MeasuredLoad:
     if len(loads) == 1:
         return loads[0]
     has_rates = all(of.per_s is not None for of in loads)
     sizes = {of: max(size_of(of) if has_rates else of.count, 1e-12) for of in loads}
     timed = {of.latency: sizes[of] * max(1.0 - (of.errors or 0.0), 1e-6) for of in loads if of.latency}
     times_s = [of.times_s for of in loads if of.times_s is not None]
-    return Load(
+    return MeasuredLoad(
         loads[0].why,
         sum(of.count for of in loads),
         sum(map(size_of, loads)) if has_rates else None,

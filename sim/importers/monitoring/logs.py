@@ -11,7 +11,7 @@ from pathlib import Path
 
 import numpy as np
 
-from sim.importers.known import Basis, Fact, Known, Latency, Link, Load, Part
+from sim.importers.known import Basis, Fact, LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import QUICK_S, TICK_S, Draws, of_ticks, thinned
 from sim.importers.monitoring.lines import line_of
 from sim.importers.monitoring.loads import OTHER, kept_routes
@@ -71,8 +71,8 @@ class Logs:
                 )
             )
 
-    def known(self, router: Router) -> Known:
-        rows, known = np.frombuffer(self.values, _ROW).copy(), Known()
+    def known(self, router: Router) -> SystemFacts:
+        rows, known = np.frombuffer(self.values, _ROW).copy(), SystemFacts()
         where = self.files[0] + f" and {len(self.files) - 1} more" * (len(self.files) > 1)
         known.read.append(f"{len(rows):,} request{'s' * (len(rows) != 1)} of {where}")
         known.notes += [f"Lines of the logs that are no HTTP requests were left out: {self.unread:,}."] * bool(
@@ -98,7 +98,7 @@ def _path(method: str, target: str) -> str:
     return f"{method} {template(re.sub(r'[^/]*[0-9]+[.:][0-9a-f]*[.:][^/]*', '0', target), '/')}"
 
 
-def _close_pauses(rows: np.ndarray, known: Known) -> float:
+def _close_pauses(rows: np.ndarray, known: SystemFacts) -> float:
     """Lets the times begin at 0. The length of the log; n requests have n − 1 gaps."""
     order = np.argsort(rows["at"])
     gaps_s = np.diff(rows["at"][order])
@@ -116,7 +116,7 @@ def _groups(keys: np.ndarray) -> Iterator[tuple[int, np.ndarray]]:
 
 
 class _Reading:
-    def __init__(self, logs: Logs, known: Known, where: str, length_s: float, router: Router) -> None:
+    def __init__(self, logs: Logs, known: SystemFacts, where: str, length_s: float, router: Router) -> None:
         self.known, self.where, self.length_s, self.router = known, where, length_s, router
         self.paths = [str(path) for path in logs.paths]
         self.proxies, names, inbound = zip(*logs.upstreams, strict=True)
@@ -135,7 +135,7 @@ class _Reading:
         return ((name, rows[np.concatenate(at)]) for name, at in found.items())
 
     def host(self, name: str, rows: np.ndarray) -> None:
-        part = self.known.parts.setdefault(name, Part(name, self.where))
+        part = self.known.parts.setdefault(name, SystemPart(name, self.where))
         is_inbound = self.is_inbound[rows["upstream"].astype(int)]
         routes = self._routes(rows[is_inbound] if is_inbound.any() else rows)
         part.routes = {route: self._load(of, "length") for route, of in routes.items()}
@@ -153,7 +153,7 @@ class _Reading:
         for route, of in routes.items():
             self._passed(part, route, of)
 
-    def _passed(self, proxy: Part, route: str, rows: np.ndarray) -> None:
+    def _passed(self, proxy: SystemPart, route: str, rows: np.ndarray) -> None:
         """Where a log has only the whole time, that is the upstream's."""
         rows = rows.copy()
         is_passed = np.array([bool(of) for of in self.names])[rows["upstream"].astype(int)]
@@ -165,21 +165,23 @@ class _Reading:
         own_s = np.sort((rows["length"] - np.nan_to_num(rows["waited"]))[~_failed(rows)])
         if is_passed.any() and len(own_s := own_s[np.isfinite(own_s)]):
             quick_s = float(np.clip(own_s[own_s < QUICK_S].sum() / len(own_s), TICK_S / 10.0, TICK_S / 2.0))
-            proxy.routes[route].own = Latency(thinned(np.where(own_s < QUICK_S, quick_s, own_s)))
+            proxy.routes[route].own = LatencySample(thinned(np.where(own_s < QUICK_S, quick_s, own_s)))
 
     def _by_upstream(self, rows: np.ndarray) -> dict[str, np.ndarray]:
         names = sorted(set(self.names))
         numbers = np.array([names.index(name) for name in self.names])[rows["upstream"].astype(int)]
         return {names[number]: rows[at] for number, at in _groups(numbers) if names[number]}
 
-    def _link(self, caller: Part, name: str, rows: np.ndarray) -> Link:
+    def _link(self, caller: SystemPart, name: str, rows: np.ndarray) -> ServiceLink:
         """Instances come and go, so those count that answered within one tenth of a long log."""
-        callee = self.known.parts.setdefault(name, Part(name, f"{self.where}: an upstream"))
+        callee = self.known.parts.setdefault(name, SystemPart(name, f"{self.where}: an upstream"))
         servers = rows["server"][np.argsort(rows["at"])]
         tenths = np.array_split(servers[servers != self.no_server], 10 if len(rows) > 1000 else 1)
         if (count := int(np.median([len(np.unique(of)) for of in tenths]))) > 1:
             callee.keys["instances"] = Fact(count, f"{self.where}: so many answered", Basis.GUESSED)
-        self.known.links.append(Link(caller.name, name, self.where, Basis.OBSERVED, load=self._load(rows, "length")))
+        self.known.links.append(
+            ServiceLink(caller.name, name, self.where, Basis.OBSERVED, load=self._load(rows, "length"))
+        )
         return self.known.links[-1]
 
     def _routes(self, rows: np.ndarray) -> dict[str, np.ndarray]:
@@ -207,11 +209,11 @@ class _Reading:
             found.setdefault(kept[routes[path]], []).append(at[path])
         return {route: rows[np.concatenate(of)] for route, of in found.items()}
 
-    def _load(self, rows: np.ndarray, time: str) -> Load:
+    def _load(self, rows: np.ndarray, time: str) -> MeasuredLoad:
         failed, has_rate = _failed(rows), self.length_s > 0.0
         latency = of_ticks(rows[time] if failed.all() else rows[time][~failed])
         per_s, times_s = (len(rows) / self.length_s, rows["at"].copy()) if has_rate else (None, None)
-        return Load(self.where, len(rows), per_s, latency, float(failed.mean()), times_s=times_s)
+        return MeasuredLoad(self.where, len(rows), per_s, latency, float(failed.mean()), times_s=times_s)
 
 
 def _failed(rows: np.ndarray) -> np.ndarray:

@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from sim.core.numbers import write
 from sim.core.words import first_few, listed
-from sim.importers.known import Basis, Fact, Known, Latency, Link, Load, Part
+from sim.importers.known import Basis, Fact, LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
 from sim.importers.monitoring import cpu, families
 from sim.importers.monitoring.counting import Counted
 from sim.importers.monitoring.latency import of_buckets, of_quantiles
@@ -29,7 +29,7 @@ K = TypeVar("K", bound=Hashable)
 Rows = Sequence[Counted]
 
 
-def read_metrics(rows: Rows, known: Known, configured: Sequence[Part] = ()) -> None:
+def read_metrics(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart] = ()) -> None:
     """Add the metrics to `known`. A service's own histogram takes precedence over the service graph.
 
     `configured` are the parts of manifests, by which containers and processes are attributed to services.
@@ -43,7 +43,7 @@ def read_metrics(rows: Rows, known: Known, configured: Sequence[Part] = ()) -> N
     served = [of for of in kinds["served"] if families.is_served(of.labels)]
     for name, own in _by(served, lambda of: families.service_of(of.labels)).items():
         if routes := _routes(own, known):
-            part = known.parts.setdefault(name, Part(name, next(iter(routes.values())).why))
+            part = known.parts.setdefault(name, SystemPart(name, next(iter(routes.values())).why))
             part.routes = routes
             known.warnings += _doubts(name or "The service", own, routes)
             _instances(part, [of for of in own if not of.metric.family.startswith(_OF_OTHERS)])
@@ -54,7 +54,7 @@ def read_metrics(rows: Rows, known: Known, configured: Sequence[Part] = ()) -> N
     known.warnings += _of_labels([*served, *calls, *kinds["tempo"]], known)
 
 
-def _of_labels(rows: Rows, known: Known) -> Iterator[str]:
+def _of_labels(rows: Rows, known: SystemFacts) -> Iterator[str]:
     """Where labels make several services of one, or one of several."""
     firsts = {frozenset(of.labels): of for of in rows}.values()
     wrong = {key: of for of in firsts for key in of.labels if meant_label(key) not in ("", *of.labels)}
@@ -75,7 +75,7 @@ def _callee(row: Counted) -> str:
     return families.service_of(row.labels) if row.metric.kind == "served" else families.ends_of(row.labels)[1]
 
 
-def _doubts(name: str, rows: Rows, routes: dict[str, Load]) -> Iterator[str]:
+def _doubts(name: str, rows: Rows, routes: dict[str, MeasuredLoad]) -> Iterator[str]:
     """About the one family that was taken for a service."""
     load = max(routes.values(), key=size_of)
     taken = load.why.rpartition(" ")[2]
@@ -132,14 +132,14 @@ def _best(rows: Rows) -> tuple[Rows, Rows]:
     return timed, max(whole, key=tells)
 
 
-def _load(timed: Rows, counting: Rows, failed: Rows = ()) -> Load:
+def _load(timed: Rows, counting: Rows, failed: Rows = ()) -> MeasuredLoad:
     totals = _totals(counting)
     count, has_rates = sum(of.amount for of in totals), all(of.per_s is not None for of in totals)
     outcomes = [families.has_failed(of.labels) for of in totals]
     failures = sum(of.amount for of in (*failed, *(of for of, bad in zip(totals, outcomes, strict=True) if bad)))
     answered = [of for of in timed if not families.has_failed(of.labels)]
     first = (timed or counting)[0]
-    return Load(
+    return MeasuredLoad(
         f"{first.where}: {first.metric.family}",
         count,
         sum(of.per_s or 0.0 for of in totals) if has_rates else None,
@@ -149,7 +149,7 @@ def _load(timed: Rows, counting: Rows, failed: Rows = ()) -> Load:
     )
 
 
-def _latency(rows: Rows) -> Latency | None:
+def _latency(rows: Rows) -> LatencySample | None:
     if not (total := sum(of.amount for of in _totals(rows))):
         return None
     unit_s, pieces = rows[0].metric.unit_s, _by(rows, lambda of: of.metric.piece)
@@ -176,7 +176,7 @@ def _shared_buckets(rows: Rows, unit_s: float) -> dict[float, float]:
     return {bound * unit_s: sum(row.amount for row in of) for bound, of in bounds.items() if len(of) == most}
 
 
-def _routes(rows: Rows, known: Known) -> dict[str, Load]:
+def _routes(rows: Rows, known: SystemFacts) -> dict[str, MeasuredLoad]:
     timed, counting = _best(rows)
     route_of = {id(of): families.route_of(of.labels) for of in (*timed, *counting)}
     whole = None
@@ -192,7 +192,7 @@ def _routes(rows: Rows, known: Known) -> dict[str, Load]:
     return {route: replace(of, errors=whole.errors) for route, of in found.items()} if whole else found
 
 
-def _instances(part: Part, rows: Rows) -> None:
+def _instances(part: SystemPart, rows: Rows) -> None:
     """Some may not have been scraped, so a manifest knows better."""
     if (count := len({families.first(of.labels, families.INSTANCE) for of in rows} - {""})) > 1:
         part.keys["instances"] = Fact(count, f"{rows[0].where}: so many have metrics", Basis.GUESSED)
@@ -228,8 +228,8 @@ def _by_way_of_splits(rows: Rows) -> tuple[list[Counted], set[str]]:
     return found, splits
 
 
-def _graph(rows: Rows, known: Known) -> None:
-    served: dict[str, list[Load]] = defaultdict(list)
+def _graph(rows: Rows, known: SystemFacts) -> None:
+    served: dict[str, list[MeasuredLoad]] = defaultdict(list)
     for (caller, callee), of in _by(rows, lambda row: families.ends_of(row.labels)).items():
         timed, counting = _best(of)
         if not _totals(counting) or callee in ("BlackHoleCluster", "PassthroughCluster") or (caller and not callee):
@@ -237,14 +237,14 @@ def _graph(rows: Rows, known: Known) -> None:
         if not (load := _load(timed, counting, [row for row in of if row.metric.piece == "failed"])).count:
             continue
         served[callee].append(load)
-        part = known.parts.setdefault(callee, Part(callee, load.why))
+        part = known.parts.setdefault(callee, SystemPart(callee, load.why))
         _instances(part, [row for row in of if row.labels.get("reporter") == "destination"])
         if not caller or _USERS.search(caller):
             part.outside, part.is_entry = together([load, *filter(None, [part.outside])]), True
         elif caller != callee:
-            known.parts.setdefault(caller, Part(caller, load.why))
+            known.parts.setdefault(caller, SystemPart(caller, load.why))
             is_awaited = of[0].labels.get("connection_type") != "messaging_system"
-            known.links.append(Link(caller, callee, load.why, Basis.OBSERVED, load=load, is_awaited=is_awaited))
+            known.links.append(ServiceLink(caller, callee, load.why, Basis.OBSERVED, load=load, is_awaited=is_awaited))
     for name, loads in served.items():
         known.parts[name].routes = {"": together(loads)}
     for link in known.links:
@@ -255,11 +255,11 @@ def _graph(rows: Rows, known: Known) -> None:
             known.parts[link.caller].role = "proxy" if _PROXIES.search(link.caller) else "service"
 
 
-def _ratio(one: Load, other: Load) -> float:
+def _ratio(one: MeasuredLoad, other: MeasuredLoad) -> float:
     return one.count / other.count if None in (one.per_s, other.per_s) else size_of(one) / size_of(other)
 
 
-def _cpu(rows: Rows, known: Known, configured: Sequence[Part]) -> None:
+def _cpu(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart]) -> None:
     """Add CPU usage. That of a container takes precedence over that of its process, which may be one of several."""
     for family in reversed(families.CPU):
         own = [row for row in rows if row.metric.family == family]

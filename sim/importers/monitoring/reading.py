@@ -8,7 +8,7 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.core.words import first_few, listed
-from sim.importers.known import Known, Part
+from sim.importers.known import SystemFacts, SystemPart
 from sim.importers.monitoring.counting import Counted, Scrape, counted
 from sim.importers.monitoring.cpu import machine_cores, without_exporters
 from sim.importers.monitoring.families import is_wanted, metric_of
@@ -75,13 +75,13 @@ class Monitoring:
         return True
 
     def known(
-        self, router: Router, left_out: list[str], has_others: bool, configured: Sequence[Part] = ()
-    ) -> list[Known]:
+        self, router: Router, left_out: list[str], has_others: bool, configured: Sequence[SystemPart] = ()
+    ) -> list[SystemFacts]:
         """Logs first: they know more of a request. Why something tells nothing is added to `left_out`."""
         found = [self.logs.known(router)] if self.logs.files else []
         if found and not found[0].parts:
             left_out.append(f"{self.logs.files[0]}: has only connections; must have requests of HTTP")
-        known, rows = Known(), [row for of in self.asked.values() for row in of]
+        known, rows = SystemFacts(), [row for of in self.asked.values() for row in of]
         named, self.merged = as_one(
             rows + counted(list(map(without_exporters, self.scrapes)), known, left_out), self.same
         )

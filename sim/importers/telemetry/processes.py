@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from sim.importers.command_lines import CommandLine, server_of
-from sim.importers.known import Server
+from sim.importers.command_lines import CommandLine, infer_server
+from sim.importers.known import ServerRuntime
 
 CONTAINER = ("k8s.pod.uid", "k8s.pod.name", "container.id")
 HOST = ("k8s.node.name", "host.id", "host.name", "hostname")
@@ -44,7 +44,7 @@ class Process(NamedTuple):
     host: str = ""
     """The node or machine. Inside a container, `host.name` is usually the container's own name."""
     pid: int = 0
-    server: Server = Server()
+    server: ServerRuntime = ServerRuntime()
     """What its command line says, with the language and the event loop of this process."""
     is_event_loop: bool = False
 
@@ -56,7 +56,7 @@ class Process(NamedTuple):
 def process_of(resource: Mapping[str, Any]) -> Process:
     """Return the process that these resource attributes describe. The command is not kept: it may hold secrets."""
     key = next((key for key in COMMAND if resource.get(key)), "")
-    server = server_of(CommandLine("", _command(resource[key]), key)) if key else Server()
+    server = infer_server(CommandLine("", _command(resource[key]), key)) if key else ServerRuntime()
     language = _language(resource) or server.language
     is_event_loop = server.is_event_loop or language == "nodejs"
     pid = str(resource.get("process.pid") or "")

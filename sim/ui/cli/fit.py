@@ -86,14 +86,14 @@ def fit(
 def _calibrate(given: CalibrationInput, out: Path, *, full: bool, as_json: bool, quiet: bool) -> None:
     from dataclasses import replace
 
-    from sim.importers.calibration.files import calibrate_alone, calibrate_file
+    from sim.importers.calibration.files import calibrate_file, calibrate_without_scenario
     from sim.ui.report.calibration import calibration_document, print_calibration
 
     with _progress(quiet) as progress:
         if given.scenario:
             calibration = calibrate_file(given.scenario, given.stages, progress=progress)
         else:
-            calibration = calibrate_alone(out.stem, given.stages, progress)
+            calibration = calibrate_without_scenario(out.stem, given.stages, progress)
     calibration = replace(calibration, notes=(*calibration.notes, *given.notes))
     calibration.save(out)
     if as_json:

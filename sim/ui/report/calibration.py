@@ -12,7 +12,7 @@ from rich.console import Console
 from sim.core.grid import Grid
 from sim.core.numbers import MISSING, Kind, write
 from sim.core.words import first_few, listed
-from sim.importers.calibration.evidence import MEAN, Figures
+from sim.importers.calibration.evidence import MEAN, StageStatistics
 from sim.importers.calibration.result import Calibration, StageResult
 from sim.scenario.analysis.ranges import SaturationRange
 from sim.ui.report.lint import print_command
@@ -44,7 +44,7 @@ def changes_grid(calibration: Calibration, most: int | None) -> Grid:
 def stages_grid(calibration: Calibration) -> Grid:
     """Return the table of the stages, with each figure as measured and as simulated after calibration."""
 
-    def column(value: Callable[[Figures], float | None], kind: Kind) -> Callable[[StageResult], str] | None:
+    def column(value: Callable[[StageStatistics], float | None], kind: Kind) -> Callable[[StageResult], str] | None:
         def cell(result: StageResult) -> str:
             numbers = (value(result.measured), value(result.after))
             return " → ".join(MISSING if n is None else write(n, kind, 2 if kind == "share" else 3) for n in numbers)

@@ -46,7 +46,7 @@ traffic:
 
 @pytest.fixture(autouse=True)
 def _short_runs(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(evaluation, "MOST_REQUESTS", 4000)
+    monkeypatch.setattr(evaluation, "MAX_REQUESTS", 4000)
 
 
 def open_stage(rate_per_s: float) -> Stage:

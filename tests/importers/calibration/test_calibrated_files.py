@@ -31,7 +31,7 @@ TRAFFIC = "traffic: {users: {to: api, arrivals: poisson(5/s)}}\n"
 @pytest.fixture(autouse=True)
 def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(evaluation, "MOST_REQUESTS", 3000)
+    monkeypatch.setattr(evaluation, "MAX_REQUESTS", 3000)
     Path("mine.yaml").write_text(MINE)
     Path("test.csv").write_text(LOAD_TEST)
 

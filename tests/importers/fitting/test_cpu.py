@@ -12,7 +12,7 @@ import sim
 from sim.importers.fitting.cpu_metrics import measured_cpu
 from sim.importers.fitting.cpu_model import queueing_factor
 from sim.importers.fitting.slowdown import speeds
-from sim.importers.known import Fact, Known, Load, Part
+from sim.importers.known import Fact, MeasuredLoad, SystemFacts, SystemPart
 from sim.scenario.analysis import saturation_range
 from tests.importers.fitting.recorded import CLIENT, fit, otlp, scenario, simulated, tree
 from tests.importers.monitoring.written import histogram
@@ -173,9 +173,11 @@ def test_all_measured_cpu_counts_also_beyond_the_self_time(tmp_path) -> None:
 
 def counted(rates: dict[str, np.ndarray], busy: np.ndarray):
     edges = 10.0 * np.arange(len(busy) + 1)
-    routes = {name: Load("", 10 * rate.sum(), rate.mean(), course=(edges, rate)) for name, rate in rates.items()}
-    known = Known(busy_cores={"web": Fact(busy.mean(), "")}, cpu_series={"web": (edges, busy)})
-    return measured_cpu(known, Part("web", "", routes=routes), sum(rate.mean() for rate in rates.values()))
+    routes = {
+        name: MeasuredLoad("", 10 * rate.sum(), rate.mean(), course=(edges, rate)) for name, rate in rates.items()
+    }
+    known = SystemFacts(busy_cores={"web": Fact(busy.mean(), "")}, cpu_series={"web": (edges, busy)})
+    return measured_cpu(known, SystemPart("web", "", routes=routes), sum(rate.mean() for rate in rates.values()))
 
 
 def test_a_regression_separates_the_idle_baseline_and_the_routes() -> None:

@@ -9,10 +9,10 @@ import pytest
 
 from sim.core.errors import DsimError
 from sim.importers.fitting.sources import read_sources
-from sim.importers.known import Part
+from sim.importers.known import SystemPart
 
 
-def parts(services: str, folder: Path) -> dict[str, Part]:
+def parts(services: str, folder: Path) -> dict[str, SystemPart]:
     (file := folder / "compose.yaml").write_text(f"services: {{{services}}}")
     return read_sources([file]).known[0].parts
 

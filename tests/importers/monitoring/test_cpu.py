@@ -8,14 +8,14 @@ from pathlib import Path
 import pytest
 
 from sim.importers.fitting.sources import read_sources
-from sim.importers.known import Known
+from sim.importers.known import SystemFacts
 
 COMPOSE = "services: {web: {image: x}, db: {image: postgres}, cache: {image: redis}}"
 CADVISOR = "container_cpu_usage_seconds_total"
 Counter = tuple[str, dict[str, str]]
 
 
-def known(folder: Path, *counters: Counter, values: tuple[float, ...] = (0.0, 1.0, 4.0)) -> Known:
+def known(folder: Path, *counters: Counter, values: tuple[float, ...] = (0.0, 1.0, 4.0)) -> SystemFacts:
     """Return what is known from counters with these values at intervals of 5 s."""
     samples = [[1e9 + 5 * step, str(value)] for step, value in enumerate(values)]
     counters += (("http_requests_total", {"job": "web"}),)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from sim.importers.known import Basis, Fact, Part, Role
+from sim.importers.known import Basis, Fact, Role, SystemPart
 from sim.importers.manifests.containers import Container, Variable, describe, is_tool
 from sim.importers.manifests.documents import Map
 from sim.importers.manifests.kubernetes.objects import Object, Objects, given, labels_of
@@ -37,7 +37,7 @@ class Workload:
     template: Map
     main: Map
     containers: list[Container]
-    part: Part
+    part: SystemPart
     labels: dict[str, str]
     beside: list[Object] = field(default_factory=list)
     """Its Service, autoscaler and so on."""
@@ -111,7 +111,7 @@ def _workload(of: Object, name: str, objects: Objects, notes: list[str]) -> Work
     chosen = meta.map("annotations").text("kubectl.kubernetes.io/default-container")
     pairs.sort(key=lambda pair: (not chosen or pair[0].text("name") != chosen, _is_sidecar(*pair)))
     first = [_container(body, pod, of, objects, notes) for body in pod.maps("initContainers")]
-    part = Part(name, f"{of.title}, {of.where}", also=[of.name] * (name != of.name))
+    part = SystemPart(name, f"{of.title}, {of.where}", also=[of.name] * (name != of.name))
     found = Workload(
         of, template, pairs[0][0], [pair[1] for pair in pairs] + first, part, labels_of(meta.map("labels"))
     )

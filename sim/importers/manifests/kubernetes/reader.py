@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 
 from sim.core.errors import DsimError
 from sim.core.words import first_few, listed
-from sim.importers.known import Basis, Fact, Known, Link, Part
+from sim.importers.known import Basis, Fact, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.calls import Hosts, links_of, lost_addresses, own_stores
 from sim.importers.manifests.documents import Map
 from sim.importers.manifests.kubernetes.objects import VERSIONS, Objects
@@ -28,9 +28,9 @@ NOT_READ = re.compile(
 """Kinds that run servers, or that change calls or limits."""
 
 
-def read_kubernetes(documents: Sequence[Map]) -> Known:
+def read_kubernetes(documents: Sequence[Map]) -> SystemFacts:
     """Raises: DsimError where nothing runs in them."""
-    known, missing = Known(), list[str]()
+    known, missing = SystemFacts(), list[str]()
     objects = Objects(documents, known.warnings)
     found = workloads(objects, missing)
     if not found:
@@ -73,7 +73,7 @@ def _nothing_runs(documents: Sequence[Map], objects: Objects) -> str:
     return f"{files}: {f'has {has}, but ' if has else 'has '}no workload that serves requests; {needed}"
 
 
-def _calls(found: Sequence[Workload], services: Services, known: Known) -> list[str]:
+def _calls(found: Sequence[Workload], services: Services, known: SystemFacts) -> list[str]:
     """Gives the variables whose addresses lead nowhere. A bare name is one of the caller's namespace."""
     anywhere = {f"{name}.{namespace}": part for (namespace, name), part in services.names.items()}
     lost, hosts = list[str](), dict[str, Hosts]()
@@ -82,9 +82,9 @@ def _calls(found: Sequence[Workload], services: Services, known: Known) -> list[
             near = {other.of.name: other.part.name for other in found if other.of.namespace == here}
             near |= {name: part for (namespace, name), part in services.names.items() if namespace == here}
             hosts[here] = Hosts(known.parts, near | anywhere)
-        links: dict[str, Link] = {}
+        links: dict[str, ServiceLink] = {}
         for container in of.containers:
-            part = of.part if container is of.containers[0] else Part(of.part.name, "")
+            part = of.part if container is of.containers[0] else SystemPart(of.part.name, "")
             links = {link.callee: link for link in links_of(part, container, hosts[here])} | links
             proxied = nginx_links(part, container, hosts[here], known.notes, resolves_replicas=False)
             links |= {link.callee: link for link in proxied}
@@ -99,7 +99,7 @@ def _line(why: str) -> int:
     return int(text) if (text := why.partition(" ")[0].rpartition(":")[2]).isdecimal() else 0
 
 
-def _doubled(links: Sequence[Link], known: Known) -> Iterator[str]:
+def _doubled(links: Sequence[ServiceLink], known: SystemFacts) -> Iterator[str]:
     for link in links:
         own, mesh = link.keys.get("retry"), known.parts[link.callee].called.get("retry")
         if own and mesh and "none" not in (own.value, mesh.value):
@@ -107,7 +107,7 @@ def _doubled(links: Sequence[Link], known: Known) -> Iterator[str]:
             yield f"{link.caller} → {link.callee}: {both}. The scenario has those of the program."
 
 
-def _leave_out(found: Sequence[Workload], services: Services, known: Known) -> None:
+def _leave_out(found: Sequence[Workload], services: Services, known: SystemFacts) -> None:
     """Agents of nodes that call nobody, and Services that only gather the pods of others, as for their metrics."""
     named, linked = set(services.names.values()), {name for of in known.links for name in (of.caller, of.callee)}
     splits = [part for part in known.parts.values() if part.role == "split"]
@@ -125,7 +125,7 @@ def _leave_out(found: Sequence[Workload], services: Services, known: Known) -> N
             of.part.role = "tool"
 
 
-def _registry(found: Sequence[Workload], known: Known) -> None:
+def _registry(found: Sequence[Workload], known: SystemFacts) -> None:
     why = "only ready pods get requests; one API server is enough while it does not fail"
     known.sections["registry",] = Fact({"kubernetes": {"servers": 1}}, why, Basis.ASSUMED)
     for of in found:

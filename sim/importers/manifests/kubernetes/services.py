@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 
-from sim.importers.known import Fact, Keys, Known, Part
+from sim.importers.known import Fact, Keys, SystemFacts, SystemPart
 from sim.importers.manifests.kubernetes.objects import Key, Object, Objects, labels_of
 from sim.importers.manifests.kubernetes.pods import Workload
 from sim.importers.manifests.kubernetes.routes import IN_MESH, Route, Target, routes, service_of, traffic_policy
@@ -17,7 +17,7 @@ class Services:
     """`names` has the part that each Service leads to: a `split` where that are several workloads. `unread` has what
     routes say and no scenario does."""
 
-    def __init__(self, workloads: Sequence[Workload], objects: Objects, known: Known) -> None:
+    def __init__(self, workloads: Sequence[Workload], objects: Objects, known: SystemFacts) -> None:
         self.objects, self.known, self.unread = objects, known, list[str]()
         self._labelled: dict[tuple[str, str, str], list[Workload]] = defaultdict(list)
         for of in workloads:
@@ -144,7 +144,9 @@ class Services:
         self._reached |= shares.keys()
         if not shares:
             if service and not service.spec.map("selector"):
-                part = Part(self._free(key[1]), f"{service.title}, {service.where}: outside the cluster", "database")
+                part = SystemPart(
+                    self._free(key[1]), f"{service.title}, {service.where}: outside the cluster", "database"
+                )
                 self.known.parts[part.name], self.names[key] = part, part.name
             return
         part = self._part(service or next(iter(shares)).of, shares, key[1])
@@ -155,13 +157,13 @@ class Services:
             for of in shares:
                 of.part.called = _of_service(service) | of.part.called
 
-    def _part(self, by: Object, shares: Shares, name: str = "") -> Part:
+    def _part(self, by: Object, shares: Shares, name: str = "") -> SystemPart:
         if len(shares) == 1:
             return next(iter(shares)).part
         weights = {of.part.name: int(share) if share % 1 == 0 else round(share, 3) for of, share in shares.items()}
         if same := next((part for part in self.known.parts.values() if part.weights == weights), None):
             return same
-        part = Part(self._free(name or by.name), f"{by.title}, {by.where}", "split", weights=weights)
+        part = SystemPart(self._free(name or by.name), f"{by.title}, {by.where}", "split", weights=weights)
         self.known.parts[part.name] = part
         return part
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from sim.importers.known import Basis, Fact, Known
+from sim.importers.known import Basis, Fact, SystemFacts
 from sim.importers.manifests.documents import Map
 from sim.importers.manifests.kubernetes.objects import quantity_of
 from sim.importers.manifests.kubernetes.pods import USUAL_NODES, Workload
@@ -21,7 +21,7 @@ MANY_PODS, PODS_A_NODE = 100, 50
 """A host and a kubelet for each of so many pods are slow to simulate. Those with a limit do not need their own."""
 
 
-def place(workloads: Sequence[Workload], known: Known) -> None:
+def place(workloads: Sequence[Workload], known: SystemFacts) -> None:
     """A budget only shows when nodes are drained, so that becomes a variant."""
     placed = [of for of in workloads if of.serves and of.part.store is None]
     allowed = {of: _allowed(of.pod) for of in placed}
