@@ -74,7 +74,7 @@ class MeasuredLoad:
     errors: float | None = None
     own: LatencySample | None = None
     """Self time (latency minus downstream calls), if it was recorded for each request."""
-    course: tuple[np.ndarray, np.ndarray] | None = None
+    rate_series: tuple[np.ndarray, np.ndarray] | None = None
     """Request rate as a time series: Unix timestamps in seconds, and the rate in each interval between them."""
     times_s: np.ndarray | None = None
     """Arrival time of each request."""
@@ -117,9 +117,9 @@ class UncertainRange:
     pessimistic: Any
     optimistic: Any
     about: str
-    """A noun phrase, such as `whether web is CPU-bound`."""
+    """The open question as a noun phrase, such as `whether web is CPU-bound`."""
     narrow: str
-    """What would narrow the range, such as `its CPU metric or one load test`."""
+    """The measurement that would narrow the range, such as `its CPU metric or one load test`."""
 
 
 @dataclass(frozen=True)

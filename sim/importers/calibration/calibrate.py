@@ -24,7 +24,7 @@ from sim.importers.calibration.narrowing import narrow
 from sim.importers.calibration.parameters import CalibrationParameter, position_of
 from sim.importers.calibration.result import Calibration, ChangedValue, StageResult
 from sim.importers.calibration.search import Solution, search, undetermined
-from sim.importers.calibration.writing import rewrite
+from sim.importers.calibration.writing import write_calibration
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import load_text
 from sim.scenario.analysis.ranges import saturation_range
@@ -65,7 +65,7 @@ def calibrate(
     solution = _best_solution(evaluator, candidates)
     best = _with_wide_scales(candidates, solution.point) if evidence.is_near_saturation else solution.point
     ends = narrow(evaluator, best, _capacity_scales(evaluator, candidates, best))
-    calibrated, warnings = rewrite(scenario, best, ends, evaluator.load_per_s, evidence.is_near_saturation)
+    calibrated, warnings = write_calibration(scenario, best, ends, evaluator.load_per_s, evidence.is_near_saturation)
     results = tuple(
         StageResult(
             entry.stage,

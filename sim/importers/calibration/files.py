@@ -10,7 +10,7 @@ from pathlib import Path
 from sim.core.errors import DsimError
 from sim.importers.calibration.calibrate import calibrate
 from sim.importers.calibration.result import Calibration
-from sim.importers.calibration.single_service import NOTE, single_service
+from sim.importers.calibration.single_service import NOTE, single_service_scenario
 from sim.importers.loadtests.reading import NEEDED, read_load_tests
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import Scenario, scenario_of
@@ -48,5 +48,5 @@ def calibrate_without_scenario(
     name: str, stages: Sequence[Stage], progress: Progress = lambda doing, share: None
 ) -> Calibration:
     """Return a scenario of one service that reproduces the stages, for a load test without any other source."""
-    result = calibrate(single_service(name, stages), f"{name}.yaml", stages, progress=progress)
+    result = calibrate(single_service_scenario(name, stages), f"{name}.yaml", stages, progress=progress)
     return replace(result, warnings=(NOTE, *result.warnings))

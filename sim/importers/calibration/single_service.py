@@ -1,4 +1,4 @@
-"""A first scenario for a load test that comes without any other knowledge: one service that stands for the system."""
+"""Build an initial scenario from a load test alone: one service represents the whole system."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ unknowns:
 _NORMAL_QUANTILES = {0.9: 1.282, 0.95: 1.645, 0.99: 2.326}
 
 
-def single_service(name: str, stages: Sequence[Stage]) -> str:
+def single_service_scenario(name: str, stages: Sequence[Stage]) -> str:
     """Return a scenario file with one service whose capacity and idle latency are roughly those of the stages."""
     evidence = LoadTestEvidence(stages)
     carried_per_s = evidence.carried_per_s or max(stage.rate_per_s or 1.0 for stage in stages)
@@ -38,7 +38,7 @@ def single_service(name: str, stages: Sequence[Stage]) -> str:
     cpu_s = min(1.0 / capacity_per_s, latency_s / (1.0 + 0.3 * load_per_s * latency_s))
     cpu_s = 1.0 / capacity_per_s if evidence.capacity_per_s else cpu_s
     io_s = max(latency_s - cpu_s / (1.0 - 0.7 * load_per_s * cpu_s), 0.03 * latency_s)
-    variation = _variation(fastest)
+    variation = _coefficient_of_variation(fastest)
     rate_per_s = min(carried_per_s, 0.7 * capacity_per_s)
     duration_s = float(np.clip(30_000 / rate_per_s, 20.0, 300.0))
     errors = evidence.background_errors or 0.0
@@ -56,7 +56,7 @@ services:
     scheduler: none
     steps:
       - cpu: {{lognormal: {{mean: {format_duration(cpu_s, 3)}, cv: {variation:.2g}}}}}   # the bottleneck
-      - io: {{lognormal: {{mean: {format_duration(io_s, 3)}, cv: {variation:.2g}}}}}   # all else
+      - io: {{lognormal: {{mean: {format_duration(io_s, 3)}, cv: {variation:.2g}}}}}   # all other time
 {failures}
 traffic:
   users: {{to: system, arrivals: poisson({format_rate(rate_per_s, 3)})}}
@@ -66,7 +66,7 @@ traffic:
 """
 
 
-def _variation(stage: Stage) -> float:
+def _coefficient_of_variation(stage: Stage) -> float:
     """Return the coefficient of variation of a lognormal distribution with the tail of this stage."""
     median_s = stage.quantiles_s.get(0.5)
     tails = [(q, value) for q, value in stage.quantiles_s.items() if q in _NORMAL_QUANTILES and value > 0.0]

@@ -33,7 +33,7 @@ Edit = tuple[Sequence[str], Any]
 """A path of keys and its new value; None removes the entry."""
 
 
-def rewrite(
+def write_calibration(
     scenario: Scenario, best: Point, ends: Corners, load_per_s: float, is_saturated: bool
 ) -> tuple[Scenario, list[str]]:
     """Return the scenario read from its new text, and a warning if its layout could not be kept.
@@ -42,35 +42,36 @@ def rewrite(
     """
     assert scenario.file is not None
     changes = {p.key: value for p, position in best.items() if (value := p.values[position]) is not None}
-    edits = [(_path(scenario, key), _data(value)) for key, value in changes.items()]
-    edits += _unknowns(best, ends, is_saturated)
+    edits = [(_edit_path(scenario, key), _parse_value(value)) for key, value in changes.items()]
+    edits += _unknown_edits(best, ends, is_saturated)
     edits += [(("origins", key), {"basis": "inferred", "source": "load test"}) for key in changes]
-    edits += _recorded(scenario, load_per_s)
-    wanted = _content(scenario.resolve(scenario.baseline, changes))
+    edits += _recorded_load_edits(scenario, load_per_s)
+    wanted = _comparable_model(scenario.resolve(scenario.baseline, changes))
     for keeps_layout in (True, False):
         with suppress(ScenarioErrors, *NOT_YAML):
             text = cleaned(scenario.text, scenario.file.name) if keeps_layout else without_layout(scenario.text)
             for path, value in edits:
                 text = with_value(text, path, value)
             result = load_text(text, scenario.file.name, folder=scenario.file.folder, tries_play=False)
-            if _content(result.resolve(result.baseline)) == wanted:
+            if _comparable_model(result.resolve(result.baseline)) == wanted:
                 lost = "The file could not be edited in place (it may use YAML anchors), so its comments are lost."
                 return result, [] if keeps_layout else [lost]
     options = " ".join(f"--set '{key}={value}'" for key, value in changes.items())
     raise DsimError(f"{scenario.file.name}: the calibrated values cannot be written into this file; use {options}")
 
 
-def _content(model: Model) -> dict[str, Any]:
+def _comparable_model(model: Model) -> dict[str, Any]:
     """Return the model as plain data, without the spans that only claims add."""
     return plain(replace(model, run=replace(model.run, spans=())))
 
 
-def _data(text: str) -> Any:
+def _parse_value(text: str) -> Any:
     return parse(text, "")[0]
 
 
-def _path(scenario: Scenario, key: str) -> Sequence[str]:
-    """Return the place of a key: in the baseline variant if that sets it or brings the service, else at the top."""
+def _edit_path(scenario: Scenario, key: str) -> Sequence[str]:
+    """Return the path at which to write a key: in the baseline variant if that sets it or adds the service, else at the
+    top level."""
     assert scenario.file is not None
     tree, path = scenario.file.document.tree, key_path(key)
     patch = read_variants(tree)[0][scenario.baseline]
@@ -80,7 +81,7 @@ def _path(scenario: Scenario, key: str) -> Sequence[str]:
     return ("variants", scenario.baseline, *path) if is_replaced or value_of(patch, key) is not None else path
 
 
-def _unknowns(best: Point, ends: Corners, is_saturated: bool) -> Iterator[Edit]:
+def _unknown_edits(best: Point, ends: Corners, is_saturated: bool) -> Iterator[Edit]:
     removed: list[Edit] = []
     for parameter in {**ends.pessimistic, **ends.optimistic}:
         own = best.get(parameter, parameter.start)
@@ -92,15 +93,17 @@ def _unknowns(best: Point, ends: Corners, is_saturated: bool) -> Iterator[Edit]:
         )
         if is_as_declared and parameter.unknown and "load test" not in parameter.unknown.narrow:
             continue
-        entry = {corner: _data(parameter.text(position)) for corner, position in positions.items() if position != own}
+        entry = {
+            corner: _parse_value(parameter.text(position)) for corner, position in positions.items() if position != own
+        }
         if entry:
-            yield ("unknowns", parameter.key), entry | _phrases(parameter, is_saturated)
+            yield ("unknowns", parameter.key), entry | _unknown_descriptions(parameter, is_saturated)
         elif parameter.unknown:
             removed.append((("unknowns", parameter.key), None))
-    yield from removed  # last, so that the section keeps its place and its comment
+    yield from removed  # last, so that the section keeps its position and its comment
 
 
-def _phrases(parameter: CalibrationParameter, is_saturated: bool) -> dict[str, str]:
+def _unknown_descriptions(parameter: CalibrationParameter, is_saturated: bool) -> dict[str, str]:
     """Return `about` and `narrow` of an unknown. Advice to add a load test is out of date now."""
     path, declared = key_path(parameter.key), parameter.unknown
     about = declared.about if declared else _ABOUT[path[-1]].format(path[1])
@@ -112,7 +115,7 @@ def _phrases(parameter: CalibrationParameter, is_saturated: bool) -> dict[str, s
     return {name: phrase for name, phrase in (("about", about), ("narrow", narrow)) if phrase}
 
 
-def _recorded(scenario: Scenario, load_per_s: float) -> list[Edit]:
+def _recorded_load_edits(scenario: Scenario, load_per_s: float) -> list[Edit]:
     rate = format_rate(load_per_s, 3)
     if scenario.recorded is None:
         return [(("recorded",), {"rate": rate})]

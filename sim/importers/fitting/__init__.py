@@ -1,1 +1,1 @@
-"""A scenario from the traces of a real system. `sim.importers.fitting.fit` is the way in."""
+"""Fit a scenario to the data of a real system. The entry point is `sim.importers.fitting.fit`."""

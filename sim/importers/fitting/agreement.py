@@ -1,4 +1,4 @@
-"""Check a fitted scenario: simulate it at the recorded load, and say where it differs from the recording."""
+"""Validate a fitted scenario: simulate it at the recorded load, and report where it differs from the recording."""
 
 from __future__ import annotations
 
@@ -14,18 +14,19 @@ from sim.importers.known import FittedHandler, SystemFacts
 from sim.importers.monitoring.latency import Draws
 from sim.scenario import Scenario
 
-APART = 0.2
-"""Share by which recorded and simulated may differ without a word."""
+TOLERANCE = 0.2
+"""Relative difference between recorded and simulated values that is not reported."""
 VISITS = 400_000
-"""About so many are simulated."""
-MOST_RUNS = 8
-LONGER = 9.0
-"""Simulating so many times the recording is enough: then nearly all chance is the recording's."""
+"""Approximate number of service visits to simulate."""
+MAX_RUNS = 8
+MAX_LENGTH_FACTOR = 9.0
+"""Maximum simulated length as a multiple of the recording's. Beyond it, the recording's sampling error dominates."""
 
 
 @dataclass(frozen=True)
-class Figures:
-    """The figures of an endpoint, as its own spans or metrics see it. Latencies are those of successful requests."""
+class EndpointStatistics:
+    """The statistics of an endpoint, as measured by its own spans or metrics. Latencies are those of successful
+    requests."""
 
     p50_s: float
     p99_s: float
@@ -40,19 +41,19 @@ class Agreement:
     source: str
     shown: str
     per_s: float
-    recorded: Figures
-    simulated: Figures
+    recorded: EndpointStatistics
+    simulated: EndpointStatistics
     difference: str
-    """Where they differ, and what may be the reason; empty where they agree."""
+    """A description of the difference and its likely cause; empty if the figures agree."""
 
 
 def at_recorded_speed(system: SystemFacts) -> dict[str, str]:
-    """Return the changes that undo what the scenario assumes of the CPU time under a higher load than the recorded."""
+    """Return the overrides that undo the scenario's assumptions about CPU time above the recorded load."""
     return {f"services.{name}.cpu_scale": "100%" for name, part in system.parts.items() if "cpu_scale" in part.keys}
 
 
-def agreements(system: SystemFacts, scenario: Scenario) -> list[Agreement]:
-    """Return a row for each endpoint that has a label."""
+def compare_with_recording(system: SystemFacts, scenario: Scenario) -> list[Agreement]:
+    """Simulate the scenario, and return recorded and simulated statistics for each labelled endpoint."""
     handlers = {
         f"{part.name}.{name}": handler for part in system.parts.values() for name, handler in part.handlers.items()
     }
@@ -68,45 +69,52 @@ def agreements(system: SystemFacts, scenario: Scenario) -> list[Agreement]:
         sum(load.per_s or 0.0 for *_, load in rows),
     )
     visits_per_s = max(float(np.nansum([part.per_s for part in system.parts.values()])), per_s)
-    count = min(VISITS / (visits_per_s * model.run.duration_s), MOST_RUNS)
+    count = min(VISITS / (visits_per_s * model.run.duration_s), MAX_RUNS)
     if any(part.observed for part in system.parts.values()):
-        count = min(count, 1.0 + LONGER * sum(load.count for *_, load in rows) / (per_s * model.run.duration_s))
-    check = _Check(handlers, [simulate(model, number) for number in range(max(int(count), 1))])
+        count = min(
+            count, 1.0 + MAX_LENGTH_FACTOR * sum(load.count for *_, load in rows) / (per_s * model.run.duration_s)
+        )
+    check = _EndpointComparison(handlers, [simulate(model, number) for number in range(max(int(count), 1))])
     return [
         Agreement(
-            handler.label, handler.route, load.per_s or 0.0, _recorded(handler), check.simulated(name), check.why(name)
+            handler.label,
+            handler.route,
+            load.per_s or 0.0,
+            _recorded_statistics(handler),
+            check.simulated(name),
+            check.explain_difference(name),
         )
         for name, handler, load in rows
     ]
 
 
-def simulated_figures(runs: list[Run], endpoints: list[str]) -> Figures:
-    """Return the figures of these endpoints together."""
+def simulated_statistics(runs: list[Run], endpoints: list[str]) -> EndpointStatistics:
+    """Return the combined statistics of these endpoints over all runs."""
     scopes = [run.scope("endpoint", endpoint) for run in runs for endpoint in endpoints]
     counts = np.sum([scope.latency.histogram for scope in scopes], axis=0)
     together = replace(scopes[0].latency, bins=np.flatnonzero(counts), bin_counts=counts[counts > 0])
     ended = sum(sum(scope.cohort.outcomes.values()) for scope in scopes)
     p50_s, p99_s = (together.quantile_s(q) if counts.any() else np.nan for q in (0.5, 0.99))
-    return Figures(p50_s, p99_s, 1.0 - int(counts.sum()) / ended if ended else np.nan, ended)
+    return EndpointStatistics(p50_s, p99_s, 1.0 - int(counts.sum()) / ended if ended else np.nan, ended)
 
 
-def _sample_s(handler: FittedHandler) -> np.ndarray:
+def _recorded_latencies_s(handler: FittedHandler) -> np.ndarray:
     load = handler.recorded
     return load.latency.sample_s if load and load.latency and load.errors != 1.0 else np.zeros(0)
 
 
-def _recorded(handler: FittedHandler) -> Figures:
-    load, sample_s = handler.recorded, _sample_s(handler)
+def _recorded_statistics(handler: FittedHandler) -> EndpointStatistics:
+    load, sample_s = handler.recorded, _recorded_latencies_s(handler)
     assert load
     quantiles_s = np.quantile(sample_s, [0.5, 0.99]).tolist() if len(sample_s) else (np.nan, np.nan)
     low, high = load.latency.seen_s if load.latency else (0.0, 0.0)
     p50_s, p99_s = (time_s if low <= time_s <= high else np.nan for time_s in quantiles_s)
-    return Figures(p50_s, p99_s, np.nan if load.errors is None else load.errors, round(load.count))
+    return EndpointStatistics(p50_s, p99_s, np.nan if load.errors is None else load.errors, round(load.count))
 
 
 def visible_shares(handler: FittedHandler) -> tuple[float, float]:
-    """Return the shares of p50 and p99 at the service that its spans show."""
-    sample_s = _sample_s(handler)
+    """Return the shares of the service's p50 and p99 latency that lie within its spans."""
+    sample_s = _recorded_latencies_s(handler)
     if handler.unseen_s is None or not len(sample_s):
         return 1.0, 1.0
     repeated_s = np.tile(sample_s, len(handler.unseen_s) // len(sample_s) + 1)
@@ -122,23 +130,25 @@ def entry_visibility(handlers: Iterable[FittedHandler]) -> tuple[float, float]:
     return float(p50), float(p99)
 
 
-class _Check:
+class _EndpointComparison:
     def __init__(self, handlers: dict[str, FittedHandler], runs: list[Run]) -> None:
         self.handlers, self.runs = handlers, runs
 
-    def simulated(self, name: str) -> Figures:
+    def simulated(self, name: str) -> EndpointStatistics:
         """Return the figures as spans would show them: without the time before a span starts and after it ends."""
-        found, (p50, p99) = simulated_figures(self.runs, [name]), visible_shares(self.handlers[name])
+        found, (p50, p99) = simulated_statistics(self.runs, [name]), visible_shares(self.handlers[name])
         return replace(found, p50_s=p50 * found.p50_s, p99_s=p99 * found.p99_s)
 
     def difference(self, name: str) -> str:
         handler = self.handlers[name]
         if handler.recorded is None:
             return ""
-        return next(_differences(_sample_s(handler), _recorded(handler), self.simulated(name)), "")
+        return next(
+            _differences(_recorded_latencies_s(handler), _recorded_statistics(handler), self.simulated(name)), ""
+        )
 
-    def why(self, entry: str) -> str:
-        """Return how an endpoint differs. The difference begins in the deepest endpoint that differs too."""
+    def explain_difference(self, entry: str) -> str:
+        """Describe how an endpoint differs from the recording, and name the deepest callee that also differs."""
         if not (first := self.difference(entry)):
             return ""
         path = [entry]
@@ -150,19 +160,24 @@ class _Check:
         return f"{first}.{where} {self.handlers[path[-1]].suspicion}"
 
 
-def _differences(length_s: np.ndarray, recorded: Figures, simulated: Figures) -> Iterator[str]:
-    """Those beyond 20 %, and beyond what so many requests leave open. `length_s`: the recorded latencies."""
-    for name, q, was, now in (
+def _differences(length_s: np.ndarray, recorded: EndpointStatistics, simulated: EndpointStatistics) -> Iterator[str]:
+    """Yield the differences that exceed both 20 % and the sampling error. `length_s` holds the recorded latencies."""
+    for name, q, recorded_s, simulated_s in (
         ("p50", 0.5, recorded.p50_s, simulated.p50_s),
         ("p99", 0.99, recorded.p99_s, simulated.p99_s),
     ):
         chance = 2.5 * np.sqrt(q * (1.0 - q) / max(min(len(length_s), recorded.count, simulated.count), 1))
-        if q + chance < 1.0 and len(length_s) and abs(now / max(was, 1e-9) - 1.0) > APART and abs(now - was) > 1e-4:
+        if (
+            q + chance < 1.0
+            and len(length_s)
+            and abs(simulated_s / max(recorded_s, 1e-9) - 1.0) > TOLERANCE
+            and abs(simulated_s - recorded_s) > 1e-4
+        ):
             low, high = np.quantile(length_s, [max(q - chance, 0.0), q + chance])
-            if not 0.98 * low <= now <= 1.02 * high:  # numbers in the scenario are rounded
-                yield f"{name} is {write(now, 'time')} instead of {write(was, 'time')}"
+            if not 0.98 * low <= simulated_s <= 1.02 * high:  # numbers in the scenario are rounded
+                yield f"{name} is {write(simulated_s, 'time')} instead of {write(recorded_s, 'time')}"
     most = max(recorded.errors, simulated.errors)
-    if abs(simulated.errors - recorded.errors) > APART * most + 3.0 * np.sqrt(
+    if abs(simulated.errors - recorded.errors) > TOLERANCE * most + 3.0 * np.sqrt(
         most / max(min(recorded.count, simulated.count), 1)
     ):
         yield f"{write(simulated.errors, 'share', 2)} fail instead of {write(recorded.errors, 'share', 2)}"

@@ -1,4 +1,4 @@
-"""The traffic of a scenario without traces: as a log has it, as metrics went over time, or at one rate."""
+"""Build the traffic of a scenario without traces: replay a log, follow a rate metric, or use a constant rate."""
 
 from __future__ import annotations
 
@@ -16,33 +16,33 @@ from sim.importers.fitting.yaml_text import Said
 from sim.importers.known import Basis, Fact, MeasuredLoad
 from sim.importers.monitoring.loads import Course, size_of
 
-MOST_VISITS = 2_000_000
-"""Of one run that follows a recording."""
-MOST_STEPS = 48
+MAX_VISITS = 2_000_000
+"""Maximum number of service visits in a run that replays a recording."""
+MAX_STEPS = 48
 PROFILE_S = 1800.0
 LENGTHS_S = (96, 240, 480, 720, 1440, 2880, 7200, 14400, 43200)
-"""In which a course may be played: a day in 24 min is an hour a minute."""
+"""Run durations into which a time series may be compressed: a day in 24 min is one hour per minute."""
 
 
-def swing(course: Course | None) -> Course | None:
-    """In fewer steps; None where the rate changes no more than by chance."""
-    if course is None or len(course[1]) < 3:
+def significant_variation(series: Course | None) -> Course | None:
+    """Return the rate series resampled to fewer steps, or None if it varies no more than by chance."""
+    if series is None or len(series[1]) < 3:
         return None
-    at, rates = course
-    edges = np.linspace(at[0], at[-1], min(len(rates), MOST_STEPS) + 1)
+    at, rates = series
+    edges = np.linspace(at[0], at[-1], min(len(rates), MAX_STEPS) + 1)
     counts = np.diff(np.interp(edges, at, np.concatenate([[0.0], np.cumsum(rates * np.diff(at))])))
     is_steady = np.ptp(counts) <= max(0.3 * counts.mean(), 7.0 * math.sqrt(counts.mean()))
     return None if is_steady else (edges, counts / np.diff(edges))
 
 
-def profile(course: Course | None) -> Course | None:
+def rate_profile(series: Course | None) -> Course | None:
     """Return the rate over time if the scenario should follow it. Changes within a short recording are incidental:
     the scenario then has the mean rate, as it does from traces, and `run.load` scales that."""
-    return swing(course) if course is not None and np.ptp(course[0]) >= PROFILE_S else None
+    return significant_variation(series) if series is not None and np.ptp(series[0]) >= PROFILE_S else None
 
 
-class Arrivals:
-    """`sources` is the traffic, `run` its section, `files` what it needs beside the scenario."""
+class TrafficBuilder:
+    """Builds a scenario's traffic (`sources`), its `run` section, and the data files that it needs (`files`)."""
 
     def __init__(self, name: str, measured: Measured, is_given: bool) -> None:
         self.name, self.measured, self.flows, self.is_given = name, measured, measured.flows, is_given
@@ -50,11 +50,11 @@ class Arrivals:
         self.peak = 1.0
         """The highest rate, as a factor on the mean."""
         basis, self.visits_per_s = self.flows.basis, sum(self.flows.rates.values())
-        self.courses = {entry: course for entry, load in basis.items() if (course := profile(load.course))}
+        self.profiles = {entry: series for entry, load in basis.items() if (series := rate_profile(load.rate_series))}
         self.logged_s = max((self._times_s(entry).max() for entry in basis if self._is_logged(entry)), default=0.0)
-        self.begin_s = min((at[0] for at, _ in self.courses.values()), default=0.0)
-        self.length_s = max((at[-1] - self.begin_s for at, _ in self.courses.values()), default=0.0)
-        self.faster = 1.0
+        self.begin_s = min((at[0] for at, _ in self.profiles.values()), default=0.0)
+        self.length_s = max((at[-1] - self.begin_s for at, _ in self.profiles.values()), default=0.0)
+        self.speedup = 1.0
         self.run = self._run()
         is_one = len(self.flows.users) == 1
         self.sources = {"users" if is_one else entry: self._source(entry) for entry in self.flows.users}
@@ -68,25 +68,25 @@ class Arrivals:
         return np.asarray(times_s / self.flows.scale)
 
     def _run(self) -> Any:
-        most_s, notes = MOST_VISITS / self.visits_per_s, self.flows.graph.known.notes
+        most_s, notes = MAX_VISITS / self.visits_per_s, self.flows.graph.known.notes
         if self.logged_s:
             whole_s = math.floor(self.logged_s) + 1.0
             if whole_s < 2.0 * most_s:
                 return Said({"duration": f"{whole_s:.0f}s", "warmup": "0s"}, "as long as the log")
             notes.append(
-                f"A run plays the first {length_text(most_s)} of the log; all: --set run.duration={whole_s:.0f}s."
+                f"A run replays the first {length_text(most_s)} of the log. For all of it: --set run.duration={whole_s:.0f}s."
             )
             return Said({"duration": f"{math.ceil(most_s)}s", "warmup": "0s"}, f"the log has {whole_s:.0f}s")
-        if self.courses:
-            short_s = max((of for of in LENGTHS_S if of <= most_s), default=LENGTHS_S[0])
-            self.faster = max(self.length_s / short_s, 1.0) if self.length_s > most_s else 1.0
+        if self.profiles:
+            short_s = max((length_s for length_s in LENGTHS_S if length_s <= most_s), default=LENGTHS_S[0])
+            self.speedup = max(self.length_s / short_s, 1.0) if self.length_s > most_s else 1.0
             why = f"the {length_text(self.length_s)} of the metrics"
-            if self.faster > 1.0:
-                why += f" pass in {length_text(short_s)}, at their true rates"
+            if self.speedup > 1.0:
+                why += f" are compressed into {length_text(short_s)}, at their true rates"
                 notes.append(
-                    f"To keep runs short, {why}. What takes minutes, such as an autoscaler, then seems slower."
+                    f"To keep runs short, {why}. Slow mechanisms, such as an autoscaler, then appear slower than they are."
                 )
-            return Said({"duration": _at(self.length_s / self.faster), "warmup": "0s"}, why)
+            return Said({"duration": _offset_text(self.length_s / self.speedup), "warmup": "0s"}, why)
         if self.flows.basis:
             return {"duration": time_text(duration_for(sum(self.flows.users.values()), self.visits_per_s))}
         return {"duration": "5min" if len(self.flows.rates) < 50 else "1min"}
@@ -100,28 +100,35 @@ class Arrivals:
         arrivals: Any = f"poisson({rate_text(per_s)})"
         why = "--rate" if self.is_given else basis.why if basis and self.flows.has_rates else "assumed"
         if basis and self._is_logged(entry):
-            arrivals, why = self._logged(entry, routes), f"{basis.why}: as they came" + ", at --rate" * self.is_given
-        elif entry in self.courses:
+            arrivals, why = (
+                self._logged_arrivals(entry, routes),
+                f"{basis.why}: as logged" + (", at --rate" if self.is_given else ""),
+            )
+        elif entry in self.profiles:
             arrivals, why = self._steps(entry), f"{why}, over time; {write(per_s, 'rate')} on average"
-        elif basis and (course := swing(basis.course)):
-            self.peak = max(self.peak, peak := float(course[1].max() / course[1].mean()))
+        elif basis and (series := significant_variation(basis.rate_series)):
+            self.peak = max(self.peak, peak := float(series[1].max() / series[1].mean()))
             self.flows.graph.known.notes.append(peak_note(peak))
         elif not basis and not self.flows.graph.parts[entry].is_entry:
-            why += "; nobody is known to call it"
+            why += "; it has no known caller"
         to = Said(to, is_block=True) if len(routes) > 3 else to
         known = (
             Basis.CONFIGURED if self.is_given else Basis.OBSERVED if basis and self.flows.has_rates else Basis.ASSUMED
         )
         return Fact({"to": to, "arrivals": arrivals}, why, known, len(routes) > 1 or not isinstance(arrivals, str))
 
-    def _logged(self, entry: str, routes: list[tuple[str, MeasuredLoad | None]]) -> Any:
+    def _logged_arrivals(self, entry: str, routes: list[tuple[str, MeasuredLoad | None]]) -> Any:
         each = [self._times_s(entry, load) for _, load in routes]
-        times_s, names = np.concatenate(each), np.repeat(np.arange(len(each)), [len(of) for of in each])
+        times_s, names = (
+            np.concatenate(each),
+            np.repeat(np.arange(len(each)), [len(route_times_s) for route_times_s in each]),
+        )
         order = np.argsort(times_s)
         rows = (
-            f"{at:.6f},{routes[of][0]}\n" for at, of in zip(times_s[order].tolist(), names[order].tolist(), strict=True)
+            f"{at:.6f},{routes[route][0]}\n"
+            for at, route in zip(times_s[order].tolist(), names[order].tolist(), strict=True)
         )
-        file = f"{self.name}-arrivals{f'-{entry}' * bool(self.files)}.csv"
+        file = f"{self.name}-arrivals-{entry}.csv" if self.files else f"{self.name}-arrivals.csv"
         self.files[file] = ("time_s,endpoint\n" + "".join(rows)).encode()
         self.peak = max(
             self.peak, float(np.bincount((times_s // 10.0).astype(int)).max()) / 10.0 / self.flows.users[entry]
@@ -129,15 +136,20 @@ class Arrivals:
         return {"trace": {"file": file, "column": "time_s", "endpoint": "endpoint", "from_zero": False}}
 
     def _steps(self, entry: str) -> Any:
-        at, rates = self.courses[entry]
+        at, rates = self.profiles[entry]
         self.peak = max(self.peak, float(rates.max() / rates.mean()))
-        starts_s, rates = (at[:-1] - self.begin_s) / self.faster, rates * self.flows.users[entry] / rates.mean()
-        return {"steps": [{"at": _at(of), "rate": rate_text(rate)} for of, rate in zip(starts_s, rates, strict=True)]}
+        starts_s, rates = (at[:-1] - self.begin_s) / self.speedup, rates * self.flows.users[entry] / rates.mean()
+        return {
+            "steps": [
+                {"at": _offset_text(start_s), "rate": rate_text(rate)}
+                for start_s, rate in zip(starts_s, rates, strict=True)
+            ]
+        }
 
 
 def peak_note(peak: float) -> str:
-    return f"The scenario has one rate. For the peak of the metrics: --set run.load={100 * peak:.0f}%."
+    return f"The scenario uses the mean rate. For the peak of the metrics: --set run.load={100 * peak:.0f}%."
 
 
-def _at(time_s: float) -> str:
+def _offset_text(time_s: float) -> str:
     return f"{time_s / 60.0:.0f}min" if time_s and round(time_s, 1) % 60.0 == 0.0 else f"{round(time_s, 1):.10g}s"

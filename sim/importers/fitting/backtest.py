@@ -10,19 +10,19 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.numbers import write
 from sim.engine import simulate
-from sim.importers.fitting.agreement import entry_visibility, simulated_figures
-from sim.importers.fitting.cpu_metrics import for_part, on_grid
+from sim.importers.fitting.agreement import entry_visibility, simulated_statistics
+from sim.importers.fitting.cpu_metrics import entry_for_part, resample_rates
 from sim.importers.fitting.description import Options, describe_traces
 from sim.importers.fitting.periods import Period
 from sim.importers.known import SystemFacts
 from sim.importers.monitoring.loads import together
 from sim.importers.telemetry.spans import MISSING, Spans
 
-BUSIER = 1.4
+MIN_LOAD_RATIO = 1.4
 """The busiest period must have this many times the load of those that are fitted."""
 MAX_SPANS = 30_000
 REQUESTS = 10_000
-"""About so many are simulated."""
+"""Approximate number of requests to simulate."""
 MIN_WINDOWS = 3
 
 
@@ -70,7 +70,7 @@ def backtest_traces(
     Metrics and logs are left out, because they cover the busiest period too.
     """
     busiest = max(periods, key=lambda period: period.per_s)
-    quiet = [period for period in periods if BUSIER * period.per_s <= busiest.per_s]
+    quiet = [period for period in periods if MIN_LOAD_RATIO * period.per_s <= busiest.per_s]
     if not quiet or not len(busiest.latencies_s):
         return None
     traces = np.concatenate([period.traces for period in quiet])
@@ -81,7 +81,7 @@ def backtest_traces(
     sampled = min(len(busiest.traces) / (busiest.per_s * (busiest.end_s - busiest.start_s)), 1.0)
     options = replace(options, sampled=sampled, per_s=None)
     try:
-        description = describe_traces(_only(spans, traces), manifests, options, named)
+        description = describe_traces(_spans_of_traces(spans, traces), manifests, options, named)
         scenario = description.write("backtest.yaml").scenario
     except DsimError:
         return None
@@ -94,7 +94,7 @@ def backtest_traces(
     changes = {"run.load": f"{100.0 * busiest.per_s / sum(rates):.1f}%", "run.duration": f"{duration_s:.0f}s"}
     model = scenario.resolve(scenario.baseline, changes)
     runs = [simulate(model, number) for number in range(min(max(round(REQUESTS / (duration_s * busiest.per_s)), 1), 8))]
-    figures = simulated_figures(runs, list(entries))
+    figures = simulated_statistics(runs, list(entries))
     p50, p99 = entry_visibility(entries.values())
     recorded = np.quantile(busiest.latencies_s, [0.5, 0.99]).tolist()
     predictions = (
@@ -104,7 +104,7 @@ def backtest_traces(
     return Backtest(sum(rates), busiest.per_s, predictions)
 
 
-def _only(spans: Spans, traces: np.ndarray) -> Spans:
+def _spans_of_traces(spans: Spans, traces: np.ndarray) -> Spans:
     """Return the spans of these traces."""
     is_kept = np.isin(spans.trace, traces)
     parent, row = spans.parent[is_kept], np.where(is_kept, np.cumsum(is_kept) - 1, MISSING)
@@ -114,12 +114,12 @@ def _only(spans: Spans, traces: np.ndarray) -> Spans:
 
 def backtest_metrics(known: SystemFacts) -> Backtest | None:
     """Predict the CPU usage of the busiest service at its peak from its quiet periods; None if the load was steady."""
-    measured = [(part, series) for part in known.parts.values() if (series := for_part(known.cpu_series, part))]
+    measured = [(part, series) for part in known.parts.values() if (series := entry_for_part(known.cpu_series, part))]
     for part, (edges_s, busy) in sorted(measured, key=lambda pair: -pair[1][1].mean()):
-        course = together(list(part.routes.values())).course if part.routes else None
-        if course is None:
+        rate_series = together(list(part.routes.values())).rate_series if part.routes else None
+        if rate_series is None:
             continue
-        per_s = on_grid(course, edges_s)
+        per_s = resample_rates(rate_series, edges_s)
         is_busy = per_s >= np.quantile(per_s, 0.85)
         is_quiet = (per_s > 0.0) & (2.0 * per_s <= per_s[is_busy].mean())
         if min(is_busy.sum(), is_quiet.sum()) >= MIN_WINDOWS and busy[is_busy].any():

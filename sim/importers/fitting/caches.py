@@ -1,4 +1,4 @@
-"""Caches that never missed while they were recorded. The traces then show nothing of what a miss costs."""
+"""Handle caches that never missed during the recording, so that the traces do not show the cost of a miss."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from sim.importers.known import SystemFacts, SystemPart
 from sim.systems.stores.store import is_cache
 
 READS = ("get", "mget", "hget", "hmget", "hgetall", "getex", "gets", "get_multi")
-MOST_WIDENED = 0.02
-"""A short recording does not widen the range by more than this; the question names the rest."""
+MAX_WIDENING = 0.02
+"""Maximum relative widening of the CPU range for unobserved misses. The printed question covers the rest."""
 MISS_COST = 10.0
 """The pessimistic CPU time of a request that misses, as a multiple of that of one that hits."""
 
 
-def warm_caches(recording: Recording, described: SystemFacts) -> Iterator[Assumption]:
+def warm_cache_questions(recording: Recording, described: SystemFacts) -> Iterator[Assumption]:
     """Yield a question for each cache that was only read, and widen the CPU range of its callers by rare misses."""
     for cache in (name for name, kind in recording.stores.items() if is_cache(kind) and name in described.parts):
         numbers = [number for number, endpoint in enumerate(recording.endpoints) if endpoint.service == cache]
@@ -41,13 +41,13 @@ def warm_caches(recording: Recording, described: SystemFacts) -> Iterator[Assump
 
 
 def _allow_misses(part: SystemPart, cache: str, requests: int) -> None:
-    """Up to 3 / n of all requests may miss although none of n did (95 % confidence)."""
+    """Widen the pessimistic scale: if none of n requests missed, up to 3 / n may miss (95 % confidence)."""
     key = next((key for key in ("cpu_scale", "io_scale") if key in part.unknowns), None)
     if key and (unknown := part.unknowns[key]).pessimistic:
         scale = (
             float(unknown.pessimistic.removesuffix("%"))
             / 100.0
-            * (1.0 + min(3.0 / requests * (MISS_COST - 1.0), MOST_WIDENED))
+            * (1.0 + min(3.0 / requests * (MISS_COST - 1.0), MAX_WIDENING))
         )
         about = f"{unknown.about} (with rare misses of {cache})"
         part.unknowns[key] = replace(unknown, pessimistic=percentage(scale), about=about)

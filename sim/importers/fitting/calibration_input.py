@@ -1,4 +1,4 @@
-"""Tell whether `dsim fit` is asked to calibrate: a scenario with load tests, or load tests alone."""
+"""Detect whether `dsim fit` is asked to calibrate: a scenario with load tests, or load tests alone."""
 
 from __future__ import annotations
 
@@ -28,45 +28,45 @@ class CalibrationInput:
     notes: list[str]
 
 
-def read_calibration_input(places: Iterable[str | Path]) -> CalibrationInput | None:
+def read_calibration_input(locations: Iterable[str | Path]) -> CalibrationInput | None:
     """Return a scenario with load tests, or load tests alone. For any other mix return None, without reading it.
 
     Raises: DsimError for a scenario beside traces, metrics or manifests, or for several scenarios.
     """
-    paths = list(dict.fromkeys(places))
-    scenarios = [Path(place) for place in paths if _is_scenario_file(Path(place))]
-    others = [place for place in paths if Path(place) not in scenarios]
+    paths = list(dict.fromkeys(locations))
+    scenarios = [Path(location) for location in paths if _is_scenario_file(Path(location))]
+    others = [location for location in paths if Path(location) not in scenarios]
     if len(scenarios) > 1:
         raise DsimError(f"{scenarios[0]} and {scenarios[1]}: are both scenarios; give one, and its load tests")
     if scenarios and not others:
         raise DsimError(f"{scenarios[0]}: is a scenario already; to calibrate it, add a load test, which {LOAD_TESTS}")
     if not scenarios and not all(map(_has_only_load_tests, others)):
         return None
-    if missing := next((place for place in others if not _may_exist(place)), None):
-        read_sources([missing])  # says so without showing a password
-    if wrong := next((place for place in others if not _has_only_load_tests(place, beside_others=True)), None):
+    if missing := next((location for location in others if not _may_exist(location)), None):
+        read_sources([missing])  # raises an error that does not reveal a password
+    if wrong := next((location for location in others if not _has_only_load_tests(location, beside_others=True)), None):
         shown = "the address of a Prometheus" if ADDRESS.match(str(wrong)) else wrong
         raise DsimError(
             f"{shown}: is not a load test, and only load tests can calibrate the scenario {scenarios[0]}; a load test "
             f"{LOAD_TESTS}. To fit traces, metrics or manifests, leave out the scenario"
         )
     tests, left_out = [], []
-    for place in map(Path, others):
-        for file in files_in(place) if place.is_dir() else [place]:
+    for location in map(Path, others):
+        for file in files_in(location) if location.is_dir() else [location]:
             try:
                 tests.append(read_load_test(file))
             except DsimError as error:
-                if not place.is_dir():
+                if not location.is_dir():
                     raise
                 left_out += [] if file in scenarios else [str(error).removesuffix(f"; {LOAD_TESTS}")]
-    told, stages = "; ".join(first_few(left_out, 3)), distinct(tests)
+    reasons, stages = "; ".join(first_few(left_out, 3)), distinct(tests)
     if not stages:
-        raise DsimError(told or f"{others[0]}: only lists errors; give Locust's _stats_history.csv")
-    return CalibrationInput(next(iter(scenarios), None), stages, [f"Left out: {told}."] if told else [])
+        raise DsimError(reasons or f"{others[0]}: only lists errors; give Locust's _stats_history.csv")
+    return CalibrationInput(next(iter(scenarios), None), stages, [f"Left out: {reasons}."] if reasons else [])
 
 
-def _may_exist(place: str | Path) -> bool:
-    return bool(ADDRESS.match(str(place))) or str(place) == STANDARD_INPUT or Path(place).exists()
+def _may_exist(location: str | Path) -> bool:
+    return bool(ADDRESS.match(str(location))) or str(location) == STANDARD_INPUT or Path(location).exists()
 
 
 def _is_scenario_file(file: Path) -> bool:
@@ -78,20 +78,21 @@ def _is_scenario_file(file: Path) -> bool:
     if re.search(r"^[\"']?(scenario|traffic|variants)[\"']? *:", head, re.MULTILINE):
         return not re.search(r"^apiVersion *:", head, re.MULTILINE)
     included = re.search(r"^include *:", head, re.MULTILINE) and not re.search(r"\b(image|build|compose)", head)
-    return bool(included) and _loads(file)
+    return bool(included) and _is_loadable(file)
 
 
-def _loads(file: Path) -> bool:
+def _is_loadable(file: Path) -> bool:
     try:
         return bool(load(file))
     except DsimError:
         return False
 
 
-def _has_only_load_tests(place: str | Path, *, beside_others: bool = False) -> bool:
-    """Tell whether a file is a load test, or a folder has load tests and (unless `beside_others`) no other sources."""
-    path = Path(place)
-    if ADDRESS.match(str(place)) or not _may_exist(place):
+def _has_only_load_tests(location: str | Path, *, beside_others: bool = False) -> bool:
+    """Return whether a file is a load test, or a folder has load tests and (unless `beside_others`) no other
+    sources."""
+    path = Path(location)
+    if ADDRESS.match(str(location)) or not _may_exist(location):
         return False
     if not path.is_dir():
         return is_load_test(path)

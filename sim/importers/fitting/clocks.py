@@ -1,4 +1,4 @@
-"""Clocks of hosts: some give starts in whole milliseconds, as Node.js does, and they may differ from each other."""
+"""Handle the clocks of traced hosts: millisecond resolution of start times (as in Node.js), and clock skew."""
 
 from __future__ import annotations
 
@@ -8,21 +8,24 @@ from sim.core.numbers import write
 from sim.importers.fitting.recording import Attempts, Recording, Visits, groups
 
 COARSE_S, FINE_S = 1e-3, 2.5e-6
-"""By so much two times of one host may be in the wrong order."""
-APART_S = 0.002
+"""Largest error in the order of two timestamps from one host, for millisecond and microsecond clocks."""
+MAX_SKEW_S = 0.002
 
 
-def slack_s(start_s: np.ndarray) -> float:
-    """Of the clock that gave these starts. They count from any moment, so their differences tell."""
+def clock_resolution_s(start_s: np.ndarray) -> float:
+    """Return the resolution of the clock behind these start times, judged by their differences since the epoch is
+    arbitrary."""
     apart_ms = np.diff(np.unique(start_s)) * 1e3
     return COARSE_S if len(apart_ms) and np.mean(np.abs(apart_ms - np.round(apart_ms)) < 1e-4) > 0.5 else FINE_S
 
 
-def put_in_turn(visits: Visits, attempts: Attempts) -> None:
-    """Where starts are cut to whole milliseconds, calls in turn seem to overlap. A call that seems to begin less than a
-    millisecond before an earlier one ends is moved behind it, in place."""
+def remove_rounding_overlaps(visits: Visits, attempts: Attempts) -> None:
+    """Remove the apparent overlap of sequential calls whose start times are truncated to milliseconds.
+
+    A call that starts less than a millisecond before an earlier one ends is shifted to follow it, in place.
+    """
     for _, rows in groups(visits.endpoint[attempts.visit], among=attempts.visit >= 0):
-        if slack_s(attempts.start_s[rows]) < COARSE_S:
+        if clock_resolution_s(attempts.start_s[rows]) < COARSE_S:
             continue
         rows = rows[np.lexsort((attempts.end_s[rows], attempts.start_s[rows], attempts.visit[rows]))]
         shifts_s, last, free_s = [], -1, -np.inf
@@ -35,13 +38,13 @@ def put_in_turn(visits: Visits, attempts: Attempts) -> None:
         attempts.end_s[rows] += shifts_s
 
 
-def differences(recording: Recording) -> list[str]:
-    """A note, if they differ. An answered request lies within its call; where it seems not to, the clocks are wrong."""
+def clock_skew_notes(recording: Recording) -> list[str]:
+    """Return a note if the hosts' clocks are skewed, which shows as a server span outside of its client span."""
     attempts, visits = recording.attempts, recording.visits
     rows = np.flatnonzero((attempts.served >= 0) & ~attempts.failed)
     served = attempts.served[rows]
     apart_s = np.maximum(attempts.start_s[rows] - visits.start_s[served], visits.end_s[served] - attempts.end_s[rows])
     apart_s = apart_s[visits.length_s[served] <= attempts.length_s[rows]]
     most_s = float(np.quantile(apart_s, 0.99)) if len(apart_s) else 0.0
-    note = f"The clocks of hosts differ by {write(most_s, 'time', 2)} or more. Only lengths of spans were compared."
-    return [note] * (most_s > APART_S)
+    note = f"The clocks of hosts differ by {write(most_s, 'time', 2)} or more. Only span durations were compared."
+    return [note] if most_s > MAX_SKEW_S else []

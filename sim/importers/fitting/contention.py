@@ -38,7 +38,7 @@ SHARED_BY_PROCESSES, SHARED_BY_SERVICES, SHARED_WITH_STORE = 0.08, 0.4, 0.6
 """How much of the slowdown that a single shared core would cause must be observed for two to count as sharing cores.
 A database needs most, because its client spans also contain CPU time of the caller."""
 MISFIT = 25.0
-"""By this much chi-square, shared cores may explain two services worse than separate ones."""
+"""Chi-square margin by which shared cores may fit two services worse than separate cores."""
 EXCLUSIVE = 0.5
 """A smaller exclusive share of self time may be the effect of a pool of workers."""
 BRIEF_S = 0.003
@@ -52,7 +52,7 @@ call, and the relative error of their sum."""
 
 @dataclass(frozen=True)
 class Contention:
-    """What complete traces show of one service's CPU. Times are means for one request."""
+    """The CPU demand of one service, estimated from complete traces. Times are means per request."""
 
     cpu_s: float
     error_s: float
@@ -62,9 +62,9 @@ class Contention:
     candidates: tuple[Slowdown, ...]
     """The estimates for the numbers of cores that fit, the most plausible first."""
     evidence: Evidence | None
-    """None for a database whose slowdown cannot be told from that of its busier caller."""
+    """None for a database whose slowdown cannot be distinguished from that of its busier caller."""
     is_per_process: bool = False
-    """The cores are those of each process, because the processes did not slow each other."""
+    """Whether the cores are counted per process, because the processes did not slow each other."""
     machine: tuple[str, ...] = ()
     """The services that share these cores, if several services or replicas do."""
 
@@ -74,7 +74,7 @@ def cross_slowdown(one: Intervals, other: Intervals) -> tuple[float, float]:
 
     It is 1 if both only compute and share one core, and 0 if they share nothing.
     """
-    until_s = min(_early(part, MAX_PAIRED_INTERVALS).start_s.max(initial=0.0) for part in (one, other))
+    until_s = min(_earliest(part, MAX_PAIRED_INTERVALS).start_s.max(initial=0.0) for part in (one, other))
     one, other = (part.take(part.start_s <= until_s).pooled() for part in (one, other))
     if min(len(one), len(other)) < MIN_INTERVALS:
         return 0.0, math.inf
@@ -103,22 +103,23 @@ def _are_brief(calls: Intervals) -> bool:
     return bool(np.average(usual_s[:, 0], weights=usual_s[:, 0] * usual_s[:, 1] + 1e-12) < BRIEF_S)
 
 
-def _early(intervals: Intervals, most: int = MAX_INTERVALS) -> Intervals:
-    """Return at most so many intervals, from one period."""
+def _earliest(intervals: Intervals, most: int = MAX_INTERVALS) -> Intervals:
+    """Return at most `most` intervals, the earliest ones."""
     if len(intervals) <= most:
         return intervals
     return intervals.take(intervals.start_s < np.partition(intervals.start_s, most)[most])
 
 
-class Analysis:
-    """`found` has the result for each service. `lost_s` is the time that each visit lost to contention.
+class ContentionAnalysis:
+    """Estimates CPU demand from contention. `found` has the result per service, `lost_s` the time each visit lost to
+    it.
 
     Args:
         process: the process of each visit that a service traced itself.
         hosts: the machine of each service, where the traces name one.
         servers: the runtime of each traced service.
-        skipped: services whose spans do not show which of them ran together.
-        parts: what manifests say of the services' cores.
+        skipped: services whose spans do not show which of them ran concurrently.
+        parts: the services as described by manifests, for their cores.
     """
 
     def __init__(
@@ -158,7 +159,7 @@ class Analysis:
         for machine in (machine for machine in machines if machine not in traced):
             self._estimate(machine)
         for machine in traced:
-            self._add_outside(machine, recorded)
+            self._add_cpu_outside_self_time(machine, recorded)
 
     def _machines(self) -> list[tuple[str, ...]]:
         """Group the services that share cores."""
@@ -174,16 +175,16 @@ class Analysis:
         for pair in (pair for pair in combinations(names, 2) if not self.pinned.keys() >= set(pair)):
             hosts = {self.hosts.get(name, "") for name in pair} - {""}
             is_elsewhere = len(hosts) > 1 and not all(self._is_container(name) for name in pair)
-            if not is_elsewhere and machine[pair[0]] != machine[pair[1]] and self._are_neighbours(*pair):
+            if not is_elsewhere and machine[pair[0]] != machine[pair[1]] and self._share_machine(*pair):
                 joined = machine[pair[0]] + machine[pair[1]]
                 machine |= dict.fromkeys(joined, joined)
         return list(dict.fromkeys(machine.values()))
 
     def _is_container(self, name: str) -> bool:
         """Return whether the service's host name is that of a container, which says nothing about the machine."""
-        return len(self.hosts[name]) in (12, 64) and all(letter in "0123456789abcdef" for letter in self.hosts[name])
+        return len(self.hosts[name]) in (12, 64) and all(char in "0123456789abcdef" for char in self.hosts[name])
 
-    def _are_neighbours(self, *pair: str) -> bool:
+    def _share_machine(self, *pair: str) -> bool:
         untraced = [name for name in pair if self.roles[name] == "untraced"]
         if len(untraced) == 2 or (untraced and self.limited.issuperset(pair)):
             return False
@@ -192,12 +193,16 @@ class Analysis:
             return False
         # Self time can also hide short waits for the other one, such as an untraced ROLLBACK. Then one queue for both
         # explains the times much worse than two.
-        together, *apart = (Evidence(_early(part)).candidates(CORES[-1])[0] for part in (Intervals.join(parts), *parts))
+        together, *apart = (
+            Evidence(_earliest(part)).candidates(CORES[-1])[0] for part in (Intervals.join(parts), *parts)
+        )
         return together.misfit <= sum(estimate.misfit for estimate in apart) + MISFIT
 
-    def _placed(self, machine: tuple[str, ...]) -> tuple[Intervals, bool, bool]:
-        """Return the machine's intervals, numbered by what they compete in; whether that is a process; and whether
-        several services or replicas compete."""
+    def _competing_intervals(self, machine: tuple[str, ...]) -> tuple[Intervals, bool, bool]:
+        """Return the machine's intervals, numbered by the process or machine in which they compete for CPU.
+
+        Also return whether they compete per process, and whether several services or replicas compete.
+        """
         if len(machine) > 1:
             return Intervals.join([self.intervals[name].pooled() for name in machine]), False, True
         name, intervals = machine[0], self.intervals[machine[0]]
@@ -216,11 +221,11 @@ class Analysis:
         return intervals, False, False
 
     def _estimate(self, machine: tuple[str, ...]) -> None:
-        intervals, is_per_process, is_shared = self._placed(machine)
+        intervals, is_per_process, is_shared = self._competing_intervals(machine)
         if machine[0] in self.confounded:
             self.found[machine[0]] = Contention(0.0, 0.0, False, (), None)
             return
-        evidence = Evidence(_early(intervals))
+        evidence = Evidence(_earliest(intervals))
         configured, most = self._cores(machine, is_per_process, is_shared)
         candidates = evidence.candidates(most)
         candidates = [estimate for estimate in candidates if estimate.cores == configured] or candidates
@@ -232,7 +237,7 @@ class Analysis:
             visit = self.segments.visit[self.segments.rows[name]]
             self.lost_s += np.bincount(visit, intervals.length_s[rows] - work_s[rows], len(self.lost_s))
             share, error = best.share, (best.bound(1.0) - best.bound(-1.0)) / 2.0
-            exclusive = self._exclusive(name, _early(intervals.take(rows)), best)
+            exclusive = self._exclusive_share(name, _earliest(intervals.take(rows)), best)
             if exclusive:
                 share = exclusive[0] + (1.0 - exclusive[0]) * share
                 error = math.hypot(exclusive[1] * (1.0 - best.share), (1.0 - exclusive[0]) * error)
@@ -258,7 +263,7 @@ class Analysis:
             counts.append(1 if is_per_process else server.processes.value)
         return configured, min(counts, default=CORES[-1])
 
-    def _exclusive(self, name: str, intervals: Intervals, best: Slowdown) -> tuple[float, float] | None:
+    def _exclusive_share(self, name: str, intervals: Intervals, best: Slowdown) -> tuple[float, float] | None:
         """Return the share of self time that runs alone, unless a limit on concurrent requests may be the reason."""
         if self.roles[name] == "untraced" or best.cores > 1:
             return None
@@ -284,7 +289,7 @@ class Analysis:
         """End each call when its response arrived, and not when its caller got the CPU again."""
         if not any(self.found[name].is_observed for name in machine):
             return
-        busy, cores = self._placed(machine)[0], self.found[machine[0]].candidates[0].cores
+        busy, cores = self._competing_intervals(machine)[0], self.found[machine[0]].candidates[0].cores
         for name, rows in self._untraced_calls(machine).items():
             calls, visit = self.intervals[name].take(rows), self.segments.visit[self.segments.rows[name]][rows]
             caller = np.full(len(self.lost_s), -1)
@@ -292,16 +297,16 @@ class Analysis:
                 busy.machine
             )
             at_callers = replace(calls, machine=caller[self.caller[visit]])
-            wait_s, crowded_s = _waits(calls, at_callers, busy, cores)
+            wait_s, contended_s = _cpu_waits(calls, at_callers, busy, cores)
             if _are_brief(calls) and (calls.length_s - wait_s).sum() < busy.length_s.sum():
-                wait_s = crowded_s
+                wait_s = contended_s
                 self.confounded.add(name)
             self.lost_s[visit] += wait_s
             end_s = self.intervals[name].end_s.copy()
             end_s[rows] -= wait_s
             self.intervals[name] = replace(self.intervals[name], end_s=end_s)
 
-    def _add_outside(self, machine: tuple[str, ...], recorded: Mapping[str, Intervals]) -> None:
+    def _add_cpu_outside_self_time(self, machine: tuple[str, ...], recorded: Mapping[str, Intervals]) -> None:
         """Add the CPU time outside of self time: a prior, corrected by the slowdown of whole requests."""
         members = [name for name in machine if self.found[name].is_observed]
         if not members:
@@ -318,7 +323,7 @@ class Analysis:
         )
         is_exclusive = len(machine) == 1 and machine[0] in self.event_loops
         error_s = math.hypot(error_s, (0.05 if is_exclusive or not stores else PRIOR_ERROR) * total_s)
-        if stores and not is_exclusive and (whole := self._whole(machine, stores, recorded)):
+        if stores and not is_exclusive and (whole := self._whole_request_estimate(machine, stores, recorded)):
             variance = (2.0 * total_s * error_s) ** 2
             weight = variance / (variance + whole[1] ** 2)
             total_s = math.sqrt(max(total_s**2 + weight * (whole[0] - total_s**2), (0.8 * inside_s) ** 2))
@@ -327,19 +332,19 @@ class Analysis:
             part = self.found[name].cpu_s / max(inside_s, 1e-12)
             self.found[name] = replace(self.found[name], cpu_s=part * total_s, error_s=part * error_s)
 
-    def _whole(
+    def _whole_request_estimate(
         self, machine: tuple[str, ...], stores: Mapping[str, np.ndarray], recorded: Mapping[str, Intervals]
     ) -> tuple[float, float] | None:
         """Return the square of the machine's CPU time by the slowdown of whole requests, and its standard error.
 
         On single cores, each rival slows a request by the sum of the squared shares of all stations.
         """
-        own = self._placed(machine)[0]
+        own = self._competing_intervals(machine)[0]
         if np.ptp(own.machine) or self.found[machine[0]].candidates[0].cores > 1:
             return None
         local = Intervals.join([own, *(recorded[name].take(rows) for name, rows in stores.items())]).pooled()
         local = local.take(np.lexsort((local.start_s, local.request)))
-        estimate = Evidence(_early(local), by_request=True).fit(1)
+        estimate = Evidence(_earliest(local), by_request=True).fit(1)
         if not estimate.is_observed:
             return None
         work_s = float(Timeline(local).integrate(local, speeds(estimate.share, 1)).sum())
@@ -352,7 +357,7 @@ class Analysis:
         return square, error
 
 
-def _waits(calls: Intervals, at_callers: Intervals, busy: Intervals, cores: int) -> tuple[np.ndarray, np.ndarray]:
+def _cpu_waits(calls: Intervals, at_callers: Intervals, busy: Intervals, cores: int) -> tuple[np.ndarray, np.ndarray]:
     """Return how long each call waited for its caller's CPU, and the same plus its delay by other calls.
 
     The wait is a share of the call's overlap with the caller's busy periods. The share comes from a regression that
@@ -360,14 +365,14 @@ def _waits(calls: Intervals, at_callers: Intervals, busy: Intervals, cores: int)
     """
     is_full = (np.arange(cores + 1) >= cores).astype(float)
     overlap_s = Timeline(busy).integrate(at_callers, is_full)
-    crowded_s = calls.length_s - Timeline(calls).integrate(calls, speeds(1.0, 1))
+    contended_s = calls.length_s - Timeline(calls).integrate(calls, speeds(1.0, 1))
     rivals = rivals_at_start(at_callers, busy, 3e-4) >= cores, rivals_at_start(calls, calls)
     shares, kind = (
-        explained_shares(calls, (overlap_s, crowded_s), rivals)[0],
+        explained_shares(calls, (overlap_s, contended_s), rivals)[0],
         np.unique(calls.kind, return_inverse=True)[1],
     )
     shortest_s = np.full(kind.max() + 1, np.inf)
     np.minimum.at(shortest_s, kind, calls.length_s)
-    waits_s = np.cumsum(np.clip(shares, 0.0, 1.0)[:, None] * np.array([overlap_s, crowded_s]), axis=0)
+    waits_s = np.cumsum(np.clip(shares, 0.0, 1.0)[:, None] * np.array([overlap_s, contended_s]), axis=0)
     for_cpu_s, in_all_s = np.minimum(waits_s, calls.length_s - shortest_s[kind])
     return for_cpu_s, in_all_s

@@ -22,15 +22,15 @@ T = TypeVar("T")
 @dataclass(frozen=True)
 class MeasuredCpu:
     cpu_s: float
-    """Core-seconds for each request, without the idle baseline."""
+    """CPU time per request in core-seconds, without the idle baseline."""
     why: str
     idle_cores: float = 0.0
-    """What all replicas together use without any request."""
+    """Number of cores that all replicas together use without any load."""
     by_route: Mapping[str, float] = field(default_factory=dict)
     """Each route's demand as a factor on `cpu_s`, where the mix of routes varied enough to tell."""
 
 
-def for_part(values: Mapping[str, T], part: SystemPart) -> T | None:
+def entry_for_part(values: Mapping[str, T], part: SystemPart) -> T | None:
     """Return the entry of a mapping by workload name that belongs to this part."""
     names = {bare(name) for name in (part.name, *part.also)}
     return next((value for name, value in values.items() if bare(name) in names), None)
@@ -45,30 +45,32 @@ def measured_cpu(
         per_s: its requests a second while the metrics were recorded, for a part that does not count them itself.
         users: the requests that cause its work, likewise.
     """
-    busy = for_part(known.busy_cores, part)
+    busy = entry_for_part(known.busy_cores, part)
     if part.cpu_s:
         cpu_s, why = part.cpu_s.value, part.cpu_s.why
     elif busy and per_s:
         cpu_s, why = busy.value / per_s, busy.why
     else:
         return None
-    series = for_part(known.cpu_series, part)
+    series = entry_for_part(known.cpu_series, part)
     served = together(list(part.routes.values())) if part.routes else users
-    if series is None or len(series[1]) < MIN_WINDOWS or served is None or served.course is None or not busy:
+    if series is None or len(series[1]) < MIN_WINDOWS or served is None or served.rate_series is None or not busy:
         return MeasuredCpu(cpu_s, why)
-    rates = {route: on_grid(load.course, series[0]) for route, load in part.routes.items() if load.course}
-    total = on_grid(served.course, series[0])
-    if len(rates) > 1 and len(rates) == len(part.routes) and (found := _by_route(series[1], rates)):
+    rates = {
+        route: resample_rates(load.rate_series, series[0]) for route, load in part.routes.items() if load.rate_series
+    }
+    total = resample_rates(served.rate_series, series[0])
+    if len(rates) > 1 and len(rates) == len(part.routes) and (found := _demand_by_route(series[1], rates)):
         idle, factors = found
     else:
         idle, factors = _idle_cores(series[1], total), {}
     return MeasuredCpu(cpu_s * (1.0 - idle / busy.value), why, idle, factors)
 
 
-def on_grid(course: Course, edges_s: np.ndarray) -> np.ndarray:
+def resample_rates(series: Course, edges_s: np.ndarray) -> np.ndarray:
     """Return the mean of a rate series between each two of these times."""
-    totals = np.concatenate([[0.0], np.cumsum(course[1] * np.diff(course[0]))])
-    return np.asarray(np.diff(np.interp(edges_s, course[0], totals)) / np.diff(edges_s))
+    totals = np.concatenate([[0.0], np.cumsum(series[1] * np.diff(series[0]))])
+    return np.asarray(np.diff(np.interp(edges_s, series[0], totals)) / np.diff(edges_s))
 
 
 def _regress(busy: np.ndarray, columns: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
@@ -91,7 +93,7 @@ def _idle_cores(busy: np.ndarray, per_s: np.ndarray) -> float:
     return float(min(idle, busy.min())) if idle > 2.0 * error and slope > 0.0 else 0.0
 
 
-def _by_route(busy: np.ndarray, rates: Mapping[str, np.ndarray]) -> tuple[float, dict[str, float]] | None:
+def _demand_by_route(busy: np.ndarray, rates: Mapping[str, np.ndarray]) -> tuple[float, dict[str, float]] | None:
     """Return the idle cores and each route's relative demand; None if the mix does not vary enough."""
     total = np.sum(list(rates.values()), axis=0)
     main = [route for route, rate in rates.items() if rate.mean() >= 0.05 * total.mean()]

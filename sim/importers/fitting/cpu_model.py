@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 
 from sim.importers.fitting.contention import Contention
-from sim.importers.fitting.cpu_plan import Cores, Plan, Workload
+from sim.importers.fitting.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
 from sim.importers.fitting.cpu_range import add_range
 from sim.importers.fitting.names import identifier, unique
 from sim.importers.fitting.slowdown import Evidence
@@ -20,13 +20,13 @@ from sim.importers.known import Basis, Fact, SharedHost, SystemFacts, UncertainR
 UNDECIDED = 0.92
 """Complete traces that allow this CPU share, or more, have not refuted that self time is all CPU time."""
 ROUND_TRIP_S = 5e-4
-"""Assumed of each call to a database for the network and the client library."""
+"""Assumed time per database call for the network and the client library."""
 MANY_CORES = 8
 
 
-def plan_cpu(known: SystemFacts, workloads: Sequence[Workload], result: SystemFacts) -> dict[str, Plan]:
+def plan_cpu(known: SystemFacts, workloads: Sequence[ServiceWorkload], result: SystemFacts) -> dict[str, CpuPlan]:
     """Return the plan for each service. Shared machines and their unknowns are added to `result`."""
-    plans = {workload.part.name: _demand(workload) for workload in workloads}
+    plans = {workload.part.name: _cpu_demand(workload) for workload in workloads}
     for host, members in _machines(known, workloads, plans):
         group = [(workload, plans[workload.part.name]) for workload in members]
         cores = _cores(known, host, group)
@@ -43,21 +43,21 @@ def plan_cpu(known: SystemFacts, workloads: Sequence[Workload], result: SystemFa
     return plans
 
 
-def _demand(workload: Workload) -> Plan:
+def _cpu_demand(workload: ServiceWorkload) -> CpuPlan:
     measured, contention = workload.measured, workload.contention
     if measured:
-        return Plan(measured.cpu_s, Basis.OBSERVED, measured.why)
+        return CpuPlan(measured.cpu_s, Basis.OBSERVED, measured.why)
     if contention and contention.is_observed:
-        return Plan(contention.cpu_s, Basis.GUESSED, "how much requests slowed each other")
+        return CpuPlan(contention.cpu_s, Basis.GUESSED, "how much requests slowed each other")
     share = min(max(1.0 - ROUND_TRIP_S / workload.self_s, 0.2), 0.95) if workload.is_store else 1.0
     if contention and contention.evidence:
         share = min(share, _unproven_share(workload, contention.evidence))
     if workload.is_external or not share:
-        return Plan()
-    return Plan(share * workload.self_s, share=share)
+        return CpuPlan()
+    return CpuPlan(share * workload.self_s, share=share)
 
 
-def _unproven_share(workload: Workload, evidence: Evidence) -> float:
+def _unproven_share(workload: ServiceWorkload, evidence: Evidence) -> float:
     """Return the CPU share to assume where complete traces show no significant slowdown.
 
     It is 1 unless requests overlapped often enough to refute that. A CPU limit does not slow a container on a large
@@ -72,11 +72,11 @@ def _unproven_share(workload: Workload, evidence: Evidence) -> float:
 
 
 def _machines(
-    known: SystemFacts, workloads: Sequence[Workload], plans: dict[str, Plan]
-) -> list[tuple[SharedHost | None, list[Workload]]]:
+    known: SystemFacts, workloads: Sequence[ServiceWorkload], plans: dict[str, CpuPlan]
+) -> list[tuple[SharedHost | None, list[ServiceWorkload]]]:
     """Group the services that compute on the same cores. The host is None for a service with cores of its own."""
     has_nodes = any(path[0] == "nodes" for path in known.sections)
-    by_host: dict[SharedHost | str, list[Workload]] = defaultdict(list)
+    by_host: dict[SharedHost | str, list[ServiceWorkload]] = defaultdict(list)
     for workload in workloads:
         host = None if has_nodes or not plans[workload.part.name].cpu_s else _host(known, workload)
         by_host[host or workload.part.name].append(workload)
@@ -86,7 +86,7 @@ def _machines(
     ]
 
 
-def _host(known: SystemFacts, workload: Workload) -> SharedHost | None:
+def _host(known: SystemFacts, workload: ServiceWorkload) -> SharedHost | None:
     part, contention = workload.part, workload.contention
     if part.host and part.host.cores:
         return part.host
@@ -100,7 +100,7 @@ def _host(known: SystemFacts, workload: Workload) -> SharedHost | None:
     return None if part.cpu_limit or contention else host
 
 
-def _cores(known: SystemFacts, host: SharedHost | None, group: list[tuple[Workload, Plan]]) -> Cores:
+def _cores(known: SystemFacts, host: SharedHost | None, group: list[tuple[ServiceWorkload, CpuPlan]]) -> CoreCount:
     workload = group[0][0]
     limit, bound = (None, None) if host else (workload.part.cpu_limit, workload.process_bound)
     pinned = host or workload.part.host
@@ -112,16 +112,16 @@ def _cores(known: SystemFacts, host: SharedHost | None, group: list[tuple[Worklo
         counts = _plausible_cores(workload, contention, most)
         if counts and not (limit and most in counts):
             why = f"requests slowed each other whenever more than {counts[0]} computed"
-            return Cores(counts[0], Basis.GUESSED, why, *((min(counts), max(counts)) if workload.measured else ()))
+            return CoreCount(counts[0], Basis.GUESSED, why, *((min(counts), max(counts)) if workload.measured else ()))
     if limit and limit.value == most:
-        return Cores(most, Basis.CONFIGURED, limit.why)
+        return CoreCount(most, Basis.CONFIGURED, limit.why)
     if bound and (bound == 1 or limit or (contention and contention.is_per_process and contention.is_observed)):
-        return Cores(bound, Basis.GUESSED, f"each {workload.server.language or 'event loop'} process uses one core")
+        return CoreCount(bound, Basis.GUESSED, f"each {workload.server.language or 'event loop'} process uses one core")
     most = min(most, known.machine_cores.value) if known.machine_cores else most
     return _assumed_cores(group, most, is_shared=host is not None)
 
 
-def _plausible_cores(workload: Workload, contention: Contention, most: float) -> list[int]:
+def _plausible_cores(workload: ServiceWorkload, contention: Contention, most: float) -> list[int]:
     """Return the numbers of cores that explain the slowdown, also with the measured CPU share if there is one."""
     candidates = [estimate for estimate in contention.candidates if estimate.cores <= most]
     if workload.measured and len(candidates) > 1:
@@ -130,8 +130,8 @@ def _plausible_cores(workload: Workload, contention: Contention, most: float) ->
     return [estimate.cores for estimate in candidates]
 
 
-def _assumed_cores(group: list[tuple[Workload, Plan]], most: float, *, is_shared: bool) -> Cores:
-    """Assume the smallest usual machine that carries the recorded load with ease."""
+def _assumed_cores(group: list[tuple[ServiceWorkload, CpuPlan]], most: float, *, is_shared: bool) -> CoreCount:
+    """Assume the smallest common machine size that handles the recorded load with headroom."""
     busy = sum(plan.cpu_s * load.per_s * load.peak / (1 if is_shared else load.replicas) for load, plan in group)
     workload, plan = group[0]
     low = max(math.ceil(busy / 0.9), 1)
@@ -139,7 +139,7 @@ def _assumed_cores(group: list[tuple[Workload, Plan]], most: float, *, is_shared
         low = max(low, contention.evidence.fewest_cores(min(plan.cpu_s / workload.self_s, 1.0)))
     count = max(1 if busy <= 0.7 else 2 ** math.ceil(math.log2(busy / 0.4)), low)
     high = min(max(MANY_CORES, 4 * count), most)
-    return Cores(min(count, high), Basis.ASSUMED, "assumed: write yours", min(low, high), high)
+    return CoreCount(min(count, high), Basis.ASSUMED, "assumed: enter your value", min(low, high), high)
 
 
 def queueing_factor(utilization: float, cores: float) -> float:
@@ -151,13 +151,13 @@ def queueing_factor(utilization: float, cores: float) -> float:
     return blocking / (1.0 - utilization * (1.0 - blocking)) / (count * (1.0 - utilization))
 
 
-def _remove_queueing(group: list[tuple[Workload, Plan]], cores: Cores, *, is_shared: bool) -> None:
+def _remove_queueing(group: list[tuple[ServiceWorkload, CpuPlan]], cores: CoreCount, *, is_shared: bool) -> None:
     """Find the utilization at which the demands, with their queueing, give the recorded times."""
     low, high = 0.0, 0.95
     for _ in range(14):
         utilization = (low + high) / 2.0
         for workload, plan in group:
-            _deflate(workload, plan, queueing_factor(utilization, cores.count), cores.count)
+            _subtract_queueing(workload, plan, queueing_factor(utilization, cores.count), cores.count)
         busy = sum(plan.cpu_s * load.per_s / (1 if is_shared else load.replicas) for load, plan in group)
         low, high = (utilization, high) if busy > utilization * cores.count else (low, utilization)
     for workload, plan in group:
@@ -167,11 +167,11 @@ def _remove_queueing(group: list[tuple[Workload, Plan]], cores: Cores, *, is_sha
             plan.cpu_s /= max(1.0 - idle / cores.count, 0.5)
 
 
-def _deflate(workload: Workload, plan: Plan, factor: float, cores: float) -> None:
+def _subtract_queueing(workload: ServiceWorkload, plan: CpuPlan, factor: float, cores: float) -> None:
     if workload.contention or not plan.cpu_s:
         return
     threads = workload.part.keys.get("concurrency")
-    if threads and isinstance(threads.value, dict):  # who waits for a worker is not in the recorded time
+    if threads and isinstance(threads.value, dict):  # the wait for a worker is not in the recorded time
         factor = min(factor, max(threads.value["threads"]["workers"] / cores - 1.0, 0.0))
     calls_s = min(workload.store_calls_s, workload.self_s)
     in_self = workload.self_s / (workload.self_s + calls_s)
@@ -186,21 +186,23 @@ def _deflate(workload: Workload, plan: Plan, factor: float, cores: float) -> Non
         plan.calls_scale = max(1.0 - (1.0 - in_self) * wait_s / workload.store_calls_s, 0.3)
 
 
-def _whole(cores: float) -> float:
+def _int_if_whole(cores: float) -> float:
     return int(cores) if float(cores).is_integer() else cores
 
 
-def _uncertain_cores(cores: Cores, owner: str) -> UncertainRange | None:
-    low, high = (_whole(end) if end and end != cores.count else None for end in (cores.low, cores.high))
+def _uncertain_cores(cores: CoreCount, owner: str) -> UncertainRange | None:
+    low, high = (_int_if_whole(end) if end and end != cores.count else None for end in (cores.low, cores.high))
     if low is None and high is None:
         return None
     return UncertainRange(low, high, f"how many cores {owner} has", "its manifest or one load test")
 
 
-def _add_machine(result: SystemFacts, host: SharedHost, cores: Cores, group: list[tuple[Workload, Plan]]) -> None:
+def _add_machine(
+    result: SystemFacts, host: SharedHost, cores: CoreCount, group: list[tuple[ServiceWorkload, CpuPlan]]
+) -> None:
     name = unique(identifier(host.name), [path[1] for path in result.sections if path[0] == "nodes"])
     largest = max((limit.value for load, _ in group if (limit := load.part.cpu_limit)), default=0.0)
-    result.sections["nodes", name] = Fact({"cores": _whole(max(cores.count, largest))}, cores.why, cores.basis)
+    result.sections["nodes", name] = Fact({"cores": _int_if_whole(max(cores.count, largest))}, cores.why, cores.basis)
     if uncertain := _uncertain_cores(cores, f"the machine of {group[0][0].part.name}"):
         result.unknowns["nodes", name, "cores"] = uncertain
     for workload, plan in group:
@@ -208,7 +210,7 @@ def _add_machine(result: SystemFacts, host: SharedHost, cores: Cores, group: lis
         _add_scheduler(workload, plan, max(cores.count, cores.high))
 
 
-def _add_scheduler(workload: Workload, plan: Plan, available: float) -> None:
+def _add_scheduler(workload: ServiceWorkload, plan: CpuPlan, available: float) -> None:
     """Keep a runtime that computes on one core in each process from using more."""
     bound, server = workload.process_bound, workload.server
     has_one_lock = bound == 1 and server.language == "python"
@@ -217,7 +219,7 @@ def _add_scheduler(workload: Workload, plan: Plan, available: float) -> None:
         plan.keys["scheduler"] = Fact(value, f"each {server.language} process uses one core", Basis.GUESSED)
 
 
-def _add_cores(known: SystemFacts, workload: Workload, plan: Plan) -> None:
+def _add_cores(known: SystemFacts, workload: ServiceWorkload, plan: CpuPlan) -> None:
     cores, limit = plan.cores, workload.part.cpu_limit
     if not plan.cpu_s:
         return
@@ -228,6 +230,6 @@ def _add_cores(known: SystemFacts, workload: Workload, plan: Plan) -> None:
     elif "cores" in workload.part.keys and not limit:  # a request without a limit: the node decides
         _add_scheduler(workload, plan, math.inf)
     else:
-        plan.keys["cores"] = Fact(_whole(cores.count), cores.why, cores.basis)
+        plan.keys["cores"] = Fact(_int_if_whole(cores.count), cores.why, cores.basis)
         if uncertain := _uncertain_cores(cores, workload.part.name):
             plan.unknowns["cores"] = uncertain

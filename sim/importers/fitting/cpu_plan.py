@@ -10,7 +10,7 @@ from sim.importers.known import Basis, Keys, ServerRuntime, SystemPart, Uncertai
 
 
 @dataclass
-class Workload:
+class ServiceWorkload:
     """A service's requests, as they were recorded. Times are means for one request, with their queueing."""
 
     part: SystemPart
@@ -22,7 +22,7 @@ class Workload:
     """Time in calls to databases that write no spans. Part of the wait for the service's own CPU is in it."""
     is_store: bool = False
     is_external: bool = False
-    """It belongs to someone else, so no CPU is assumed of it."""
+    """Whether the service is run by a third party, so that no CPU demand is assumed for it."""
     host: str = ""
     """The machine that its spans name."""
     peak: float = 1.0
@@ -32,7 +32,8 @@ class Workload:
 
     @property
     def process_bound(self) -> int | None:
-        """The most cores that the runtime of one replica can use, if that is known and the usage agrees."""
+        """The maximum number of cores that one replica's runtime can use, if known and consistent with the measured
+        usage."""
         server = self.server
         if not server.is_interpreted and not server.is_event_loop:
             return None
@@ -42,7 +43,7 @@ class Workload:
 
 
 @dataclass(frozen=True)
-class Cores:
+class CoreCount:
     """The cores of one replica or of a shared machine."""
 
     count: float
@@ -54,11 +55,11 @@ class Cores:
 
 
 @dataclass
-class Plan:
+class CpuPlan:
     """The CPU model of one service."""
 
     cpu_s: float = 0.0
-    """Core-seconds for each request; 0 if it only waits."""
+    """CPU time per request in core-seconds; 0 if the service only waits."""
     basis: Basis = Basis.ASSUMED
     why: str = ""
     share: float = 0.0
@@ -66,8 +67,8 @@ class Plan:
     self_scale: float = 1.0
     """The share of self time that is not queueing, unless complete traces showed that request by request."""
     calls_scale: float = 1.0
-    """The same for the time in calls to databases."""
-    cores: Cores = Cores(1.0, Basis.ASSUMED, "")
+    """The share of the time in database calls that is not queueing."""
+    cores: CoreCount = CoreCount(1.0, Basis.ASSUMED, "")
     utilization: float = 0.0
     worst_utilization: float = 0.0
     """The highest utilization that is plausible at the recorded load."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from sim.importers.fitting.contention import Contention
-from sim.importers.fitting.cpu_plan import Plan, Workload
+from sim.importers.fitting.cpu_plan import CpuPlan, ServiceWorkload
 from sim.importers.fitting.slowdown import Evidence
 from sim.importers.known import Basis, Fact, UncertainRange
 
@@ -30,7 +30,7 @@ def percentage(share: float) -> str:
     return f"{float(f'{100.0 * share:.3g}' if share >= 1.0 else f'{100.0 * share:.2g}'):g}%"
 
 
-def add_range(workload: Workload, plan: Plan, *, is_bottleneck: bool) -> None:
+def add_range(workload: ServiceWorkload, plan: CpuPlan, *, is_bottleneck: bool) -> None:
     """Add the unknowns of the demand to the plan, and set its worst utilization."""
     contention, scale = workload.contention, 1.0
     utilization = plan.utilization * plan.cores.count / (plan.cores.low or plan.cores.count)
@@ -51,7 +51,9 @@ def add_range(workload: Workload, plan: Plan, *, is_bottleneck: bool) -> None:
         plan.worst_utilization = _waiting(workload, plan, contention.evidence)
 
 
-def _estimated(workload: Workload, plan: Plan, contention: Contention, scale: float, headroom: float) -> float:
+def _estimated(
+    workload: ServiceWorkload, plan: CpuPlan, contention: Contention, scale: float, headroom: float
+) -> float:
     """Add the range of a demand that the slowdown shows, and return its pessimistic factor.
 
     On several cores, a part of the wait for a time slice precedes the span, so all of the self time may be CPU time.
@@ -66,7 +68,7 @@ def _estimated(workload: Workload, plan: Plan, contention: Contention, scale: fl
     return high
 
 
-def _assumed(workload: Workload, plan: Plan, headroom: float, is_bottleneck: bool) -> float:
+def _assumed(workload: ServiceWorkload, plan: CpuPlan, headroom: float, is_bottleneck: bool) -> float:
     """Add an assumed CPU share with its range, and return the pessimistic factor on the demand."""
     name, evidence = workload.part.name, workload.contention and workload.contention.evidence
     worst = evidence.fit(1).bound(2.5) if evidence and not workload.is_store and plan.share < 1.0 else 1.0
@@ -86,7 +88,7 @@ def _assumed(workload: Workload, plan: Plan, headroom: float, is_bottleneck: boo
     return outside * worst / plan.share
 
 
-def _waiting(workload: Workload, plan: Plan, evidence: Evidence) -> float:
+def _waiting(workload: ServiceWorkload, plan: CpuPlan, evidence: Evidence) -> float:
     """Bound the CPU share of a service whose requests did not slow each other, and return its worst utilization."""
     name, limit = workload.part.name, workload.part.cpu_limit
     cores, busy = limit.value if limit else 1.0, workload.self_s * workload.per_s / workload.replicas

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from sim.core.words import bare
-from sim.importers.fitting.cpu_metrics import for_part, measured_cpu
+from sim.importers.fitting.cpu_metrics import entry_for_part, measured_cpu
 from sim.importers.fitting.cpu_model import queueing_factor
 from sim.importers.fitting.graph import Graph
 from sim.importers.fitting.names import identifier
@@ -48,7 +48,7 @@ def infer_database_times(graph: Graph) -> set[str]:
         part = graph.parts[name]
         if part.role != "database" or part.routes or not into[name]:
             continue
-        busy = for_part(graph.known.busy_cores, part)
+        busy = entry_for_part(graph.known.busy_cores, part)
         if busy and busy.value >= BUSY_CORES:
             found.add(name)
         link, caller = into[name][0], graph.parts[into[name][0].caller]

@@ -11,7 +11,7 @@ from sim.core.numbers import write
 from sim.core.words import listed
 from sim.importers.fitting import clocks
 from sim.importers.fitting.agreement import entry_visibility
-from sim.importers.fitting.arrivals import peak_note, swing
+from sim.importers.fitting.arrivals import peak_note, significant_variation
 from sim.importers.fitting.assumptions import Assumption
 from sim.importers.fitting.database_times import add_measured_databases
 from sim.importers.fitting.gathering import gather
@@ -139,7 +139,7 @@ def describe_traces(
     traffic = traffic_of(recording, None if rate[0] else options.sampled, rate[0], is_tail, rate[1])
     traffic = with_counted_mix(known, recording, traffic) if traffic.is_sampled else traffic
     periods = periods_of(recording, traffic)
-    recording.notes += clocks.differences(recording)
+    recording.notes += clocks.clock_skew_notes(recording)
     event_loops = {name for name, service in replicas.items() if service.server.is_event_loop}
     waiting = waiting_of(recording, traffic.length_s, traffic.is_sampled, event_loops)
     draft = Draft(recording, traffic, waiting, known, replicas, process)
@@ -153,7 +153,7 @@ def describe_traces(
             "Simulated latencies leave out what the spans cannot show: CPU and queueing before they start."
         )
     peak = max(period.per_s for period in periods)
-    if counted and (course := swing(counted[1].course)) and counted[1].per_s:
+    if counted and (course := significant_variation(counted[1].rate_series)) and counted[1].per_s:
         peak = max(peak, float(course[1].max()) * counted[0] / counted[1].per_s)
         system.notes.append(peak_note(peak / per_s))
     _add_recorded_load(system, per_s, peak)

@@ -23,8 +23,8 @@ from sim.experiment.folder import write_whole
 from sim.importers.calibration.calibrate import calibrate
 from sim.importers.calibration.files import calibrate_without_scenario
 from sim.importers.calibration.result import Calibration
-from sim.importers.fitting.agreement import Agreement, agreements
-from sim.importers.fitting.assumptions import Assumption, after_changes, still_open
+from sim.importers.fitting.agreement import Agreement, compare_with_recording
+from sim.importers.fitting.assumptions import Assumption, after_changes, open_assumptions
 from sim.importers.fitting.backtest import Backtest, backtest_metrics, backtest_traces
 from sim.importers.fitting.description import Description, Options, describe_metrics, describe_traces
 from sim.importers.fitting.names import identifier
@@ -133,7 +133,7 @@ def fit_traces(
     progress("writing the scenario", 0.8)
     folder = _beside(description.files)
     written, calibration = description.write(f"{name}.yaml", folder), None
-    assumptions = list(still_open(description.assumptions, description.writer.settings, written.lines))
+    assumptions = list(open_assumptions(description.assumptions, description.writer.settings, written.lines))
     if stages := description.stages(sources.stages):
         calibration = calibrate(
             written.text,
@@ -152,7 +152,7 @@ def fit_traces(
         final.scenario,
         description.recorded,
         description.services(),
-        tuple(agreements(description.system, final.scenario)),
+        tuple(compare_with_recording(description.system, final.scenario)),
         tuple(assumptions),
         (*description.warnings, *(calibration.warnings if calibration else ())),
         (*description.notes, *sources.notes, *(calibration.notes if calibration else ())),

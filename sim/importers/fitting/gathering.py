@@ -147,7 +147,7 @@ class _Gathering:
         owner = self.visit[roles.owner[calls]]
         attempts = Attempts(spans.start_s[calls], spans.end_s[calls], failed[calls], owner, callee, served, 0.0 * calls)
         messages = self._messages()
-        clocks.put_in_turn(visits, attempts := attempts.joined(messages))
+        clocks.remove_rounding_overlaps(visits, attempts := attempts.joined(messages))
         entries, headless = self._entries(visits, np.unique(messages.callee))
         unseen = self._unseen(visits, attempts, calls)
         attempts = attempts.joined(self._without_client(visits))

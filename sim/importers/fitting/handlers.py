@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 
 from sim.importers.fitting import counts
-from sim.importers.fitting.capacities import Waiting
+from sim.importers.fitting.capacities import ObservedLimits
 from sim.importers.fitting.distributions import law_of, time_text
 from sim.importers.fitting.policies import Policies
 from sim.importers.fitting.recording import Recording, groups
@@ -31,7 +31,7 @@ class Handlers:
     """`round_trip_s` is what the quickest kind of call spends outside its server. What others spend there beyond it
     counts as their callers' own time."""
 
-    def __init__(self, recording: Recording, waiting: Waiting, policies: Policies, broker: str) -> None:
+    def __init__(self, recording: Recording, waiting: ObservedLimits, policies: Policies, broker: str) -> None:
         self.recording, self.waiting, self.policies, self.broker = recording, waiting, policies, broker
         visits, attempts, endpoints = recording.visits, recording.attempts, recording.endpoints
         self.visits_of = {endpoint: rows for (endpoint,), rows in groups(visits.endpoint)}
@@ -106,7 +106,7 @@ class Handlers:
             odd.append((censored.sum(), [never]))
         if odd and len(usual):
             is_short = len(steps) == 1 or not self.called[endpoint]
-            first = counts.choice(
+            first = counts.choose_step(
                 np.array([len(usual), *(size for size, _ in odd)]), [steps * is_short, *(of for _, of in odd)]
             )
             return [first, *steps * (not is_short)]

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from scipy import special
 
-from sim.importers.fitting.capacities import Waiting
+from sim.importers.fitting.capacities import ObservedLimits
 from sim.importers.fitting.limits import LEAST_WAITS, SURE
 from sim.importers.fitting.names import unique
 from sim.importers.fitting.recording import Attempts, Recording, groups
@@ -82,7 +82,7 @@ class Balance(NamedTuple):
 
 
 def balances_of(
-    recording: Recording, waiting: Waiting, first: np.ndarray, is_sampled: bool
+    recording: Recording, waiting: ObservedLimits, first: np.ndarray, is_sampled: bool
 ) -> dict[tuple[str, str], Balance]:
     """By caller and callee, unless instances take turns; the caller of an entry is empty. `first`: of each attempt
     the first one of its call."""

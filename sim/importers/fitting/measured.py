@@ -11,7 +11,7 @@ import numpy as np
 
 from sim.core.units import plain_number
 from sim.importers.fitting.counts import percentages
-from sim.importers.fitting.cpu_plan import Plan
+from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.flows import Flows
 from sim.importers.fitting.names import endpoint_name, unique
@@ -89,7 +89,7 @@ class Measured:
             means_s = [self.parts[part.name, route][0].mean() for route in routes]
             self.own_s[part.name] = float(np.average(means_s, weights=sizes))
 
-    def steps(self, part: SystemPart, route: str, plan: Plan, factor: float | None) -> list[Any]:
+    def steps(self, part: SystemPart, route: str, plan: CpuPlan, factor: float | None) -> list[Any]:
         """Return the steps of a route. `factor` is its CPU demand relative to the service's, where that is known."""
         (sample_s, calls), load = self.parts[part.name, route], self.endpoints[part.name][route][1]
         if not load or not load.latency:

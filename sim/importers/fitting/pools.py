@@ -14,7 +14,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from sim.importers.fitting import limits
-from sim.importers.fitting.capacities import OFTEN, Capacity, Waiting
+from sim.importers.fitting.capacities import MIN_STARTS, ObservedCapacity, ObservedLimits
 from sim.importers.fitting.limits import Limit
 from sim.importers.fitting.names import unique
 from sim.importers.fitting.recording import SHIFT, Attempts, Endpoint, Recording, Visits, groups, numbered, parts_of
@@ -45,7 +45,7 @@ class Holds:
     limit: Limit
 
 
-def find_pools(recording: Recording, found: Waiting, slacks_s: Mapping[str, float]) -> None:
+def find_pools(recording: Recording, found: ObservedLimits, slacks_s: Mapping[str, float]) -> None:
     """Adds them to `found`, and takes their waits out of the recording. `slacks_s`: of each service's clocks."""
     search = _Search(recording, found, slacks_s)
     chosen = [holds for caller, calls in search.by_caller() for holds in search.best(caller, calls)]
@@ -68,7 +68,7 @@ def gaps_of(recording: Recording) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
 
 
 class _Search:
-    def __init__(self, recording: Recording, found: Waiting, slacks_s: Mapping[str, float]) -> None:
+    def __init__(self, recording: Recording, found: ObservedLimits, slacks_s: Mapping[str, float]) -> None:
         self.recording, self.found, self.slacks_s = recording, found, slacks_s
         self.names, service_of = recording.services()
         visits, attempts = recording.visits, recording.attempts
@@ -102,7 +102,7 @@ class _Search:
         for callee in callees:
             alike[_stem(self.names[callee])].append(callee)
         for family in dict.fromkeys(map(tuple, [*([of] for of in callees), *alike.values(), callees])):
-            if len(calls := made[np.isin(self.callee[made], family)]) >= OFTEN:
+            if len(calls := made[np.isin(self.callee[made], family)]) >= MIN_STARTS:
                 yield calls
 
     def _ways(self, calls: np.ndarray, made: np.ndarray) -> Iterator[Holds]:
@@ -201,7 +201,7 @@ class _Search:
         recording.visits, recording.attempts = visits.joined(held), attempts.joined(asks)
         count = self.found.instances(caller) * (self.found.instances(to) if holds.is_per_server else 1)
         mean = float((held.length_s + limit.lag_s).sum()) / self.found.length_s / count
-        self.found.capacities[name] = Capacity(
+        self.found.capacities[name] = ObservedCapacity(
             count, limit.size, mean, workers=limit.size, waits=limit.waits, lag_s=limit.lag_s
         )
 

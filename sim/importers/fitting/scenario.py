@@ -10,10 +10,17 @@ from typing import Any
 import numpy as np
 
 from sim.core.numbers import write
-from sim.importers.fitting.assumptions import ASKED, assumptions, cpu_question, full_at, most_at_once, unseen_pool
-from sim.importers.fitting.caches import warm_caches
-from sim.importers.fitting.capacities import Capacity, Pool, Waiting
-from sim.importers.fitting.cpu_plan import Plan
+from sim.importers.fitting.assumptions import (
+    MAX_QUESTIONS,
+    cpu_question,
+    list_assumptions,
+    peak_concurrency,
+    saturation_factor,
+    unknown_worker_limit,
+)
+from sim.importers.fitting.caches import warm_cache_questions
+from sim.importers.fitting.capacities import ObservedCapacity, ObservedLimits, ObservedPool
+from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.handlers import Handlers
 from sim.importers.fitting.instances import balances_of
@@ -40,7 +47,7 @@ from sim.importers.known import (
 )
 from sim.systems.stores import BrokerStore, usual
 
-__all__ = ["ASKED", "Draft", "Service", "duration_for"]
+__all__ = ["MAX_QUESTIONS", "Draft", "Service", "duration_for"]
 
 ELSEWHERE = {"untraced": "untraced", "pool": "inside"}
 """Zones, by role, of services whose times include the way there. No link leads to them, so messages take no time."""
@@ -62,7 +69,7 @@ class Draft:
         self,
         recording: Recording,
         traffic: Traffic,
-        waiting: Waiting,
+        waiting: ObservedLimits,
         known: SystemFacts,
         replicas: Mapping[str, Replicas],
         process: np.ndarray,
@@ -84,14 +91,14 @@ class Draft:
         self.balances = balances_of(recording, waiting, self.policies.first, traffic.is_sampled)
         joined = {pair: _joined(list(of.values())) for pair, of in self.calls.items()}
         unpooled = {name for name in self.endpoints if self._server(name).is_event_loop}
-        found = assumptions(self.roles, waiting, joined, traffic, unpooled)
+        found = list_assumptions(self.roles, waiting, joined, traffic, unpooled)
         self.unseen_pools = {question.path[1] for question in found if len(question.path) == 2}
         undecided = [name for name in self.endpoints if self._plan(name).share or not self._capacity(name).workers]
         found += [question for name in undecided for question in cpu_question(name, self._plan(name))]
         self.assumptions = sorted(found, key=lambda question: (question.from_load, question.path))
-        self.asked = {question.path: question for question in self.assumptions[:ASKED]}
+        self.asked = {question.path: question for question in self.assumptions[:MAX_QUESTIONS]}
         self._describe()
-        self.assumptions[ASKED - 1 : ASKED - 1] = warm_caches(recording, self.described)
+        self.assumptions[MAX_QUESTIONS - 1 : MAX_QUESTIONS - 1] = warm_cache_questions(recording, self.described)
 
     def _reached(self) -> dict[int, list[Any]]:
         found, left = dict[int, list[Any]](), [entry.endpoint for entry in self.traffic.entries]
@@ -111,21 +118,21 @@ class Draft:
                 found[caller, endpoints[callee].service][callee] = self.policies.of[caller, callee]
         return found
 
-    def _capacity(self, service: str) -> Capacity:
-        return self.waiting.capacities.get(service) or Capacity(1, 1, 0.0)
+    def _capacity(self, service: str) -> ObservedCapacity:
+        return self.waiting.capacities.get(service) or ObservedCapacity(1, 1, 0.0)
 
     def per_s(self, service: str) -> float:
         visits = sum(len(self.handlers.visits_of.get(number, ())) for number in self.endpoints[service])
         return visits * self.traffic.scale / self.traffic.length_s
 
-    def _plan(self, service: str) -> Plan:
-        return self.cpu.plans.get(service) or Plan()
+    def _plan(self, service: str) -> CpuPlan:
+        return self.cpu.plans.get(service) or CpuPlan()
 
     def _server(self, service: str) -> ServerRuntime:
         return self.replicas[service].server if service in self.replicas else ServerRuntime()
 
-    def _pool(self, pool: Pool) -> str:
-        busy = write(1.0 / pool.full_at(self.traffic.scale), "share", 2)
+    def _pool(self, pool: ObservedPool) -> str:
+        busy = write(1.0 / pool.saturation_factor(self.traffic.scale), "share", 2)
         return f"{'pools' if pool.is_per_server else 'pool'} of {pool.size}, {busy} busy"
 
     def _limit(self, service: str) -> tuple[str, bool]:
@@ -136,7 +143,7 @@ class Draft:
         if plan.is_known:
             sizes.append(f"{plan.cores.count:g} core{'' if plan.cores.count == 1 else 's'}")
         if sizes:
-            busy = write(1.0 / full_at(capacity, self.traffic.scale), "share", 2)
+            busy = write(1.0 / saturation_factor(capacity, self.traffic.scale), "share", 2)
             return f"{' and '.join(sizes)}, {busy} busy", True
         if capacity.is_always_full:
             return f"always {capacity.most} at once: so many users of a load test, or threads", False
@@ -169,8 +176,8 @@ class Draft:
         part.handlers = {endpoints[number].name: self._handler(number) for number in self.endpoints[service]}
         part.unknowns = dict(self._plan(service).unknowns)
         if service in self.unseen_pools and "concurrency" not in part.keys and self._server(service).language != "go":
-            part.unknowns["concurrency"] = unseen_pool(
-                service, most_at_once(capacity, self.traffic), is_store=service in self.recording.stores
+            part.unknowns["concurrency"] = unknown_worker_limit(
+                service, peak_concurrency(capacity, self.traffic), is_store=service in self.recording.stores
             )
         calls = {
             callee: list(policies.values()) for (caller, callee), policies in self.calls.items() if caller == service
@@ -308,15 +315,15 @@ class Draft:
         found, scale = [], self.traffic.scale
         for name in self.endpoints:
             if (of := self._capacity(name)).workers:
-                found.append((full_at(of, scale), f"services.{name}.concurrency.threads.workers", of.workers))
+                found.append((saturation_factor(of, scale), f"services.{name}.concurrency.threads.workers", of.workers))
         for (caller, callee), pool in self.waiting.pools.items():
             key = "transport.tcp.max_connections" if pool.is_per_server else "limit.fixed.concurrent"
             if (caller, callee) in self.calls:
-                found.append((pool.full_at(scale), f"services.{caller}.calls.{callee}.{key}", pool.size))
+                found.append((pool.saturation_factor(scale), f"services.{caller}.calls.{callee}.{key}", pool.size))
         return sorted(found)
 
     def _play(self) -> dict[str, Any]:
-        loads = {name: full_at(self._capacity(name), self.traffic.scale) for name in self.endpoints}
+        loads = {name: saturation_factor(self._capacity(name), self.traffic.scale) for name in self.endpoints}
         first, limits = min(loads, key=lambda name: (loads[name], -self._capacity(name).mean)), self._limits()
         most = min(loads[first], 10.0, *(load for load, *_ in limits))
         found: dict[str, Any] = {"run.load": f"50%..{100 * min(max(math.ceil(most * 1.2), 2), 10)}%"}
@@ -340,7 +347,7 @@ def _joined(policies: list[Policy]) -> Policy:
     )
 
 
-def _pool_keys(pool: Pool) -> Keys:
+def _pool_keys(pool: ObservedPool) -> Keys:
     why = f"{pool.waits:,} calls waited while {pool.size} were under way"
     if pool.is_per_server:
         value = {"tcp": {"max_connections": pool.size}}

@@ -136,7 +136,7 @@ class Shapes:
                     steps += found.steps
                     spent_s[rows] += found.spent_s
                 options.append(steps)
-            yield Part([counts.choice(sizes[order], options)], spent_s, branch)
+            yield Part([counts.choose_step(sizes[order], options)], spent_s, branch)
 
     def _together(self, requests: Sequence[Calls]) -> Part:
         """Calls without an order among their endpoints; each request has some."""
@@ -190,7 +190,7 @@ class Shapes:
         in_time = np.array([sum(not call.is_late for call in calls) for calls in requests])
         need = max(int(np.quantile(in_time, 0.1, method="lower")), 1) if np.mean(in_time < sizes) > 0.5 else 0
         spent_s = np.array([sorted(call.spent_s for call in calls)[min(need, len(calls)) - 1] for calls in requests])
-        return Part([counts.fan_out(sizes, step, need)], spent_s)
+        return Part([counts.fan_out_step(sizes, step, need)], spent_s)
 
     def _loop(self, requests: Sequence[Sequence[Calls]]) -> Part:
         """Of each request its turns. A turn lasts until the next begins, the last one as if another followed."""
@@ -206,7 +206,7 @@ class Shapes:
         if sizes.max() == 1:
             return Part(steps, spent_s)
         said = f"{sizes.mean():.3g} times on average" if np.ptp(sizes) else f"in {so_many(len(sizes), 'case')}"
-        return Part([Said({"repeat": {"times": counts.turns(sizes), "steps": steps}}, said)], spent_s)
+        return Part([Said({"repeat": {"times": counts.loop_counts(sizes), "steps": steps}}, said)], spent_s)
 
 
 def in_turn(requests: Sequence[Calls]) -> list[set[Kind]]:

@@ -11,11 +11,11 @@ from sim.core.errors import DsimError
 from sim.core.numbers import write
 from sim.core.units import format_rate
 from sim.core.words import first_few, listed
-from sim.importers.fitting.arrivals import Arrivals
-from sim.importers.fitting.assumptions import Assumption, cpu_question, likely_most, unseen_pool
+from sim.importers.fitting.arrivals import TrafficBuilder
+from sim.importers.fitting.assumptions import Assumption, cpu_question, likely_peak, unknown_worker_limit
 from sim.importers.fitting.cpu_metrics import measured_cpu
 from sim.importers.fitting.cpu_model import plan_cpu
-from sim.importers.fitting.cpu_plan import Plan, Workload
+from sim.importers.fitting.cpu_plan import CpuPlan, ServiceWorkload
 from sim.importers.fitting.cpu_range import percentage
 from sim.importers.fitting.database_times import infer_database_times
 from sim.importers.fitting.distributions import time_text
@@ -75,7 +75,7 @@ class Sketch:
         self.stores = {name: store for name, part in self.parts.items() if (store := self._store(part))}
         self.flows = Flows(self.graph, per_s)
         self.measured = Measured(self.flows, self._call, _work)
-        self.arrivals = Arrivals(name, self.measured, per_s is not None)
+        self.arrivals = TrafficBuilder(name, self.measured, per_s is not None)
         workloads = (self._workload(part) for part in self.parts.values() if part.name not in self.stores)
         self.workloads = {workload.part.name: workload for workload in workloads if workload}
         self.plans = plan_cpu(known, list(self.workloads.values()), self.described)
@@ -127,7 +127,7 @@ class Sketch:
         kind = part.store and STORES[next(iter(part.store.value))]
         return kind if kind and issubclass(kind, Store) else None
 
-    def _workload(self, part: SystemPart) -> Workload | None:
+    def _workload(self, part: SystemPart) -> ServiceWorkload | None:
         """Return the recorded requests of a part; None if neither their latency nor their CPU time was measured."""
         flows, self_s = self.flows, self.measured.own_s.get(part.name)
         per_s = flows.rates[part.name] / (flows.scale if flows.has_rates else 1.0)
@@ -137,7 +137,9 @@ class Sketch:
         peak = self.arrivals.peak * flows.rates[part.name] / per_s if per_s else 1.0
         self_s = max(self_s or (measured.cpu_s if measured else 0.0), 1e-6)
         is_store = part.role == "database"
-        return Workload(part, part.server, per_s, _count(part), self_s, is_store=is_store, peak=peak, measured=measured)
+        return ServiceWorkload(
+            part, part.server, per_s, _count(part), self_s, is_store=is_store, peak=peak, measured=measured
+        )
 
     def _describe(self) -> None:
         run, sections = self.arrivals.run, self.described.sections
@@ -150,7 +152,7 @@ class Sketch:
         self.described.traffic = self.arrivals.sources
 
     def _service(self, part: SystemPart) -> SystemPart:
-        plan, workload = self.plans.get(part.name, Plan()), self.workloads.get(part.name)
+        plan, workload = self.plans.get(part.name, CpuPlan()), self.workloads.get(part.name)
         service = SystemPart(
             part.name, "", keys=dict(plan.keys), unknowns=dict(plan.unknowns), per_s=self.rate(part.name)
         )
@@ -170,8 +172,8 @@ class Sketch:
         if part.name in self.measured.own_s and self._may_have_pool(part):
             latency = self.flows.served[part.name].latency
             mean = self.flows.rates[part.name] * self.arrivals.peak * (latency.mean_s if latency else 0.0)
-            service.unknowns["concurrency"] = unseen_pool(
-                part.name, likely_most(mean / _count(part)), is_store=part.role == "database"
+            service.unknowns["concurrency"] = unknown_worker_limit(
+                part.name, likely_peak(mean / _count(part)), is_store=part.role == "database"
             )
         elif not workload and part.name not in self.measured.own_s:
             self._assume_work(part, service)
@@ -284,7 +286,7 @@ class Sketch:
                     "concurrency: {threads: {workers: 16}}",
                 )
                 yield Assumption(0.0, question, "No limit was assumed.", example, path)
-            for cpu in cpu_question(name, self.plans.get(name, Plan())):
+            for cpu in cpu_question(name, self.plans.get(name, CpuPlan())):
                 yield replace(cpu, from_load=0.0)
 
 

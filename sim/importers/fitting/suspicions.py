@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.importers.fitting.cpu_plan import Plan
+from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.handlers import Handlers
 from sim.importers.fitting.traffic import Traffic
 
@@ -12,7 +12,7 @@ FEW = 100
 """Requests below which an endpoint's figures are rough."""
 
 
-def suspicion(handlers: Handlers, traffic: Traffic, plan: Plan, number: int) -> str:
+def suspicion(handlers: Handlers, traffic: Traffic, plan: CpuPlan, number: int) -> str:
     """Return the reason for this endpoint as a sentence. `plan` is the CPU model of its service."""
     service, rows = handlers.recording.endpoints[number].service, handlers.visits_of[number]
     capacity = handlers.waiting.capacities.get(service)

@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import numpy as np
 
-from sim.importers.fitting.contention import Analysis
+from sim.importers.fitting.contention import ContentionAnalysis
 from sim.importers.fitting.cpu_metrics import measured_cpu
 from sim.importers.fitting.cpu_model import plan_cpu, queueing_factor
-from sim.importers.fitting.cpu_plan import Plan, Workload
+from sim.importers.fitting.cpu_plan import CpuPlan, ServiceWorkload
 from sim.importers.fitting.handlers import Handlers
 from sim.importers.fitting.recording import groups
 from sim.importers.fitting.replicas import Replicas
@@ -63,7 +63,7 @@ class TraceCpu:
                 self._apply(name, plan)
         handlers.speed = np.divide(self.work_s, handlers.self_s, np.ones(len(inner_s)), where=handlers.self_s > 0.0)
 
-    def _analysis(self, process: np.ndarray) -> Analysis:
+    def _analysis(self, process: np.ndarray) -> ContentionAnalysis:
         """Spans show who ran together only if all are there, and if they tell replicas apart."""
         configured = (part for part in self.known.parts.values() if "instances" in part.keys)
         blurred = {part.name for part in configured if part.keys["instances"].value > 1} & self.recording.nameless
@@ -71,7 +71,9 @@ class TraceCpu:
         hosts = {name: replicas.host for name, replicas in self.replicas.items()}
         servers = {name: replicas.server for name, replicas in self.replicas.items()}
         slacks_s = self.handlers.waiting.slacks_s
-        return Analysis(self.recording, self.segments, process, slacks_s, hosts, servers, skipped, self.known.parts)
+        return ContentionAnalysis(
+            self.recording, self.segments, process, slacks_s, hosts, servers, skipped, self.known.parts
+        )
 
     def _away_s(self, inner_s: np.ndarray) -> np.ndarray:
         """Return the time inside each visit's client spans that neither the network nor the callee accounts for."""
@@ -103,7 +105,7 @@ class TraceCpu:
         is_mine = np.append(np.array([e.service == name for e in endpoints])[visits.endpoint], False)
         return np.flatnonzero(is_store[visits.endpoint] & is_mine[self.analysis.caller])
 
-    def _workload(self, name: str) -> Workload:
+    def _workload(self, name: str) -> ServiceWorkload:
         rows, part = self.rows[name], self.known.parts.get(name, SystemPart(name, ""))
         per_s = len(rows) * self.traffic.scale / self.traffic.length_s
         users_per_s = sum(entry.per_s for entry in self.traffic.entries)
@@ -113,7 +115,7 @@ class TraceCpu:
             count = part.keys["instances"].value
         is_untraced, kind = self.roles[name] == "untraced", self.recording.stores.get(name)
         counted_per_s, users = self.counted or (users_per_s, None)
-        return Workload(
+        return ServiceWorkload(
             part,
             SINGLE_THREADED if (store := store_named(kind or "")) and store.is_single_threaded else replicas.server,
             per_s,
@@ -137,7 +139,7 @@ class TraceCpu:
         for name, workload in self.workloads.items():
             workload.self_s = max(float(self.work_s[self.rows[name]].mean()), 1e-6)
 
-    def _apply(self, name: str, plan: Plan) -> None:
+    def _apply(self, name: str, plan: CpuPlan) -> None:
         workload, endpoints = self.workloads[name], self.recording.endpoints
         by_route = workload.measured.by_route if workload.measured else {}
         parts = {

@@ -12,7 +12,7 @@ from typing import NamedTuple
 import numpy as np
 
 from sim.importers.fitting import clocks, limits
-from sim.importers.fitting.capacities import OFTEN, Capacity, Waiting
+from sim.importers.fitting.capacities import MIN_STARTS, ObservedCapacity, ObservedLimits
 from sim.importers.fitting.instances import count_of
 from sim.importers.fitting.limits import Limit, Parts
 from sim.importers.fitting.pools import find_pools, gaps_of
@@ -22,7 +22,9 @@ BETTER = 1.15
 """Pools of callers are taken instead of the server's threads if they explain so many times as much."""
 
 
-def waiting_of(recording: Recording, length_s: float, is_sampled: bool, event_loops: Container[str] = ()) -> Waiting:
+def waiting_of(
+    recording: Recording, length_s: float, is_sampled: bool, event_loops: Container[str] = ()
+) -> ObservedLimits:
     """Find limits and take their waits out of the recording. Sampled traces do not show how many were at work.
 
     `event_loops` are services without threads: their requests wait for the loop, which looks like a single worker.
@@ -50,7 +52,7 @@ class _Connections(NamedTuple):
 
 class _Search:
     def __init__(self, recording: Recording, length_s: float) -> None:
-        self.recording, self.length_s, self.found = recording, length_s, Waiting(length_s)
+        self.recording, self.length_s, self.found = recording, length_s, ObservedLimits(length_s)
         self.names, self.service_of = recording.services()
         visits, attempts = recording.visits, recording.attempts
         self.excess_s = outside_s(recording)
@@ -70,19 +72,19 @@ class _Search:
         self.slacks_s = dict.fromkeys(self.names, clocks.FINE_S)
         """By service: of the clocks that gave the times of its visits."""
         for (service,), rows in groups(self.service_of[visits.endpoint], among=visits.instance >= 0):
-            self.slacks_s[self.names[service]] = clocks.slack_s(visits.start_s[rows])
+            self.slacks_s[self.names[service]] = clocks.clock_resolution_s(visits.start_s[rows])
         for service, callers in self.into.items():
             if self._is_untraced(callers[0][1]):
                 self.slacks_s[self.names[service]] = max(self.slacks_s[self.names[of]] for of, _ in callers)
         self.slack_s = clocks.FINE_S
         """Of the service that is being searched."""
 
-    def waiting(self, is_sampled: bool, event_loops: Container[str]) -> Waiting:
+    def waiting(self, is_sampled: bool, event_loops: Container[str]) -> ObservedLimits:
         recording, visits = self.recording, self.recording.visits
         served = dict(groups(self.service_of[visits.endpoint], among=visits.instance >= 0))
         for (service,), rows in served.items():
             count = count_of(recording, [rows[part] for part in parts_of(visits.instance[rows])])
-            self.found.capacities[self.names[service]] = Capacity(count, 0, 0.0)
+            self.found.capacities[self.names[service]] = ObservedCapacity(count, 0, 0.0)
         callers = {caller for of in self.into.values() for caller, _ in of}
         for (service,), rows in served.items():
             parts, capacity = parts_of(visits.instance[rows]), self.found.capacities[self.names[service]]
@@ -99,7 +101,7 @@ class _Search:
         self.found.slacks_s = self.slacks_s
         return self.found
 
-    def _threads(self, service: int, rows: np.ndarray, parts: Parts, capacity: Capacity) -> bool:
+    def _threads(self, service: int, rows: np.ndarray, parts: Parts, capacity: ObservedCapacity) -> bool:
         """A wait before the server's span: for its threads, or within the client's span for a connection."""
         visits, excess_s = self.recording.visits, np.append(self.excess_s, np.nan)[self.made_by[rows]]
         times, gap_s = (visits.start_s[rows], visits.end_s[rows]), np.maximum(np.nan_to_num(excess_s), 0.0)
@@ -136,12 +138,13 @@ class _Search:
         attempts, excess_s = self.recording.attempts, self.excess_s[calls]
         gap_s = np.maximum(excess_s, 0.0)
         slack_s = max(
-            clocks.slack_s(attempts.start_s[calls]), 2.0 * float(np.abs(np.quantile(excess_s, [0.01, 0.3])).max())
+            clocks.clock_resolution_s(attempts.start_s[calls]),
+            2.0 * float(np.abs(np.quantile(excess_s, [0.01, 0.3])).max()),
         )
         times = attempts.start_s[calls] + gap_s, attempts.end_s[calls]
         return _if_longer(limits.held_back(*times, gap_s, 0 * calls, parts, slack_s), gap_s)
 
-    def _inside(self, service: int, rows: np.ndarray, parts: Parts, capacity: Capacity) -> None:
+    def _inside(self, service: int, rows: np.ndarray, parts: Parts, capacity: ObservedCapacity) -> None:
         """A wait within the spans of a service that calls nobody. If only its clients write spans, it may be theirs."""
         visits, served = self.recording.visits, self.recording.attempts.served
 
@@ -172,7 +175,7 @@ class _Search:
         for caller, calls in self.into.get(service, ()):
             calls = calls[~np.isnan(self.excess_s[calls]) | self._is_untraced(calls)]
             ends, best = (visits.instance[attempts.visit[calls]], visits.instance[attempts.served[calls]]), None
-            for count in range(1, 2 + bool(np.ptp(ends[1]))) if len(calls) >= OFTEN else ():
+            for count in range(1, 2 + bool(np.ptp(ends[1]))) if len(calls) >= MIN_STARTS else ():
                 limit = search(calls, parts_of(*ends[:count]))
                 if limit and limit.explains > (BETTER * best.limit.explains if best else 0.0):
                     best = _Connections(caller, calls, limit, count == 2)

@@ -32,7 +32,7 @@ class Counted:
     where: str
     amount: float
     per_s: float | None = None
-    course: tuple[np.ndarray, np.ndarray] | None = None
+    rate_series: tuple[np.ndarray, np.ndarray] | None = None
 
 
 @dataclass

@@ -39,7 +39,7 @@ def together(loads: Sequence[MeasuredLoad]) -> MeasuredLoad:
         sum((of.errors or 0.0) * sizes[of] for of in loads) / sum(sizes.values())
         if any(of.errors is not None for of in loads)
         else None,
-        course=added(of.course for of in loads),
+        rate_series=added(of.rate_series for of in loads),
         times_s=np.concatenate(times_s) if len(times_s) == len(loads) else None,
     )
 

@@ -145,7 +145,7 @@ def _load(timed: Rows, counting: Rows, failed: Rows = ()) -> MeasuredLoad:
         sum(of.per_s or 0.0 for of in totals) if has_rates else None,
         _latency(answered) or _latency(timed),
         min(failures / count, 1.0) if count and (failed or any(of is not None for of in outcomes)) else None,
-        course=added(of.course for of in totals),
+        rate_series=added(of.rate_series for of in totals),
     )
 
 
@@ -269,8 +269,8 @@ def _cpu(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart]) -> No
             if used.per_s:
                 known.busy_cores[name] = Fact(used.per_s, used.why, Basis.OBSERVED)
                 known.cpu_series.pop(name, None)
-                if used.course and len(used.course[0]) >= 3:
-                    known.cpu_series[name] = used.course
+                if used.rate_series and len(used.rate_series[0]) >= 3:
+                    known.cpu_series[name] = used.rate_series
             if name in known.parts and (routes := list(known.parts[name].routes.values())):
                 served = together([replace(load, latency=None) for load in routes])
                 if (used.per_s is None) == (served.per_s is None):

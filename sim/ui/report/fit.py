@@ -18,7 +18,7 @@ from sim.core.grid import Grid, paragraph, to_html
 from sim.core.numbers import write
 from sim.core.words import first_few
 from sim.importers.fitting.agreement import Agreement
-from sim.importers.fitting.assumptions import ASKED, Assumption
+from sim.importers.fitting.assumptions import MAX_QUESTIONS, Assumption
 from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.fit import Fit
 from sim.importers.fitting.writer import Service
@@ -173,11 +173,11 @@ def print_fit(found: Fit, file: str, console: Console, full: bool) -> None:
     show(console, undetermined_sentences(found.calibration) if found.calibration else ())
     if found.assumptions:
         show(console, ["Your files cannot tell the following. Most influential first:"])
-    for number, (question, line) in enumerate(questions(found, file, None if full else ASKED), 1):
+    for number, (question, line) in enumerate(questions(found, file, None if full else MAX_QUESTIONS), 1):
         say(console, question, f"{number}. ", indent=4)
         say(console, line, indent=4, style="dim")
-    if not full and len(found.assumptions) > ASKED:
-        say(console, f"and {len(found.assumptions) - ASKED:,} more: --full", indent=4)
+    if not full and len(found.assumptions) > MAX_QUESTIONS:
+        say(console, f"and {len(found.assumptions) - MAX_QUESTIONS:,} more: --full", indent=4)
     show(console, filter(None, [" ".join(found.notes)]))
     _print_suspicions(found, file, console, full)
     show(console, ["Next:"])
@@ -208,7 +208,8 @@ def fit_document(found: Fit, file: str) -> dict[str, Any]:
 def fit_html(found: Fit) -> str:
     """For a notebook."""
     asked = "".join(
-        f"<li>{escape(a)}<br><code>{escape(b)}</code></li>" for a, b in questions(found, found.scenario.name, ASKED)
+        f"<li>{escape(a)}<br><code>{escape(b)}</code></li>"
+        for a, b in questions(found, found.scenario.name, MAX_QUESTIONS)
     )
     grids = "".join(map(to_html, _grids(found, ROWS_SHOWN)))
     head = f"<h4>{escape(found.recorded)}</h4>{paragraph([*found.warnings, *forecast(found), *verdict(found)])}"

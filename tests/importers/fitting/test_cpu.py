@@ -174,7 +174,7 @@ def test_all_measured_cpu_counts_also_beyond_the_self_time(tmp_path) -> None:
 def counted(rates: dict[str, np.ndarray], busy: np.ndarray):
     edges = 10.0 * np.arange(len(busy) + 1)
     routes = {
-        name: MeasuredLoad("", 10 * rate.sum(), rate.mean(), course=(edges, rate)) for name, rate in rates.items()
+        name: MeasuredLoad("", 10 * rate.sum(), rate.mean(), rate_series=(edges, rate)) for name, rate in rates.items()
     }
     known = SystemFacts(busy_cores={"web": Fact(busy.mean(), "")}, cpu_series={"web": (edges, busy)})
     return measured_cpu(known, SystemPart("web", "", routes=routes), sum(rate.mean() for rate in rates.values()))

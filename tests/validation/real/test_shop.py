@@ -39,7 +39,7 @@ def test_the_threads_of_stock_are_the_limit_long_before_the_cpu_of_front() -> No
     limits = {of.name: of.limit.split(", ") for of in shop().services if "busy" in of.limit}
     assert limits.keys() == {"front", "stock"} and limits["stock"] == ["4 threads", "32 % busy"]
     assert limits["front"][0] == "1 core" and float(limits["front"][1].split()[0]) < 12
-    assert shop().assumptions[0].question == "How long does front wait for stock, and does it try again?"
+    assert shop().assumptions[0].question == "How long does front wait for stock, and does it retry?"
     assert (
         not shop().warnings
         and not shop().scenario.notes
