@@ -1,30 +1,31 @@
-# Everything a fresh machine needs is Python 3.11 or newer with venv, and make.
+# A fresh machine needs only make and Python 3.11 or newer with venv. CONTRIBUTING.md says when to run each goal.
 #
-#   make demo     set up, then compare the variants of the quickstart; results and pictures in runs/demo
-#   make test     set up with the development tools, then lint, types and tests (a few minutes)
-#   make notebooks run the notebooks (a minute)
-#   make browser  try the page in a real browser; needs Chromium, and npm for the check of accessibility
-#   make lowest   run the quickstart with the lowest version of each dependency that pyproject.toml allows
-#   make verify   the slow validation: closed forms, random systems, planted mistakes (about half an hour)
-#   make results  run the gallery, and write what it shows into results (some minutes)
-#   make pictures take the pictures of the page again, for README.md and docs/guide/page.md; needs Chromium
-#   make docs     build the manual as a searchable site in build/site; fails on broken links
-#   make reference regenerate the parts of docs/ that come from the code
-#   make bench    requests per second, peak memory, kernel entry cost
-#   make lint     ruff and mypy only
-#   make clean    remove the environment and every cache
+#   make demo       compare the variants of the quickstart; results and plots go to runs/demo
+#   make test       lint, type check and the fast tests
+#   make lint       ruff, import-linter and mypy only
+#   make notebooks  run the notebooks
+#   make browser    test the page in Chromium; the accessibility check needs npm
+#   make lowest     run the quickstart with the lowest allowed version of each dependency
+#   make verify     the slow tests; verify-theory, -reference, -swarm, -examples, -engine and -tools are its parts
+#   make digests    renew the stored digests of seeded results
+#   make docs       build the manual as a searchable site in build/site; fails on broken links
+#   make reference  regenerate the parts of docs/ that come from the code
+#   make results    run the gallery and write results/
+#   make pictures   retake the screenshots of the page; needs Chromium
+#   make bench      requests per second, peak memory, kernel entry cost
+#   make clean      remove the environment and all caches
 
 PYTHON ?= python3
 VENV ?= .venv
 WORKERS ?= 2
 BIN := $(VENV)/bin
-# Neighbouring tests stay in one process, which keeps what they share; who is done early takes over from the other.
+# Neighbouring tests stay in one process, which keeps what they share; an idle worker takes tests from the other.
 PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal
 
 # Compiled modules are kept, whatever the environment says: tests start some hundred processes.
 export PYTHONDONTWRITEBYTECODE =
 
-# What a single goal needs is made side by side.
+# The prerequisites of a single goal are built in parallel.
 ifeq ($(words $(MAKECMDGOALS)),1)
 MAKEFLAGS += --jobs=3
 endif
@@ -50,7 +51,7 @@ $(VENV)/axe:
 lowest: kernel-engine
 	$(BIN)/python -m tests.lowest $(VENV)/lowest
 
-# In parts of some 20 s each, while tools are installed and types are checked.
+# The kernel compiles in three parts, in parallel with the installation and the type check.
 KERNEL := kernel-engine kernel-messages kernel-hooks
 .PHONY: $(KERNEL)
 kernel: $(KERNEL)
@@ -58,8 +59,22 @@ kernel: $(KERNEL)
 $(KERNEL): kernel-%: $(VENV)/.installed-run
 	$(BIN)/python -m tests.compile_all $*
 
-verify: $(VENV)/.installed-dev
-	$(PYTEST) -m slow
+VERIFY_theory := $(addprefix tests/validation/,theory papers worked_examples real)
+VERIFY_reference := tests/validation/reference
+VERIFY_swarm := tests/validation/swarm
+VERIFY_examples := $(addprefix tests/validation/,gallery ordinary)
+VERIFY_engine := $(addprefix tests/,core kernel model engine systems)
+PARTS := theory reference swarm examples engine
+# The last part takes all that the others leave, so that no test is missed.
+VERIFY_tools := $(addprefix --ignore=,$(foreach part,$(PARTS),$(VERIFY_$(part))))
+VERIFY := $(addprefix verify-,$(PARTS) tools)
+.PHONY: $(VERIFY)
+
+verify:
+	$(MAKE) --jobs=1 --keep-going $(VERIFY)
+
+$(VERIFY): verify-%: kernel $(VENV)/.installed-dev
+	$(PYTEST) -m slow $(VERIFY_$*)
 
 digests: $(VENV)/.installed-dev
 	$(BIN)/python -m tests.kernel.digests
