@@ -19,7 +19,7 @@ def project_files() -> list[Path]:
 
 def _walk(folder: Path) -> Iterator[Path]:
     for entry in folder.iterdir():
-        hidden = entry.name.startswith(".") and entry.name not in (".ci", ".gitignore")
+        hidden = entry.name.startswith(".") and entry.name not in (".ci", ".github", ".gitignore")
         if hidden or entry.name in IGNORED:
             continue
         if entry.is_dir():

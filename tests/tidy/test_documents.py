@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
+from sim.core.moved import current_path
 from tests.tidy.sources import ROOT, modules, name_of, names_defined, project_files
 
 DOCUMENTS = [path for path in project_files() if path.suffix == ".md"]
@@ -12,7 +13,7 @@ TEXTS = [*DOCUMENTS, *sorted(modules().values())]
 LINK = re.compile(r"\]\(([^)#\s]+)(?:#[^)]*)?\)")
 PATH = re.compile(r"`((?:sim|tests|docs|scenarios|benchmarks|notebooks|results|\.ci)/[\w./{},*-]*)`")
 DOTTED = re.compile(r"`(sim(?:\.\w+)+)(?:\(.*?\))?`")
-TARGET = re.compile(r"`make ([a-z]+)`")
+TARGET = re.compile(r"`make ([a-z]+)[a-z-]*`")
 
 
 def test_links_lead_somewhere() -> None:
@@ -65,6 +66,8 @@ def _is_target(name: str) -> bool:
 
 def _is_defined(name: str) -> bool:
     """A module, or a name (and its member) of one."""
+    if name.startswith(("sim.report", "sim.network")):  # public attributes of `sim`
+        name = current_path(name)
     parts = name.split(".")
     for cut in range(len(parts), 0, -1):
         module = ".".join(parts[:cut])
