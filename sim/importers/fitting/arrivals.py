@@ -74,7 +74,8 @@ class TrafficBuilder:
             if whole_s < 2.0 * most_s:
                 return Said({"duration": f"{whole_s:.0f}s", "warmup": "0s"}, "as long as the log")
             notes.append(
-                f"A run replays the first {length_text(most_s)} of the log. For all of it: --set run.duration={whole_s:.0f}s."
+                f"A run replays the first {length_text(most_s)} of the log. "
+                f"For all of it: --set run.duration={whole_s:.0f}s."
             )
             return Said({"duration": f"{math.ceil(most_s)}s", "warmup": "0s"}, f"the log has {whole_s:.0f}s")
         if self.profiles:
@@ -84,7 +85,8 @@ class TrafficBuilder:
             if self.speedup > 1.0:
                 why += f" are compressed into {length_text(short_s)}, at their true rates"
                 notes.append(
-                    f"To keep runs short, {why}. Slow mechanisms, such as an autoscaler, then appear slower than they are."
+                    f"To keep runs short, {why}. Slow mechanisms, such as an autoscaler, "
+                    "then appear slower than they are."
                 )
             return Said({"duration": _offset_text(self.length_s / self.speedup), "warmup": "0s"}, why)
         if self.flows.basis:

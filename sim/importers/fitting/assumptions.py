@@ -38,12 +38,12 @@ class Assumption:
 
 
 def open_assumptions(
-    assumptions: Iterable[Assumption], set_: Container[Path], lines: Mapping[Path, int]
+    assumptions: Iterable[Assumption], configured: Container[Path], lines: Mapping[Path, int]
 ) -> Iterator[Assumption]:
     """Yield the assumptions that no manifest has settled, each with its line number in the scenario."""
     for assumption in assumptions:
         path = (*assumption.path, assumption.write.partition(":")[0])
-        if path not in set_:
+        if path not in configured:
             yield replace(
                 assumption, line=next(lines[path[:end]] for end in range(len(path), 0, -1) if path[:end] in lines)
             )

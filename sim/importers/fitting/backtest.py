@@ -12,7 +12,7 @@ from sim.core.numbers import write
 from sim.engine import simulate
 from sim.importers.fitting.agreement import entry_visibility, simulated_statistics
 from sim.importers.fitting.cpu_metrics import entry_for_part, resample_rates
-from sim.importers.fitting.description import Options, describe_traces
+from sim.importers.fitting.description import FitOptions, describe_traces
 from sim.importers.fitting.periods import Period
 from sim.importers.known import SystemFacts
 from sim.importers.monitoring.loads import together
@@ -63,7 +63,7 @@ class Backtest:
 
 
 def backtest_traces(
-    spans: Spans, sources: Sequence[SystemFacts], options: Options, named: Container[str], periods: Sequence[Period]
+    spans: Spans, sources: Sequence[SystemFacts], options: FitOptions, named: Container[str], periods: Sequence[Period]
 ) -> Backtest | None:
     """Fit the traces of the quiet periods and the manifests; None if the load was steady.
 

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 
 from sim.importers.fitting.contention import Contention
 from sim.importers.fitting.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
-from sim.importers.fitting.cpu_range import add_range
+from sim.importers.fitting.cpu_range import add_cpu_range
 from sim.importers.fitting.names import identifier, unique
 from sim.importers.fitting.slowdown import Evidence
 from sim.importers.known import Basis, Fact, SharedHost, SystemFacts, UncertainRange
@@ -39,7 +39,7 @@ def plan_cpu(known: SystemFacts, workloads: Sequence[ServiceWorkload], result: S
     highest = max((plan.utilization for plan in plans.values()), default=0.0)
     for workload in workloads:
         plan = plans[workload.part.name]
-        add_range(workload, plan, is_bottleneck=plan.utilization > 0.7 * highest)
+        add_cpu_range(workload, plan, is_bottleneck=plan.utilization > 0.7 * highest)
     return plans
 
 

@@ -1,4 +1,4 @@
-"""Give a service's CPU demand the range that its evidence leaves open."""
+"""Compute the plausible range of a service's CPU demand from its evidence."""
 
 from __future__ import annotations
 
@@ -10,27 +10,27 @@ from sim.importers.fitting.slowdown import Evidence
 from sim.importers.known import Basis, Fact, UncertainRange
 
 DRIFT = 1.10, 0.82
-"""How much more, and less, CPU a request may need at saturation than it was measured to need at a low load."""
+"""Upper and lower factor on a request's CPU time at saturation, relative to its measurement at a low load."""
 LOADED_EVENT_LOOP = 0.9
 """An event loop needs less CPU for a request when it is busy than at a low load (docs/reference/accuracy.md)."""
 EVENT_LOOP_DRIFT = 1.05, 0.74
 SYSTEMATIC = 0.07
 """Relative error of a demand that is estimated from traces, beyond its statistical error."""
 OUTSIDE_SPANS, OUTSIDE_CALLS = 1.3, 1.15
-"""The most CPU time that is assumed of a request, as a factor on self time, and on a database's call time."""
-LEAST_SHARE = 0.05
-"""The optimistic CPU share of self time about which nothing is known."""
+"""Upper bound on a request's CPU time, as a factor on a service's self time and on a database's call time."""
+MIN_CPU_SHARE = 0.05
+"""The optimistic CPU share of self time if there is no evidence."""
 HIGHEST_UTILIZATION = 0.95
-"""The pessimistic values must still carry the recorded load."""
+"""Upper bound on the utilization that pessimistic values may imply at the recorded load."""
 BY_METRIC = "its CPU metric or one load test"
 
 
 def percentage(share: float) -> str:
-    """Return a share as a scenario writes it."""
+    """Format a share as a percentage in scenario syntax."""
     return f"{float(f'{100.0 * share:.3g}' if share >= 1.0 else f'{100.0 * share:.2g}'):g}%"
 
 
-def add_range(workload: ServiceWorkload, plan: CpuPlan, *, is_bottleneck: bool) -> None:
+def add_cpu_range(workload: ServiceWorkload, plan: CpuPlan, *, is_bottleneck: bool) -> None:
     """Add the unknowns of the demand to the plan, and set its worst utilization."""
     contention, scale = workload.contention, 1.0
     utilization = plan.utilization * plan.cores.count / (plan.cores.low or plan.cores.count)
@@ -44,14 +44,14 @@ def add_range(workload: ServiceWorkload, plan: CpuPlan, *, is_bottleneck: bool) 
         plan.unknowns["cpu_scale"] = UncertainRange(percentage(high), percentage(low), about, "one load test")
         plan.worst_utilization = utilization * high
     elif contention and contention.is_observed:
-        plan.worst_utilization = utilization * _estimated(workload, plan, contention, scale, headroom)
+        plan.worst_utilization = utilization * _add_estimated_range(workload, plan, contention, scale, headroom)
     elif plan.share:
-        plan.worst_utilization = utilization * _assumed(workload, plan, headroom, is_bottleneck)
+        plan.worst_utilization = utilization * _add_assumed_range(workload, plan, headroom, is_bottleneck)
     elif contention and contention.evidence and not workload.is_external:
-        plan.worst_utilization = _waiting(workload, plan, contention.evidence)
+        plan.worst_utilization = _add_io_bound_range(workload, plan, contention.evidence)
 
 
-def _estimated(
+def _add_estimated_range(
     workload: ServiceWorkload, plan: CpuPlan, contention: Contention, scale: float, headroom: float
 ) -> float:
     """Add the range of a demand that the slowdown shows, and return its pessimistic factor.
@@ -68,7 +68,7 @@ def _estimated(
     return high
 
 
-def _assumed(workload: ServiceWorkload, plan: CpuPlan, headroom: float, is_bottleneck: bool) -> float:
+def _add_assumed_range(workload: ServiceWorkload, plan: CpuPlan, headroom: float, is_bottleneck: bool) -> float:
     """Add an assumed CPU share with its range, and return the pessimistic factor on the demand."""
     name, evidence = workload.part.name, workload.contention and workload.contention.evidence
     worst = evidence.fit(1).bound(2.5) if evidence and not workload.is_store and plan.share < 1.0 else 1.0
@@ -76,7 +76,7 @@ def _assumed(workload: ServiceWorkload, plan: CpuPlan, headroom: float, is_bottl
     plan.keys["cpu_share"] = Fact(percentage(plan.share), why, Basis.ASSUMED)
     pessimistic = percentage(worst) if plan.share < worst else None
     plan.unknowns["cpu_share"] = UncertainRange(
-        pessimistic, percentage(LEAST_SHARE), f"whether {name} is CPU-bound", BY_METRIC
+        pessimistic, percentage(MIN_CPU_SHARE), f"whether {name} is CPU-bound", BY_METRIC
     )
     if plan.self_scale < 0.97:
         why = "assumed: the rest of the recorded time was waiting for the CPU"
@@ -88,7 +88,7 @@ def _assumed(workload: ServiceWorkload, plan: CpuPlan, headroom: float, is_bottl
     return outside * worst / plan.share
 
 
-def _waiting(workload: ServiceWorkload, plan: CpuPlan, evidence: Evidence) -> float:
+def _add_io_bound_range(workload: ServiceWorkload, plan: CpuPlan, evidence: Evidence) -> float:
     """Bound the CPU share of a service whose requests did not slow each other, and return its worst utilization."""
     name, limit = workload.part.name, workload.part.cpu_limit
     cores, busy = limit.value if limit else 1.0, workload.self_s * workload.per_s / workload.replicas

@@ -7,7 +7,7 @@ from dataclasses import replace
 from sim.core.words import bare
 from sim.importers.fitting.cpu_metrics import entry_for_part, measured_cpu
 from sim.importers.fitting.cpu_model import queueing_factor
-from sim.importers.fitting.graph import Graph
+from sim.importers.fitting.graph import CallGraph
 from sim.importers.fitting.names import identifier
 from sim.importers.known import LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
@@ -15,10 +15,10 @@ from sim.importers.monitoring.loads import together
 from sim.systems.stores.store import is_cache
 
 BUSY_CORES = 0.03
-"""A database that uses less stays a ready-made store with its usual times."""
+"""Minimum CPU usage for fitting a database. One that uses less remains a built-in store with default latencies."""
 UNEXPLAINED = 0.85
-"""The share of a caller's waiting that is assumed to be for its only database, if nothing else says."""
-LEAST_S = 0.002
+"""Share of a caller's waiting time that is attributed to its only database, in the absence of other evidence."""
+MIN_TIME_S = 0.002
 
 
 def add_measured_databases(known: SystemFacts) -> None:
@@ -34,10 +34,10 @@ def add_measured_databases(known: SystemFacts) -> None:
             )
 
 
-def infer_database_times(graph: Graph) -> set[str]:
+def infer_database_times(graph: CallGraph) -> set[str]:
     """Give such databases the routes of their caller, with a share of its latency.
 
-    Returns: the databases that have measured or inferred times, and so become services instead of ready-made stores.
+    Returns: the databases that have measured or inferred times, and so become services instead of built-in stores.
     """
     into = {
         name: [link for caller in graph.order for link in graph.calls[caller] if link.callee == name]
@@ -81,7 +81,7 @@ def _is_cache(part: SystemPart) -> bool:
     return bool(part.store and is_cache(next(iter(part.store.value))))
 
 
-def _unexplained_s(graph: Graph, link: ServiceLink, latency_s: float, per_s: float) -> float:
+def _unexplained_s(graph: CallGraph, link: ServiceLink, latency_s: float, per_s: float) -> float:
     """Return the time that the caller is assumed to spend in this database; 0 if it may be waiting for others."""
     caller = graph.parts[link.caller]
     cpu = measured_cpu(graph.known, caller, per_s)
@@ -89,7 +89,7 @@ def _unexplained_s(graph: Graph, link: ServiceLink, latency_s: float, per_s: flo
     if cpu is None or others != [link.callee]:
         return 0.0
     time_s = UNEXPLAINED * (latency_s - _with_queueing(caller, cpu.cpu_s, per_s))
-    return time_s if time_s > LEAST_S else 0.0
+    return time_s if time_s > MIN_TIME_S else 0.0
 
 
 def _scaled(load: MeasuredLoad, share: float) -> MeasuredLoad:

@@ -14,8 +14,8 @@ from sim.importers.fitting.agreement import entry_visibility
 from sim.importers.fitting.arrivals import peak_note, significant_variation
 from sim.importers.fitting.assumptions import Assumption
 from sim.importers.fitting.database_times import add_measured_databases
-from sim.importers.fitting.gathering import gather
-from sim.importers.fitting.instances import part_slow_ones
+from sim.importers.fitting.gathering import build_recording
+from sim.importers.fitting.instances import split_slow_instances
 from sim.importers.fitting.joining import joined
 from sim.importers.fitting.merging import Merge
 from sim.importers.fitting.periods import CHANGE, Period, periods_of
@@ -35,8 +35,8 @@ from sim.importers.telemetry.spans import Spans
 
 
 @dataclass(frozen=True)
-class Options:
-    """What the user said, as `fit_traces` documents it."""
+class FitOptions:
+    """The options that the user gave; see `fit_traces`."""
 
     name: str
     sampled: float | None = None
@@ -45,8 +45,8 @@ class Options:
 
 
 @dataclass
-class Description:
-    """Everything that a scenario is written from."""
+class SystemDescription:
+    """All inputs for writing a scenario."""
 
     name: str
     system: SystemFacts
@@ -60,7 +60,7 @@ class Description:
     is_sampled: bool = False
     """Whether the traces are a sample. Complete ones show the effect of the load request by request."""
     rows: dict[str, Service | None] = field(default_factory=dict)
-    """The order of the table of services, with the rows of those that are ready-made stores."""
+    """The order of the table of services, with the rows of those that are built-in stores."""
 
     def __post_init__(self) -> None:
         self.writer = Writer(self.name, self.system, Merge(self.system, self.known).settings)
@@ -80,7 +80,7 @@ class Description:
     def write(self, file: str, folder: Path | None = None) -> Written:
         above = [
             f"Written by dsim fit from {self.recorded}.",
-            "Change what you know better; comments give the evidence.",
+            "Correct any value that you know; comments give the evidence.",
         ]
         return self.writer.write(above, file, folder)
 
@@ -104,7 +104,7 @@ class Description:
         return tuple(row or self.writer.summary(self.system.parts[name]) for name, row in rows.items())
 
 
-def describe_metrics(sources: Sequence[SystemFacts], options: Options) -> Description:
+def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> SystemDescription:
     """Describe a system of which no traces exist."""
     known = joined(sources, (), options.same)
     add_measured_databases(known)
@@ -115,15 +115,19 @@ def describe_metrics(sources: Sequence[SystemFacts], options: Options) -> Descri
     rows = {
         name: Service(name, 1, sketch.rate(name), "", ()) if name in sketch.stores else None for name in sketch.parts
     }
-    return Description(options.name, sketch.described, known, sketch.assumptions, sketch.arrivals.files, rows=rows)
+    return SystemDescription(
+        options.name, sketch.described, known, sketch.assumptions, sketch.arrivals.files, rows=rows
+    )
 
 
 def describe_traces(
-    spans: Spans, sources: Sequence[SystemFacts], options: Options, named: Container[str]
-) -> Description:
+    spans: Spans, sources: Sequence[SystemFacts], options: FitOptions, named: Container[str]
+) -> SystemDescription:
     """Describe a traced system. `named` are the services that the other sources have."""
     written = {label.service for label in spans.labels}
-    recording = gather(spans, {one: other for one, other in options.same.items() if one in written or one not in named})
+    recording = build_recording(
+        spans, {one: other for one, other in options.same.items() if one in written or one not in named}
+    )
     is_tail = any(label.is_tail_sampled for label in spans.labels)
     traffic = traffic_of(recording, options.sampled, options.per_s, is_tail)
     entries = [recording.endpoints[entry.endpoint].service for entry in traffic.entries]
@@ -135,7 +139,7 @@ def describe_traces(
         rate = counted[0], counted[1].why
         traffic = traffic_of(recording, None, rate[0], is_tail, rate[1])
     replicas, process = group_processes(recording, known, traffic.is_sampled)
-    part_slow_ones(recording)
+    split_slow_instances(recording)
     traffic = traffic_of(recording, None if rate[0] else options.sampled, rate[0], is_tail, rate[1])
     traffic = with_counted_mix(known, recording, traffic) if traffic.is_sampled else traffic
     periods = periods_of(recording, traffic)
@@ -149,34 +153,36 @@ def describe_traces(
     system.warnings += [*_warnings(recording, traffic), *disagreements(known, system)]
     system.notes += [*_notes(traffic, bool(counted)), *dict.fromkeys(recording.notes)]
     if draft.cpu.unseen_s:
-        system.notes.append(
-            "Simulated latencies leave out what the spans cannot show: CPU and queueing before they start."
-        )
+        system.notes.append("Simulated latencies exclude the CPU time and queueing that precede the spans.")
     peak = max(period.per_s for period in periods)
-    if counted and (course := significant_variation(counted[1].rate_series)) and counted[1].per_s:
-        peak = max(peak, float(course[1].max()) * counted[0] / counted[1].per_s)
+    if counted and (rate_series := significant_variation(counted[1].rate_series)) and counted[1].per_s:
+        peak = max(peak, float(rate_series[1].max()) * counted[0] / counted[1].per_s)
         system.notes.append(peak_note(peak / per_s))
     _add_recorded_load(system, per_s, peak)
     add_proxies(system, known)
-    return Description(options.name, system, known, draft.assumptions, periods=periods, is_sampled=traffic.is_sampled)
+    return SystemDescription(
+        options.name, system, known, draft.assumptions, periods=periods, is_sampled=traffic.is_sampled
+    )
 
 
 def _add_recorded_load(system: SystemFacts, per_s: float, peak_per_s: float) -> None:
     rates = {"rate": rate_text(per_s)}
     if math.isfinite(peak_per_s) and peak_per_s > 1.2 * per_s:
         rates["peak"] = rate_text(peak_per_s)
-    system.sections[("recorded",)] = Fact(rates, "answers say how far they extrapolate from this", Basis.OBSERVED)
+    system.sections[("recorded",)] = Fact(rates, "results report how far they extrapolate from this", Basis.OBSERVED)
 
 
 def _warnings(recording: Recording, traffic: Traffic) -> list[str]:
     found = []
     if traffic.tail:
         found.append(
-            f"These traces look tail-sampled: {traffic.tail}. Then slow requests are too many, and the scenario is too "
-            "slow. Record before the sampler."
+            f"These traces look tail-sampled: {traffic.tail}. Slow requests are then overrepresented, so the scenario "
+            "is too slow. Record before the sampler."
         )
     if len(recording.entries) < 200:
-        found.append("Few requests were recorded, so times and shares are rough, and limits cannot be seen.")
+        found.append(
+            "Few requests were recorded, so latencies and shares are imprecise, and limits cannot be detected."
+        )
     return found
 
 
@@ -186,5 +192,5 @@ def _notes(traffic: Traffic, is_counted: bool) -> list[str]:
         kept = write(min(1.0 / traffic.scale, 1.0), "share", 2)
         found.append(f"{kept} of all traces were kept, {traffic.how}. Rates are those of all requests.")
     elif not is_counted:
-        found.append("All traces are taken to be there. If they were sampled, say so: --sampled 10%, or --rate 400/s.")
+        found.append("The traces are assumed to be complete. If they were sampled, add --sampled 10%, or --rate 400/s.")
     return [*found, *([f"During the recording {traffic.swing}."] if traffic.swing else [])]

@@ -1,7 +1,7 @@
 """Fit a scenario to the traces, manifests, metrics, logs and load tests of a real system.
 
 All sources take one path: readers → `joined` → a description of the services (`Draft` from traces, else `Sketch`) →
-`Merge` with the configured settings → `Writer` → calibration against load tests → `agreements`.
+`Merge` with the configured settings → `Writer` → calibration against load tests → `compare_with_recording`.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from sim.importers.calibration.result import Calibration
 from sim.importers.fitting.agreement import Agreement, compare_with_recording
 from sim.importers.fitting.assumptions import Assumption, after_changes, open_assumptions
 from sim.importers.fitting.backtest import Backtest, backtest_metrics, backtest_traces
-from sim.importers.fitting.description import Description, Options, describe_metrics, describe_traces
+from sim.importers.fitting.description import FitOptions, SystemDescription, describe_metrics, describe_traces
 from sim.importers.fitting.names import identifier
 from sim.importers.fitting.sources import NEEDED, Sources, read_sources
 from sim.importers.fitting.writer import Service
@@ -40,31 +40,32 @@ from sim.scenario.analysis.ranges import SaturationRange, saturation_range
 if TYPE_CHECKING:
     import pandas as pd
 
-READING = 0.7
-"""Of the whole time, about."""
+READING_SHARE = 0.7
+"""Approximate share of the total time that reading the input takes, for the progress bar."""
 
 
 @dataclass(frozen=True)
 class Fit(NotebookDisplay):
-    """`text` is the scenario as a file has it, `scenario` what `sim.run` and the others take."""
+    """A scenario fitted to a real system. `text` is its YAML; `scenario` can be passed to `sim.run` and the other
+    functions."""
 
     text: str
     scenario: Scenario
     recorded: str
-    """`33,003 spans of 4,863 requests in 4 min`"""
+    """A description of the input, such as `33,003 spans of 4,863 requests in 4 min`."""
     services: tuple[Service, ...]
     agreements: tuple[Agreement, ...]
     assumptions: tuple[Assumption, ...]
-    """What the answer depends on soonest comes first."""
+    """The assumptions to confirm, ordered by the load at which they start to matter."""
     warnings: tuple[str, ...]
     notes: tuple[str, ...]
-    """What was left out, joined or corrected."""
+    """Notes on data that was omitted, merged or corrected."""
     files: Mapping[str, bytes] = field(default_factory=dict)
-    """What the scenario needs beside it, by name."""
+    """Contents of the data files that must be saved beside the scenario, by file name."""
     backtest: Backtest | None = None
     """How well the quiet periods of the recording predict its busiest one, if it has both."""
     calibration: Calibration | None = None
-    """What load tests, or traces of several loads, changed."""
+    """The result of calibrating against load tests or traces of several loads, if there were any."""
 
     @cached_property
     def saturation(self) -> SaturationRange:
@@ -72,27 +73,28 @@ class Fit(NotebookDisplay):
         return saturation_range(self.scenario)
 
     def save(self, file: str | Path) -> None:
+        """Write the scenario to `file`, and its data files beside it."""
         for name, content in self.files.items():
             write_whole(Path(file).with_name(name), content)
         write_whole(Path(file), self.text.encode())
 
     def changed(self, changes: Mapping[str, object] | Iterable[str]) -> Scenario:
-        """The scenario with other values, by keys as for `--set`."""
+        """Return the scenario with overrides applied. Keys are as for `--set`."""
         folder = self.scenario.file.folder if self.scenario.file else None
         return load_text(self.text, f"{self.scenario.name}.yaml", changes, folder=folder)
 
     def summary(self) -> pd.DataFrame:
-        """A row a class of traffic: recorded beside simulated."""
+        """Return a table of recorded and simulated statistics, with one row per traffic class."""
         import pandas as pd
 
         rows = {
-            of.source: {"rate_per_s": of.per_s}
+            agreement.source: {"rate_per_s": agreement.per_s}
             | {
-                f"{side}_{key}": getattr(getattr(of, side), key)
+                f"{side}_{key}": getattr(getattr(agreement, side), key)
                 for key in ("p50_s", "p99_s", "errors")
                 for side in ("recorded", "simulated")
             }
-            for of in self.agreements
+            for agreement in self.agreements
         }
         return pd.DataFrame.from_dict(rows, orient="index").rename_axis("source")
 
@@ -106,32 +108,36 @@ def fit_traces(
     since: str | float | None = None,
     progress: Callable[[str, float], None] = lambda doing, share: None,
 ) -> Fit:
-    """Make a scenario of what is known of a system, and hold it against what was recorded.
+    """Fit a scenario to the data of a real system, and validate it against the recording.
 
     Args:
         traces: files or folders, in any mix: traces (OTLP/JSON, Jaeger, Zipkin, Tempo), Compose files, manifests of
             Kubernetes, metrics of Prometheus, access logs, load tests; `-` is standard input, `http://host:9090` a
             Prometheus.
-        sampled: the share of all traces that these are, such as `10%`, where they do not say it themselves.
-        rate: instead, the real number of all requests, such as `400/s`.
-        same: services that are to have another one's name: `{"cart-v2": "cart"}`.
-        since: of how much time a Prometheus is asked, such as `1d`; by default an hour.
-        progress: called with what is being done, and the share of all that is done.
-    Raises: DsimError where there is nothing to make a scenario of.
+        sampled: the trace sampling rate, such as `10%`, if the traces do not record it.
+        rate: alternatively, the real total request rate, such as `400/s`.
+        same: services to rename or merge: `{"cart-v2": "cart"}`.
+        since: the time range to query from Prometheus, such as `1d`; by default an hour.
+        progress: called with the name of the current phase and the completed share of the work.
+    Raises: DsimError if the input has no usable data.
     """
-    share, per_s = _read("sampled", sampled, parse_share, 1.0), _read("rate", rate, parse_rate, 1e7)
+    share, per_s = _parse_option("sampled", sampled, parse_share, 1.0), _parse_option("rate", rate, parse_rate, 1e7)
     if share is not None and per_s is not None:
         raise DsimError("--sampled and --rate: both say how many requests there were; give one of them")
-    places = [place for of in traces for place in ([of] if isinstance(of, str | os.PathLike) else of)]
-    sources = read_sources(places, _since_s(since, places), same)
+    locations = [
+        location
+        for argument in traces
+        for location in ([argument] if isinstance(argument, str | os.PathLike) else argument)
+    ]
+    sources = read_sources(locations, _since_s(since, locations), same)
     if not sources.traces and not sources.known:
         alone = calibrate_without_scenario(identifier(name), sources.stages, progress)
         notes = (*alone.notes, *sources.notes)
         return Fit(alone.text, alone.scenario, "a load test", (), (), (), alone.warnings, notes, calibration=alone)
-    options = Options(identifier(name), share, per_s, same or {})
+    options = FitOptions(identifier(name), share, per_s, same or {})
     description, backtest = _describe(sources, options, progress)
     progress("writing the scenario", 0.8)
-    folder = _beside(description.files)
+    folder = _temporary_folder(description.files)
     written, calibration = description.write(f"{name}.yaml", folder), None
     assumptions = list(open_assumptions(description.assumptions, description.writer.settings, written.lines))
     if stages := description.stages(sources.stages):
@@ -163,8 +169,8 @@ def fit_traces(
 
 
 def _describe(
-    sources: Sources, options: Options, progress: Callable[[str, float], None]
-) -> tuple[Description, Backtest | None]:
+    sources: Sources, options: FitOptions, progress: Callable[[str, float], None]
+) -> tuple[SystemDescription, Backtest | None]:
     named = {name for known in sources.known for name in (*known.parts, *known.busy_cores)} | sources.merged
     spans = _read_spans(sources, progress) if sources.traces else None
     if spans is None:
@@ -172,7 +178,7 @@ def _describe(
             raise DsimError(f"--same: {unknown('service', wrong, named)}")
         description = describe_metrics(sources.known, options)
         return description, backtest_metrics(description.known)
-    progress("following requests", READING)
+    progress("following requests", READING_SHARE)
     description = describe_traces(spans, sources.known, options, named)
     return description, backtest_traces(spans, sources.known, options, named, description.periods)
 
@@ -180,18 +186,18 @@ def _describe(
 def _read_spans(sources: Sources, progress: Callable[[str, float], None]) -> Spans | None:
     """Return the spans; None if the files have none, and other sources know something."""
     try:
-        spans = read_spans(sources.traces, lambda done: progress("reading", READING * done))
+        spans = read_spans(sources.traces, lambda done: progress("reading", READING_SHARE * done))
     except NoSpansError as error:
         if not sources.known:
             raise DsimError(f"{error.files}; {NEEDED}") from None
         sources.notes.append(f"Left out: {error.files}.")
         return None
     if not len(spans):
-        raise DsimError(f"{' '.join(spans.notes)} No span is left; must be spans that have ended")
+        raise DsimError(f"{' '.join(spans.notes)} No usable span remains; spans must have an end time")
     return spans
 
 
-def _beside(files: Mapping[str, bytes]) -> Path | None:
+def _temporary_folder(files: Mapping[str, bytes]) -> Path | None:
     """Return a folder with these files. It lasts until the process ends, since a scenario rereads them when changed."""
     if not files:
         return None
@@ -202,9 +208,9 @@ def _beside(files: Mapping[str, bytes]) -> Path | None:
     return folder
 
 
-def _since_s(since: str | float | None, places: Iterable[str | Path]) -> float | None:
-    if since is not None and not any(ADDRESS.match(str(place)) for place in places):
-        raise DsimError("--since: is for the address of a Prometheus, and none was given; files are read whole")
+def _since_s(since: str | float | None, locations: Iterable[str | Path]) -> float | None:
+    if since is not None and not any(ADDRESS.match(str(location)) for location in locations):
+        raise DsimError("--since: applies to a Prometheus address, and none was given; files are always read in full")
     try:
         since_s = parse_duration(since) if isinstance(since, str) else since
     except UnitError as error:
@@ -214,7 +220,7 @@ def _since_s(since: str | float | None, places: Iterable[str | Path]) -> float |
     return since_s
 
 
-def _read(key: str, value: str | float | None, parse: Callable[[str], float], most: float) -> float | None:
+def _parse_option(key: str, value: str | float | None, parse: Callable[[str], float], most: float) -> float | None:
     try:
         number = parse(value) if isinstance(value, str) else value
     except UnitError as error:

@@ -1,4 +1,4 @@
-"""From spans to a recording: which endpoint each handler is, whom each call asks, and where requests begin."""
+"""Convert spans into a recording: identify each handler's endpoint, each call's target, and the entry points."""
 
 from __future__ import annotations
 
@@ -22,97 +22,103 @@ from sim.importers.telemetry.spans import NONE, Spans
 
 PROBE = re.compile(r"(^|/|\.)_?(health\w*|ready[z]?|readiness|live[z]?|liveness|ping|metrics|prometheus)(/|$)", re.I)
 FROM_OUTSIDE = 0.2
-"""Share of an endpoint's requests whose parents are missing, from which on they come from a caller without traces."""
-MOST_ENDPOINTS = 40
-"""Of a service. The rarest of more become one."""
+"""Share of an endpoint's requests with missing parents above which they are attributed to an untraced caller."""
+MAX_ENDPOINTS = 40
+"""Maximum number of endpoints per service. The rarest of any further ones are merged."""
 LINKED = 0.8
-"""Share of sends that must have a consumer's span for these links to tell where each message goes."""
+"""Share of sends that must be linked to a consumer's span for the links to determine where each message goes."""
 ROLES: dict[int, Role] = {SERVER: "serves", CONSUMER: "consumes"}
-Key = tuple[str, Role, str, str]
-"""Of an endpoint: service, role, method, operation."""
+EndpointKey = tuple[str, Role, str, str]
+"""The identity of an endpoint: service, role, method, operation."""
 
 
-def gather(spans: Spans, same: Mapping[str, str]) -> Recording:
-    """`same`: services that are to have another one's name. Raises: DsimError where no span is a handler's."""
-    return _Gathering(spans, same).recording()
+def build_recording(spans: Spans, same: Mapping[str, str]) -> Recording:
+    """Build a recording from spans. `same` renames services. Raises: DsimError if no span is a request handler."""
+    return _RecordingBuilder(spans, same).recording()
 
 
-class _Gathering:
+class _RecordingBuilder:
     def __init__(self, spans: Spans, same: Mapping[str, str]) -> None:
         self.spans, self.labels, self.notes = spans, spans.labels, list(spans.notes)
         self.named = names.service_names(self.labels, np.bincount(spans.label, minlength=len(self.labels)), same)
         self.bare = {bare(raw): name for raw, name in self.named.items()}
         service = np.unique([self.named[label.service] for label in self.labels], return_inverse=True)[1][spans.label]
         self.roles = roles = roles_of(spans, service)
-        self.keys: dict[Key, int] = {}
+        self.keys: dict[EndpointKey, int] = {}
         self.stores: dict[str, str] = {}
         self.wanted = ~self._probes()
         self.handlers = np.flatnonzero(roles.is_handler & self.wanted)
         if not len(self.handlers):
-            raise DsimError(self._no_handlers())
+            raise DsimError(self._no_handlers_message())
         self.visit = np.full(len(spans) + 1, NONE)
-        """Of each span; of NONE too."""
+        """The visit index of each span, with an extra entry for the index NONE."""
         self.visit[self.handlers] = np.arange(len(self.handlers))
         self.endpoint = self._endpoints()
-        """Of each handler."""
+        """The endpoint index of each handler span."""
 
     def _probes(self) -> np.ndarray:
-        """Spans of traces that are health checks, or scrapes of metrics."""
-        is_probe = np.array([of.is_probe or bool(PROBE.search(of.operation)) for of in self.labels])[self.spans.label]
+        """Return a mask of the spans that belong to health checks or metric scrapes."""
+        is_probe = np.array([label.is_probe or bool(PROBE.search(label.operation)) for label in self.labels])[
+            self.spans.label
+        ]
         first = self.roles.is_handler & (self.roles.owner == NONE) & (self.roles.kind == SERVER)
         if not (is_probe & first).any() or is_probe[first].all():
             return np.zeros(len(self.spans), bool)
-        what = sorted({self.labels[of].operation for of in np.unique(self.spans.label[is_probe & first])})
+        operations = sorted({self.labels[number].operation for number in np.unique(self.spans.label[is_probe & first])})
         self.notes.append(
-            f"Left out: {so_many((is_probe & first).sum(), 'health check')} ({listed(first_few(what, 3))})."
+            f"Left out: {so_many((is_probe & first).sum(), 'health check')} ({listed(first_few(operations, 3))})."
         )
         return np.isin(self.spans.trace, self.spans.trace[is_probe & first])
 
-    def _no_handlers(self) -> str:
+    def _no_handlers_message(self) -> str:
         kinds = "only spans of clients" if (self.roles.kind == CLIENT).all() else "no span of a server"
         return (
-            f"got {len(self.spans):,} spans of {listed(first_few(sorted(self.named), 3))}, but {kinds}; must have the "
-            "spans of the services that answer, too; switch on the tracing of their servers, or add their files"
+            f"got {len(self.spans):,} spans of {listed(first_few(sorted(self.named), 3))}, but {kinds}; the spans of the "
+            "called services are needed too; enable tracing in their servers, or add their files"
         )
 
-    def _number(self, key: Key) -> int:
+    def _endpoint_index(self, key: EndpointKey) -> int:
         return self.keys.setdefault(key, len(self.keys))
 
     def _endpoints(self) -> np.ndarray:
         spans, rows = self.spans, self.handlers
         sender = np.where(self.roles.kind[rows] == CONSUMER, self.roles.via[rows], NONE)
         found = np.zeros(len(rows), np.int64)
-        of_key: dict[Key, list[np.ndarray]] = defaultdict(list)
+        by_key: dict[EndpointKey, list[np.ndarray]] = defaultdict(list)
         paths: dict[tuple[str, str], set[str]] = defaultdict(set)
         sent_by = np.where(sender >= 0, spans.label[sender], NONE)
         for (number, kind, sent), part in groups(spans.label[rows], self.roles.kind[rows], sent_by):
             label = self.labels[number]
             service, role = self.named[label.service], ROLES.get(kind, "job")
             if role == "consumes":
-                of_key[service, role, "", label.queue or _queue(self.labels[sent] if sent >= 0 else label)].append(part)
+                by_key[service, role, "", label.queue or _queue_name(self.labels[sent] if sent >= 0 else label)].append(
+                    part
+                )
                 continue
-            of_key[service, role, label.method, label.operation].append(part)
+            by_key[service, role, label.method, label.operation].append(part)
             if role == "serves" and not label.is_route:
                 paths[service, label.method].add(label.operation)
-        split = self._split(of_key, rows)
+        split = self._split(by_key, rows)
         visits = {key: np.concatenate(parts) for key, parts in split.items()}
-        merged: dict[Key, Key] = {}
-        for (service, method), of in paths.items():
+        merged: dict[EndpointKey, EndpointKey] = {}
+        for (service, method), operations in paths.items():
             behaviour = cache(lambda path, s=service, m=method: self._behaviour(visits[s, "serves", m, path]))
-            for path, route in names.routes(sorted(of), behaviour).items():
+            for path, route in names.routes(sorted(operations), behaviour).items():
                 merged[service, "serves", method, path] = service, "serves", method, route
-        counts: Counter[Key] = Counter()
+        counts: Counter[EndpointKey] = Counter()
         for key, part in visits.items():
             counts[merged.get(key, key)] += len(part)
-        common = _common(counts)
+        common = _merge_rare_endpoints(counts)
         for key, part in visits.items():
-            found[part] = self._number(common[merged.get(key, key)])
+            found[part] = self._endpoint_index(common[merged.get(key, key)])
         return found
 
-    def _split(self, endpoints: Mapping[Key, list[np.ndarray]], rows: np.ndarray) -> dict[Key, list[np.ndarray]]:
+    def _split(
+        self, endpoints: Mapping[EndpointKey, list[np.ndarray]], rows: np.ndarray
+    ) -> dict[EndpointKey, list[np.ndarray]]:
         """Split endpoints by the shapes of their statements or paths. Each part indexes `rows` and has one label."""
         length_s = self.spans.end_s[rows] - self.spans.start_s[rows]
-        found: dict[Key, list[np.ndarray]] = defaultdict(list)
+        found: dict[EndpointKey, list[np.ndarray]] = defaultdict(list)
         for key, parts in endpoints.items():
             labelled = [(self.labels[self.spans.label[rows[part[0]]]], part) for part in parts]
             is_fixed = key[1] == "consumes" or key in self.keys
@@ -120,7 +126,7 @@ class _Gathering:
                 found[*key[:3], key[3] + suffix] += members
         return found
 
-    @cache  # noqa: B019 - it lives as long as the one gathering does
+    @cache  # noqa: B019  # the cache lives as long as the single builder does
     def _calls_by_visit(self) -> tuple[np.ndarray, np.ndarray]:
         calls = np.flatnonzero(self.roles.is_call)
         calls = calls[np.argsort(self.visit[self.roles.owner[calls]], kind="stable")]
@@ -130,9 +136,11 @@ class _Gathering:
         owners, labels = self._calls_by_visit()
         some = visits[:50]
         ends = zip(np.searchsorted(owners, some), np.searchsorted(owners, some, "right"), strict=True)
-        called = Counter(what for a, b in ends for what in {_what(self.labels[of]) for of in labels[a:b]})
+        called = Counter(
+            callee for a, b in ends for callee in {_rough_callee(self.labels[number]) for number in labels[a:b]}
+        )
         lengths = self.spans.end_s[self.handlers[visits]] - self.spans.start_s[self.handlers[visits]]
-        return np.log(lengths + 1e-5), frozenset(what for what, count in called.items() if count > 0.8 * len(some))
+        return np.log(lengths + 1e-5), frozenset(callee for callee, count in called.items() if count > 0.8 * len(some))
 
     def recording(self) -> Recording:
         spans, roles, rows = self.spans, self.roles, self.handlers
@@ -149,16 +157,18 @@ class _Gathering:
         messages = self._messages()
         clocks.remove_rounding_overlaps(visits, attempts := attempts.joined(messages))
         entries, headless = self._entries(visits, np.unique(messages.callee))
-        unseen = self._unseen(visits, attempts, calls)
-        attempts = attempts.joined(self._without_client(visits))
+        unseen = self._untraced_visits(visits, attempts, calls)
+        attempts = attempts.joined(self._calls_without_client_span(visits))
         self._note_names()
         first = rows[entries]
         kept = np.maximum(spans.column("kept")[first], spans.column("kept")[roles.via[first]] * (roles.via[first] >= 0))
         found = visits.joined(unseen), attempts, entries, spans.trace[first], kept
         addresses = sorted({label.address for label in self.labels})
         upper = spans.upper_bits(spans.trace[first])
-        recording = Recording(self._named(), *found, headless, self.notes, processes, addresses, spans.epoch_s, upper)
-        recording.stores, recording.nameless = self.stores, self._nameless()
+        recording = Recording(
+            self._named_endpoints(), *found, headless, self.notes, processes, addresses, spans.epoch_s, upper
+        )
+        recording.stores, recording.nameless = self.stores, self._services_without_instance_ids()
         return recording
 
     def _processes(self) -> tuple[list[Process], np.ndarray]:
@@ -171,22 +181,25 @@ class _Gathering:
         index = {key: number for number, key in enumerate(sorted(found))}
         return [found[key] for key in index], np.array([index[key] for key in keys])
 
-    def _nameless(self) -> set[str]:
-        return self._handling() - {self.named[label.service] for label in self.labels if label.instance}
+    def _services_without_instance_ids(self) -> set[str]:
+        return self._traced_services() - {self.named[label.service] for label in self.labels if label.instance}
 
     def _note_names(self) -> None:
         for name in sorted({*self.named.values()}):
-            if len(raw := sorted(raw for raw, of in self.named.items() if of == name)) > 1:
+            if len(raw := sorted(raw for raw, service in self.named.items() if service == name)) > 1:
                 self.notes.append(f"{listed(raw)} were taken as one service, {name}.")
-        if nameless := sorted(self._nameless()):
+        if nameless := sorted(self._services_without_instance_ids()):
             self.notes.append(
                 f"The spans of {listed(first_few(nameless, 3))} do not say which instance wrote them, so all count as "
                 "one; set service.instance.id."
             )
 
     def _calls(self) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
-        """Their spans, the endpoints that they ask, and the visits that answer. A call without an answer in the traces
-        asks what others like it did, but never its own endpoint: that might never end."""
+        """Return the spans of all calls, their target endpoints, and the visits that serve them.
+
+        A call without a server span gets the target of similar calls, but never its own endpoint, which could recurse
+        forever.
+        """
         spans, roles = self.spans, self.roles
         answer = np.full(len(spans), NONE)
         direct = (roles.via[self.handlers] >= 0) & (roles.kind[self.handlers] != CONSUMER)
@@ -195,37 +208,46 @@ class _Gathering:
         calls = np.flatnonzero(roles.is_call & self.wanted & is_made & ~self._sends())
         served, label = answer[calls], spans.label[calls]
         callee = np.where(served >= 0, self.endpoint[served], NONE)
-        seen: dict[tuple[str, ...], Counter[int]] = defaultdict(Counter)
+        targets: dict[tuple[str, ...], Counter[int]] = defaultdict(Counter)
         for (number, endpoint), part in groups(label, callee, among=served >= 0):
             for signature in _signatures(self.labels[number]):
-                seen[signature][endpoint] += len(part)
-        unknown: dict[Key, list[np.ndarray]] = defaultdict(list)
+                targets[signature][endpoint] += len(part)
+        unknown: dict[EndpointKey, list[np.ndarray]] = defaultdict(list)
         for (number,), part in groups(label, among=served < 0):
-            of = self.labels[number]
-            like = next((seen[key].most_common(1)[0][0] for key in _signatures(of) if key in seen), NONE)
+            call_label = self.labels[number]
+            like = next((targets[key].most_common(1)[0][0] for key in _signatures(call_label) if key in targets), NONE)
             if like != NONE and like not in self.endpoint[self.visit[roles.owner[calls[part]]]]:
                 callee[part] = like
             else:
-                unknown[self._untraced(of)].append(part)
+                unknown[self._untraced_endpoint(call_label)].append(part)
         unknown = self._split(unknown, calls)
-        common = _common(Counter({key: sum(map(len, parts)) for key, parts in self._by_route(unknown, calls).items()}))
+        common = _merge_rare_endpoints(
+            Counter({key: sum(map(len, parts)) for key, parts in self._by_route(unknown, calls).items()})
+        )
         for key, parts in unknown.items():
-            callee[np.concatenate(parts)] = self._number(common[key])
+            callee[np.concatenate(parts)] = self._endpoint_index(common[key])
         return calls, callee, served
 
-    def _by_route(self, unknown: dict[Key, list[np.ndarray]], calls: np.ndarray) -> dict[Key, list[np.ndarray]]:
+    def _by_route(
+        self, unknown: dict[EndpointKey, list[np.ndarray]], calls: np.ndarray
+    ) -> dict[EndpointKey, list[np.ndarray]]:
         """Join the paths of services without spans, in place."""
         lengths = np.log(self.spans.end_s[calls] - self.spans.start_s[calls] + 1e-5)
         for service, role, method in sorted({key[:3] for key in unknown if key[2]}):
-            of = {key[3]: unknown.pop(key) for key in list(unknown) if key[:3] == (service, role, method)}
-            found = names.routes(sorted(of), lambda path, of=of: (lengths[np.concatenate(of[path])], frozenset()))  # type: ignore[misc]
+            by_path = {key[3]: unknown.pop(key) for key in list(unknown) if key[:3] == (service, role, method)}
+            found = names.routes(
+                sorted(by_path), lambda path, by_path=by_path: (lengths[np.concatenate(by_path[path])], frozenset())
+            )  # type: ignore[misc]
             for path, route in found.items():
-                unknown[service, role, method, route] += of[path]
+                unknown[service, role, method, route] += by_path[path]
         return unknown
 
-    def _untraced(self, label: Label) -> Key:
+    def _untraced_endpoint(self, label: Label) -> EndpointKey:
         service = names.peer_name(label, self.bare)
-        if not (label.peer or label.address or label.store) and self.named[label.service] not in self._handling():
+        if (
+            not (label.peer or label.address or label.store)
+            and self.named[label.service] not in self._traced_services()
+        ):
             service = self.named[label.service]  # a library that names its spans after the server
         if (service, "serves", label.method, label.operation) in self.keys:
             return service, "serves", label.method, label.operation
@@ -233,29 +255,32 @@ class _Gathering:
             self.stores[service] = label.store.lower()
         return service, "untraced", label.method, label.operation
 
-    def _handling(self) -> set[str]:
+    def _traced_services(self) -> set[str]:
         return {key[0] for key in self.keys if key[1] != "untraced"}
 
     @cache  # noqa: B019
     def _readers(self) -> dict[str, set[int]]:
-        """Endpoints that consume each queue."""
+        """Return the endpoints that consume each queue."""
         found: dict[str, set[int]] = defaultdict(set)
         via = self.roles.via[self.handlers]
         reads = (self.roles.kind[self.handlers] == CONSUMER) & (via >= 0)
         for (sender, endpoint), _ in groups(self.spans.label[via], self.endpoint, among=reads):
-            found[_queue(self.labels[sender])].add(endpoint)
+            found[_queue_name(self.labels[sender])].add(endpoint)
         for key, number in self.keys.items():
             if key[1] == "consumes":
                 found[key[3]].add(number)
         return dict(found)
 
     def _sends(self) -> np.ndarray:
-        """Spans that send a message which somebody in the traces reads."""
-        is_read = [(of.kind == PRODUCER or bool(of.queue)) and _queue(of) in self._readers() for of in self.labels]
+        """Return a mask of the spans that send a message to a traced consumer."""
+        is_read = [
+            (label.kind == PRODUCER or bool(label.queue)) and _queue_name(label) in self._readers()
+            for label in self.labels
+        ]
         return np.asarray(self.roles.is_call & np.array(is_read)[self.spans.label])
 
     def _messages(self) -> Attempts:
-        """One for each reader. They take no time: that of sending is the sender's own."""
+        """Return one attempt per message and consumer. They take no time: sending counts as the sender's self time."""
         spans, roles = self.spans, self.roles
         senders, readers = [np.zeros(0, np.int64)], [np.zeros(0, np.int64)]
         for (number,), part in groups(spans.label, among=self._sends() & self.wanted & (roles.owner >= 0)):
@@ -280,15 +305,18 @@ class _Gathering:
         Every consumer of a named queue gets every message. Sends that name no queue may go to different ones, so each
         reaches only the consumers that were seen to handle it, provided that the traces link nearly all of them.
         """
-        readers = sorted(self._readers()[_queue(label)])
+        readers = sorted(self._readers()[_queue_name(label)])
         via = self.roles.via[self.handlers]
         if label.queue or len(readers) < 2 or np.isin(sends, via).mean() < LINKED:
             return dict.fromkeys(readers, sends)
         return {reader: sends[np.isin(sends, via[self.endpoint == reader])] for reader in readers}
 
-    def _without_client(self, visits: Visits) -> Attempts:
-        """Calls that only their servers wrote down. All of one pair of instances move by the same time, so that most
-        lie within their callers whatever the clocks say."""
+    def _calls_without_client_span(self, visits: Visits) -> Attempts:
+        """Return the calls that have a server span but no client span.
+
+        All calls between one pair of instances are shifted by the same offset, so that most lie within their callers
+        despite clock skew.
+        """
         rows = self.handlers
         owner = self.visit[self.roles.owner[rows]]
         served = np.flatnonzero((owner >= 0) & (self.roles.via[rows] == NONE) & (self.roles.kind[rows] != CONSUMER))
@@ -301,18 +329,23 @@ class _Gathering:
             end_s[part] += shift_s
         return Attempts(start_s, end_s, visits.failed[served], owner, self.endpoint[served], served, 0.0 * start_s)
 
-    def _unseen(self, visits: Visits, attempts: Attempts, calls: np.ndarray) -> Visits:
-        """Visits for calls to services without spans, and for those that failed before a server saw them."""
+    def _untraced_visits(self, visits: Visits, attempts: Attempts, calls: np.ndarray) -> Visits:
+        """Return visits for calls to untraced services, and for calls that failed before reaching a server."""
         is_untraced = np.array([key[1] == "untraced" for key in self.keys])[attempts.callee]
         rows = np.flatnonzero((attempts.served == NONE) & (is_untraced | attempts.failed))
         attempts.served[rows] = len(visits) + np.arange(len(rows))
-        address = np.unique([of.address for of in self.labels], return_inverse=True)[1][self.spans.label[calls[rows]]]
+        address = np.unique([label.address for label in self.labels], return_inverse=True)[1][
+            self.spans.label[calls[rows]]
+        ]
         times = attempts.start_s[rows], attempts.end_s[rows], attempts.failed[rows], attempts.callee[rows]
         is_whole = visits.is_whole[attempts.visit[rows]]
         return Visits(*times, np.where(is_untraced[rows], address, NONE), is_whole, np.zeros(len(rows)))
 
     def _entries(self, visits: Visits, fed: np.ndarray) -> tuple[np.ndarray, int]:
-        """Also marks the visits that are whole. `fed`: endpoints that get messages from senders in the traces."""
+        """Return the entry visits and the number of traces without one, and mark the visits whose traces are complete.
+
+        `fed` holds the endpoints that receive messages from traced senders.
+        """
         rows = self.handlers
         is_first = (self.roles.owner[rows] == NONE) & ~np.isin(self.endpoint, fed)
         is_cut = is_first & self.roles.is_cut[rows]
@@ -333,12 +366,12 @@ class _Gathering:
             )
         return entries, len(np.setdiff1d(broken, trace[entries]))
 
-    def _named(self) -> list[Endpoint]:
-        """A service's consumers and jobs are services of their own, if it does anything else."""
+    def _named_endpoints(self) -> list[Endpoint]:
+        """Name the endpoints. The consumers and jobs of a service that has other work become separate services."""
         parts: dict[str, dict[tuple[str, str], str]] = defaultdict(dict)
         order = ("serves", "job", "consumes", "untraced")
         taken: set[str] = {key[0] for key in self.keys}
-        found: dict[Key, Endpoint] = {}
+        found: dict[EndpointKey, Endpoint] = {}
         used: dict[str, set[str]] = defaultdict(set)
         for key in sorted(self.keys, key=lambda key: (key[0], order.index(key[1]), key[2:])):
             service, role, method, operation = key
@@ -356,29 +389,29 @@ class _Gathering:
         return [found[key] for key in self.keys]
 
 
-def _common(counts: Counter[Key]) -> dict[Key, Key]:
-    """Each key, or one for the rarest of a service that has too many."""
+def _merge_rare_endpoints(counts: Counter[EndpointKey]) -> dict[EndpointKey, EndpointKey]:
+    """Map each endpoint to itself, or to `other` if it is among the rarest of a service with too many."""
     ranks: Counter[tuple[str, Role]] = Counter()
     found = {}
     for key in sorted(counts, key=lambda key: (-counts[key], key)):
         ranks[key[:2]] += 1
-        found[key] = key if ranks[key[:2]] < MOST_ENDPOINTS or key[1] == "consumes" else (*key[:2], "", "other")
+        found[key] = key if ranks[key[:2]] < MAX_ENDPOINTS or key[1] == "consumes" else (*key[:2], "", "other")
     return found
 
 
-def _queue(label: Label) -> str:
+def _queue_name(label: Label) -> str:
     return (
         label.queue or re.sub(r"\b(publish|send|process|receive|deliver)\b", "", label.operation).strip() or "messages"
     )
 
 
-def _what(label: Label) -> str:
-    """Roughly whom a client asks."""
+def _rough_callee(label: Label) -> str:
+    """Return an approximate name for the target of a client span."""
     return label.peer or label.store or (label.operation.split("/")[1:2] or [label.operation])[0]
 
 
 def _signatures(label: Label) -> list[tuple[str, ...]]:
-    """What makes two calls alike, the most exact first."""
+    """Return the keys by which two calls count as similar, the most specific first."""
     where, path = (label.service, label.peer, label.address, label.store), (label.method, label.operation)
     return [
         (*where, *path),

@@ -1,4 +1,4 @@
-"""The instances of services: how many ran, which of them are of another kind, and how callers share them out."""
+"""Analyse the instances of services: their number, slow outliers, and the load balancing among them."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from sim.importers.fitting.limits import LEAST_WAITS, SURE
 from sim.importers.fitting.names import unique
 from sim.importers.fitting.recording import Attempts, Recording, groups
 
-SEEN = 20
-"""Visits from which on the first and the last tell when an instance lived."""
+MIN_VISITS = 20
+"""Minimum number of visits for inferring an instance's lifetime from its first and last visit."""
 SLOWER, UNEVEN = 1.3, 1.2
-MOST_COMPARED = 32
+MAX_COMPARED = 32
 
 
-def count_of(recording: Recording, parts: list[np.ndarray]) -> int:
-    """The most that ran at one time: one that replaced another is not a second one. `parts`: the visits of each."""
-    if len(parts) < 2 or np.median([len(rows) for rows in parts]) < SEEN:
+def count_instances(recording: Recording, parts: list[np.ndarray]) -> int:
+    """Return the typical number of simultaneous instances, not counting replacements. `parts` has each one's visits."""
+    if len(parts) < 2 or np.median([len(rows) for rows in parts]) < MIN_VISITS:
         return max(len(parts), 1)
     start_s = recording.visits.start_s
     lives = np.array([(start_s[rows].min(), start_s[rows].max()) for rows in parts])
@@ -28,8 +28,8 @@ def count_of(recording: Recording, parts: list[np.ndarray]) -> int:
     return max(int(np.median(((lives[:, :1] <= moments) & (moments <= lives[:, 1:])).sum(axis=0))), 1)
 
 
-def part_slow_ones(recording: Recording) -> None:
-    """Instances that take much longer for the same requests become a service of their own, as a large shard does."""
+def split_slow_instances(recording: Recording) -> None:
+    """Move instances that are much slower for the same requests, such as a large shard, into a separate service."""
     names, service_of = recording.services()
     visits, attempts = recording.visits, recording.attempts
     length_s, is_usable = visits.length_s, (visits.instance >= 0) & ~visits.failed
@@ -37,20 +37,20 @@ def part_slow_ones(recording: Recording) -> None:
     for (service,), rows in groups(service_of[visits.endpoint], among=is_usable):
         parts = [rows[part] for _, part in groups(visits.instance[rows])]
         is_called = recording.endpoints[visits.endpoint[rows[0]]].role in ("serves", "untraced")
-        if not (is_called and 1 < len(parts) <= MOST_COMPARED and count_of(recording, parts) == len(parts)):
+        if not (is_called and 1 < len(parts) <= MAX_COMPARED and count_instances(recording, parts) == len(parts)):
             continue
         logs = [np.log((length_s[part] + 1e-6) / (usual_s[visits.endpoint[part]] + 1e-6)) for part in parts]
-        order = np.argsort([of.mean() for of in logs])
+        order = np.argsort([values.mean() for values in logs])
         cut = int(np.argmax(np.diff([logs[at].mean() for at in order]))) + 1
         quick, slow = (np.concatenate([logs[at] for at in side]) for side in (order[:cut], order[cut:]))
         chance = np.sqrt(quick.var() / len(quick) + slow.var() / len(slow))
-        if min(len(quick), len(slow)) < SEEN or slow.mean() - quick.mean() < max(np.log(SLOWER), SURE * chance):
+        if min(len(quick), len(slow)) < MIN_VISITS or slow.mean() - quick.mean() < max(np.log(SLOWER), SURE * chance):
             continue
         name, slow_ones = unique(f"{names[service]}-slow", names), [visits.instance[parts[at][0]] for at in order[cut:]]
         is_mine = service_of[visits.endpoint] == service
         moved, times = is_mine & np.isin(visits.instance, slow_ones), np.exp(slow.mean() - quick.mean())
         said = f"{len(slow_ones)} of {len(parts)} instances of {names[service]} took {times:.1f} times as long"
-        if _tries_across(recording, moved, is_mine):
+        if _retries_cross_groups(recording, moved, is_mine):
             recording.notes.append(f"{said}. The scenario has their mean, since retries go from one to another.")
             continue
         for (endpoint,), part in groups(visits.endpoint, among=moved):
@@ -61,9 +61,11 @@ def part_slow_ones(recording: Recording) -> None:
         recording.notes.append(f"{said}: {name}.")
 
 
-def _tries_across(recording: Recording, is_slow: np.ndarray, is_mine: np.ndarray) -> bool:
-    """Do calls that failed at one kind of instance go on to the other kind? Then both must stay one service. The
-    arguments are masks of visits."""
+def _retries_cross_groups(recording: Recording, is_slow: np.ndarray, is_mine: np.ndarray) -> bool:
+    """Return whether retries move between slow and normal instances, which must then remain one service.
+
+    `is_slow` and `is_mine` are masks of visits.
+    """
     attempts = recording.attempts
     rows = np.flatnonzero((attempts.served >= 0) & is_mine[attempts.served])
     rows = rows[np.lexsort((attempts.start_s[rows], attempts.visit[rows]))]
@@ -74,18 +76,20 @@ def _tries_across(recording: Recording, is_slow: np.ndarray, is_mine: np.ndarray
     return bool(across >= max(LEAST_WAITS, 0.2 * attempts.failed[rows].sum()))
 
 
-class Balance(NamedTuple):
+class InferredBalancing(NamedTuple):
     policy: Any
-    """As it stands in a scenario."""
+    """The balancing policy in scenario syntax."""
     why: str
     is_by_key: bool = False
 
 
-def balances_of(
+def infer_balancing(
     recording: Recording, waiting: ObservedLimits, first: np.ndarray, is_sampled: bool
-) -> dict[tuple[str, str], Balance]:
-    """By caller and callee, unless instances take turns; the caller of an entry is empty. `first`: of each attempt
-    the first one of its call."""
+) -> dict[tuple[str, str], InferredBalancing]:
+    """Return the load balancing by caller and callee, unless it is round robin. The caller of an entry point is "".
+
+    `first` holds, for each attempt, the first attempt of the same call.
+    """
     visits, attempts = recording.visits, recording.attempts
     names, service_of = recording.services()
     made = np.flatnonzero((attempts.visit >= 0) & (attempts.served >= 0))
@@ -95,33 +99,42 @@ def balances_of(
     caller, server, found = np.where(owner >= 0, service_of[visits.endpoint[owner]], -1), visits.instance[served], {}
     for (one, other), rows in groups(caller, service_of[visits.endpoint[served]], among=server >= 0):
         count, role = waiting.instances(names[other]), recording.endpoints[visits.endpoint[served[rows[0]]]].role
-        if count < 2 or len(rows) < SEEN * count or len(np.unique(server[rows])) > count or role in ("job", "consumes"):
+        if (
+            count < 2
+            or len(rows) < MIN_VISITS * count
+            or len(np.unique(server[rows])) > count
+            or role in ("job", "consumes")
+        ):
             continue
         firsts = rows[is_first[rows]]
         at = visits.instance[owner[firsts]] * (one >= 0 and role != "pool")  # the pools of all callers are one service
-        takes_turns = is_sampled or _repeats(at, server[firsts]) < 0.6 / count
-        takes_turns = takes_turns or (one >= 0 and _asks_each_at_once(attempts, made[firsts], server[firsts], count))
-        if balance := _balance(owner[rows], server[rows], is_first[rows], count, takes_turns):
+        is_round_robin = is_sampled or _repeat_share(at, server[firsts]) < 0.6 / count
+        is_round_robin = is_round_robin or (
+            one >= 0 and _is_scatter_gather(attempts, made[firsts], server[firsts], count)
+        )
+        if balance := _balancing_policy(owner[rows], server[rows], is_first[rows], count, is_round_robin):
             found[names[one] if one >= 0 else "", names[other]] = balance
     return found
 
 
-def _balance(
-    owner: np.ndarray, server: np.ndarray, is_first: np.ndarray, count: int, takes_turns: bool
-) -> Balance | None:
-    """Of attempts in their order: the visit that makes each, the instance that it asks, and whether it is no retry."""
-    has_several = owner[0] >= 0 and len(owner) - len(np.unique(owner)) >= SEEN
-    if has_several and _repeats(owner, server) > 0.95:
-        weights = _weights(server[np.unique(owner, return_index=True)[1]], count)
+def _balancing_policy(
+    owner: np.ndarray, server: np.ndarray, is_first: np.ndarray, count: int, is_round_robin: bool
+) -> InferredBalancing | None:
+    """Infer a policy from attempts in time order: each one's calling visit, target instance, and whether it is the
+    first."""
+    has_several = owner[0] >= 0 and len(owner) - len(np.unique(owner)) >= MIN_VISITS
+    if has_several and _repeat_share(owner, server) > 0.95:
+        weights = _uneven_weights(server[np.unique(owner, return_index=True)[1]], count)
         why = "shards: all calls of a request went to one instance"
-        return Balance({"maglev": {"weights": weights}} if weights else "maglev", why, True)
-    if weights := _weights(server[is_first], count):
-        return Balance({"random": {"weights": weights}}, f"one instance got {weights[0]} % of the calls")
-    return None if takes_turns else Balance("random", "its instances did not take turns")
+        return InferredBalancing({"maglev": {"weights": weights}} if weights else "maglev", why, True)
+    if weights := _uneven_weights(server[is_first], count):
+        return InferredBalancing({"random": {"weights": weights}}, f"one instance got {weights[0]} % of the calls")
+    return None if is_round_robin else InferredBalancing("random", "calls did not follow round robin")
 
 
-def _asks_each_at_once(attempts: Attempts, rows: np.ndarray, server: np.ndarray, count: int) -> bool:
-    """As a request asks all shards. In a simulation, calls of one moment that take turns do that."""
+def _is_scatter_gather(attempts: Attempts, rows: np.ndarray, server: np.ndarray, count: int) -> bool:
+    """Return whether requests call all instances in parallel. Simulated round robin does that for simultaneous
+    calls."""
     order = np.argsort(attempts.visit[rows], kind="stable")
     one, other = rows[order[:-1]], rows[order[1:]]
     overlaps = (attempts.visit[one] == attempts.visit[other]) & (attempts.start_s[other] < attempts.end_s[one])
@@ -130,17 +143,17 @@ def _asks_each_at_once(attempts: Attempts, rows: np.ndarray, server: np.ndarray,
     return bool(overlaps.sum() > 0.3 * len(rows) and len(pairs) > 0.98 * np.minimum(sizes, count).sum())
 
 
-def _repeats(caller: np.ndarray, server: np.ndarray) -> float:
-    """The share of calls that went where the one before of the same caller did."""
+def _repeat_share(caller: np.ndarray, server: np.ndarray) -> float:
+    """Return the share of calls that went to the same instance as the caller's previous call."""
     order = np.argsort(caller, kind="stable")
     follows = np.diff(caller[order]) == 0
     return float(np.mean(np.diff(server[order])[follows] == 0)) if follows.any() else 0.0
 
 
-def _weights(server: np.ndarray, count: int) -> list[int]:
-    """Percentages, the largest first; nothing where the shares are even."""
+def _uneven_weights(server: np.ndarray, count: int) -> list[int]:
+    """Return the instances' percentages of the calls, largest first, or an empty list if they are even."""
     calls = np.unique(server, return_counts=True)[1]
     calls = np.sort(np.append(calls, np.zeros(count - len(calls), np.int64)))[::-1]
     spread = float(((calls - calls.mean()) ** 2).sum() / max(calls.mean(), 1e-9))
     is_uneven = calls[0] > UNEVEN * calls[-1] and special.chdtrc(count - 1, spread) < 1e-5
-    return [max(round(100.0 * of / len(server)), 1) for of in calls] if is_uneven else []
+    return [max(round(100.0 * received / len(server)), 1) for received in calls] if is_uneven else []

@@ -13,7 +13,7 @@ from sim.core.units import plain_number
 from sim.importers.fitting.counts import percentages
 from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.distributions import time_text
-from sim.importers.fitting.flows import Flows
+from sim.importers.fitting.flows import RequestFlows
 from sim.importers.fitting.names import endpoint_name, unique
 from sim.importers.fitting.self_time import Work, evenly, rest_of, sample_of, without_queueing
 from sim.importers.fitting.yaml_text import Said
@@ -47,7 +47,7 @@ class Measured:
     """
 
     def __init__(
-        self, flows: Flows, call: Callable[[ServiceLink], list[Said]], work: Callable[[SystemPart], Said]
+        self, flows: RequestFlows, call: Callable[[ServiceLink], list[Said]], work: Callable[[SystemPart], Said]
     ) -> None:
         self.flows, self.graph, self.call, self.work = flows, flows.graph, call, work
         self.draws = Draws()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from sim.core.names import Endpoint
-from sim.importers.fitting.distributions import law_of
+from sim.importers.fitting.distributions import fit_distribution
 from sim.importers.fitting.names import unique
 from sim.importers.fitting.yaml_text import Said
 from sim.importers.known import Basis, Fact, FittedHandler, SystemFacts, SystemPart
@@ -42,4 +42,4 @@ def _self_time(proxy: SystemPart) -> tuple[Said, Basis]:
     if not timed:
         return Said({"io": "200us"}, "assumed"), Basis.ASSUMED
     own = mixed([load.own for load in timed if load.own], [size_of(load) for load in timed])
-    return Said({"io": law_of(own.sample_s, 0.02)}, timed[0].why), Basis.OBSERVED
+    return Said({"io": fit_distribution(own.sample_s, 0.02)}, timed[0].why), Basis.OBSERVED

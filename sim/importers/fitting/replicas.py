@@ -14,7 +14,7 @@ import numpy as np
 
 from sim.importers.fitting import clocks, limits
 from sim.importers.fitting.contention import shares_cores
-from sim.importers.fitting.instances import count_of
+from sim.importers.fitting.instances import count_instances
 from sim.importers.fitting.recording import Recording, groups, parts_of
 from sim.importers.fitting.segments import Segments
 from sim.importers.known import Basis, Fact, ServerRuntime, SystemFacts, SystemPart
@@ -45,7 +45,10 @@ def group_processes(
     for (number,), rows in groups(service_of[visits.endpoint], among=is_traced & (process >= 0)):
         name, parts = names[number], parts_of(process[rows])
         members = [recording.processes[process[rows[part[0]]]] for part in parts]
-        part, count = known.parts.get(name, SystemPart(name, "")), count_of(recording, [rows[part] for part in parts])
+        part, count = (
+            known.parts.get(name, SystemPart(name, "")),
+            count_instances(recording, [rows[part] for part in parts]),
+        )
         server = _joined(part.server, members[0].server)
         levels = limits.at_once(visits.start_s[rows], visits.end_s[rows], parts, clocks.COARSE_S)[0]
         is_synchronous = not server.is_event_loop and bool(np.mean(levels > 1) < 0.002)
@@ -58,7 +61,7 @@ def group_processes(
             first = process[rows[[part[0] for part in parts]]][np.unique(replica, return_index=True)[1]]
             for members_rows, number_of_replica in zip(parts, replica, strict=True):
                 visits.instance[rows[members_rows]] = first[number_of_replica]
-        each = math.ceil(count / count_of(recording, [rows[part] for part in parts_of(visits.instance[rows])]))
+        each = math.ceil(count / count_instances(recording, [rows[part] for part in parts_of(visits.instance[rows])]))
         if each > 1 or members[0].pid or len(parts) > 1 or name not in recording.nameless:
             seen = Fact(each, f"{each} process{'es' if each > 1 else ''} wrote spans", Basis.OBSERVED)
             is_more = server.processes is None or each > server.processes.value

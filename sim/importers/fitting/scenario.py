@@ -22,8 +22,8 @@ from sim.importers.fitting.caches import warm_cache_questions
 from sim.importers.fitting.capacities import ObservedCapacity, ObservedLimits, ObservedPool
 from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.distributions import time_text
-from sim.importers.fitting.handlers import Handlers
-from sim.importers.fitting.instances import balances_of
+from sim.importers.fitting.handlers import HandlerFitter
+from sim.importers.fitting.instances import infer_balancing
 from sim.importers.fitting.names import unique
 from sim.importers.fitting.policies import Policy, policies_of
 from sim.importers.fitting.recording import Recording
@@ -78,7 +78,7 @@ class Draft:
         self.described = SystemFacts()
         self.broker = unique("broker", {endpoint.service for endpoint in recording.endpoints})
         self.policies = policies_of(recording)
-        self.handlers = Handlers(recording, waiting, self.policies, self.broker)
+        self.handlers = HandlerFitter(recording, waiting, self.policies, self.broker)
         self.cpu = TraceCpu(known, self.handlers, traffic, replicas, process, self.described)
         self.steps = self._reached()
         """By endpoint; callers stand before those that they call."""
@@ -88,7 +88,7 @@ class Draft:
         self.roles = {service: recording.endpoints[of[0]].role for service, of in self.endpoints.items()}
         self.calls = self._calls()
         """By caller and callee: the policy for each endpoint."""
-        self.balances = balances_of(recording, waiting, self.policies.first, traffic.is_sampled)
+        self.balances = infer_balancing(recording, waiting, self.policies.first, traffic.is_sampled)
         joined = {pair: _joined(list(of.values())) for pair, of in self.calls.items()}
         unpooled = {name for name in self.endpoints if self._server(name).is_event_loop}
         found = list_assumptions(self.roles, waiting, joined, traffic, unpooled)

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 from scipy import special
 
-from sim.importers.fitting.distributions import law_of, time_text
+from sim.importers.fitting.distributions import fit_distribution, time_text
 from sim.importers.fitting.yaml_text import Said
 from sim.importers.known import Basis, Fact, Keys, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import SHARES, SIZE, Draws
@@ -76,18 +76,22 @@ class Work:
         return Work(1.0, why, foreground_s / max(self_s, 1e-9), cpu_s - foreground_s)
 
     def steps(self, self_s: np.ndarray, comment: str, scale_s: float = 0.0) -> list[Said]:
-        """Return the steps for a sample of self times. `scale_s` is as for `law_of`."""
+        """Return the steps for a sample of self times. `scale_s` is as for `fit_distribution`."""
         if self.cpu_share < NO_CPU:
-            return [Said({"io": law_of(self_s, scale_s)}, comment)]
+            return [Said({"io": fit_distribution(self_s, scale_s)}, comment)]
         if self.cpu_share > ALL_CPU:
-            return [Said({"cpu": law_of(self.scale * self_s, scale_s)}, f"{comment}; all of it CPU, by {self.why}")]
+            return [
+                Said(
+                    {"cpu": fit_distribution(self.scale * self_s, scale_s)}, f"{comment}; all of it CPU, by {self.why}"
+                )
+            ]
         mean_s, self_s = float(self_s.mean()), evenly(np.sort(np.maximum(self_s, 1e-6)))
         self_s, scale_s = self_s * mean_s / self_s.mean() + 1e-9, max(scale_s, mean_s)
         cpu_s = self.cpu_share * self_s
         if cpu_s.mean() < self_s[SIZE // 10]:  # Nearly all had time for it, so the long ones have waited.
             cpu_s = np.full(SIZE, cpu_s.mean())
-        waiting = Said({"io": law_of(rest_of(self_s, cpu_s), scale_s)}, f"{comment}, less the CPU")
-        return [Said({"cpu": law_of(cpu_s, scale_s)}, f"by {self.why}"), waiting]
+        waiting = Said({"io": fit_distribution(rest_of(self_s, cpu_s), scale_s)}, f"{comment}, less the CPU")
+        return [Said({"cpu": fit_distribution(cpu_s, scale_s)}, f"by {self.why}"), waiting]
 
     def background(self) -> list[Said]:
         """Return the step for the background work, if there is any."""

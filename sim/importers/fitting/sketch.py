@@ -19,8 +19,8 @@ from sim.importers.fitting.cpu_plan import CpuPlan, ServiceWorkload
 from sim.importers.fitting.cpu_range import percentage
 from sim.importers.fitting.database_times import infer_database_times
 from sim.importers.fitting.distributions import time_text
-from sim.importers.fitting.flows import USUAL_PER_S, Flows
-from sim.importers.fitting.graph import Graph
+from sim.importers.fitting.flows import DEFAULT_PER_S, RequestFlows
+from sim.importers.fitting.graph import CallGraph
 from sim.importers.fitting.measured import Measured
 from sim.importers.fitting.self_time import cores_for, sample_of
 from sim.importers.fitting.suspicions import FEW
@@ -58,7 +58,7 @@ class Sketch:
     """
 
     def __init__(self, name: str, known: SystemFacts, per_s: float | None) -> None:
-        self.known, self.graph = known, Graph(known)
+        self.known, self.graph = known, CallGraph(known)
         if not self.graph.parts:
             found = f"only tools, and services that do not start: {listed(first_few(list(known.parts), 6))}"
             raise DsimError(
@@ -73,7 +73,7 @@ class Sketch:
         """By broker: one for each consumer."""
         self.described, self.inferred = SystemFacts(), infer_database_times(self.graph)
         self.stores = {name: store for name, part in self.parts.items() if (store := self._store(part))}
-        self.flows = Flows(self.graph, per_s)
+        self.flows = RequestFlows(self.graph, per_s)
         self.measured = Measured(self.flows, self._call, _work)
         self.arrivals = TrafficBuilder(name, self.measured, per_s is not None)
         workloads = (self._workload(part) for part in self.parts.values() if part.name not in self.stores)
@@ -257,7 +257,7 @@ class Sketch:
             hint = "one scrape has no rate, nor has a log of one moment: give --rate, or two scrapes"
             hint = hint if self.flows.served else "give --rate, metrics or an access log"
             path = "traffic", next(iter(sources.values()))
-            assumed = f"{format_rate(USUAL_PER_S)} were assumed; {hint}."
+            assumed = f"{format_rate(DEFAULT_PER_S)} were assumed; {hint}."
             yield Assumption(0.0, "How many requests come?", assumed, "arrivals: poisson(200/s)", path)
         elif self.flows.basis and unknown:
             question = f"How many requests come to {listed(first_few(unknown, 4))}?"

@@ -5,14 +5,14 @@ from __future__ import annotations
 import numpy as np
 
 from sim.importers.fitting.cpu_plan import CpuPlan
-from sim.importers.fitting.handlers import Handlers
+from sim.importers.fitting.handlers import HandlerFitter
 from sim.importers.fitting.traffic import Traffic
 
 FEW = 100
 """Requests below which an endpoint's figures are rough."""
 
 
-def suspicion(handlers: Handlers, traffic: Traffic, plan: CpuPlan, number: int) -> str:
+def suspicion(handlers: HandlerFitter, traffic: Traffic, plan: CpuPlan, number: int) -> str:
     """Return the reason for this endpoint as a sentence. `plan` is the CPU model of its service."""
     service, rows = handlers.recording.endpoints[number].service, handlers.visits_of[number]
     capacity = handlers.waiting.capacities.get(service)
@@ -38,7 +38,7 @@ def suspicion(handlers: Handlers, traffic: Traffic, plan: CpuPlan, number: int) 
     return "Its requests may come in bursts, or have been slow for a part of the recording only."
 
 
-def _failing_instance(handlers: Handlers, number: int) -> str:
+def _failing_instance(handlers: HandlerFitter, number: int) -> str:
     """Return the service of this endpoint, or of one that it calls, if one instance had most of its failures."""
     visits = handlers.recording.visits
     for endpoint in (number, *sorted(handlers.called.get(number, ()))):

@@ -11,7 +11,7 @@ from sim.importers.fitting.contention import ContentionAnalysis
 from sim.importers.fitting.cpu_metrics import measured_cpu
 from sim.importers.fitting.cpu_model import plan_cpu, queueing_factor
 from sim.importers.fitting.cpu_plan import CpuPlan, ServiceWorkload
-from sim.importers.fitting.handlers import Handlers
+from sim.importers.fitting.handlers import HandlerFitter
 from sim.importers.fitting.recording import groups
 from sim.importers.fitting.replicas import Replicas
 from sim.importers.fitting.segments import Segments
@@ -35,7 +35,7 @@ class TraceCpu:
     def __init__(
         self,
         known: SystemFacts,
-        handlers: Handlers,
+        handlers: HandlerFitter,
         traffic: Traffic,
         replicas: Mapping[str, Replicas],
         process: np.ndarray,

@@ -13,7 +13,7 @@ import numpy as np
 
 from sim.importers.fitting import clocks, limits
 from sim.importers.fitting.capacities import MIN_STARTS, ObservedCapacity, ObservedLimits
-from sim.importers.fitting.instances import count_of
+from sim.importers.fitting.instances import count_instances
 from sim.importers.fitting.limits import Limit, Parts
 from sim.importers.fitting.pools import find_pools, gaps_of
 from sim.importers.fitting.recording import Recording, groups, parts_of
@@ -83,7 +83,7 @@ class _Search:
         recording, visits = self.recording, self.recording.visits
         served = dict(groups(self.service_of[visits.endpoint], among=visits.instance >= 0))
         for (service,), rows in served.items():
-            count = count_of(recording, [rows[part] for part in parts_of(visits.instance[rows])])
+            count = count_instances(recording, [rows[part] for part in parts_of(visits.instance[rows])])
             self.found.capacities[self.names[service]] = ObservedCapacity(count, 0, 0.0)
         callers = {caller for of in self.into.values() for caller, _ in of}
         for (service,), rows in served.items():

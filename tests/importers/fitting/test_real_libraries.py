@@ -12,7 +12,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from sim.importers.fitting.gathering import gather
+from sim.importers.fitting.gathering import build_recording
 from sim.importers.fitting.policies import policies_of
 from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.sampling import sampled_share
@@ -82,7 +82,7 @@ def test_each_format_describes_the_process_without_keeping_its_command(write: An
         batch["scopeSpans"][0]["scope"] = {"name": scope}
     elif write is jaeger:
         document["data"][0]["processes"]["a"]["tags"] += [{"key": key, "value": value} for key, value in tags.items()]
-    recording = gather(read(document, tmp_path), {})
+    recording = build_recording(read(document, tmp_path), {})
     process = recording.processes[recording.visits.instance[0]]
     assert process[:4] == ("python", "web-1", "node-1", 12) and process.is_event_loop
     assert process.server.processes.value == 3 and "hunter2" not in repr(process)
@@ -110,7 +110,7 @@ def test_a_catch_all_route_is_split_only_where_paths_differ(deep_ms: float, name
     route = {"http.method": "GET", "http.route": r"^((?:[\w\-]+/)*)$"}
     spans = [request(n, 10, **route, **{"http.target": f"/s{n}/"}) for n in range(20)]
     spans += [request(n, deep_ms, **route, **{"http.target": f"/s/a{n}/"}) for n in range(20, 30)]
-    assert {endpoint.name for endpoint in gather(read(otlp(spans), tmp_path), {}).endpoints} == names
+    assert {endpoint.name for endpoint in build_recording(read(otlp(spans), tmp_path), {}).endpoints} == names
 
 
 def test_statements_that_differ_only_in_values_have_one_shape() -> None:
@@ -125,13 +125,13 @@ def test_a_slow_statement_gets_its_own_endpoint_and_their_number_is_bounded(tmp_
     requests = [request(n) for n in range(10)]
     spans = [child(parent, at, at + 1, BY_KEY) for parent in requests for at in (1, 3)]
     spans += [child(parent, 5, 25, SEARCH) for parent in requests]
-    recording = gather(read(otlp(requests + spans), tmp_path), {})
+    recording = build_recording(read(otlp(requests + spans), tmp_path), {})
     assert calls(recording) == {"select_pages": 20, "select_pages_search": 10}
     assert "hunter2" not in repr(recording.endpoints)
     for n in range(12):
         statement = POSTGRES | {"db.statement": f"SELECT column_{n} FROM pages"}
         spans += [child(parent, 30 + 5 * n, 34 + 5 * n, statement) for parent in requests]
-    assert len(calls(gather(read(otlp(requests + spans), tmp_path), {}))) == 7
+    assert len(calls(build_recording(read(otlp(requests + spans), tmp_path), {}))) == 7
 
 
 @pytest.mark.parametrize("name", ["connect", "pg-pool.connect", "pg.connect"])
@@ -144,7 +144,7 @@ def test_a_query_counts_once_and_the_wait_for_a_connection_is_no_call(
         outer = child(parent, 5, 12, BY_KEY)
         inner = replace(child(parent, 6, 10, BY_KEY), parent=outer.id if is_nested else parent.id)
         spans += [parent, child(parent, 1, 2, POSTGRES, name=name), outer, inner]
-    recording = gather(read(otlp(spans), tmp_path), {})
+    recording = build_recording(read(otlp(spans), tmp_path), {})
     assert calls(recording) == {"select_pages": 10} and recording.attempts.length_s == pytest.approx(0.004)
 
 
@@ -152,7 +152,7 @@ def test_concurrent_queries_are_not_taken_for_duplicates(tmp_path: Path) -> None
     spans = []
     for n, parent in enumerate(map(request, range(10))):
         spans += [parent, child(parent, 5, 12, BY_KEY), child(parent, 6, 10 + 4 * (n % 2), BY_KEY)]
-    assert calls(gather(read(otlp(spans), tmp_path), {})) == {"select_pages": 20}
+    assert calls(build_recording(read(otlp(spans), tmp_path), {})) == {"select_pages": 20}
 
 
 def javascript(trace_id: str) -> float:
@@ -188,7 +188,7 @@ def test_retries_that_always_succeeded_are_allowed_enough_attempts(tmp_path: Pat
     for n, parent in enumerate(map(request, range(100))):
         spans += [parent, child(parent, 1, 5, peer, failed=n % 3 == 0)]
         spans += [child(parent, 6, 10, peer)] if n % 3 == 0 else []
-    (policy,) = policies_of(gather(read(otlp(spans), tmp_path), {})).of.values()
+    (policy,) = policies_of(build_recording(read(otlp(spans), tmp_path), {})).of.values()
     # A quarter of the attempts fail, so 100 calls lose 6.4 with two attempts, 1.6 with three and 0.4 with four.
     assert (policy.observed_attempts, policy.retry["attempts"]) == (2, 4)
 
@@ -202,7 +202,7 @@ def test_a_message_reaches_only_the_consumer_of_its_topic(names_topic: bool, tmp
             topic = {"kafka.topic": service} if names_topic else {}
             send = child(parent, at, at + 1, topic, name="send", kind=PRODUCER)
             spans += [send, child(send, 20, 22, topic, name="poll", kind=CONSUMER, service=service)]
-    recording = gather(read(otlp(spans), tmp_path), {})
+    recording = build_recording(read(otlp(spans), tmp_path), {})
     assert Counter(recording.endpoints[callee].service for callee in recording.attempts.callee) == {
         "mail": 10,
         "audit": 10,
