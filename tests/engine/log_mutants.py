@@ -40,7 +40,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_write_takes_the_faster_of_two_followers,
     ),
     "a leader does not count itself": (
-        Mutant(LOG, "end_flush", "put(S.peer[notes.peer_of(S, r, r)].match, replica.stable)", "pass"),
+        Mutant(LOG, "end_flush", "put(S.peer[messages.peer_of(S, r, r)].match, replica.stable)", "pass"),
         stories.test_a_quorum_is_the_middle_member,
     ),
     "half of the members are a quorum": (
