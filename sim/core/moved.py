@@ -86,5 +86,5 @@ class OldNames:
         sys.modules[old] = import_module(new)
         # Importing a submodule binds it in its package, which could replace a function of the same name.
         for name, submodule in list(sys.modules.items()):
-            if name.startswith(f"{new}.") and name == submodule.__name__:
-                sys.modules.setdefault(old + name.removeprefix(new), submodule)
+            if name.startswith(f"{new}.") and (alias := old + name.removeprefix(new)) not in MOVED:
+                sys.modules.setdefault(alias, submodule)

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from importlib import import_module
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
-from sim.moved import MOVED, MOVED_CLASSES
+from sim.moved import MOVED, MOVED_CLASSES, MOVED_PACKAGES
 from sim.plugins import load_plugin
 
 from sim.engine import simulate
@@ -97,3 +98,23 @@ def test_plugins_run() -> None:
     text = (HERE / "plugins" / "shop.yaml").read_text()
     results = run_scenario(load_text(text, "shop.yaml"), replications=1)
     assert all(run.stopped is None for run in results.runs)
+
+
+def test_packages_that_moved_give_no_warning(recwarn: pytest.WarningsRecorder) -> None:
+    for old, new in MOVED_PACKAGES.items():
+        assert import_module(old) is import_module(new)
+    assert import_module("sim.steps.hooked") is import_module("sim.model.steps.hooked")
+    assert not recwarn.list
+
+
+def test_an_old_path_replaces_no_function_with_a_module() -> None:
+    """`explain` is both a function and a module of its package."""
+    before = import_module("sim.scenario.analysis").explain
+    import_module("sim.analysis.explain")
+    assert import_module("sim.analysis").explain is before
+
+
+def test_a_module_that_never_existed_is_not_found() -> None:
+    assert find_spec("sim.balancing.nonexistent") is None
+    with pytest.raises(ModuleNotFoundError):
+        import_module("sim.balancing.nonexistent")
