@@ -46,7 +46,7 @@ from sim.engine.measures.nodes import blocked_drain
 from sim.engine.observed.outline import ServiceOutline
 from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.experiment.bimodal import Fates
+from sim.experiment.bimodal import BimodalOutcome
 from sim.experiment.bottleneck import Station, cores_busy, mean_use, stations, workers_busy
 from sim.experiment.estimates import Estimates, scope_estimates
 from sim.experiment.groups import Minority, minorities
@@ -120,7 +120,7 @@ class Answer:
     instances_mean: float
     releases: tuple[ReleaseSummary, ...]
     workers: tuple[ChannelWorkers, ...]
-    fates: tuple[Fates, ...]
+    fates: tuple[BimodalOutcome, ...]
     """Traffic classes with a bimodal outcome: their runs fall into two distinct groups."""
     effects: tuple[Effect, ...] = ()
     """Side effects of faults on services that they do not target."""
@@ -290,7 +290,7 @@ def _alerts(
     variant: str,
     no_recovery: NoRecovery | None,
     growing: BacklogGrowth | None,
-    bimodal: Sequence[Fates],
+    bimodal: Sequence[BimodalOutcome],
 ) -> Iterator[str]:
     runs = results.of(variant)
     stopped = [run.stopped for run in runs if run.stopped is not None]

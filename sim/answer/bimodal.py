@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 from sim.core.numbers import write
 from sim.experiment import Results
-from sim.experiment.bimodal import Fate, Fates
+from sim.experiment.bimodal import BimodalOutcome, RunGroup
 
 
-def bimodal_sentence(outcome: Fates, *, several: bool) -> str:
+def bimodal_sentence(outcome: BimodalOutcome, *, several: bool) -> str:
     """Return `3 of 10 runs did not recover (availability 7 to 65 %; the other 7: 100 %)`.
 
     The traffic class is named if `several` is true.
@@ -24,13 +24,13 @@ def bimodal_sentence(outcome: Fates, *, several: bool) -> str:
     )
 
 
-def bimodal_sentences(results: Results) -> dict[Fates, str]:
+def bimodal_sentences(results: Results) -> dict[BimodalOutcome, str]:
     """Return a sentence for each bimodal outcome: `four_tries: 7 of 12 runs did not recover …`."""
     several = len(results.sources) > 1
     return {outcome: f"{outcome.variant}: {bimodal_sentence(outcome, several=several)}" for outcome in results.fates()}
 
 
-def _format_range(group: Fate, write_one: Callable[[float], str]) -> str:
+def _format_range(group: RunGroup, write_one: Callable[[float], str]) -> str:
     low, high = write_one(group.low), write_one(group.high)
     return high if low == high else f"{low} to {high}"
 

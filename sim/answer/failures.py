@@ -13,7 +13,7 @@ from sim.engine.observed.outline import FaultOutline, Outline
 from sim.engine.observed.run import CALLS, Run, Scope
 from sim.engine.observed.windows import windows_of
 from sim.experiment import Results
-from sim.experiment.availability import lag_of
+from sim.experiment.availability import failure_lag_s
 from sim.experiment.downtime import Struck
 from sim.kernel.state.codes import CAUSES
 
@@ -194,7 +194,7 @@ def _failure_share_by_fault(results: Results, variant: str) -> dict[str, float]:
             for window in (windows.measured & (windows.bad > 0.0)).nonzero()[0]:
                 total += windows.bad[window]
                 start_s, end_s = float(windows.start_s[window]), float(windows.end_s[window])
-                for cause in struck.between(start_s - lag_of(outline), end_s):
+                for cause in struck.between(start_s - failure_lag_s(outline), end_s):
                     bad[cause] = bad.get(cause, 0.0) + float(windows.bad[window])
     brief = [
         cause for cause in causes if _active_fraction(results.of(variant), outline.faults, cause) <= MAX_ACTIVE_FRACTION

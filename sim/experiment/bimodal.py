@@ -1,8 +1,7 @@
-"""Variants whose replications fall into two groups: some recovered, some did not. Their average describes neither.
+"""Detect bimodal outcomes: some replications recover and others do not, so that their average describes neither.
 
-Three looks, the first that finds two groups counts: the share of good answers in the last quarter of the measured time
-(who was stuck at the end), that of the whole cohort, and the mean latency. What makes a gap is
-`sim.core.statistics.bimodal`.
+Three metrics are tested in order, and the first that splits into two groups is reported: availability in the last
+quarter of the measured time, overall availability, and mean latency. `sim.core.statistics.bimodal` defines a split.
 """
 
 from __future__ import annotations
@@ -17,17 +16,17 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.windows import windows_of
 
 LAST_PART = 0.25
-"""Of the measured time: the end, in which a system is stuck or not."""
+"""The final fraction of the measured time, in which recovery is judged."""
 STUCK_GAP = 0.2
-"""Between the groups' shares of good answers at the end."""
+"""Smallest difference between the two groups' final availability."""
 AVAILABILITY_GAP = 0.05
 LATENCY_FACTOR = 2.0
-"""Between the groups' mean latencies."""
+"""Smallest ratio between the two groups' mean latencies."""
 
 
 @dataclass(frozen=True, slots=True)
-class Fate:
-    """One group: how many replications, from where to where `metric` goes among them, and their numbers."""
+class RunGroup:
+    """One group of a bimodal outcome: its size, the range of the metric within it, and its replication numbers."""
 
     count: int
     low: float
@@ -36,52 +35,57 @@ class Fate:
 
 
 @dataclass(frozen=True, slots=True)
-class Fates:
-    """Two groups of replications, the worse one first."""
+class BimodalOutcome:
+    """The replications of a variant split into two distinct groups, the worse one first."""
 
     variant: str
     source: str
     metric: str
-    """availability, or latency_mean_s."""
+    """The metric that separates the groups: "availability" or "latency_mean_s"."""
     happened: str
-    """What the worse ones did: `did not recover`."""
-    groups: tuple[Fate, Fate]
+    """What happened to the worse group, such as `did not recover`."""
+    groups: tuple[RunGroup, RunGroup]
 
 
-def fates_of(variant: str, source: str, runs: Sequence[Run]) -> Fates | None:
-    """The two fates of a variant's replications, if it has two."""
+def find_bimodal_outcome(variant: str, source: str, runs: Sequence[Run]) -> BimodalOutcome | None:
+    """Return the two groups into which a variant's replications fall, or None if they do not split."""
     if any(run.stopped is not None for run in runs):
         return None
     available = [good_share([run], source) for run in runs]
     means = [run.scope("source", source).latency.mean_s for run in runs]
-    looks = (
-        (two_groups([_good_at_the_end(run, source) for run in runs], STUCK_GAP), "did not recover", "availability"),
-        (two_groups(available, AVAILABILITY_GAP), "fared worse", "availability"),
-        (_slow_and_fast(means), "were much slower", "latency_mean_s"),
+    tests = (
+        (two_groups([_final_availability(run, source) for run in runs], STUCK_GAP), "did not recover", "availability"),
+        (two_groups(available, AVAILABILITY_GAP), "had lower availability", "availability"),
+        (_split_by_latency(means), "were much slower", "latency_mean_s"),
     )
-    for split, happened, metric in looks:
+    for split, happened, metric in tests:
         if split is not None:
             values = means if metric == "latency_mean_s" else available
-            worse, better = (_fate([runs[place] for place in of], [values[place] for place in of]) for of in split)
-            return Fates(variant, source, metric, happened, (worse, better))
+            worse, better = (
+                _run_group([runs[index] for index in indices], [values[index] for index in indices])
+                for indices in split
+            )
+            return BimodalOutcome(variant, source, metric, happened, (worse, better))
     return None
 
 
-def _fate(runs: Sequence[Run], values: Sequence[float]) -> Fate:
-    return Fate(len(runs), min(values), max(values), tuple(run.replication for run in runs))
+def _run_group(runs: Sequence[Run], values: Sequence[float]) -> RunGroup:
+    return RunGroup(len(runs), min(values), max(values), tuple(run.replication for run in runs))
 
 
-def _slow_and_fast(means_s: Sequence[float]) -> tuple[list[int], list[int]] | None:
-    """The slower ones first, on a scale of factors."""
+def _split_by_latency(means_s: Sequence[float]) -> tuple[list[int], list[int]] | None:
+    """Return the indices of the slow and of the fast replications, split on a logarithmic scale, or None."""
     if not all(mean_s > 0.0 for mean_s in means_s):
         return None
     split = two_groups([math.log(mean_s) for mean_s in means_s], math.log(LATENCY_FACTOR))
     return None if split is None else (split[1], split[0])
 
 
-def _good_at_the_end(run: Run, source: str) -> float:
-    """Share of good answers among those that ended in the last quarter of the measured time; 0 where none did. Unknown
-    where a fault was in force then: nobody could have recovered yet."""
+def _final_availability(run: Run, source: str) -> float:
+    """Return the share of good requests among those that finished in the last quarter of the measured time.
+
+    It is 0 if none finished, and nan if a fault was still active, since no system could have recovered yet.
+    """
     windows = windows_of(run, "source", source)
     from_s = run.duration_s - LAST_PART * run.measured_s
     if any(end_s > from_s for _, _, end_s in run.faults):

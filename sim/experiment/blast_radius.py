@@ -1,9 +1,9 @@
-"""Blast radius: what each fault episode cost each class of requests, and how long beyond its own duration.
+"""Blast radius: how many requests each fault episode cost each class, and how long recovery took afterwards.
 
-The level before a fault is what the class lost in the windows before it. An episode's blast reaches from its start
-until the class is back at that level after its end, and stays there for as long as failures of the fault may still
-come. Where the same runs without the faults are at hand (`calm`), their windows are the level: the same requests bring
-the same work there, so that the difference is what the faults did. docs/reference/availability.md has the details.
+The baseline is the class's failure rate in the windows before the fault. An episode's impact lasts from its start until
+the class has returned to the baseline after its end, and stayed there for as long as the fault's failures may still
+arrive. If the same runs without faults are given (`calm`), their windows are the baseline: they have the same requests
+and work, so the difference is due to the faults. docs/reference/availability.md has the details.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from sim.core.statistics.availability import exact_share
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import Windows, windows_by_thing
-from sim.experiment.availability import lag_of
+from sim.experiment.availability import failure_lag_s
 from sim.experiment.downtime import Struck, causes_of
 from sim.experiment.estimates import with_caveats
 from sim.experiment.replications import Replications
@@ -34,17 +34,17 @@ if TYPE_CHECKING:
 
 Kind = Literal["source", "request", "service"]
 KINDS: tuple[Kind, ...] = ("source", "request", "service")
-SURPRISE = 1e-4
-"""A window is back where so many failures have at least this chance at the level before. A window of a healthy system
-then looks struck once in 10,000."""
-OVERLAPPED = "another fault was in force in every episode's time, and failures count for both"
+SIGNIFICANCE = 1e-4
+"""A window has recovered if its failure count has at least this probability at the baseline failure rate. One in 10,000
+windows of a healthy system then looks affected."""
+OVERLAPPED = "another fault was active during every episode, and failures count for both"
 SPREAD = 4.0
-"""Standard deviations (of a Poisson count) by which a window may exceed that of the calm run."""
+"""Standard deviations of a Poisson count by which a window's failures may exceed those of the fault-free run."""
 
 
 @dataclass(frozen=True, slots=True)
 class Impact:
-    """One fault episode and one class, in one replication."""
+    """The impact of one fault episode on one class, in one replication."""
 
     variant: str
     replication: int
@@ -53,54 +53,54 @@ class Impact:
     cause: str
     start_s: float
     end_s: float
-    """Of the fault; at most the end of what was measured."""
+    """End of the fault in seconds, capped at the end of the measurement."""
     name: str
     failed: float
-    """Requests that were not good, beyond the level before (or the calm run), from the start until it was recovered."""
+    """Number of failed or late requests above the baseline, from the start of the fault until recovery."""
     ended: int
-    """Requests that ended in that time."""
+    """Number of requests that finished in that period."""
     recovered_s: float
-    """inf: not before the end."""
+    """Time of recovery in seconds; inf if the class had not recovered when the run ended."""
     overlaps: bool
-    """Another fault was in force in that time, and the failures are counted for both."""
+    """True if another fault was active in that period; the failures then count for both."""
 
     @property
     def beyond_s(self) -> float:
-        """From the fault's end until the class had recovered."""
+        """Return the seconds from the end of the fault until the class had recovered."""
         return max(self.recovered_s - self.end_s, 0.0)
 
 
 @dataclass(frozen=True, slots=True)
 class Blast:
-    """All episodes of one entry of `failures` (all its targets) and one class."""
+    """The blast radius of one entry of `failures` on one class, over all its episodes and targets."""
 
     variant: str
     cause: str
     name: str
     episodes: int
-    """In all replications."""
+    """Number of episodes in all replications."""
     failed: Estimate
-    """Requests an episode."""
+    """Mean number of additional failed or late requests per episode."""
     failed_share: Estimate
-    """Of those that ended in the episodes' blasts."""
+    """Those requests as a share of all that finished between the start of a fault and recovery."""
     beyond_s: Estimate
-    """Mean over the episodes that were recovered from."""
+    """Mean seconds from the end of the fault to recovery, over the episodes that recovered."""
     beyond_s_max: float
     not_recovered: int
     overlapping: int
-    """Episodes during whose blast another fault was in force. Where there are others, the averages leave them out."""
+    """Number of episodes that overlapped another fault. The averages exclude them unless all episodes did."""
 
 
 def impacts(results: Replications, calm: Replications | None = None, kind: Kind = "source") -> list[Impact]:
-    """In order of variant, replication and time. Faults that end before the measured interval are left out.
+    """Return the impacts, ordered by variant, replication and time. Faults that end during the warm-up are omitted.
 
-    Raises: DsimError for another kind, or a calm run that does not fit.
+    Raises: DsimError for an unknown kind, or fault-free runs (`calm`) that do not match.
     """
     if kind not in KINDS:
         raise DsimError(f"kind: got {kind!r}; must be one of {', '.join(KINDS)}")
     found: list[Impact] = []
     for variant, model in results.models.items():
-        levels = None if calm is None else _calm(results, calm, variant)
+        levels = None if calm is None else _fault_free_runs(results, calm, variant)
         for run in results.of(variant):
             if run.faults:
                 found += _impacts(run, model, kind, None if levels is None else levels[run.replication])
@@ -113,44 +113,47 @@ def impact_table(found: Sequence[Impact]) -> pd.DataFrame:
 
 
 def blasts(found: Sequence[Impact], replications: Mapping[str, int]) -> list[Blast]:
-    """By variant, cause and class; `replications` of each variant."""
+    """Aggregate impacts by variant, cause and class. `replications` maps each variant to its number of runs."""
     groups: dict[tuple[str, str, str], list[Impact]] = {}
     for impact in found:
         groups.setdefault((impact.variant, impact.cause, impact.name), []).append(impact)
-    return [_blast(key, of, replications[key[0]]) for key, of in groups.items()]
+    return [_blast(key, group, replications[key[0]]) for key, group in groups.items()]
 
 
 def blast_table(found: Sequence[Blast]) -> pd.DataFrame:
-    """A row a variant, cause and class; of each estimate its value, `_low` and `_high`."""
+    """Return one row per variant, fault and class. Each estimate has value, `_low` and `_high` columns."""
     return frame(map(row_of, found)).rename(columns={"cause": "fault"})
 
 
-def _blast(key: tuple[str, str, str], of: Sequence[Impact], replications: int) -> Blast:
-    alone = [impact for impact in of if not impact.overlaps]
-    chosen = alone or list(of)
-    back = [impact for impact in chosen if math.isfinite(impact.recovered_s)]
+def _blast(key: tuple[str, str, str], episodes: Sequence[Impact], replications: int) -> Blast:
+    alone = [impact for impact in episodes if not impact.overlaps]
+    chosen = alone or list(episodes)
+    recovered = [impact for impact in chosen if math.isfinite(impact.recovered_s)]
 
-    def mean(those: Sequence[Impact], top: str, bottom: str | None = None) -> Estimate:
+    def mean(selected: Sequence[Impact], numerator: str, denominator: str | None = None) -> Estimate:
         sums = np.zeros((2, replications))
-        for impact in those:
-            sums[:, impact.replication] += getattr(impact, top), 1.0 if bottom is None else getattr(impact, bottom)
+        for impact in selected:
+            sums[:, impact.replication] += (
+                getattr(impact, numerator),
+                1.0 if denominator is None else getattr(impact, denominator),
+            )
         estimate = ratio_estimate(sums[0], sums[1], "none was recovered from")
         return estimate if alone else with_caveats(estimate, OVERLAPPED, "")
 
     return Blast(
         *key,
-        len(of),
+        len(episodes),
         mean(chosen, "failed"),
         mean(chosen, "failed", "ended"),
-        mean(back, "beyond_s"),
-        max((impact.beyond_s for impact in back), default=math.nan),
-        sum(not math.isfinite(impact.recovered_s) for impact in of),
-        len(of) - len(alone),
+        mean(recovered, "beyond_s"),
+        max((impact.beyond_s for impact in recovered), default=math.nan),
+        sum(not math.isfinite(impact.recovered_s) for impact in episodes),
+        len(episodes) - len(alone),
     )
 
 
-def _calm(results: Replications, calm: Replications, variant: str) -> dict[int, Run]:
-    """The calm runs of a variant by replication."""
+def _fault_free_runs(results: Replications, calm: Replications, variant: str) -> dict[int, Run]:
+    """Return a variant's fault-free runs by replication number."""
     if variant not in calm.models:
         raise DsimError(f"calm: got results without the variant {variant}; must have run the same variants; run it too")
     runs = {run.replication: run for run in calm.of(variant)}
@@ -162,39 +165,39 @@ def _calm(results: Replications, calm: Replications, variant: str) -> dict[int, 
                 'same scenario with --set failures=null (in Python sim.load(file, {"failures": None}))'
             )
         if other.faults:
-            raise DsimError("calm: got results in which faults struck; must be the same runs without the faults")
+            raise DsimError("calm: got results in which faults occurred; must be the same runs without the faults")
     return runs
 
 
-def _impacts(run: Run, model: Outline, kind: Kind, calm: Run | None) -> Iterator[Impact]:
-    lag_s, cause_of = lag_of(model), causes_of(model.faults)
+def _impacts(run: Run, model: Outline, kind: Kind, fault_free: Run | None) -> Iterator[Impact]:
+    lag_s, cause_of = failure_lag_s(model), causes_of(model.faults)
     until_s = run.end_s
-    struck = [(name, start_s, min(end_s, until_s)) for name, start_s, end_s in run.faults]
+    episodes = [(name, start_s, min(end_s, until_s)) for name, start_s, end_s in run.faults]
     everything = Struck(run, model.faults)
-    quiet = None if calm is None else windows_by_thing(calm)
-    for thing, windows in windows_by_thing(run).items():
-        if thing[0] != kind:
+    quiet = None if fault_free is None else windows_by_thing(fault_free)
+    for subject, windows in windows_by_thing(run).items():
+        if subject[0] != kind:
             continue
-        level = _level_before(windows, struck, lag_s) if quiet is None else _calm_level(windows, quiet[thing])
-        for name, start_s, end_s in struck:
+        level = _level_before(windows, episodes, lag_s) if quiet is None else _fault_free_level(windows, quiet[subject])
+        for name, start_s, end_s in episodes:
             if end_s <= run.warmup_s or start_s >= until_s:
                 continue
-            recovered_s, excess, ended = _reach(windows, *level(start_s), start_s, end_s, lag_s, until_s)
+            recovered_s, excess, ended = _impact_extent(windows, *level(start_s), start_s, end_s, lag_s, until_s)
             reach_s = min(recovered_s, until_s)
             overlaps = everything.count(start_s, reach_s) > 1
             yield Impact(
-                run.variant, run.replication, name, cause_of.get(name, name), start_s, end_s, thing[1], excess, ended,
+                run.variant, run.replication, name, cause_of.get(name, name), start_s, end_s, subject[1], excess, ended,
                 recovered_s, overlaps,
             )  # fmt: skip
 
 
 Level = Callable[[float], tuple[np.ndarray, np.ndarray]]
-"""What is normal for a class at the start of a fault: windows that are at that level (bool), and how many requests are
-not good in each window at that level."""
+"""A baseline. Given a fault's start time, it returns a boolean mask of the windows that are at the baseline, and the
+expected number of failed or late requests in each window."""
 
 
 def _level_before(windows: Windows, struck: Sequence[tuple[str, float, float]], lag_s: float) -> Level:
-    """The share that was not good in the measured windows before a fault into which no earlier one reaches."""
+    """Return the baseline from the failure rate in the measured windows before a fault, excluding earlier faults."""
     from scipy import stats  # half a second, which only this table needs
 
     clean = windows.measured.copy()
@@ -203,9 +206,9 @@ def _level_before(windows: Windows, struck: Sequence[tuple[str, float, float]], 
 
     @cache  # many faults have the same windows before them
     def back(bad: int, ended: int) -> np.ndarray:
-        """Windows whose failures a binomial count at this level explains."""
+        """Return a mask of the windows whose failure count is plausible for a binomial at the baseline rate."""
         chance = stats.binom.sf(windows.bad - 1, windows.ended, exact_share(bad, ended)[1] if ended else 0.0)
-        return np.asarray(chance >= SURPRISE)
+        return np.asarray(chance >= SIGNIFICANCE)
 
     def level(start_s: float) -> tuple[np.ndarray, np.ndarray]:
         before = clean & (windows.end_s <= start_s)
@@ -215,13 +218,13 @@ def _level_before(windows: Windows, struck: Sequence[tuple[str, float, float]], 
     return level
 
 
-def _calm_level(windows: Windows, calm: Windows) -> Level:
-    """What the class lost in the same window of the same run without the faults."""
-    back = windows.bad <= calm.bad + SPREAD * np.sqrt(calm.bad)
-    return lambda start_s: (back, calm.bad)
+def _fault_free_level(windows: Windows, fault_free: Windows) -> Level:
+    """Return the baseline given by the same windows of the same run without faults."""
+    back = windows.bad <= fault_free.bad + SPREAD * np.sqrt(fault_free.bad)
+    return lambda start_s: (back, fault_free.bad)
 
 
-def _reach(
+def _impact_extent(
     windows: Windows,
     back: np.ndarray,
     expected: np.ndarray,
@@ -230,11 +233,14 @@ def _reach(
     lag_s: float,
     until_s: float,
 ) -> tuple[float, float, int]:
-    """`back` (bool) are windows at the level before, `expected` their failures at that level."""
-    struck = ~back | windows.hung
+    """Return the recovery time, the excess failures and the finished requests of one episode.
+
+    `back` masks the windows that are at the baseline, and `expected` holds each window's failures at the baseline.
+    """
+    affected = ~back | windows.hung
     recovered_s = end_s
     while True:
-        late = struck & (windows.end_s > recovered_s) & (windows.start_s < recovered_s + lag_s)
+        late = affected & (windows.end_s > recovered_s) & (windows.start_s < recovered_s + lag_s)
         if not late.any():
             break
         recovered_s = float(windows.end_s[late].max())

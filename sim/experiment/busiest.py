@@ -16,7 +16,7 @@ ALIKE = 0.95
 
 
 @dataclass(frozen=True, slots=True)
-class Busiest:
+class BusiestStations:
     """The stations that saturate first, and their mean utilization."""
 
     stations: tuple[StationLoad, ...]
@@ -25,14 +25,14 @@ class Busiest:
     """The bottleneck as `dsim run` reports it."""
 
     def contradicts(self, predicted_per_s: float) -> bool:
-        """Return whether the runs speak against a saturation load from the analysis, which sees no skew or stampede."""
+        """Return whether the runs contradict the analytic saturation load, which ignores skew and cache stampedes."""
         if self.measured is None or self.measured.in_calls:
             return False
         ratio = self.measured.full_at_per_s / predicted_per_s
         return bool(self.measured.nonlinear) or abs(ratio - 1.0) > DISAGREEMENT
 
 
-def busiest(results: Results, variant: str, loads: Sequence[StationLoad]) -> Busiest | None:
+def busiest(results: Results, variant: str, loads: Sequence[StationLoad]) -> BusiestStations | None:
     """Return those of the `loads` that are the bottleneck; None if none was used, as in runs that stop in warm-up."""
     by_place: dict[tuple[str, str], StationLoad] = {(load.kind, load.name): load for load in loads}
     matches = [(station, _loads(station, results.models[variant], by_place)) for station in stations(results, variant)]
@@ -42,7 +42,7 @@ def busiest(results: Results, variant: str, loads: Sequence[StationLoad]) -> Bus
     first = known[0][0]
     least = min(first.pressure, ALIKE * first.pressure)
     places = {(load.kind, load.name) for station, found in known if station.pressure >= least for load in found}
-    return Busiest(tuple(load for load in loads if (load.kind, load.name) in places), first.busy, first)
+    return BusiestStations(tuple(load for load in loads if (load.kind, load.name) in places), first.busy, first)
 
 
 def _loads(station: Station, outline: Outline, by_place: dict[tuple[str, str], StationLoad]) -> list[StationLoad]:

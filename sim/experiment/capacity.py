@@ -1,4 +1,4 @@
-"""The highest load that a claim holds: `dsim capacity`."""
+"""Capacity search (`dsim capacity`): find the highest load at which a claim holds."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from sim.core.statistics import Estimate
 from sim.core.statistics.crossing import Excess, crossing
 from sim.experiment.busiest import busiest
 from sim.experiment.capacity_range import CORNER_EXECUTIONS, POINT_EXECUTIONS, CapacityRange, within_budget
-from sim.experiment.capacity_results import Attempt, Capacities, Capacity, Point, _load
+from sim.experiment.capacity_results import Capacities, Capacity, LoadPoint, SearchProgress, _load_factor
 from sim.experiment.confirmation import confirmation_of, fresh_seed, runs_to_confirm
 from sim.experiment.execution import check_plan, check_workers
 from sim.experiment.goals import Goal, KeepsUp, read_goals
@@ -33,7 +33,7 @@ from sim.scenario.analysis.ranges import saturation_point
 from sim.scenario.unknowns import CORNERS, Corner
 
 REPLICATIONS = 5
-"""At least so many at first, for an interval."""
+"""Minimum initial number of replications, enough for a confidence interval."""
 STEP_BACK = 0.02
 """The first reduction of a load that fresh runs refute; each further one is twice as large, up to a half."""
 
@@ -47,29 +47,33 @@ def find_capacity(
     seed: int | None = None,
     workers: int | None = None,
     executor: Executor | None = None,
-    progress: Callable[[Attempt], None] = lambda attempt: None,
+    progress: Callable[[SearchProgress], None] = lambda attempt: None,
 ) -> Capacities:
-    """The highest load that the claim holds, for each variant.
+    """Find the highest load at which a claim holds, for each variant.
 
     Args:
+        scenario: a scenario, the path of its file, or the name of a gallery scenario.
         claim: `[source.]metric < quantity`, several joined by `and`.
-        variants: names (None: all).
-        replications: how many are run of each load at first, instead of the scenario's own number. More are added, up
-            to four times as many, until the answer is known to 2 %. The answer is then confirmed on fresh seeds.
-        seed, workers, executor: as `run_scenario` takes them.
-        progress: called again and again.
-    Raises: DsimError for a claim that cannot be searched for, and where no variant has an answer.
+        variants: the names of the variants to search; by default all.
+        replications: the initial number of runs per load, instead of the scenario's own. More are added, up to
+            four times as many, until the capacity is known to 2 %. It is then confirmed on fresh seeds.
+        seed, workers, executor: see `run_scenario`.
+        progress: called repeatedly with the state of the search.
+
+    Raises: DsimError for a claim that cannot be searched for, or if no variant has a capacity.
     """
     check_plan(replications, seed)
     check_workers(workers, executor)
     scenario = scenario_of(scenario)
     names = list(dict.fromkeys(variants or scenario.variants))
     models = {name: scenario.resolve(name) for name in names}
-    goals = {name: read_goals(claim, [s.name for s in of.sources], scenario.variants) for name, of in models.items()}
+    goals = {
+        name: read_goals(claim, [s.name for s in model.sources], scenario.variants) for name, model in models.items()
+    }
     found, without = [], {}
     for name, model in models.items():
         first = replications or max(model.run.replications, REPLICATIONS)
-        search = partial(_Search, scenario, goals[name], seed, workers, executor, progress)
+        search = partial(_CapacitySearch, scenario, goals[name], seed, workers, executor, progress)
         limit = outlook(scenario, name) if scenario.unknowns_in(name) or scenario.recorded else None
         try:
             if limit and limit.unknowns:
@@ -86,7 +90,7 @@ def find_capacity(
 
 
 def _across_unknowns(
-    scenario: Scenario, variant: str, search: Callable[..., _Search], replications: int, limit: Outlook
+    scenario: Scenario, variant: str, search: Callable[..., _CapacitySearch], replications: int, limit: Outlook
 ) -> Capacity:
     """Search with the most plausible values, then more coarsely in both corners. Raises: DsimError as `find` does."""
     model = scenario.resolve(variant)
@@ -119,8 +123,8 @@ def _across_unknowns(
     return replace(found, across=across, values="most plausible")
 
 
-class _Search:
-    """Of one variant."""
+class _CapacitySearch:
+    """The capacity search for one variant."""
 
     def __init__(
         self,
@@ -129,13 +133,14 @@ class _Search:
         seed: int | None,
         workers: int | None,
         executor: Executor | None,
-        progress: Callable[[Attempt], None],
+        progress: Callable[[SearchProgress], None],
         model: Model,
         executions: int | None = None,
         *,
         is_coarse: bool = False,
     ) -> None:
-        """With `executions`, runs are kept to about so many handler executions, and finding no limit is no error."""
+        """Set up the search. With `executions`, runs are limited to about that many handler executions, and finding no
+        limit is not an error."""
         self.scenario, self.model, self.goals = scenario, model, goals
         self.seed, self.workers, self.executor, self.progress = seed, workers, executor, progress
         self.explained: Explanation = explain(model)
@@ -143,9 +148,9 @@ class _Search:
         self.declared_per_s = sum(source.rate_per_s for source in opened)
         self.declared_users = sum(source.users or 0 for source in self.explained.sources)
         self.conditions: tuple[Goal | KeepsUp, ...] = (*goals, *(KeepsUp(source.name) for source in opened))
-        self.points: dict[float, Point] = {}
+        self.points: dict[float, LoadPoint] = {}
         self.fresh_runs: dict[float, int] = {}
-        """By load, how many runs a confirmation can afford."""
+        """For each load, the number of confirmation runs that the budget allows."""
         self.is_open = bool(opened)
         self.is_coarse, self.ceiling, self.most = is_coarse, math.inf, self.explained.factor
         if executions is not None:
@@ -179,7 +184,7 @@ class _Search:
             curve,
             self.search.replications,
             self.explained,
-            tuple(of.name for of in self.model.services if of.most > len(of.instances)),
+            tuple(service.name for service in self.model.services if service.most > len(service.instances)),
             is_limit=is_limit,
         )
         return self._confirmed(found, replications) if is_limit and not self.is_coarse else found
@@ -191,7 +196,7 @@ class _Search:
         """
         seed = fresh_seed(self.model.run.seed if self.seed is None else self.seed)
         runs = max(self.fresh_runs[found.at.load], replications)
-        load, step, refuted = self._whole_users(found.load.value), STEP_BACK, list[Point]()
+        load, step, refuted = self._whole_users(found.load.value), STEP_BACK, list[LoadPoint]()
         while True:
             results = self._run(load, runs, seed)
             point, fresh = self._measure(load, results)[1], confirmation_of(results, self.model.variant)
@@ -212,7 +217,7 @@ class _Search:
         return replace(
             found,
             load=Estimate(load, min(load, found.load.low), refuted[-1].load),
-            curve=tuple(sorted(curve.values(), key=_load)),
+            curve=tuple(sorted(curve.values(), key=_load_factor)),
             confirmation=fresh,
             refuted_load=found.load.value,
         )
@@ -237,10 +242,10 @@ class _Search:
             seed=seed,
             workers=self.workers,
             executor=self.executor,
-            progress=lambda reached: self.progress(Attempt(self.model.variant, load, *near, reached)),
+            progress=lambda reached: self.progress(SearchProgress(self.model.variant, load, *near, reached)),
         )
 
-    def _measure(self, load: float, results: Results) -> tuple[Trial, Point]:
+    def _measure(self, load: float, results: Results) -> tuple[Trial, LoadPoint]:
         runs = results.runs
         offered_per_s, throughput_per_s = (
             judge(results, Claim("", rate, ">", 0.0), self.model.variant).value.value
@@ -248,11 +253,11 @@ class _Search:
         )
         is_beyond = not load <= self.most
         measured = [
-            [(0.0, 1.0) if isinstance(of, KeepsUp) and not is_beyond else of.measure(run) for run in runs]
-            for of in self.conditions
+            [(0.0, 1.0) if isinstance(condition, KeepsUp) and not is_beyond else condition.measure(run) for run in runs]
+            for condition in self.conditions
         ]
         trial = Trial(load, np.array(measured).transpose(0, 2, 1), throughput_per_s)
-        return trial, Point(
+        return trial, LoadPoint(
             load,
             offered_per_s,
             throughput_per_s,
@@ -264,39 +269,39 @@ class _Search:
         )
 
     def _binding(self) -> Goal | KeepsUp:
-        """The condition that fails at the lowest load."""
+        """Return the condition that fails at the lowest load."""
         known = self.search.known()
         loads, arrays = np.array([t.load for t in known]), np.stack([t.excess.sum(axis=2) for t in known], axis=2)
-        at = [crossing(loads, Excess(*of[:, :, None]).heights()) for of in arrays]
+        at = [crossing(loads, Excess(*excess[:, :, None]).heights()) for excess in arrays]
         return self.conditions[int(np.argmin(at))]
 
     def _no_load(self) -> str:
-        trial = min(self.search.trials.values(), key=_load)
-        excess = [of[0].sum() / max(of[1].sum(), 1.0) for of in trial.excess[: len(self.goals)]]
+        trial = min(self.search.trials.values(), key=_load_factor)
+        excess = [sums[0].sum() / max(sums[1].sum(), 1.0) for sums in trial.excess[: len(self.goals)]]
         number = int(np.argmax(excess))
         goal, value = self.goals[number], self.points[trial.load].values[number]
         reason = "the work alone takes that long" if goal.is_latency else "it is not the load that breaks it"
         if goal.is_latency and math.isinf(value.value):
             reason = "too many requests fail whatever the load; ask for errors, or for a lower percentile"
         if self.model.faults:
-            reason = "the faults of the file strike at every load; --set failures=null leaves them out"
+            reason = "the scenario's faults occur at every load; --set failures=null leaves them out"
         return (
             f"{self.model.variant}: no load meets {goal.claim.text}: even at {words.percentage(trial.load)} of the "
             f"file's load, {goal.metric} is {goal.write(value.value)}; {reason}"
         )
 
     def _every_load(self) -> str:
-        most = max(self.points.values(), key=_load)
+        most = max(self.points.values(), key=_load_factor)
         text = " and ".join(goal.claim.text for goal in self.goals)
         return (
             f"{self.model.variant}: {text} holds at every load that was tried, up to "
-            f"{words.rate(most.offered_per_s)}, of which {words.rate(most.throughput_per_s)} are answered; ask for "
+            f"{words.rate(most.offered_per_s)}, of which {words.rate(most.throughput_per_s)} succeed; ask for "
             "something that overload breaks, e.g. 'availability >= 99%'"
         )
 
 
 def at_load(scenario: Scenario, model: Model, load: float) -> Scenario:
-    """One variant with `load` times the arrivals of the file, on the same draws; it records no requests."""
+    """Return one variant with its arrival rates multiplied by `load`, the same random numbers, and recording off."""
     sources = tuple(replace(source, arrivals=source.arrivals.scaled(load)) for source in model.sources)
     changed = replace(model, sources=sources, run=replace(model.run, record="none"))
     return replace(scenario, variants=(model.variant,), models={model.variant: changed})

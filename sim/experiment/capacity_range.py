@@ -15,7 +15,7 @@ CORNER_EXECUTIONS, POINT_EXECUTIONS = 100_000, 1_000_000
 """The most handler executions of one run: in a corner, and at the most plausible values."""
 SHORTEST_S = 20.0
 SHORTEST_LATENCIES = 100.0
-"""A shortened run lasts at least `SHORTEST_S`, and so many times the latency without contention."""
+"""A shortened run lasts at least `SHORTEST_S`, and at least this multiple of the latency without contention."""
 OVERSHOOT = 1.5
 """How far beyond the saturation load a search may have to go."""
 

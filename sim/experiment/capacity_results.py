@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 from sim.core.errors import DsimError
 from sim.core.statistics import Estimate
-from sim.experiment.bimodal import Fates
-from sim.experiment.busiest import Busiest
+from sim.experiment.bimodal import BimodalOutcome
+from sim.experiment.busiest import BusiestStations
 from sim.experiment.capacity_range import CapacityRange
 from sim.experiment.confirmation import Confirmation
 from sim.experiment.display import NotebookDisplay
@@ -26,8 +26,11 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True)
-class Attempt:
-    """Where a search is: it tries `load`, and has found `holds` to hold and `fails` to fail, factors on the file's."""
+class SearchProgress:
+    """The state of a capacity search: the `load` being tried, the highest that `holds` and the lowest that `fails`.
+
+    Loads are factors on the scenario's load.
+    """
 
     variant: str
     load: float
@@ -37,7 +40,7 @@ class Attempt:
 
     @property
     def text(self) -> str:
-        """`monolith at 212 % of the file's load (33 % done); it holds at 200 % and fails at 250 %`."""
+        """Return `monolith at 212 % of the file's load (33 % done); it holds at 200 % and fails at 250 %`."""
         known = [("holds", self.holds), ("fails", self.fails)]
         between = " and ".join(f"{verb} at {words.percentage(load)}" for verb, load in known if load is not None)
         return (
@@ -47,8 +50,8 @@ class Attempt:
 
 
 @dataclass(frozen=True, slots=True)
-class Point:
-    """What the runs at one load measured. `values` are those of the claim's goals, in their order."""
+class LoadPoint:
+    """The measurements at one load of a capacity search. `values` has one estimate for each goal of the claim."""
 
     load: float
     offered_per_s: float
@@ -56,15 +59,16 @@ class Point:
     values: tuple[Estimate, ...]
     holds: bool
     replications: int
-    busiest: Busiest | None
-    fates: tuple[Fates, ...]
+    busiest: BusiestStations | None
+    fates: tuple[BimodalOutcome, ...]
 
 
 @dataclass(frozen=True)
 class Capacity:
-    """Up to which load a claim holds for one variant.
+    """The highest load at which a claim holds for one variant.
 
-    `load` is a factor on the file's load, at which open traffic sends `declared_per_s` and there are `declared_users`.
+    `load` is a factor on the scenario's load. At factor 1, open traffic sends `declared_per_s` requests per second, and
+    closed traffic has `declared_users` users.
     """
 
     variant: str
@@ -73,12 +77,12 @@ class Capacity:
     declared_users: int
     goals: tuple[Goal, ...]
     binding: Goal | KeepsUp
-    """What fails first."""
-    curve: tuple[Point, ...]
-    """Every load that was run, ascending."""
+    """The condition that fails first as the load rises."""
+    curve: tuple[LoadPoint, ...]
+    """The measurements at every simulated load, in ascending order of load."""
     replications: int
     explained: Explanation | None = None
-    """What is full first, and at which load, without simulating."""
+    """The static analysis: which resource saturates first, and at which load."""
     growing: tuple[str, ...] = ()
     """Services whose autoscaler may add instances."""
     across: CapacityRange | None = None
@@ -102,23 +106,25 @@ class Capacity:
 
     @property
     def rate_per_s(self) -> Estimate:
-        """Of open traffic, all sources together."""
-        return _times(self.load, self.declared_per_s)
+        """Return the capacity in requests per second, summed over all open traffic classes."""
+        return _scaled(self.load, self.declared_per_s)
 
     @property
     def users(self) -> Estimate:
-        """Of closed traffic, all sources together."""
-        return _times(self.load, self.declared_users)
+        """Return the capacity in users, summed over all closed traffic classes."""
+        return _scaled(self.load, self.declared_users)
 
     @property
-    def at(self) -> Point:
-        """The run that is nearest to the answer, of those that met the claim."""
-        return max((point for point in self.curve if point.holds and point.load <= self.load.high), key=_load)
+    def at(self) -> LoadPoint:
+        """Return the measurements at the highest simulated load that met the claim, up to the capacity's upper
+        bound."""
+        return max((point for point in self.curve if point.holds and point.load <= self.load.high), key=_load_factor)
 
 
 @dataclass(frozen=True)
 class Capacities(NotebookDisplay):
-    """The capacity of each variant, the highest first; `without` says why others have none."""
+    """The result of `sim.capacity`: each variant's capacity, the highest first. `without` says why a variant has
+    none."""
 
     scenario: str
     claim: str
@@ -129,41 +135,42 @@ class Capacities(NotebookDisplay):
         return iter(self.found)
 
     def of(self, variant: str) -> Capacity:
-        """Raises: DsimError for a variant that has none."""
+        """Return the capacity of one variant. Raises: DsimError if it has none."""
         for capacity in self.found:
             if capacity.variant == variant:
                 return capacity
         raise DsimError(self.without.get(variant, f"variant {variant!r} was not run"))
 
     def summary(self) -> pd.DataFrame:
-        """A row a variant: its load as a factor on the file's, its rate and its users, with 95 % intervals."""
+        """Return one row per variant: the capacity as a load factor, in requests per second and in users, with 95 %
+        intervals."""
         rows = [
-            {"variant": of.variant}
-            | columns_of("load", of.load)
-            | columns_of("rate_per_s", of.rate_per_s)
-            | columns_of("users", of.users)
-            for of in self
+            {"variant": capacity.variant}
+            | columns_of("load", capacity.load)
+            | columns_of("rate_per_s", capacity.rate_per_s)
+            | columns_of("users", capacity.users)
+            for capacity in self
         ]
         return frame(rows).set_index("variant")
 
     def curve(self) -> pd.DataFrame:
-        """A row a variant and load, with the metrics of the claim."""
+        """Return one row per variant and simulated load, with the metrics of the claim."""
         return frame(
-            {"variant": of.variant, "load": point.load, "offered_per_s": point.offered_per_s}
+            {"variant": capacity.variant, "load": point.load, "offered_per_s": point.offered_per_s}
             | {"throughput_per_s": point.throughput_per_s, "replications": point.replications, "holds": point.holds}
             | {
                 name: value
-                for goal, estimate in zip(of.goals, point.values, strict=True)
+                for goal, estimate in zip(capacity.goals, point.values, strict=True)
                 for name, value in columns_of(goal.metric, estimate).items()
             }
-            for of in self
-            for point in of.curve
+            for capacity in self
+            for point in capacity.curve
         )
 
 
-def _times(estimate: Estimate, factor: float) -> Estimate:
+def _scaled(estimate: Estimate, factor: float) -> Estimate:
     return Estimate(estimate.value * factor, estimate.low * factor, estimate.high * factor, estimate.reason)
 
 
-def _load(of: Point | Trial) -> float:
-    return of.load
+def _load_factor(point: LoadPoint | Trial) -> float:
+    return point.load

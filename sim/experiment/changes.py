@@ -1,4 +1,4 @@
-"""What a change did: the results before it and those now, compared like two variants."""
+"""Compare the results before and after a change, as if they were two variants."""
 
 from __future__ import annotations
 
@@ -19,21 +19,23 @@ Compared: TypeAlias = "Results | Scenario | str | Path"
 
 
 def compare_results(before: Compared, now: Compared | None = None, variant: str | None = None) -> Comparison:
-    """The difference that a change of a scenario makes, in pairs on common random numbers, as `Results.compare` has it.
-    Without `now`, the difference between the variants of `before`.
+    """Compare the results before and after a change, in pairs on common random numbers, like `Results.compare`.
+
+    Without `now`, compare the variants of `before` with each other.
 
     Args:
-        before, now: results with one seed. Replications that only one of them has are left out. A scenario, the path
-            of its file or a name of the gallery is run first; a folder of results is read.
-        variant: which one to compare, where the results have several.
-    Returns: the comparison of two variants that are called `before`, which is the baseline, and `now`.
-    Raises: DsimError for what cannot be compared.
+        before, now: results with the same seed; replications that only one of them has are ignored. A scenario,
+            its path or a gallery name is simulated first, and a results folder is loaded.
+        variant: the variant to compare, if the results have several.
+
+    Returns: a comparison of two variants named `before` (the baseline) and `now`.
+    Raises: DsimError if the results cannot be compared.
     """
-    before = _results(before)
+    before = _to_results(before)
     if now is None:
         return before.compare(variant)
-    now = _results(now)
-    sides = {BEFORE: _of_one_variant(before, variant), NOW: _of_one_variant(now, variant)}
+    now = _to_results(now)
+    sides = {BEFORE: _single_variant(before, variant), NOW: _single_variant(now, variant)}
     seeds = [results.runs[0].seed for results in sides.values()]
     if seeds[0] != seeds[1]:
         raise DsimError(
@@ -55,7 +57,7 @@ def compare_results(before: Compared, now: Compared | None = None, variant: str 
     return compare(together, BEFORE)
 
 
-def _results(given: Compared) -> Results:
+def _to_results(given: Compared) -> Results:
     if isinstance(given, Results):
         return given
     if isinstance(given, str | Path) and is_results(Path(given)):
@@ -63,7 +65,7 @@ def _results(given: Compared) -> Results:
     return run_scenario(given)
 
 
-def _of_one_variant(results: Results, variant: str | None) -> Results:
+def _single_variant(results: Results, variant: str | None) -> Results:
     if variant is not None:
         return results.only([variant])
     if len(results.variants) > 1:

@@ -1,8 +1,8 @@
-"""More replications until every claim is decided, or the budget ends.
+"""Sequential testing: add replications until every claim is decided or the budget is spent.
 
-Who looks at growing results again and again, and stops at the first look that decides, errs more often than one look
-does. So there are few looks, each after twice as many replications as the one before, and they share the 5 % of errors
-that one look may make, in proportion to their replications (docs/reference/statistics.md).
+Testing repeatedly and stopping at the first decisive result inflates the error rate. So there are few looks (interim
+analyses), each with twice as many replications as the one before, and they split the 5 % error rate in proportion to
+their replications (docs/reference/statistics.md).
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from sim.core.statistics.means import CONFIDENCE
 from sim.experiment.comparison import compare
 from sim.experiment.execution import unrecorded
-from sim.experiment.judging import Judgement, judge, lines_of
+from sim.experiment.judging import Judgement, claim_variant_pairs, judge
 from sim.experiment.results import Results
 from sim.model.claims import Claim
 from sim.scenario import Scenario
@@ -24,18 +24,18 @@ MOST_REPLICATIONS = 160
 BUDGET_S = 60.0
 
 Run = Callable[[Scenario, Sequence[str], int], Results]
-"""Runs these variants of a scenario, so many replications of each."""
+"""A function that runs the given variants of a scenario, with the given number of replications each."""
 
 
 @dataclass(frozen=True, slots=True)
 class Budget:
-    """`replications` at most, of each variant; no further look is begun that would end after `seconds`."""
+    """The limits of a check: at most `replications` per variant, and no new look that would end after `seconds`."""
 
     replications: int = MOST_REPLICATIONS
     seconds: float = BUDGET_S
 
     def looks(self) -> Iterator[tuple[int, float]]:
-        """How many replications to make for each look, and the confidence of its intervals."""
+        """Yield the number of replications for each interim analysis, and the confidence level of its intervals."""
         sizes = [self.replications]
         while sizes[0] >= 2 * FIRST_LOOK:
             sizes.insert(0, -(-sizes[0] // 2))
@@ -48,7 +48,7 @@ class Budget:
 
 @dataclass(frozen=True, slots=True)
 class Checked:
-    """What became of the claims of a scenario."""
+    """The judgements of a scenario's claims, and the wall time that they took."""
 
     scenario: Scenario
     judged: Sequence[Judgement]
@@ -56,8 +56,8 @@ class Checked:
 
 
 def check_scenario(scenario: Scenario, run: Run, budget: Budget) -> Checked:
-    """Judge each claim about each variant that it concerns. What is decided stays so, and is not run again."""
-    lines = lines_of(scenario.expectations, scenario.variants)
+    """Judge each claim for each variant that it applies to. A decided claim is not simulated again."""
+    lines = claim_variant_pairs(scenario.expectations, scenario.variants)
     judged: dict[tuple[Claim, str], Judgement] = {}
     started_s = time.perf_counter()
     for replications, confidence in budget.looks():
@@ -71,11 +71,13 @@ def check_scenario(scenario: Scenario, run: Run, budget: Budget) -> Checked:
 
 
 def enough_replications(run: Callable[..., Results], margin: float, budget: Budget) -> tuple[int, float]:
-    """After how many replications every primary verdict is there that more of them can bring, and the confidence of the
-    look that found so. `run(replications=…)` runs all variants, the baseline first."""
+    """Return the number of replications that decides every decidable primary verdict, and that look's confidence level.
+
+    `run(replications=…)` must run all variants, the baseline first.
+    """
     for replications, confidence in budget.looks():
         results = run(replications=replications)
         comparison = compare(results, margin=margin, confidence=confidence)
-        if not any(of.more_replications for of in comparison.differences if of.primary):
+        if not any(difference.more_replications for difference in comparison.differences if difference.primary):
             break
     return replications, confidence

@@ -1,4 +1,4 @@
-"""The workers of a Dask cluster as an executor, with its failures in sentences."""
+"""Use a Dask cluster as an executor, and turn its failures into readable errors."""
 
 from __future__ import annotations
 
@@ -16,25 +16,25 @@ CONNECT_S = 5.0
 OPTION = "--cluster"
 
 
-AGAIN = "finished runs are stored: start the cluster again, and give the same command"
+RESTART_HINT = "finished runs are stored: start the cluster again, and give the same command"
 
 
 @contextmanager
 def executor_of(address: str | None) -> Iterator[Executor | None]:
-    """None without an address. Raises: DsimError where there is no cluster, or where it breaks down meanwhile."""
+    """Yield the cluster's executor, or None without an address. Raises: DsimError if the cluster is absent or fails."""
     if address is None:
         yield None
         return
     where = f"{OPTION} {address}"
-    with _connected(address, where) as client:
+    with _connect(address, where) as client:
         from distributed.scheduler import KilledWorker
 
         try:
             yield client.get_executor(pure=False)
         except CancelledError as error:
-            raise DsimError(f"{where}: the scheduler has ended; {AGAIN}") from error
+            raise DsimError(f"{where}: the scheduler has ended; {RESTART_HINT}") from error
         except KilledWorker as error:
-            raise DsimError(f"{where}: workers died again and again, perhaps for lack of memory; {AGAIN}") from error
+            raise DsimError(f"{where}: workers died repeatedly, perhaps for lack of memory; {RESTART_HINT}") from error
         except (ImportError, RuntimeError) as error:
             if not isinstance(error.__cause__ or error, ImportError):
                 raise
@@ -43,15 +43,15 @@ def executor_of(address: str | None) -> Iterator[Executor | None]:
             ) from error
 
 
-def _connected(address: str, where: str) -> Any:
-    """Dask's client. Raises: DsimError."""
+def _connect(address: str, where: str) -> Any:
+    """Return a connected Dask client. Raises: DsimError."""
     try:
         from distributed import Client
     except ImportError:
         raise DsimError(f'{OPTION}: needs the package distributed; install it: pip install "dsim[dask]"') from None
-    logging.getLogger("distributed").setLevel(logging.CRITICAL)  # it tells in tracebacks what is a sentence here
+    logging.getLogger("distributed").setLevel(logging.CRITICAL)  # its tracebacks would repeat our error message
     try:
-        _greet(address)
+        _await_greeting(address)
         return Client(address, timeout=CONNECT_S, set_as_default=False)
     except (OSError, ValueError) as error:
         raise DsimError(
@@ -60,12 +60,15 @@ def _connected(address: str, where: str) -> Any:
         ) from error
 
 
-def _greet(address: str) -> None:
-    """A scheduler speaks first. Dask's client would wait for ever for the greeting of anything else, such as the
-    dashboard. Raises: OSError, ValueError."""
-    place = urlsplit(address)
-    if place.scheme not in ("tcp", "tls"):
-        raise ValueError(place.scheme)
-    with create_connection((place.hostname, place.port or 0), CONNECT_S) as scheduler:
-        if place.scheme == "tcp" and not scheduler.recv(1):
+def _await_greeting(address: str) -> None:
+    """Check that a Dask scheduler listens at the address. Raises: OSError, ValueError.
+
+    A scheduler sends the first message. Dask's client would wait forever for one from anything else, such as the
+    dashboard.
+    """
+    url = urlsplit(address)
+    if url.scheme not in ("tcp", "tls"):
+        raise ValueError(url.scheme)
+    with create_connection((url.hostname, url.port or 0), CONNECT_S) as scheduler:
+        if url.scheme == "tcp" and not scheduler.recv(1):
             raise ConnectionError

@@ -1,6 +1,6 @@
-"""Variants against a baseline, on the same random numbers: differences with intervals, and verdicts.
+"""Compare variants with a baseline on common random numbers: differences, confidence intervals and verdicts.
 
-How each number is made, and why so, is told in docs/reference/statistics.md.
+docs/reference/statistics.md explains the methods.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from sim.core.statistics.means import CONFIDENCE
 from sim.core.statistics.paired import sign_test
 from sim.engine.measures import Measure
 from sim.engine.measures.measure import MARGIN
-from sim.experiment.bimodal import Fates
+from sim.experiment.bimodal import BimodalOutcome
 from sim.experiment.differences import (
     Difference,
     Meaning,
@@ -46,33 +46,34 @@ KEYS = ("variant", "source", "metric")
 
 @dataclass(frozen=True)
 class Comparison(NotebookDisplay):
-    """All variants against `baseline`, source by source, metric by metric."""
+    """The differences between each variant and `baseline`, for each traffic class and metric."""
 
     baseline: str
     replications: int
     differences: tuple[Difference, ...]
-    fates: tuple[Fates, ...]
-    """Variants, the baseline too, whose replications fall into two groups."""
+    fates: tuple[BimodalOutcome, ...]
+    """Bimodal outcomes: the variants, including the baseline, whose replications fall into two groups."""
     notes: tuple[str, ...] = ()
-    """Sentences about what is not compared, or only with a reservation."""
+    """Sentences about what is not compared, or only with a caveat."""
     caveat: str = ""
-    """A reservation that holds for every difference, or nothing."""
+    """A caveat that applies to every difference, or ""."""
     extras: Mapping[str, Mapping[str, Estimate]] = field(default_factory=dict)
-    """By name and variant, the measures that are told only where they matter."""
+    """Estimates of the optional measures, by measure name and variant; only relevant ones are included."""
     changes: tuple[tuple[Meaning, str, str], ...] = ()
-    """Differences in those measures or in the number of bad runs: the meaning, the variant, and a sentence."""
+    """Differences in those measures or in the number of bad runs, as (meaning, variant, sentence)."""
     outlooks: Mapping[str, Outlook] = field(default_factory=dict)
-    """By variant; empty if the scenario has neither unknowns nor a recorded load."""
+    """The saturation range and extrapolation by variant; empty if the scenario has neither unknowns nor a recorded
+    load."""
     offered_per_s: Mapping[str, float] = field(default_factory=dict)
-    """The measured load of each variant in `outlooks`."""
+    """The measured load of each variant in `outlooks`, in requests per second."""
     robustness: tuple[Robustness, ...] = ()
     """Whether the verdicts hold across the unknowns; empty if there are none, or the corners were not simulated."""
     endpoints: tuple[Difference, ...] = ()
     """Differences of single endpoints that the verdicts on their class do not show; `source` is `fans → web.buy`."""
     instance_hours: Mapping[str, Estimate] = field(default_factory=dict, kw_only=True, repr=False)
-    """That entry of `extras`, by variant; empty where no variant starts or stops instances."""
+    """Instance-hours by variant, as in `extras`; empty if no variant starts or stops instances."""
     lost_writes: Mapping[str, Estimate] = field(default_factory=dict, kw_only=True, repr=False)
-    """That entry of `extras`: acknowledged writes that a database lost, by variant; empty where no variant lost any."""
+    """Acknowledged writes that a database lost, by variant, as in `extras`; empty if no variant lost any."""
 
     def __post_init__(self) -> None:
         """Keep `extras` and its two named entries equal. A named entry that is given takes precedence."""
@@ -91,7 +92,7 @@ class Comparison(NotebookDisplay):
         return " and ".join(word for word in ("worse", "better", "differs") if word in meanings)
 
     def of(self, variant: str, source: str, metric: str) -> Difference:
-        """Raises: DsimError for what was not compared."""
+        """Return the difference for one variant, traffic class and metric. Raises: DsimError if it was not compared."""
         for difference in self.differences:
             if (difference.variant, difference.source, difference.metric) == (variant, source, metric):
                 return difference
@@ -101,7 +102,7 @@ class Comparison(NotebookDisplay):
         raise DsimError(f"comparison: got {variant}, {source}, {metric}; must be compared here ({allowed}){why}")
 
     def to_frame(self) -> pd.DataFrame:
-        """A row a variant, source and metric. Of each estimate its value, `_low` and `_high`."""
+        """Return one row per variant, traffic class and metric. Each estimate has value, `_low` and `_high` columns."""
         rows = map(row_of, self.differences)
         return frame(rows).drop(columns=["unpaired", "called"], errors="ignore")  # `unpaired` has the same value
 
@@ -109,14 +110,15 @@ class Comparison(NotebookDisplay):
 def compare(
     results: Replications, baseline: str | None = None, *, margin: float = MARGIN, confidence: float = CONFIDENCE
 ) -> Comparison:
-    """Hold every variant against the baseline.
+    """Compare every variant with the baseline.
 
     Args:
-        baseline: a variant; by default the first.
-        margin: what counts as equal, as a share: of the baseline's value for rates and latencies, of its share of bad
-            ones for availability (at least one request in 10,000 with the default).
-        confidence: with which all verdicts on primary metrics hold at once, and each of the others by itself.
-    Raises: DsimError where there is nothing to compare.
+        baseline: the name of a variant; by default the first.
+        margin: the relative difference that still counts as equal. It is a share of the baseline's value for rates
+            and latencies, and of its unavailability for availability (at least 1 request in 10,000 by default).
+        confidence: the joint confidence level of all primary verdicts, and the individual level of each other one.
+
+    Raises: DsimError if there is nothing to compare.
     """
     if not isinstance(margin, int | float) or not 0.0 <= margin < 1.0:
         raise DsimError(f"margin: got {margin!r}; must be a share from 0 to below 1; give e.g. 0.05 for 5 %")
@@ -125,17 +127,17 @@ def compare(
     found = differences(list(_pairs(results, baseline)), replications, margin, confidence)
     notes, extra = tuple(_notes(results, baseline)), results.extra_measures()
     measured = {variant: results.measured(variant) for variant in results.variants}
-    extras = {of.name: {variant: own[of.name] for variant, own in measured.items()} for of in extra}
-    changes = tuple(change for of in extra for change in _changes(of, measured, baseline))
+    extras = {measure.name: {variant: own[measure.name] for variant, own in measured.items()} for measure in extra}
+    changes = tuple(change for measure in extra for change in _changes(measure, measured, baseline))
     outlooks = _outlooks(results)
     offered = {variant: measured[variant]["offered_per_s"].value for variant in outlooks}
-    fates = results.fates()
-    changes += tuple(_bimodal_changes(fates, found, baseline, replications, confidence))
+    bimodal = results.fates()
+    changes += tuple(_bimodal_changes(bimodal, found, baseline, replications, confidence))
     others = [variant for variant in results.variants if variant != baseline]
     sides = [((results, baseline), (results, variant)) for variant in others]
     endpoints = endpoint_differences(sides, found, margin, confidence)
     return Comparison(
-        baseline, replications, found, fates, notes, results.caveat, extras, changes, outlooks, offered, (), endpoints
+        baseline, replications, found, bimodal, notes, results.caveat, extras, changes, outlooks, offered, (), endpoints
     )
 
 
@@ -154,16 +156,16 @@ def _changes(measure: Measure, measured: Mapping[str, Estimates], baseline: str)
 
 
 def _bimodal_changes(
-    fates: Sequence[Fates], found: Sequence[Difference], baseline: str, replications: int, confidence: float
+    bimodal: Sequence[BimodalOutcome], found: Sequence[Difference], baseline: str, replications: int, confidence: float
 ) -> Iterator[tuple[Meaning, str, str]]:
     """Yield a verdict from the number of runs that went badly, where a bimodal outcome leaves the means undecided."""
     decided = {(entry.variant, entry.source) for entry in found if entry.primary and entry.verdict == "differs"}
-    groups = {(fate.variant, fate.source): fate for fate in fates}
+    groups = {(outcome.variant, outcome.source): outcome for outcome in bimodal}
     several = len({entry.source for entry in found}) > 1
     for entry in found:
         own, base = (groups.get((variant, entry.source)) for variant in (entry.variant, baseline))
-        fate = own or base
-        if fate is None or fate.metric != entry.metric or (entry.variant, entry.source) in decided:
+        outcome = own or base
+        if outcome is None or outcome.metric != entry.metric or (entry.variant, entry.source) in decided:
             continue
         if own and base and own.happened != base.happened:
             continue
@@ -172,7 +174,7 @@ def _bimodal_changes(
         agrees = entry.measure.meaning(entry.difference.value) == meaning  # without two groups, all runs may be bad
         if agrees and sign_test(len(bad - bad_before), len(bad_before - bad)) <= 1.0 - confidence:
             whose = f" for {entry.source}" if several else ""
-            text = f"{len(bad)} of {replications} runs {fate.happened}{whose}, instead of {len(bad_before)}"
+            text = f"{len(bad)} of {replications} runs {outcome.happened}{whose}, instead of {len(bad_before)}"
             yield meaning, entry.variant, text
 
 
@@ -189,7 +191,7 @@ def _baseline(results: Replications, baseline: str | None) -> str:
 
 
 def _pairs(results: Replications, baseline: str) -> Iterator[Pair]:
-    """Every other variant, with each source that both have."""
+    """Yield a pair for each variant other than the baseline and each traffic class that both have."""
     for variant in results.variants:
         for source in results.sources:
             if variant != baseline and {variant, baseline} <= set(results.variants_with(source)):

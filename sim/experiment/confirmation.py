@@ -1,6 +1,7 @@
-"""The confirmation of a search's result on random numbers that the search has not seen.
+"""Confirm a search result with random numbers that the search did not use.
 
-A search picks the value that only just passed, so its own runs flatter that value, and a few runs miss a rare collapse.
+A search picks the value that only just passed, so its own runs are biased in that value's favour, and a few runs can
+miss a rare collapse.
 """
 
 from __future__ import annotations
@@ -40,10 +41,10 @@ class Confirmation:
         low, high = self.collapsed / self.runs, 1.0
         for _ in range(40):
             middle = (low + high) / 2.0
-            low, high = (middle, high) if self._at_most_as_many(middle) > RISK else (low, middle)
+            low, high = (middle, high) if self._binomial_cdf(middle) > RISK else (low, middle)
         return high
 
-    def _at_most_as_many(self, probability: float) -> float:
+    def _binomial_cdf(self, probability: float) -> float:
         if probability >= 1.0:
             return 0.0
         runs, log_yes, log_no = self.runs, math.log(probability), math.log1p(-probability)
@@ -82,7 +83,7 @@ def confirmation_of(results: Results, variant: str) -> Confirmation:
     """Count the runs that stopped at a limit, did not recover, or failed most of their requests."""
     runs, plan = results.of(variant), results.models[variant].run
     collapsed = {run.replication for run in runs if run.stopped is not None or good_share([run]) < COLLAPSED_BELOW}
-    for fates in results.fates():
-        if fates.happened == "did not recover":
-            collapsed.update(fates.groups[0].replications)
+    for outcome in results.fates():
+        if outcome.happened == "did not recover":
+            collapsed.update(outcome.groups[0].replications)
     return Confirmation(len(runs), len(collapsed), plan.seed, plan.duration_s)

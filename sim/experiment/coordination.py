@@ -1,17 +1,17 @@
-"""What became of a registry, of its leaders and of its locks: writes that had to wait, elections, hand-offs, fencing.
+"""Analyze the journal of registries, leaders and locks: write outages, elections, lock hand-offs and fencing.
 
 unwritable
-    Spans from `unwritable` to `writable`: a registry could not commit. Where a primary takes the writes, as in Redis,
-    from its end to the next one's beginning. A span that is open lasts until the end of the run.
+    A period from `unwritable` to `writable`, in which a registry could not commit. With a single primary, as in
+    Redis, it lasts from the end of one primary to the start of the next. An open period ends with the run.
 elections
-    Leaders that were `elected` after time 0; a leader change is one by another member than the last.
+    Leaders that were `elected` after time 0. A leader change is an election won by a different member.
 hand-off
-    From a lock's being free (its holder `released` it, `lost` it, its lease `expired`, or it died) to when it is next
-    `acquired`, by whomever. Where nobody wants it this includes waiting for somebody who does.
+    The time from a lock becoming free (`released`, `lost`, `expired`, or its holder died) until it is next
+    `acquired`. This includes any time in which no client wanted it.
 lost writes
-    Writes that a primary had acknowledged, and that the next one did not have.
+    Writes that a primary had acknowledged and that its successor did not have.
 stale writes
-    Writes of a holder that was one no longer: `stale` the protected resource took, `fenced` its check refused.
+    Writes by a former lock holder: `stale` if the protected resource accepted them, `fenced` if it rejected them.
 """
 
 from __future__ import annotations
@@ -27,29 +27,31 @@ FREES = ("released", "lost", "expired")
 
 
 @dataclass(frozen=True, slots=True)
-class Outage:
-    """A registry that could not commit."""
+class WriteOutage:
+    """A period in which a registry could not commit writes."""
 
     component: str
     start_s: float
     end_s: float
     lasts: bool
-    """It was not over when the run ended."""
+    """True if the outage was not over when the run ended."""
 
 
 @dataclass(frozen=True, slots=True)
 class Handoff:
+    """The passing of a lock from one holder to the next."""
+
     component: str
     key: str
     holder: str
-    """Who had it."""
+    """The previous holder."""
     next_holder: str
-    """Empty where nobody took it any more."""
+    """The next holder, or "" if the lock was not acquired again."""
     how: str
-    """released, lost, expired or death."""
+    """How the lock became free: released, lost, expired or death."""
     free_s: float
     taken_s: float
-    """Infinite where nobody took it."""
+    """Time at which the lock was next acquired, in seconds; inf if it never was."""
 
     @property
     def takes_s(self) -> float:
@@ -57,8 +59,8 @@ class Handoff:
 
 
 @dataclass(frozen=True, slots=True)
-class Counts:
-    """Of one replication."""
+class CoordinationCounts:
+    """The numbers of elections, lock acquisitions and protected writes in one replication."""
 
     elections: int
     leader_changes: int
@@ -69,9 +71,9 @@ class Counts:
     fenced: int
 
 
-def outages(journal: Journal) -> list[Outage]:
-    """By component, in order of time: while none of those who ever took writes (a group, or a primary) takes them."""
-    found: list[Outage] = []
+def outages(journal: Journal) -> list[WriteOutage]:
+    """Return the periods in which no group or primary of a component accepted writes, by component and time."""
+    found: list[WriteOutage] = []
     writable: dict[str, set[str]] = {}
     since: dict[str, float] = {}
     for line in journal.of_registries():
@@ -85,32 +87,32 @@ def outages(journal: Journal) -> list[Outage]:
             if not able:
                 since[line.component] = line.time_s
         if able and line.component in since:
-            found.append(Outage(line.component, since.pop(line.component), line.time_s, lasts=False))
-    found += [Outage(component, start_s, journal.end_s, lasts=True) for component, start_s in since.items()]
+            found.append(WriteOutage(line.component, since.pop(line.component), line.time_s, lasts=False))
+    found += [WriteOutage(component, start_s, journal.end_s, lasts=True) for component, start_s in since.items()]
     return sorted(found, key=lambda outage: (outage.component, outage.start_s))
 
 
-def counts(journal: Journal) -> Counts:
+def counts(journal: Journal) -> CoordinationCounts:
     events = [line.event for line in journal.of_registries()]
     elected = [line for line in journal.of_registries() if line.event == "elected"]
     words = ("acquired", "accepted", "stale", "fenced")
     lost_writes = sum(line.number for line in journal.of_registries() if line.event == "lost_writes")
-    return Counts(
+    return CoordinationCounts(
         sum(line.time_s > 0.0 for line in elected),
-        _changes(elected),
+        _leader_changes(elected),
         lost_writes,
         *(events.count(word) for word in words),
     )
 
 
 def handoffs(journal: Journal) -> list[Handoff]:
-    """In order of the time at which the lock became free."""
+    """Return all lock hand-offs, ordered by the time at which the lock became free."""
     keys = dict.fromkeys((line.component, line.key) for line in journal.of_registries() if line.event == "acquired")
-    found = [handoff for component, key in keys for handoff in _of_lock(journal, component, key)]
+    found = [handoff for component, key in keys for handoff in _lock_handoffs(journal, component, key)]
     return sorted(found, key=lambda handoff: handoff.free_s)
 
 
-def _of_lock(journal: Journal, component: str, key: str) -> Iterator[Handoff]:
+def _lock_handoffs(journal: Journal, component: str, key: str) -> Iterator[Handoff]:
     holder, free_s, how = "", math.nan, ""
     for line in journal.lines:
         about_it = line.component == component and line.key == key
@@ -127,8 +129,8 @@ def _of_lock(journal: Journal, component: str, key: str) -> Iterator[Handoff]:
         yield Handoff(component, key, holder, "", how, free_s, math.inf)
 
 
-def _changes(elected: list[Line]) -> int:
-    """Elections won by another member than the component's election before."""
+def _leader_changes(elected: list[Line]) -> int:
+    """Return the number of elections won by a different member than the component's previous election."""
     last: dict[str, str] = {}
     changes = 0
     for line in elected:

@@ -22,7 +22,7 @@ from sim.core.statistics.means import CONFIDENCE
 from sim.engine.measures import MEASURES, Measure, measures_of
 from sim.engine.measures.measure import MARGIN
 from sim.experiment.estimates import Estimates, stop_caveat
-from sim.experiment.groups import Group, endpoint_groups
+from sim.experiment.groups import RequestGroup, endpoint_groups
 from sim.experiment.replications import Judged, Replications
 
 Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
@@ -37,17 +37,17 @@ ENDPOINT_METRICS = ("availability", "answered_share", "latency_p99_s")
 
 @dataclass(frozen=True, slots=True)
 class Difference:
-    """What one variant changes in one metric of one source. All sizes are in the metric's own unit."""
+    """The difference that one variant makes to one metric of one traffic class. All values are in the metric's unit."""
 
     variant: str
     source: str
     metric: str
     primary: bool
-    """Primary metrics hold their 95 % all together (Holm); the others are exploratory, each 95 % by itself."""
+    """True if the metric is tested jointly with the other primary ones (Holm); exploratory ones are tested singly."""
     base: Estimate
     other: Estimate
     difference: Estimate
-    """other − base, from pairs of replications."""
+    """`other` − `base`, estimated from paired replications."""
     unpaired: Estimate
     """The interval that as many independent runs would have given, at the same confidence."""
     correlation: float
@@ -55,14 +55,14 @@ class Difference:
     p_value: float
     """The p-value for no difference; nan where there is no interval."""
     adjusted_p: float
-    """Holm's, over all primary tests of the comparison; nan for the exploratory."""
+    """The Holm-adjusted p-value over all primary tests of the comparison; nan for exploratory metrics."""
     verdict: Verdict
     margin: float
     """Differences up to this size count as equal."""
     more_replications: int | None
-    """About how many more would bring a verdict, where there is none yet and it can be said."""
+    """Estimated number of additional replications needed for a verdict; None if decided or not estimable."""
     called: str = ""
-    """The scenario's own words for the metric, if it has any."""
+    """The scenario's own label for the metric, or ""."""
 
     @property
     def label(self) -> str:
@@ -74,13 +74,13 @@ class Difference:
 
     @property
     def meaning(self) -> Meaning:
-        """The verdict, with its direction."""
+        """Return the verdict with its direction: better, worse, differs, equal or undecided."""
         return self.measure.meaning(self.difference.value) if self.verdict == "differs" else self.verdict
 
 
 @dataclass(frozen=True, slots=True)
 class Pair:
-    """One variant and the baseline, of one source or of several together."""
+    """The estimates of one variant and the baseline, for one traffic class or several together."""
 
     variant: str
     source: str
@@ -93,7 +93,8 @@ class Pair:
     """Metrics that are primary whenever the metric that they map to is, such as a p95 in place of a withheld p99."""
 
     def is_primary(self, metric: str) -> bool:
-        """What the scenario is judged by, if that is compared here; else the usual ones."""
+        """Return whether a metric is primary: the scenario's own measure if that is compared, otherwise the
+        defaults."""
         metric = self.stand_ins.get(metric, metric)
         if self.judged and self.judged.measure.name in self.contrasts:
             return metric == self.judged.measure.name
@@ -103,12 +104,12 @@ class Pair:
 def differences(
     pairs: Sequence[Pair], replications: int, margin: float = MARGIN, confidence: float = CONFIDENCE
 ) -> tuple[Difference, ...]:
-    """A verdict on each contrast. Those on primary measures hold with this confidence all at once."""
+    """Return a verdict for each contrast. Verdicts on primary measures hold jointly at the given confidence."""
     tests = [(pair, metric) for pair in pairs for metric in pair.contrasts]
     p_values = [pair.contrasts[metric].p_value() if pair.is_primary(metric) else math.nan for pair, metric in tests]
-    of_each = simultaneous_confidence(sum(not math.isnan(p) for p in p_values), confidence)
+    per_test = simultaneous_confidence(sum(not math.isnan(p) for p in p_values), confidence)
     return tuple(
-        _difference(pair, metric, adjusted_p, (confidence, of_each), margin, replications)
+        _difference(pair, metric, adjusted_p, (confidence, per_test), margin, replications)
         for (pair, metric), adjusted_p in zip(tests, holm(p_values), strict=True)
     )
 
@@ -152,7 +153,7 @@ def endpoint_differences(
     return tuple(entry for entry in hidden.values() if math.isfinite(entry.difference.value))
 
 
-def _endpoint_pair(base: Side, other: Side, before: Group, after: Group) -> Pair:
+def _endpoint_pair(base: Side, other: Side, before: RequestGroup, after: RequestGroup) -> Pair:
     """Failures are compared apart from availability, which cannot see late requests turn into failed ones."""
     ends = before.estimates(*base), after.estimates(*other)
     metrics = () if ends[0].stopped or ends[1].stopped else ENDPOINT_METRICS
@@ -169,7 +170,7 @@ def _stand_ins(base: Estimates, other: Estimates, metrics: Iterable[str]) -> dic
 
     found: dict[str, str] = {}
     for metric in metrics:
-        if metric in LOWER_PERCENTILES and _missing({"base": base[metric], "other": other[metric]}):
+        if metric in LOWER_PERCENTILES and _missing_reason({"base": base[metric], "other": other[metric]}):
             found |= dict.fromkeys(islice(filter(has_intervals, LOWER_PERCENTILES[metric]), 1), metric)
     return found
 
@@ -182,40 +183,40 @@ def class_pair(base_side: Side, other_side: Side, source: str) -> Pair:
     done = [measure for measure in measures_of("done") if measure.primary and has_queues]
     asked = [judged.measure] if judged and judged.measure.table == "done" else []
     metrics = [measure.name for measure in (*measures_of("traffic", "windows"), *done, *asked)]
-    stopped = _stopped(base_side, other_side)
+    stopped = _stopped_reason(base_side, other_side)
     stand_ins = {} if stopped else _stand_ins(base, other, metrics)
     if judged:
         stand_ins.pop(judged.measure.name, None)
     contrasts = {}
     for metric in dict.fromkeys([*metrics, *stand_ins]):
-        reason = stopped or _missing({baseline: base[metric], variant: other[metric]})
+        reason = stopped or _missing_reason({baseline: base[metric], variant: other[metric]})
         contrasts[metric] = (
             Contrast(math.nan, reason=reason) if reason else other.samples(metric).minus(base.samples(metric))
         )
     return Pair(variant, source, base, other, contrasts, judged, stand_ins)
 
 
-def _stopped(*sides: Side) -> str:
-    """Why variants cannot be compared, if one of them stopped at a limit."""
+def _stopped_reason(*sides: Side) -> str:
+    """Return why the variants cannot be compared if one stopped at a limit, or ""."""
     caveats = [(variant, stop_caveat(results.of(variant))) for results, variant in sides]
     return "; ".join(f"{variant} is unstable, {caveat}" for variant, caveat in caveats if caveat)
 
 
-def _missing(estimates: Mapping[str, Estimate]) -> str:
-    """Why a metric cannot be compared, if one variant has no value, or both have infinite ones."""
+def _missing_reason(estimates: Mapping[str, Estimate]) -> str:
+    """Return why a metric cannot be compared if one variant has no value or both are infinite, or ""."""
     if all(math.isinf(e.value) for e in estimates.values()):
         return f"in both, {next(iter(estimates.values())).reason}"
     return "; ".join(f"in {v}, {e.reason}" for v, e in estimates.items() if math.isnan(e.value))
 
 
 def _difference(
-    pair: Pair, metric: str, adjusted_p: float, sure: tuple[float, float], margin: float, replications: int
+    pair: Pair, metric: str, adjusted_p: float, levels: tuple[float, float], margin: float, replications: int
 ) -> Difference:
-    """The verdict on one metric. `sure` is the confidence of all tests, and that of each primary interval."""
+    """Return the verdict on one metric. `levels` holds the joint confidence level and that of each primary interval."""
     contrast, base, measure = pair.contrasts[metric], pair.base[metric], MEASURES[metric]
     p_value, is_primary = contrast.p_value(), pair.is_primary(metric)
-    confidence = sure[is_primary]
-    rejected = (adjusted_p if is_primary else p_value) <= 1.0 - sure[0]
+    confidence = levels[is_primary]
+    rejected = (adjusted_p if is_primary else p_value) <= 1.0 - levels[0]
     interval = consistent(contrast.interval(confidence), rejected)
     margin = measure.margin(base.value, margin)
     verdict = decide(interval, margin, rejected)

@@ -1,31 +1,29 @@
-"""What clients knew of who was up: how long until a death was noticed, and what it meant meanwhile.
+"""Service-discovery metrics: how long clients took to notice a dead instance, and how stale their views were.
 
-Definitions, each over one replication from its start to the end of its duration (docs/reference/registries.md explains
-them):
+Each is measured over one replication, from time 0 to its duration (see docs/reference/registries.md):
 
 death
-    An instance goes down. Where it had been asked to stop, the `end` is a stop and its clock starts with the request.
+    An instance goes down. If it had been asked to stop, this is a stop, timed from the request.
 detect
-    From then to the registry's first decision against it: `unhealthy`, `expired`, `evicted` or `deregistered`. Where it
-    had decided so before (its lease ended behind a partition, say), there was nothing left to detect.
+    Time from the death to the registry's first negative decision: `unhealthy`, `expired`, `evicted` or
+    `deregistered`. If that came earlier (a lease expired during a partition, say), there is nothing to detect.
 converge
-    From then to the moment from which a client's view leaves it out until it is back: of each client that listed it,
-    and of all of them. A client that goes down itself before that is left out.
+    Time from the death until a client's view omits the instance for the rest of its downtime, for each client
+    that listed it and for all of them. A client that goes down before then is excluded.
 return
-    From the instance's being up again to when a view that had dropped it lists it. A view that never listed it, of a
-    client in another region say, does not count. The registry speaks for it when it
-    is both `registered` and `healthy`, of the two what the registry says.
+    Time from the restart until a view that had dropped the instance lists it again. Views that never listed it do
+    not count. The registry has readmitted it once it is `registered` and, if it checks health, `healthy`.
 stale-view seconds
-    Over all views of clients that are up, the seconds for which they list an instance that is down, summed.
+    Total time for which the views of running clients list an instance that is down.
 missing seconds
-    The same of instances that are live (up, not paused, not stopping) and not listed.
+    Total time for which those views omit a live instance (up, not paused, not stopping).
 false ejections
-    Decisions against an instance that is live, the first by each component since it last spoke for it.
+    Negative decisions about a live instance; only each component's first since its last positive one counts.
 false removals
-    Live instances that a view drops, counted view by view.
+    Removals of a live instance from a view, counted per view.
 
-What was not noticed before the instance was back, or before the run ended, is infinite: it took longer than anybody
-looked. nan means that there was nothing to notice.
+A time is inf if the event was not noticed before the instance returned or the run ended, and nan if there was nothing
+to notice.
 """
 
 from __future__ import annotations
@@ -55,19 +53,19 @@ NOT_SEEN = math.inf
 
 
 @dataclass(frozen=True, slots=True)
-class End:
+class Termination:
     """An instance's death, or its stop on request."""
 
     service: str
     instance: str
     kind: str
-    """death or stop."""
+    """Either "death" or "stop"."""
     at_s: float
     until_s: float
-    """When it was up again, or the end of the run."""
+    """Time at which the instance was up again, or the end of the run."""
     detect_s: float
     converge_s: Mapping[str, float]
-    """By client, of those that listed it."""
+    """Seconds until each client that listed the instance had dropped it."""
 
     @property
     def converge_all_s(self) -> float:
@@ -79,7 +77,7 @@ class End:
 
 
 class Convergence(NamedTuple):
-    """An instance's death or stop, and one client that listed it."""
+    """The time that one client took to drop a dead or stopped instance from its view."""
 
     service: str
     instance: str
@@ -91,14 +89,17 @@ class Convergence(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Return:
-    """An instance is up again: `registered_s` until the registry, which had decided against it, speaks for it; `back_s`
-    by client that had left it out."""
+    """An instance that is up again.
+
+    `registered_s` is the time until the registry readmitted it, and `back_s` the time until each client that had
+    dropped it listed it again.
+    """
 
     service: str
     instance: str
     at_s: float
     until_s: float
-    """When it went down again, or the end of the run."""
+    """Time at which the instance went down again, or the end of the run."""
     registered_s: float
     back_s: Mapping[str, float]
 
@@ -113,7 +114,7 @@ class Return:
 
 @dataclass(frozen=True, slots=True)
 class Staleness:
-    """Of one replication."""
+    """How stale the clients' views were in one replication."""
 
     stale_view_s: float
     missing_s: float
@@ -121,46 +122,48 @@ class Staleness:
     false_removals: int
 
 
-def ends(journal: Journal) -> list[End]:
-    """In order of time."""
+def ends(journal: Journal) -> list[Termination]:
+    """Return all deaths and stops of instances, in time order."""
     decided = _by_instance(journal, (*IN, *OUT))
     found = []
     for service, instance in _instances(journal):
-        fate = journal.fate(instance)
-        for down_s, up_s in fate.down:
-            asked = [start_s for start_s, end_s in fate.stopping if end_s == down_s]
+        history = journal.fate(instance)
+        for down_s, up_s in history.down:
+            asked = [start_s for start_s, end_s in history.stopping if end_s == down_s]
             at_s = asked[0] if asked else down_s
             detect_s = _detect_s(decided.get(instance, ()), at_s, up_s)
             converge_s = dict(_convergence(journal, service, instance, at_s, up_s))
             kind = "stop" if asked else "death"
-            found.append(End(service, instance, kind, at_s, up_s, detect_s, converge_s))
+            found.append(Termination(service, instance, kind, at_s, up_s, detect_s, converge_s))
     return sorted(found, key=lambda end: (end.at_s, end.instance))
 
 
 def convergences(journal: Journal) -> Iterator[Convergence]:
-    """In order of time."""
+    """Yield each client's convergence time for each death or stop, in time order."""
     for end in ends(journal):
         for client, time_s in end.converge_s.items():
             yield Convergence(end.service, end.instance, end.kind, end.at_s, client, time_s)
 
 
 def returns(journal: Journal) -> list[Return]:
-    """In order of time."""
+    """Return all restarts of instances, in time order."""
     decided = _by_instance(journal, (*IN, *OUT))
     found = []
     for service, instance in _instances(journal):
         down, lines = journal.fate(instance).down, decided.get(instance, ())
-        for place, (_, at_s) in enumerate(down):
-            until_s = down[place + 1][0] if place + 1 < len(down) else journal.end_s
+        for index, (_, at_s) in enumerate(down):
+            until_s = down[index + 1][0] if index + 1 < len(down) else journal.end_s
             if at_s >= journal.end_s:
                 continue
             back_s = dict(_recovery(journal, service, instance, at_s, until_s))
             found.append(Return(service, instance, at_s, until_s, _registered_s(lines, at_s, until_s), back_s))
-    return sorted(found, key=lambda of: (of.at_s, of.instance))
+    return sorted(found, key=lambda restart: (restart.at_s, restart.instance))
 
 
 def staleness(journal: Journal) -> Staleness:
-    mortal = {service: [i for i in of if journal.fate(i).down] for service, of in journal.instances.items()}
+    mortal = {
+        service: [i for i in instances if journal.fate(i).down] for service, instances in journal.instances.items()
+    }
     stale_s = missing_s = 0.0
     false_removals = 0
     for view in journal.views:
@@ -169,15 +172,16 @@ def staleness(journal: Journal) -> Staleness:
             listed_dead = common(view.listed(instance, journal.end_s), journal.fate(instance).down)
             stale_s += length_s(common(listed_dead, up))
         for instance, absent in view.absent.items():
-            fate, unlisted = journal.fate(instance), common(absent, up)
-            not_live = merged(chain(fate.down, fate.paused, fate.stopping))
+            history, unlisted = journal.fate(instance), common(absent, up)
+            not_live = merged(chain(history.down, history.paused, history.stopping))
             missing_s += length_s(unlisted) - length_s(common(unlisted, not_live))
         false_removals += sum(journal.fate(instance).is_live(at_s) for at_s, instance in view.removals)
     return Staleness(stale_s, missing_s, len(list(_false_decisions(journal))), false_removals)
 
 
 def _detect_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
-    """From the time of a death to the first decision by whoever had not decided so already. Lines of one instance."""
+    """Return the time from a death to the first new negative decision. `lines` are the journal entries of one
+    instance."""
     against: dict[str, set[str]] = {}
     for line in lines:
         if line.time_s >= until_s:
@@ -193,7 +197,7 @@ def _detect_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
 
 
 def _registered_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
-    """From an instance's being up again until the first of those that had decided against it speaks for it."""
+    """Return the time from a restart until the first registry that had removed the instance readmits it."""
     before = [line for line in lines if line.time_s < at_s]
     if not before or before[-1].event in IN:
         return NOTHING
@@ -206,7 +210,7 @@ def _registered_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
 
 
 def _spoken_for_s(lines: Iterable[Line], was_unhealthy: bool) -> float:
-    """When one component says what makes it list an instance: a registry with checks registers it first, unhealthy."""
+    """Return when one component readmits an instance. A registry with health checks first registers it as unhealthy."""
     said: dict[str, float] = {}
     for line in lines:
         if line.event in IN:
@@ -244,7 +248,7 @@ def _recovery(
 
 
 def _false_decisions(journal: Journal) -> Iterator[Line]:
-    """A component that has spoken against an instance says so once."""
+    """Yield negative decisions about live instances, once per component until its next positive decision."""
     against: set[tuple[str, str]] = set()
     known = {instance for _, instance in _instances(journal)}
     for line in journal.of_registries():

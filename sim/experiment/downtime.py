@@ -1,7 +1,7 @@
-"""Downtime: when a class of traffic, or a service, was down, for how long, and what had broken then.
+"""Downtime: when a traffic class or a service was down, for how long, and which faults were active.
 
-A window is down where more than 10 % of the requests that ended in it were not good. So do service level agreements
-have it (Google, Cloud Functions Service Level Agreement, 6 April 2018: downtime is an error rate of more than ten
+A window is down if more than 10 % of the requests that finished in it failed or were late. This follows service level
+agreements (Google, Cloud Functions Service Level Agreement, 6 April 2018: downtime is an error rate of more than ten
 percent, a downtime period one or more consecutive minutes of it); here, the window is `run.window`. A window without
 requests is neither up nor down, and does not end an episode.
 """
@@ -24,56 +24,61 @@ NO_FAULT = "no fault"
 
 @dataclass(frozen=True, slots=True)
 class Downtime:
-    """One episode, from the start of its first window to the end of its last. Without windows that had no request,
-    it is `down_s` long."""
+    """One episode of downtime, from the start of its first window to the end of its last.
+
+    `down_s` is its length without the windows that had no requests.
+    """
 
     start_s: float
     end_s: float
     down_s: float
     failed: int
-    """Requests that were not good."""
+    """Number of requests that failed or were late."""
     causes: tuple[str, ...]
-    """Entries of `failures` that struck in it or shortly before; `no fault` alone where there is none."""
+    """Entries of `failures` that were active during the episode or shortly before; `no fault` if there was none."""
     lasts: bool
-    """Until the end of what was measured."""
+    """True if the episode lasted until the end of the measurement."""
 
 
 @dataclass(frozen=True, slots=True)
-class Course:
-    """What one replication saw of one thing between warm-up and end."""
+class UptimeHistory:
+    """The uptime and downtime of one traffic class or service in one replication, after the warm-up."""
 
     episodes: tuple[Downtime, ...]
     windows: Windows
     up: int
-    """Windows."""
+    """Number of windows in which it was up."""
     down: int
     up_s: float
     down_s: float
 
 
-def course(run: Run, windows: Windows, faults: Sequence[FaultOutline], lag_s: float, down_below: float) -> Course:
-    """`lag_s` is how long after a fault its failures may end."""
+def course(
+    run: Run, windows: Windows, faults: Sequence[FaultOutline], lag_s: float, down_below: float
+) -> UptimeHistory:
+    """Split the measured windows into uptime and downtime. A fault's failures may be recorded up to `lag_s` after
+    it."""
     chosen = np.flatnonzero(windows.measured & windows.had_requests)
     down = windows.good_share[chosen] < down_below
     lengths_s = windows.length_s[chosen]
     edges = np.flatnonzero(np.diff(np.concatenate([[False], down, [False]]).astype(np.int8)))
-    struck = Struck(run, faults)
+    timeline = Struck(run, faults)
     episodes = []
     for first, beyond in edges.reshape(-1, 2):
-        of = chosen[first:beyond]
-        start_s, end_s = float(windows.start_s[of[0]]), float(windows.end_s[of[-1]])
+        indices = chosen[first:beyond]
+        start_s, end_s = float(windows.start_s[indices[0]]), float(windows.end_s[indices[-1]])
         episodes.append(
             Downtime(
                 start_s,
                 end_s,
                 float(lengths_s[first:beyond].sum()),
-                round(float(windows.bad[of].sum())),
-                struck.between(start_s - lag_s, end_s) or (NO_FAULT,),
+                round(float(windows.bad[indices].sum())),
+                timeline.between(start_s - lag_s, end_s) or (NO_FAULT,),
                 bool(beyond == len(chosen)),
             )
         )
     counts = int((~down).sum()), int(down.sum())
-    return Course(tuple(episodes), windows, *counts, float(lengths_s[~down].sum()), float(lengths_s[down].sum()))
+    return UptimeHistory(tuple(episodes), windows, *counts, float(lengths_s[~down].sum()), float(lengths_s[down].sum()))
 
 
 class Struck:
@@ -81,23 +86,23 @@ class Struck:
 
     def __init__(self, run: Run, faults: Sequence[FaultOutline]) -> None:
         cause_of = causes_of(faults)
-        found = sorted(run.faults, key=lambda of: of[1])
+        found = sorted(run.faults, key=lambda episode: episode[1])
         self._causes = [cause_of.get(name, name) for name, _, _ in found]
         self._starts_s = np.array([start_s for _, start_s, _ in found])
         self._ends_s = np.array([end_s for _, _, end_s in found])
         self._sorted_ends_s = np.sort(self._ends_s)
 
     def between(self, start_s: float, end_s: float) -> tuple[str, ...]:
-        """Causes in force at some time in (start_s, end_s), in the order in which they began."""
+        """Return the causes that were active at some time in (start_s, end_s), in the order in which they began."""
         inside = (self._starts_s < end_s) & (self._ends_s > start_s)
-        return tuple(dict.fromkeys(self._causes[place] for place in np.flatnonzero(inside)))
+        return tuple(dict.fromkeys(self._causes[index] for index in np.flatnonzero(inside)))
 
     def count(self, start_s: float, end_s: float) -> int:
-        """Episodes in force at some time in (start_s, end_s)."""
+        """Return the number of episodes that were active at some time in (start_s, end_s)."""
         begun = int(np.searchsorted(self._starts_s, end_s, side="left"))
         return begun - int(np.searchsorted(self._sorted_ends_s, start_s, side="right"))
 
 
 def causes_of(faults: Sequence[FaultOutline]) -> Mapping[str, str]:
-    """The entry of `failures` by the name that its episodes have."""
+    """Return a mapping from each fault episode's name to its entry of `failures`."""
     return {fault.name: fault.cause for fault in faults}

@@ -1,4 +1,4 @@
-"""What is estimated from the replications of one variant: the numbers of a scope or of a gauge, with intervals."""
+"""Estimates with confidence intervals from the replications of one variant, for traffic scopes and for gauges."""
 
 from __future__ import annotations
 
@@ -16,49 +16,49 @@ GAUGES = ("utilization", "in_system_mean", "queue_mean", "busy_cores_mean")
 
 
 class Estimates(dict[str, Estimate]):
-    """Of any measure by its name, with its 95 % interval; each is made when somebody asks for it.
+    """A lazy mapping from measure names to estimates with 95 % confidence intervals.
 
-    `caveat` is what each has to say of itself. After a stop at a limit none has an interval: replications that reach
-    differently far have nothing in common.
+    `caveat` is added to each estimate's reason. If a run stopped at a limit, no estimate has an interval, because runs
+    of different lengths are not comparable.
     """
 
     def __init__(self, seen: Seen, caveat: str = "") -> None:
         self.seen, self.caveat, self.stopped = seen, caveat, stop_caveat(seen.runs)
 
     def __missing__(self, name: str) -> Estimate:
-        self[name] = with_caveats(self.alone(name), self.caveat, self.stopped)
+        self[name] = with_caveats(self.without_caveats(name), self.caveat, self.stopped)
         return self[name]
 
     def samples(self, name: str) -> Samples:
-        """What each replication says."""
+        """Return the per-replication samples of a measure."""
         return MEASURES[name].samples(MEASURES[name].looks_at(self.seen))
 
-    def alone(self, name: str, confidence: float = CONFIDENCE) -> Estimate:
-        """Without caveats."""
+    def without_caveats(self, name: str, confidence: float = CONFIDENCE) -> Estimate:
+        """Return the estimate of a measure without caveats."""
         found = self.samples(name).estimate(confidence)
         if MEASURES[name].is_rest:
             return Estimate(1.0 - found.value, 1.0 - found.high, 1.0 - found.low, found.reason)
         return found.clipped(-1.0, 1.0) if MEASURES[name].unit == "share" and found.value <= 1.0 else found
 
     def of(self, *tables: Table) -> dict[str, Estimate]:
-        """Of all measures of these tables."""
+        """Return the estimates of all measures in the given tables."""
         return {measure.name: self[measure.name] for measure in measures_of(*tables)}
 
 
 def scope_estimates(runs: Sequence[Run], kind: ScopeKind, name: str, *, caveat: str = "") -> Estimates:
-    """Of one thing that was measured."""
+    """Return the estimates of one measured scope, such as a service."""
     return Estimates(Seen(runs, [name], kind), caveat)
 
 
 def stop_caveat(runs: Sequence[Run]) -> str:
-    """How many replications stopped at a limit, or nothing."""
+    """Return a phrase that says how many replications stopped at a limit, or ""."""
     stopped = sum(run.stopped is not None for run in runs)
     which = f"all {stopped}" if stopped == len(runs) else f"{stopped} of {len(runs)}"
     return f"{which} replications stopped at a limit" if stopped else ""
 
 
 def gauge_estimates(runs: Sequence[Run], kind: str, *, caveat: str = "") -> dict[str, dict[str, Estimate]]:
-    """Estimates of the gauges of a kind by name."""
+    """Return the estimates of all gauges of one kind, by gauge name and metric."""
     gauges: dict[str, list[Gauge]] = {}
     for gauge in (gauge for run in runs for gauge in run.gauges if gauge.kind == kind):
         gauges.setdefault(gauge.name, []).append(gauge)
@@ -75,7 +75,7 @@ def _gauge_mean(gauges: Sequence[Gauge], metric: str) -> Estimate:
 
 
 def with_caveats(estimate: Estimate, caveat: str, stopped: str) -> Estimate:
-    """What an estimate has to say of itself; after a stop at a limit it has no interval."""
+    """Add the caveats to an estimate's reason, and remove its interval if a run stopped at a limit."""
     if stopped and not math.isnan(estimate.value):
         estimate = Estimate(estimate.value, reason=f"{stopped}, so there is no interval; measured up to there")
     return replace(estimate, reason="; ".join(text for text in (caveat, estimate.reason) if text))

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """How far an experiment is. `to_simulate_s` does not count the time it takes to drain."""
+    """The progress of an experiment: `done` of `jobs` runs have finished. `to_simulate_s` excludes the drain phase."""
 
     done: int
     jobs: int
@@ -39,7 +39,7 @@ Report = Callable[[Progress], None]
 
 @dataclass(frozen=True, slots=True)
 class Experiment:
-    """The models of one scenario's variants, and their runs. `warmup`: what was found, where it had to be."""
+    """The models of one scenario's variants and their runs. `warmup` is the detected warm-up, if it was automatic."""
 
     models: Sequence[Model]
     runs: Sequence[Run]
@@ -53,13 +53,13 @@ def run_experiments(
     progress: Report | None = None,
     folder: Path | None = None,
 ) -> int:
-    """Run the variants of several scenarios, all at once; returns how many runs were stored before.
+    """Run the variants of several scenarios together, and return how many runs came from the store.
 
     Args:
-        finish: is handed the number of a group and its runs as soon as the last of them has ended.
-        folder: where recorded requests are written.
+        finish: called with a group's index and its runs as soon as the last of them has finished.
+        folder: the folder for recorded requests.
     """
-    watch = _watch([model for models in groups for model in models], progress or (lambda reached: None))
+    watch = _progress_callback([model for models in groups for model in models], progress or (lambda reached: None))
     warmups, watch = _find_warmups(groups, workers, watch)
     settled = [
         [replace(model, run=final_plan(model.run, warmups[number])) for model in models]
@@ -75,14 +75,14 @@ def run_experiments(
 
 
 def _find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Watch) -> tuple[dict[int, Warmup], Watch]:
-    """Of the groups that leave it to be found, by a first pass that measures all; it counts as progress."""
+    """Detect the warm-up of the groups that have `warmup: auto`, with a pilot pass that counts as progress."""
     asking = [number for number, models in enumerate(groups) if any(model.run.warmup_auto for model in models)]
     found: dict[int, Warmup] = {}
     reached = (0, 0.0, 0)
 
-    def finish(place: int, runs: Sequence[Run]) -> None:
+    def finish(index: int, runs: Sequence[Run]) -> None:
         variants = dict.fromkeys(run.variant for run in runs)
-        found[asking[place]] = find_warmup({v: [run for run in runs if run.variant == v] for v in variants})
+        found[asking[index]] = find_warmup({v: [run for run in runs if run.variant == v] for v in variants})
 
     def note(done: int, simulated_s: float, events: int) -> None:
         nonlocal reached
@@ -95,7 +95,7 @@ def _find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Wa
 
 
 def check_plan(replications: int | None, seed: int | None) -> None:
-    """What is given instead of the scenario's own has the same limits. Raises DsimError."""
+    """Check that overrides of the replications and the seed are within the scenario's limits. Raises: DsimError."""
     from sim.model.forms.fields import LARGEST_SEED  # workers need no language
     from sim.scenario.document import MOST_REPLICATIONS
 
@@ -104,7 +104,7 @@ def check_plan(replications: int | None, seed: int | None) -> None:
 
 
 def check_workers(workers: int | None, executor: Executor | None, *, records: bool = False) -> Workers:
-    """Raises DsimError."""
+    """Return the worker count or the executor to use. Raises: DsimError for an invalid combination."""
     _check_number("workers", workers, 1)
     if executor is None:
         return workers
@@ -134,8 +134,8 @@ def models_of(
     return [replace(model, run=replace(model.run, **changes)) for model in models]
 
 
-def _watch(models: Sequence[Model], progress: Callable[[Progress], None]) -> Watch:
-    """Where the warm-up is to be found, every job is done twice."""
+def _progress_callback(models: Sequence[Model], progress: Callable[[Progress], None]) -> Watch:
+    """Return a callback that reports `Progress`. With an automatic warm-up, every job runs twice."""
     plans = [plan for model in models for plan in [model.run] * (2 if model.run.warmup_auto else 1)]
     jobs = sum(plan.replications for plan in plans)
     to_simulate_s = sum(plan.replications * plan.duration_s for plan in plans)
@@ -143,6 +143,6 @@ def _watch(models: Sequence[Model], progress: Callable[[Progress], None]) -> Wat
 
 
 def unrecorded(scenario: Scenario) -> Scenario:
-    """The scenario without its record of requests, for runs that nobody keeps."""
+    """Return the scenario with request recording turned off, for runs that are not saved."""
     plans = {name: replace(model.run, record="none") for name, model in scenario.models.items()}
     return replace(scenario, models={name: replace(m, run=plans[name]) for name, m in scenario.models.items()})

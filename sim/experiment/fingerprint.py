@@ -1,7 +1,7 @@
-"""What a run's numbers depend on, as digests: the model, the seed and the replication; the code; the versions.
+"""Digests of everything that determines a run's results: model, seed, replication, code and package versions.
 
-Two runs with the same key have the same numbers. Names of scenario, variant and files are no part of it, nor is the
-number of replications.
+Two runs with the same key have the same results. The key excludes the names of the scenario, the variant and files, and
+the number of replications.
 """
 
 from __future__ import annotations
@@ -31,16 +31,17 @@ from sim.systems.stores import STORES
 
 PACKAGE = Path(__file__).parents[1]
 READERS = ("answer", "ui")
-"""Folders of the package that only read results."""
+"""Subpackages that only read results, and so are excluded from the digest."""
 REGISTERED: tuple[Mapping[str, type], ...] = (
     POLICIES, *FILTERS.values(), LIMITS, SCALERS, STRATEGIES, STEPS, STEP_FORMS, FAULT_FORMS, REGISTRIES, STORES,
 )  # fmt: skip
-"""Where users' classes are entered."""
+"""The registries to which plugins add their classes."""
 
 
 @cache
 def engine_digest() -> str:
-    """Of dsim's sources, the packages that it computes with, Python and the type of machine."""
+    """Return a digest of dsim's sources, its numerical dependencies, the Python version and the machine
+    architecture."""
     digest = hashlib.sha256(json.dumps([versions(), platform.machine()]).encode())
     for path in sorted(_sources()):
         digest.update(path.removeprefix(str(PACKAGE)).encode())
@@ -57,8 +58,10 @@ def _sources() -> Iterator[str]:
 
 
 def code_digest() -> str | None:
-    """Of the engine and the loaded plugins. None where a class was registered by anything else, such as a notebook: its
-    code may change unseen."""
+    """Return a digest of the engine and the loaded plugins.
+
+    It is None if a class was registered from elsewhere, such as a notebook, since that code may change unnoticed.
+    """
     known = {"sim", *(plugin.path.stem for plugin in loaded_plugins())}
     if any(kind.__module__.partition(".")[0] not in known for registry in REGISTERED for kind in registry.values()):
         return None
@@ -69,7 +72,7 @@ def code_digest() -> str | None:
 
 
 def model_digest(model: Model) -> str:
-    """Of what a run takes from its model."""
+    """Return a digest of the parts of a model that affect a run."""
     from sim.scenario.resolved import plain
 
     taken = _without_paths(plain(model))
@@ -80,7 +83,7 @@ def model_digest(model: Model) -> str:
 
 
 def _without_paths(value: Any) -> Any:
-    """What was read from a file is told by the digest of its contents; where the file lay does not matter."""
+    """Remove file paths from plain model data; a file is identified by the digest of its contents."""
     if isinstance(value, dict):
         from_file = "digest" in value
         return {key: _without_paths(item) for key, item in value.items() if not (from_file and key == "origin")}

@@ -1,4 +1,4 @@
-"""Files and folders that appear whole or not at all."""
+"""Write files and folders atomically."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ TAKEN = (errno.ENOTEMPTY, errno.EEXIST, errno.ENOTDIR)
 
 
 def check_file(target: Path) -> None:
-    """Raises: DsimError where `write_whole` will not be able to write: to be asked before long work."""
+    """Check before a long computation that `write_atomically` can write the file. Raises: DsimError."""
     try:
         if target.is_dir():
             raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR))
@@ -29,10 +29,11 @@ def check_file(target: Path) -> None:
         raise DsimError(f"{target}: cannot be written: {error.strerror}; choose another file") from error
 
 
-def write_whole(target: Path, content: bytes) -> None:
-    """Write a file beside its place first, and then rename it. Links are followed; a device or a pipe is written to.
+def write_atomically(target: Path, content: bytes) -> None:
+    """Write a temporary file next to the target, then rename it. Symlinks are followed; devices and pipes are written
+    directly.
 
-    Raises: DsimError where that cannot be done.
+    Raises: DsimError if the file cannot be written.
     """
     try:
         if target.exists() and not target.is_file():
@@ -43,39 +44,40 @@ def write_whole(target: Path, content: bytes) -> None:
         raise DsimError(f"{target}: cannot be written: {error.strerror}; choose another file") from error
 
 
-def _replace(place: Path, content: bytes) -> None:
-    if place.exists():
-        place.open("ab").close()  # one that is write-protected stays
-    partial = place.with_name(f".partial-{os.getpid()}{place.suffix}")
+def _replace(path: Path, content: bytes) -> None:
+    if path.exists():
+        path.open("ab").close()  # fails for a write-protected file, which must not be replaced
+    partial = path.with_name(f".partial-{os.getpid()}{path.suffix}")
     try:
         partial.write_bytes(content)
-        if place.exists():
-            shutil.copymode(place, partial)
-        os.replace(partial, place)
+        if path.exists():
+            shutil.copymode(path, partial)
+        os.replace(partial, path)
     finally:
         partial.unlink(missing_ok=True)
 
 
 @contextmanager
 def new_folder(target: Path) -> Iterator[Path]:
-    """A hidden folder to write into, which takes the name `target` when the block ends well and vanishes otherwise.
+    """Yield a hidden folder that is renamed to `target` if the block succeeds, and deleted otherwise.
 
-    It lies on the target's file system, so that the renaming is atomic. Links are followed.
-    Raises: DsimError where the target is a file or a folder with something in it.
+    It is on the target's file system, so the rename is atomic. Symlinks are followed.
+
+    Raises: DsimError if the target is a file or a non-empty folder.
     """
     check_free(target)
     try:
-        place = target.resolve()
-        ancestor = place if os.path.ismount(place) else next(parent for parent in place.parents if parent.is_dir())
-        partial = new_partial(place, ancestor)
+        path = target.resolve()
+        ancestor = path if os.path.ismount(path) else next(parent for parent in path.parents if parent.is_dir())
+        partial = new_partial(path, ancestor)
     except OSError as error:
         raise DsimError(f"{target}: cannot write results there: {error.strerror}; choose another folder") from error
     try:
         yield partial
         release(partial)
         partial.chmod(0o755)
-        place.parent.mkdir(parents=True, exist_ok=True)
-        _move(partial, place)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        _move(partial, path)
     except BaseException:
         release(partial)
         shutil.rmtree(partial, ignore_errors=True)
@@ -83,7 +85,7 @@ def new_folder(target: Path) -> Iterator[Path]:
 
 
 def check_free(target: Path) -> None:
-    """Raises: DsimError unless results may be written to `target`."""
+    """Check that results may be written to `target`. Raises: DsimError."""
     if target.is_dir():
         if any(target.iterdir()):
             raise DsimError(f"{target}: already holds something; results never overwrite, choose another folder")
@@ -94,8 +96,8 @@ def check_free(target: Path) -> None:
 
 
 def _move(partial: Path, target: Path) -> None:
-    """Rename; where somebody else has taken the name meanwhile, keep the work under one like it and say so."""
-    if partial.parent == target:  # the root of a file system keeps its place
+    """Rename the finished folder. If the target has been taken meanwhile, keep it under a similar name and raise."""
+    if partial.parent == target:  # a mount point cannot be replaced
         for entry in partial.iterdir():
             os.replace(entry, target / entry.name)
         partial.rmdir()
@@ -107,4 +109,4 @@ def _move(partial: Path, target: Path) -> None:
             raise
         spare = Path(tempfile.mkdtemp(prefix=f"{target.name}-", dir=target.parent))
         os.replace(partial, spare)
-        raise DsimError(f"{target}: somebody else wrote there meanwhile; the results are kept in {spare}") from error
+        raise DsimError(f"{target}: another process wrote there meanwhile; the results are kept in {spare}") from error

@@ -1,7 +1,7 @@
-"""What a claim asks of a run, as an amount that must stay below what is allowed.
+"""Express a claim as a budget: an amount per run that must stay below an allowance.
 
-`p99 < 300ms` allows 1 % of the requests to take longer or to fail; `availability >= 99.9%` allows 0.1 % to be bad. Such
-shares are known far better than the quantiles themselves, and change smoothly with the load.
+`p99 < 300ms` allows 1 % of the requests to be slower or to fail; `availability >= 99.9%` allows 0.1 % to be bad. Such
+shares are estimated far more precisely than the quantiles themselves, and change smoothly with the load.
 """
 
 from __future__ import annotations
@@ -22,22 +22,22 @@ from sim.scenario.analysis import words
 from sim.scenario.expectations import parse_claims
 
 STOPPED = 100.0
-"""The excess of a run that stopped at a limit: it would have gone on to grow."""
+"""The excess assigned to a run that stopped at a limit, since its backlog would have kept growing."""
 GROWTH = 0.01
-"""Of the requests; where more than this share only lengthens the queues, the system does not keep up."""
+"""The system does not keep up if more than this share of the requests only adds to the backlog."""
 EXAMPLE = "write e.g. 'p99 < 300ms and availability >= 99.9%'"
 
 
 @dataclass(frozen=True, slots=True)
 class Goal:
-    """One claim about these sources, taken together."""
+    """One claim about the given traffic classes, taken together."""
 
     claim: Claim
     sources: tuple[str, ...]
 
     @property
     def metric(self) -> str:
-        """With its source, where it is about one: `shoppers.p99`."""
+        """Return the metric's name, with its traffic class if the claim names one: `shoppers.p99`."""
         return f"{self.claim.source}.{self.claim.metric}" if self.claim.source else self.claim.metric
 
     @property
@@ -45,7 +45,8 @@ class Goal:
         return CLAIMED[self.claim.metric].unit == "time"
 
     def write(self, value: float) -> str:
-        """A value of the metric, with its unit; of availability, as many digits as what is missing to 100 % needs."""
+        """Format a value of the metric with its unit. Availability gets enough digits to show its distance from 100
+        %."""
         measure = CLAIMED[self.claim.metric]
         if measure.unit != "share":
             return declared_time(value) if self.is_latency else write(value, measure.unit)
@@ -54,7 +55,7 @@ class Goal:
         return f"{100.0 * value:.{max(0, 2 - math.floor(math.log10(100.0 * (1.0 - value))))}f} %"
 
     def measure(self, run: Run) -> tuple[float, float]:
-        """(amount, of): the claim holds where their quotient, over all replications, is below 1."""
+        """Return (amount, allowance). The claim holds if their ratio, summed over all replications, is below 1."""
         measure = CLAIMED[self.claim.metric]
         seen = measure.looks_at(Seen([run], self.sources))
         if run.stopped is not None:
@@ -65,28 +66,30 @@ class Goal:
 
 @dataclass(frozen=True, slots=True)
 class KeepsUp:
-    """What every claim implies of open traffic: the queues do not grow for as long as the run lasts."""
+    """The condition that every claim implies for open traffic: queues must not grow throughout the run."""
 
     source: str
 
     def measure(self, run: Run) -> tuple[float, float]:
         windows = windows_of(run, run.all_work, self.source)
-        came, went = (float(of[windows.measured].sum()) for of in (windows.offered, windows.ended + windows.cancelled))
+        came, went = (
+            float(counts[windows.measured].sum()) for counts in (windows.offered, windows.ended + windows.cancelled)
+        )
         return max(came - went, 0.0) / GROWTH, came
 
 
 def read_goals(text: str, sources: Sequence[str], variants: Collection[str]) -> tuple[Goal, ...]:
-    """Of a claim as `expect:` has it, in a variant with these sources. Raises: DsimError."""
+    """Parse a claim in the syntax of `expect:`, for a variant with these traffic classes. Raises: DsimError."""
     try:
         claims = parse_claims(text)
         for claim in claims:
-            _check(claim, sources, variants)
+            _check_searchable(claim, sources, variants)
     except MistakeError as error:
         raise DsimError(f"the claim {text!r}: {error.text}") from error
     return tuple(Goal(claim, (claim.source,) if claim.source else tuple(sources)) for claim in claims)
 
 
-def _check(claim: Claim, sources: Sequence[str], variants: Collection[str]) -> None:
+def _check_searchable(claim: Claim, sources: Sequence[str], variants: Collection[str]) -> None:
     source, measure = claim.source, CLAIMED[claim.metric]
     good = ">" if measure.better == "more" else "<"
     if source in variants and source not in sources:
@@ -98,8 +101,8 @@ def _check(claim: Claim, sources: Sequence[str], variants: Collection[str]) -> N
     if measure.unit == "rate" and not measure.limits_load:
         raise MistakeError(f"{claim.text} is about a rate, which is what capacity looks for; {EXAMPLE}")
     if not measure.limits_load:
-        limiting = sorted(CLAIMED.values(), key=lambda of: (of.unit != "share", of.place))
-        asked = listed([of.claim for of in limiting if of.limits_load], "or")
+        limiting = sorted(CLAIMED.values(), key=lambda candidate: (candidate.unit != "share", candidate.place))
+        asked = listed([candidate.claim for candidate in limiting if candidate.limits_load], "or")
         raise MistakeError(
             f"{claim.text} is about {claim.metric}, which sets no highest load; ask for {asked}; {EXAMPLE}"
         )

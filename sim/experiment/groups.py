@@ -19,7 +19,7 @@ LEAST_REQUESTS = 5
 TIMES_THE_REST = 4.0
 POINTS_ABOVE_THE_REST = 0.2
 TIMES_THE_TOTAL = 1.5
-"""Below this ratio, the total already shows how the group fares."""
+"""Below this ratio, the total already reflects the group's performance."""
 TIMES_SLOWER = 10.0
 """A group without a latency objective is slow if its median is this many times the p99 of all other requests."""
 LEAST_SLOW_S = 1.0
@@ -27,7 +27,7 @@ LEAST_SLOW_S = 1.0
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class RequestGroup:
     """A traffic class, or its requests to one endpoint. `scopes` are the names under which runs record it."""
 
     source: str
@@ -48,7 +48,7 @@ class Group:
 
 @dataclass(frozen=True, slots=True)
 class Minority:
-    """A group that fares much worse than the other requests. Shares are pooled over all runs."""
+    """A group that performs much worse than the other requests. Shares are pooled over all runs."""
 
     name: str
     source: str
@@ -68,17 +68,19 @@ class Minority:
         return self.failed_share + self.late_share
 
 
-def endpoint_groups(results: Replications, variant: str, source: str) -> list[Group]:
+def endpoint_groups(results: Replications, variant: str, source: str) -> list[RequestGroup]:
     """Return a group for each endpoint of a traffic class; none if the class has only one."""
     scopes: dict[str, list[str]] = {}
     for scope in results.of(variant)[0].scopes:
         if scope.kind == "request" and scope.call.caller.client == source and scope.call.about is None:
             scopes.setdefault(str(scope.call.to), []).append(scope.name)
-    return [Group(source, endpoint, tuple(names)) for endpoint, names in scopes.items()] if len(scopes) > 1 else []
+    return (
+        [RequestGroup(source, endpoint, tuple(names)) for endpoint, names in scopes.items()] if len(scopes) > 1 else []
+    )
 
 
 def minorities(results: Replications, variant: str) -> tuple[Minority, ...]:
-    """Return the groups that fare much worse than the other requests, the worst first.
+    """Return the groups that perform much worse than the other requests, the worst first.
 
     A class is left out if one of its endpoints accounts for its trouble, and endpoints are left out if the whole class
     suffers alike.
@@ -88,10 +90,10 @@ def minorities(results: Replications, variant: str) -> tuple[Minority, ...]:
     if len(sources) == 1 and not endpoints[sources[0].name]:
         return ()
 
-    def pool(group: Group) -> Scope:
+    def pool(group: RequestGroup) -> Scope:
         return taken_together(group.estimates(results, variant).seen.scopes)
 
-    classes = {source.name: pool(Group(source.name, "", (source.name,))) for source in sources}
+    classes = {source.name: pool(RequestGroup(source.name, "", (source.name,))) for source in sources}
     found: list[Minority] = []
     for source in sources:
         others = [scope for name, scope in classes.items() if name != source.name]
@@ -108,7 +110,7 @@ def minorities(results: Replications, variant: str) -> tuple[Minority, ...]:
 
 
 def _minority(name: str, source: SourceOutline, own: Scope, others: Sequence[Scope]) -> Minority | None:
-    """Return the figures of a group if it fares much worse than the others."""
+    """Return the figures of a group if it performs much worse than the others."""
     other_count = sum(scope.wanted for scope in others)
     if own.wanted < LEAST_REQUESTS or not other_count:
         return None

@@ -1,4 +1,4 @@
-"""Replications of models: read from the store where they were computed before, simulated where not."""
+"""Execute replications: read them from the run store if they were computed before, and simulate them otherwise."""
 
 from __future__ import annotations
 
@@ -20,16 +20,16 @@ from sim.experiment.run_store import open_store
 from sim.model import Model
 
 WORTH_PROCESSES_S = 4.0
-"""Remaining work from which starting processes (about a second each) pays."""
+"""Remaining work, in seconds, above which it pays to start processes (about a second each)."""
 Finish = Callable[[int, list[Run]], None]
 """Called with the number of a group and its runs, in the order of its models and their replications."""
 Workers = int | Executor | None
-"""Jobs at a time, None where that is for us to choose; or the executor that does them."""
+"""The number of concurrent jobs, None to choose automatically, or an executor that runs them."""
 
 
 @dataclass(frozen=True, slots=True)
-class Job:
-    """One replication of one variant. `requests_path` is where recorded requests go."""
+class ReplicationJob:
+    """One replication of one variant. Recorded requests are written to `requests_path`."""
 
     model: Model
     replication: int
@@ -44,20 +44,20 @@ def run_groups(
     folder: Path | None = None,
     first: int = 0,
 ) -> int:
-    """Run every replication of every model, all groups at once; returns how many runs were stored before.
+    """Run every replication of every model of all groups, and return how many runs came from the store.
 
     Args:
-        finish: is handed a group's runs when the last of them has ended, and nobody keeps them after.
-        folder: where recorded requests are written.
-        first: the replications before it have been run.
+        finish: called with a group's runs when the last of them has finished; they are not kept afterwards.
+        folder: the folder for recorded requests.
+        first: the first replication to run; earlier ones have been run already.
     """
     jobs = [(number, job) for number, models in enumerate(groups) for job in _jobs(models, folder, first)]
     runs: list[dict[int, Run]] = [{} for _ in groups]
     sizes = [sum(model.run.replications - first for model in models) for models in groups]
 
-    def take(place: int, run: Run) -> None:
-        group = jobs[place][0]
-        runs[group][place] = run
+    def take(index: int, run: Run) -> None:
+        group = jobs[index][0]
+        runs[group][index] = run
         if len(runs[group]) == sizes[group]:
             finish(group, [run for _, run in sorted(runs[group].items())])
             runs[group].clear()
@@ -65,7 +65,7 @@ def run_groups(
     return _run_or_read([job for _, job in jobs], take, workers, watch)
 
 
-def _jobs(models: Sequence[Model], folder: Path | None, first: int) -> list[Job]:
+def _jobs(models: Sequence[Model], folder: Path | None, first: int) -> list[ReplicationJob]:
     jobs = []
     for model in models:
         for replication in range(first, model.run.replications):
@@ -74,11 +74,11 @@ def _jobs(models: Sequence[Model], folder: Path | None, first: int) -> list[Job]
                 assert folder is not None
                 path = folder / "requests" / f"{model.variant}-{replication}.parquet"
                 path.parent.mkdir(exist_ok=True)
-            jobs.append(Job(model, replication, path))
+            jobs.append(ReplicationJob(model, replication, path))
     return jobs
 
 
-def _run_or_read(jobs: Sequence[Job], take: Take[Run], workers: Workers, watch: Watch) -> int:
+def _run_or_read(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers, watch: Watch) -> int:
     store = open_store()
     keys = _keys(jobs) if store else {}
     left, done, simulated_s, events = [], 0, 0.0, 0
@@ -92,8 +92,8 @@ def _run_or_read(jobs: Sequence[Job], take: Take[Run], workers: Workers, watch: 
         watch(done, simulated_s, events)
         take(number, run)
 
-    def take_new(place: int, run: Run) -> None:
-        number = left[place]
+    def take_new(index: int, run: Run) -> None:
+        number = left[index]
         if store and number in keys:
             store.keep(keys[number], run)
         take(number, run)
@@ -103,8 +103,8 @@ def _run_or_read(jobs: Sequence[Job], take: Take[Run], workers: Workers, watch: 
     return done
 
 
-def _keys(jobs: Sequence[Job]) -> dict[int, str]:
-    """Of each job that may be stored: one that records requests is always simulated."""
+def _keys(jobs: Sequence[ReplicationJob]) -> dict[int, str]:
+    """Return the store key of each job that may be stored. A job that records requests is always simulated."""
     code = code_digest()
     if code is None:
         return {}
@@ -117,16 +117,16 @@ def _keys(jobs: Sequence[Job]) -> dict[int, str]:
 
 
 def counting_on(watch: Watch, done: int, simulated_s: float, events: int) -> Watch:
-    """From jobs that have ended before."""
+    """Return a progress callback that adds the totals of the jobs that finished earlier."""
     return lambda jobs, seconds, number: watch(done + jobs, simulated_s + seconds, events + number)
 
 
-def _simulate(jobs: Sequence[Job], take: Take[Run], workers: Workers, watch: Watch) -> None:
-    """In threads where the compiled kernel does the work; registries, stores and plugins run much Python."""
+def _simulate(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers, watch: Watch) -> None:
+    """Simulate the jobs: in threads if the compiled kernel does the work, in processes if much Python code runs."""
     _compile(watch)
     if isinstance(workers, Executor):
-        far = [FarJob(job, engine_digest(), loaded_plugins()) for job in jobs]
-        run_jobs(simulate_far, far, take, workers, watch)
+        remote = [FarJob(job, engine_digest(), loaded_plugins()) for job in jobs]
+        run_jobs(simulate_far, remote, take, workers, watch)
     elif not loaded_plugins() and not any(job.model.components for job in jobs):
         run_jobs(simulate_job, jobs, take, workers or cores(), watch, "threads")
     elif workers is not None:
@@ -142,12 +142,12 @@ def _simulate(jobs: Sequence[Job], take: Take[Run], workers: Workers, watch: Wat
 
 
 def cores() -> int:
-    """Those that this process may use."""
+    """Return the number of CPU cores that this process may use."""
     return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
 
 
 def _compile(watch: Watch) -> None:
-    """Compile the kernel here, so that several workers do not do it at once. A sign of progress before and after."""
+    """Compile the kernel here, so that several workers do not do it at once. Progress is reported before and after."""
     from sim.engine import prepare
 
     watch(0, 0.0, 0)
@@ -155,8 +155,8 @@ def _compile(watch: Watch) -> None:
     watch(0, 0.0, 0)
 
 
-def simulate_job(job: Job, report: Report) -> Run:
-    """Runs in the workers; they import the engine when they need it."""
+def simulate_job(job: ReplicationJob, report: Report) -> Run:
+    """Simulate one job. This runs in the workers, which import the engine lazily."""
     from sim.engine import simulate
     from sim.engine.observed.blame import sample_of
 
@@ -169,9 +169,9 @@ def simulate_job(job: Job, report: Report) -> Run:
 
 @dataclass(frozen=True, slots=True)
 class FarJob:
-    """A job for a process that somebody else started, with the digest of the engine that is to do it."""
+    """A job for an externally started worker, with the digest of the engine that it requires."""
 
-    job: Job
+    job: ReplicationJob
     engine: str
     plugins: tuple[Plugin, ...]
 
@@ -179,17 +179,17 @@ class FarJob:
 _preparing = Lock()
 
 
-def simulate_far(far: FarJob, report: Report) -> Run:
-    """Raises: DsimError where this process has another engine, or other plugins."""
+def simulate_far(remote: FarJob, report: Report) -> Run:
+    """Simulate a job on a remote worker. Raises: DsimError if this process has a different engine or plugins."""
     from sim.engine import prepare
 
-    if engine_digest() != far.engine:
+    if engine_digest() != remote.engine:
         raise DsimError(
             f"a worker on {platform.node()} has another version of dsim, of Python or of a package, and would compute "
             "other numbers; install the same ones there as here, and start the worker again"
         )
     with _preparing:  # a worker may have several threads
-        for path, source in far.plugins:
+        for path, source in remote.plugins:
             load_plugin(path, source)
         prepare()
-    return simulate_job(far.job, report)
+    return simulate_job(remote.job, report)

@@ -1,8 +1,8 @@
-"""Does a claim hold? Judged on the interval, not on the mean: shown, refuted, or not shown yet.
+"""Judge a claim by its confidence interval, not by the mean: it holds, fails, or is undecided.
 
-`holds` and `fails` need the whole interval on one side of the limit. A claim about a quantile is one about a share, and
-is judged as such: p99 is below 400 ms where surely fewer than 1 % of the requests take longer. How often that errs is
-told in docs/reference/statistics.md.
+`holds` and `fails` need the whole interval on one side of the limit. A claim about a quantile is judged as a claim
+about a share: p99 is below 400 ms if significantly fewer than 1 % of the requests take longer.
+docs/reference/statistics.md gives the error rates.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ Interval = tuple[float, float]
 
 @dataclass(frozen=True, slots=True)
 class Judgement:
-    """One claim about one variant, after `runs` replications."""
+    """The verdict on one claim for one variant, after `runs` replications."""
 
     claim: Claim
     variant: str
@@ -40,17 +40,17 @@ class Judgement:
     base: Estimate | None = None
     """The same metric of the variant that this one is compared with."""
     reason: str = ""
-    """Why a claim fails whatever was measured, or why no interval decides it."""
+    """Why the claim fails regardless of the measurements, or why no interval can decide it."""
 
 
 def judge_all(results: Replications) -> list[Judgement]:
-    """Every claim of the scenario's `expect:`, for each variant that it is about and that was run."""
-    lines = lines_of(results.origin.expectations, results.variants)
+    """Judge every claim under the scenario's `expect:`, for each simulated variant that it applies to."""
+    lines = claim_variant_pairs(results.origin.expectations, results.variants)
     return [judge(results, claim, variant) for claim, variant in lines]
 
 
-def lines_of(expectations: Iterable[Expectation], variants: Sequence[str]) -> list[tuple[Claim, str]]:
-    """Each claim with each of the variants that it is about."""
+def claim_variant_pairs(expectations: Iterable[Expectation], variants: Sequence[str]) -> list[tuple[Claim, str]]:
+    """Return a (claim, variant) pair for each claim and each variant that it applies to."""
     return [
         (claim, variant)
         for expectation in expectations
@@ -61,28 +61,27 @@ def lines_of(expectations: Iterable[Expectation], variants: Sequence[str]) -> li
 
 
 def judge(results: Replications, claim: Claim, variant: str, *, confidence: float = CONFIDENCE) -> Judgement:
-    """Hold one claim against the results of one variant; an interval of this `confidence` decides.
+    """Judge one claim against the results of one variant, with an interval at the given `confidence`.
 
-    Whatever is claimed of a variant fails where a run of it stopped at a limit, being overloaded, or broke a rule of
-    `invariants`.
+    Every claim fails if a run of the variant stopped at a limit because of overload, or violated one of `invariants`.
     """
     runs, measure, own = results.of(variant), CLAIMED[claim.metric], _measured(results, claim, variant)
     samples, value = own.samples(measure.name), _estimate(measure, own, confidence)
     judged = Judgement(claim, variant, "undecided", len(runs), value, reason=value.reason)
-    for what, sentences in _mishaps(runs).items():
+    for problem, sentences in _mishaps(runs).items():
         if sentences:
             return replace(
-                judged, status="fails", reason=f"{len(sentences)} of {len(runs)} runs {what}: {sentences[0]}"
+                judged, status="fails", reason=f"{len(sentences)} of {len(runs)} runs {problem}: {sentences[0]}"
             )
     if claim.of is None:
         above = _above_limit(claim, samples, value, confidence)
     elif claim.of not in results.variants or claim.of in results.unstable():
-        what = "stopped at a limit" if claim.of in results.variants else "was not run"
-        return replace(judged, reason=f"{claim.of} {what}, so nothing can be compared with it")
+        problem = "stopped at a limit" if claim.of in results.variants else "was not run"
+        return replace(judged, reason=f"{claim.of} {problem}, so nothing can be compared with it")
     else:
         other = _measured(results, claim, claim.of)
         base = other.samples(measure.name)
-        if math.isinf(value.value) and all(_is_infinite(of, confidence) for of in (samples, base)):
+        if math.isinf(value.value) and all(_is_infinite(side, confidence) for side in (samples, base)):
             return replace(judged, status="fails", reason=f"and so it is in {claim.of}")
         above, reason = _above_base(claim, samples, base, confidence)
         judged = replace(judged, base=_estimate(measure, other, confidence), reason=reason)
@@ -93,7 +92,7 @@ def judge(results: Replications, claim: Claim, variant: str, *, confidence: floa
 
 
 def _mishaps(runs: Sequence[Run]) -> dict[str, list[str]]:
-    """What went wrong in runs whatever they measured, a sentence a run."""
+    """Return the problems that invalidate runs regardless of their measurements, with one sentence per run."""
     return {
         "did not end": [run.stopped for run in runs if run.stopped is not None],
         "broke an invariant": [run.violations[0] for run in runs if run.violations],
@@ -101,7 +100,7 @@ def _mishaps(runs: Sequence[Run]) -> dict[str, list[str]]:
 
 
 def _status(op: Op, above: Interval) -> Status:
-    """`above` is how far the metric lies above the limit, from … to; nan without an interval."""
+    """Return a claim's status from `above`, the interval of the metric minus the limit (nan if there is none)."""
     low, high = above
     holds, fails = {
         "<": (high < 0.0, low >= 0.0),
@@ -113,7 +112,8 @@ def _status(op: Op, above: Interval) -> Status:
 
 
 def _above_limit(claim: Claim, samples: Samples, value: Estimate, confidence: float) -> Interval:
-    """Of a quantile: by how much the share of slower requests exceeds the allowed one."""
+    """Return the interval of the metric minus the limit; for a quantile, of the share of slower requests minus the
+    allowed share."""
     if isinstance(samples, Latencies):
         if len(samples.histograms) < 2:
             return math.nan, math.nan
@@ -123,8 +123,8 @@ def _above_limit(claim: Claim, samples: Samples, value: Estimate, confidence: fl
 
 
 def _above_base(claim: Claim, samples: Samples, base: Samples, confidence: float) -> tuple[Interval, str]:
-    """How far the metric lies above its share of the other variant's, in pairs of replications; and why that is not
-    known."""
+    """Return the paired interval of the metric minus its allowed share of the other variant's, and why it is missing if
+    so."""
     contrast = samples.minus(base, claim.limit)
     found = contrast.interval(confidence)
     low, high = found.low, found.high
@@ -136,15 +136,15 @@ def _above_base(claim: Claim, samples: Samples, base: Samples, confidence: float
 
 
 def _is_infinite(samples: Samples, confidence: float) -> bool:
-    """Is a quantile surely among the failures?"""
+    """Return whether significantly more requests failed than the quantile allows."""
     if not isinstance(samples, Latencies) or len(samples.histograms) < 2:
         return False
     return slower_share(samples.histograms, samples.failures, math.inf, confidence)[0] > 1.0 - samples.q
 
 
-def _estimate(measure: Measure, of: Estimates, confidence: float) -> Estimate:
-    """No count is below 0. Too few requests for an interval still have a quantile."""
-    found, samples = of.alone(measure.name, confidence), of.samples(measure.name)
+def _estimate(measure: Measure, estimates: Estimates, confidence: float) -> Estimate:
+    """Return a measure's estimate. Counts are clipped at 0, and a quantile is given even without an interval."""
+    found, samples = estimates.without_caveats(measure.name, confidence), estimates.samples(measure.name)
     if measure.unit == "count" and found.has_interval:
         return replace(found, low=max(found.low, 0.0))
     if isinstance(samples, Latencies) and math.isnan(found.value):
@@ -153,14 +153,16 @@ def _estimate(measure: Measure, of: Estimates, confidence: float) -> Estimate:
 
 
 def _reaching(value: Estimate, limit: float) -> Estimate:
-    """The interval with the limit in it, which was not refuted: a quantile is judged by a share, and its own interval
-    may end a little earlier."""
+    """Widen the interval of an undecided claim to include the limit.
+
+    A quantile is judged by a share, so its own interval may end just short of the limit.
+    """
     if not value.has_interval:
         return value
     return replace(value, low=min(value.low, limit), high=max(value.high, limit))
 
 
 def _measured(results: Replications, claim: Claim, variant: str) -> Estimates:
-    """Of the traffic and the part of the run that the claim is about."""
+    """Return the estimates for the traffic class and the time range that the claim applies to."""
     span = results.models[variant].run.span(claim.after_s, claim.before_s)
     return results.measured(variant, *filter(None, [claim.source]), span=span)

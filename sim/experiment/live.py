@@ -1,4 +1,4 @@
-"""One replication by itself: followed window by window while it goes on, or traced request by request."""
+"""Run a single replication, either with live progress by window or with request tracing."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ if TYPE_CHECKING:
     from sim.scenario import Scenario
 
 EVERY_S = 0.04
-"""Wall time between two calls with new windows."""
+"""Wall time between two callbacks with new windows, in seconds."""
 SLICE_EVENTS = 1 << 14
-"""Events between two looks at the clock: some milliseconds, also in overload."""
+"""Events between two checks of the wall clock: a few milliseconds' worth, even in overload."""
 LOOK_EVERY_S = 0.005
-"""The same for runs with much of a control plane."""
+"""Wall time between such checks in runs dominated by the control plane, in seconds."""
 
 
 def follow(
@@ -38,17 +38,18 @@ def follow(
     tracing: Tracing | None = None,
     is_brief: bool = False,
 ) -> Run:
-    """Run one replication, and see what becomes of its traffic while it goes on. The numbers are those of `sim.run`.
+    """Run one replication and report its traffic live. The results are identical to those of `sim.run`.
 
     Args:
-        model: `scenario.resolve(variant)`; of a scenario, or of a path or a name of the gallery, the baseline.
-        watch: called up to 25 times a second with the windows that have ended so far, and the columns of each source
-            (see `Run.windows`). What it raises ends the run.
-        is_wanted: asked every few milliseconds.
-        tracing: which requests are traced (`Run.traced`).
-        is_brief: the run has no quantiles of what is inside the system, and only a `sample` of what was traced.
+        model: a model from `scenario.resolve(variant)`. For a scenario, a path or a gallery name, the baseline is run.
+        watch: called up to 25 times a second with the finished windows of each traffic class (see `Run.windows`).
+            An exception that it raises ends the run.
+        is_wanted: polled every few milliseconds; the run is cancelled when it returns False.
+        tracing: which requests to trace (`Run.traced`).
+        is_brief: omit the latency quantiles inside the system, and keep only a `sample` of the traces.
+
     Returns: the run; its requests are not recorded.
-    Raises: Cancelled once the run is not wanted any more; DsimError for what cannot run.
+    Raises: Cancelled if `is_wanted` returns False; DsimError if the model cannot be run.
     """
     if not isinstance(model, Model):
         from sim.scenario import scenario_of
@@ -86,14 +87,16 @@ def trace_requests(
     to_s: float = math.inf,
     one_in: int = 1,
 ) -> Traced:
-    """Run one replication, whose numbers are those of `sim.run`, and keep every attempt of every call that requests
-    caused: `.spans` and `.requests` are tables.
+    """Run one replication and trace every attempt of every call that its requests cause.
+
+    The results are identical to those of `sim.run`. The returned `.spans` and `.requests` are tables.
 
     Args:
-        variant: by default the baseline.
-        from_s, to_s: requests that begin in this time are traced, at most up to the end of the run.
-        one_in: 10 for a tenth of them, spread evenly.
-    Raises: DsimError for what cannot run, or be traced.
+        variant: the variant to run; by default the baseline.
+        from_s, to_s: trace the requests that start in this interval, in seconds; it is capped at the end of the run.
+        one_in: the sampling ratio; 10 traces every tenth request.
+
+    Raises: DsimError if the scenario cannot be run or traced.
     """
     from sim.scenario import scenario_of
 

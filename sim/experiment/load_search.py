@@ -1,8 +1,8 @@
-"""The search for the highest load that a claim holds: which loads are run, and how often.
+"""The algorithm of the capacity search: which loads are simulated, and with how many replications.
 
-It climbs from a low load in steps until the claim fails, then closes in from both sides, and adds replications until
-the answer is known well enough. So what it finds is the load up to which the claim holds, even where it holds again
-further up.
+It steps up from a low load until the claim fails, narrows the bracket from both sides, and adds replications until the
+result is precise enough. So it finds the first load at which the claim fails, even if the claim holds again at a higher
+one.
 """
 
 from __future__ import annotations
@@ -17,23 +17,23 @@ from sim.core.statistics import Estimate
 from sim.core.statistics.crossing import LEAST_EXCESS, STEEP, Excess, crossing, first_crossing
 
 STEPS = 5
-"""On the way up to the load that is the most by analysis; from there on, each step adds OVERLOAD."""
+"""Number of steps up to the analytic saturation load; beyond it, each step adds the share `OVERLOAD`."""
 OVERLOAD = 0.25
 UNKNOWN = 0.25, 2.0
-"""The first load and the factor between steps where the analysis knows no such load."""
+"""The first load and the factor between steps, if the analysis gives no saturation load."""
 LEAST, MOST = 0.01, 64.0
-"""Loads that are tried at all: of the file's, and of the most that can be carried."""
+"""Range of loads to try: the lowest as a factor on the scenario's load, the highest on the saturation load."""
 HOPELESS = 4.0
-"""Of what can be carried, where no more is answered than before."""
+"""Multiple of the saturation load at which the search gives up if throughput has stopped rising."""
 NEAR, FAR = 1.01, 1.1
-"""Neighbouring loads are close enough with this factor between them; with the second one where nothing is steep."""
+"""The bracket is narrow enough at the first ratio between its loads, or at the second if the excess is not steep."""
 COARSE = 1.05
 PRECISION = 0.02
-"""Half of the interval over the value, from which on no replications are added."""
-PATIENCE = 4
-"""Times the number of replications that was asked for: the most that are run."""
+"""Relative half-width of the interval below which no replications are added."""
+MAX_REPLICATION_FACTOR = 4
+"""Largest number of replications, as a multiple of the requested number."""
 SCOUTS = 3
-"""Replications on the way to the neighbourhood of the answer."""
+"""Number of replications per load while the search is still locating the limit."""
 
 
 class NoLoadError(Exception):
@@ -46,8 +46,10 @@ class EveryLoadError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Trial:
-    """What runs at one load said of the conditions. `load` is a factor on the file's; `excess` has the shape
-    (conditions, 2, replications): amounts, and what they are of."""
+    """The outcome of the runs at one load. `load` is a factor on the scenario's load.
+
+    `excess` has the shape (conditions, 2, replications); the middle axis holds each amount and its allowance.
+    """
 
     load: float
     excess: np.ndarray
@@ -59,19 +61,22 @@ class Trial:
 
     @property
     def height(self) -> float:
-        """The logarithm of the largest excess; below 0 the claim holds."""
-        return max(float(Excess(of[:1], of[1:]).heights()[0]) for of in self.excess)
+        """Return the logarithm of the largest ratio of amount to allowance; the claim holds if it is negative."""
+        return max(float(Excess(condition[:1], condition[1:]).heights()[0]) for condition in self.excess)
 
 
 @dataclass(slots=True)
 class LoadSearch:
-    """`run(load, replications)` tries a load. `most` is the load that can just be carried by analysis, inf or nan where
-    that is not known. `users` is the number of closed users at the file's load, where nothing else sends requests."""
+    """The search for the highest load at which a claim holds.
+
+    `run(load, replications)` simulates a load. `most` is the analytic saturation load, or inf or nan if unknown.
+    `users` is the number of users at the scenario's load, if all traffic is closed.
+    """
 
     run: Callable[[float, int], Trial]
     most: float
     wanted: int
-    """Replications of the loads around the answer, at least."""
+    """Minimum number of replications for the loads near the result."""
     users: int | None = None
     is_closed: bool = False
     ceiling: float = math.inf
@@ -79,12 +84,12 @@ class LoadSearch:
     is_coarse: bool = False
     """Whether to stop at neighbours that are `COARSE` apart, and to add no replications."""
     trials: dict[float, Trial] = field(default_factory=dict)
-    """By load, each with the most replications that were run."""
+    """The latest trial at each load, which has the most replications."""
     replications: int = 0
-    """Of each load that counts now."""
+    """Number of replications that a trial currently needs in order to count."""
     _start: float = 0.0
     _steps: int = 0
-    """Those that closed in."""
+    """Number of narrowing steps so far."""
 
     def __post_init__(self) -> None:
         self.replications = min(SCOUTS, self.wanted)
@@ -95,7 +100,8 @@ class LoadSearch:
         return math.isfinite(self.most) and self.most > 0.0
 
     def find(self) -> Estimate:
-        """The load up to which the claim holds, as a factor on the file's. Raises: NoLoadError, EveryLoadError."""
+        """Return the highest load at which the claim holds, as a factor on the scenario's load. Raises: NoLoadError,
+        EveryLoadError."""
         while True:
             while (load := self._next()) is not None:
                 self.trials[load] = self.run(load, self.replications)
@@ -103,7 +109,7 @@ class LoadSearch:
                 self.replications = self.wanted
                 continue
             found = self.estimate()
-            most = PATIENCE * self.wanted
+            most = MAX_REPLICATION_FACTOR * self.wanted
             if self.is_coarse or not found.half_width > PRECISION * found.value or self.replications >= most:
                 return found
             needed = self.replications * (found.half_width / (PRECISION * found.value)) ** 2
@@ -112,25 +118,25 @@ class LoadSearch:
     def estimate(self) -> Estimate:
         known = self.known()
         arrays = np.stack([trial.excess[:, :, : self.replications] for trial in known], axis=2)
-        return first_crossing(np.array([trial.load for trial in known]), [Excess(*of) for of in arrays])
+        return first_crossing(np.array([trial.load for trial in known]), [Excess(*condition) for condition in arrays])
 
     def known(self) -> list[Trial]:
-        """The loads that were run often enough, ascending."""
+        """Return the trials that have enough replications, in ascending order of load."""
         return [
             self.trials[load] for load in sorted(self.trials) if self.trials[load].replications >= self.replications
         ]
 
     def neighbours(self) -> tuple[Trial | None, Trial | None]:
-        """The highest load up to which the claim held, and the lowest at which it failed."""
+        """Return the bracket: the last trial before the first failure, and that first failing trial."""
         known = self.known()
         fails = next((number for number, trial in enumerate(known) if trial.height >= 0.0), len(known))
         return (known[fails - 1] if fails else None), (known[fails] if fails < len(known) else None)
 
     def _next(self) -> float | None:
-        """The load to run now; None when the answer lies between two neighbours that are close enough."""
+        """Return the next load to simulate, or None if the bracket is narrow enough."""
         below, above = self.neighbours()
         if below is None and above is None:
-            return self._whole(min(self._start, self.ceiling))
+            return self._round_to_users(min(self._start, self.ceiling))
         if above is None:
             assert below is not None
             return self._higher(below)
@@ -149,18 +155,20 @@ class LoadSearch:
             higher = below.load * UNKNOWN[1]
         else:
             higher = below.load + max(most / STEPS, below.load * OVERLOAD if below.load >= most else 0.0)
-            higher = min(higher, max(self._foreseen(), below.load * FAR))
-        return max(self._whole(min(higher, self.ceiling)), below.load + 1.0 / self.users if self.users else 0.0)
+            higher = min(higher, max(self._predicted_failing_load(), below.load * FAR))
+        return max(
+            self._round_to_users(min(higher, self.ceiling)), below.load + 1.0 / self.users if self.users else 0.0
+        )
 
-    def _foreseen(self) -> float:
-        """A load that fails, if the excess goes on to rise as it did: what lies far beyond takes long to simulate."""
+    def _predicted_failing_load(self) -> float:
+        """Extrapolate the excess to a load that just fails; loads far beyond the limit take long to simulate."""
         known = self.known()[-2:]
         if len(known) < 2 or known[0].height <= math.log(LEAST_EXCESS):
             return math.inf
         return crossing(np.array([t.load for t in known]), np.array([t.height for t in known]), 0.4 * STEEP)
 
     def _is_hopeless(self, below: Trial) -> bool:
-        """Is the system full, and the claim no nearer to failing?"""
+        """Return whether the system is saturated and the claim is still no closer to failing."""
         before = max((trial for trial in self.known() if trial.load < below.load), key=lambda t: t.load, default=None)
         if before is None or self.is_closed or not self._is_known or before.load < self.most:
             return False
@@ -174,11 +182,14 @@ class LoadSearch:
         least = max(LEAST, 1.0 / self.users if self.users else 0.0)
         if above.load <= least:
             raise NoLoadError
-        return max(self._whole(above.load / 4.0), least)
+        return max(self._round_to_users(above.load / 4.0), least)
 
     def _between(self, below: Trial, above: Trial) -> float | None:
-        """Aims a little beyond the crossing, on the side whose neighbour is farther away; now and then at the middle,
-        which helps where the excess jumps."""
+        """Return the next load inside the bracket, or None if the bracket is narrow enough.
+
+        It aims just past the interpolated crossing, towards the farther end. Every third step bisects, which helps if
+        the excess jumps.
+        """
         rise, factor = above.height - below.height, above.load / below.load
         near = COARSE if self.is_coarse else NEAR
         if factor <= near or (factor <= FAR and (rise <= STEEP or self.replications < self.wanted)):
@@ -190,9 +201,9 @@ class LoadSearch:
             loads, heights = np.array([below.load, above.load]), np.array([below.height, above.height])
             load = crossing(loads, heights, level)
         edge = (above.load - below.load) * 0.05
-        load = self._whole(min(max(load, below.load + edge), above.load - edge))
+        load = self._round_to_users(min(max(load, below.load + edge), above.load - edge))
         return load if below.load < load < above.load else None
 
-    def _whole(self, load: float) -> float:
-        """There is no part of a user."""
+    def _round_to_users(self, load: float) -> float:
+        """Round a load to a whole number of users if all traffic is closed."""
         return max(round(load * self.users), 1) / self.users if self.users else load

@@ -1,7 +1,7 @@
-"""Manifests of older formats, brought to today's: one function a step.
+"""Upgrade result manifests from older formats to the current one, with one function per step.
 
-A step is never changed once its format has been released. It works on plain data alone, since the classes that it was
-written from go on changing.
+A step never changes once its format has been released. It works only on plain data, because the classes that the data
+came from keep changing.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ SERVICE: Facts = {
     "limits": [], "cache_bytes": None, "spare": [], "stoppable": 0, "slowdown": [], "broker": None, "consumes": [],
     "version": None, "canaries": 0, "buffers": {}, "workers": [],
 }  # fmt: skip
-"""What models of format 5 have besides, as it was before there was a choice."""
+"""The fields that format 5 added to models, with the values that match the earlier behaviour."""
 
 
 def from_4(facts: Facts) -> Facts:
-    """Format 5 knows expectations, and models with autoscalers, filters of calls, limits, queues and roll-outs."""
+    """Upgrade to format 5, which adds expectations, autoscalers, call filters, limits, queues and rollouts."""
     models = {variant: _model_from_4(model) for variant, model in facts["models"].items()}
     return {key: value for key, value in facts.items() if key != "notes"} | {"models": models, "expectations": []}
 
@@ -39,7 +39,7 @@ def _model_from_4(model: Mapping[str, Any]) -> Facts:
 
 
 def _with_policies(part: Any) -> Any:
-    """Call policies stand in sources, steps and probes, at any depth."""
+    """Add the new default fields to every call policy, at any depth in sources, steps and probes."""
     if isinstance(part, Mapping):
         below = {key: _with_policies(value) for key, value in part.items()}
         return POLICY | below if {"balance", "timeout_s", "retry"} <= below.keys() else below
@@ -47,12 +47,13 @@ def _with_policies(part: Any) -> Any:
 
 
 STEPS: dict[int, Callable[[Facts], Facts]] = {4: from_4}
-"""By the format that they read; each writes the next one."""
+"""The upgrade steps by the format that they read; each produces the next format."""
 OLDEST = min(STEPS)
 
 
 def migrated(facts: Facts, to: int) -> Facts:
-    """A manifest of any format from OLDEST on, as one of format `to`. Raises: KeyError, TypeError for a damaged one."""
+    """Upgrade a manifest of any format from `OLDEST` on to format `to`. Raises: KeyError, TypeError if it is
+    damaged."""
     for written in range(int(facts["format"]), to):
         facts = STEPS[written](facts) | {"format": written + 1}
     return facts

@@ -1,4 +1,4 @@
-"""Where results come from: enough to run them again."""
+"""The provenance of results: everything needed to reproduce them."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ PACKAGES = ("numba", "numpy", "pandas", "pyarrow", "scipy", "simpy")
 
 @cache
 def versions() -> dict[str, str]:
-    """Of dsim, Python and the packages that the numbers depend on."""
+    """Return the versions of dsim, Python and the packages that affect the results."""
     return {
         "dsim": __version__,
         "python": platform.python_version(),
@@ -27,11 +27,11 @@ def versions() -> dict[str, str]:
 
 @dataclass(frozen=True)
 class Origin:
-    """What was run, and by what.
+    """The provenance of results: the inputs that were run, and the software versions.
 
-    `files` are the scenario file and those that it includes as they were read, by path, the scenario file first;
-    `texts` what it says about itself (title, question …); `overrides` what was changed on the way, as `key=value`;
-    `models` the resolved model of each variant as plain data; `expectations` what the file claims about its results.
+    `files` maps the paths of the scenario file (first) and its includes to their contents. `texts` holds its title,
+    question and other descriptions. `overrides` lists the applied `key=value` changes. `models` holds each variant's
+    resolved model as plain data, and `expectations` the scenario's claims.
     """
 
     files: Mapping[str, str] = field(default_factory=dict)

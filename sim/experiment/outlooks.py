@@ -1,4 +1,4 @@
-"""Analyse a variant only where its answer can show the result: loading and running the analysis takes a while."""
+"""Run the static analysis of a variant only if the summary can show its result, since it is slow to load and run."""
 
 from __future__ import annotations
 

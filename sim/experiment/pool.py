@@ -1,8 +1,8 @@
-"""Jobs one after the other, or side by side in an executor: threads, processes, or machines of a cluster.
+"""Run jobs sequentially or in parallel: in threads, in processes, or on a cluster.
 
-A job's result depends on the job alone, so it is the same wherever it runs. Threads cost nothing to start and share the
-cores well while the compiled kernel works, since it lets other threads run. Jobs that run much Python need processes:
-started once and kept for the next call, with this process's plugins, and without importing its main script.
+A job's result depends only on the job, so it is the same wherever it runs. Threads start instantly and scale well while
+the compiled kernel works, since it releases the GIL. Jobs that run much Python need processes. Those are reused between
+calls, load this process's plugins, and do not import its main script.
 """
 
 from __future__ import annotations
@@ -34,21 +34,21 @@ Take = Callable[[int, Result], None]
 Watch = Callable[[int, float, int], None]
 """Called with the jobs that have ended, and the simulated seconds and events of all jobs together."""
 Waiting = dict[Future[Any], int]
-"""The numbers of the jobs that have not ended, by their futures."""
-Board = np.ndarray
-"""How far the jobs are, which write to it: simulated seconds and events of each, then a flag that ends all."""
+"""The indices of the unfinished jobs, by their futures."""
+ProgressBoard = np.ndarray
+"""Shared progress array that the jobs write to: each job's simulated seconds and events, then a cancellation flag."""
 Side = Literal["threads", "processes"]
 
 POLL_S = 0.1
 IDLE_S = 300
-"""Time after which a process that has nothing to do ends."""
+"""Seconds after which an idle worker process exits."""
 ORPHAN_S = 0.5
-"""Time between two looks of a process at whether the one that started it still lives."""
+"""Seconds between a worker's checks that its parent process is still alive."""
 SIGNALS = signal.SIGINT, signal.SIGTERM
 
 
 class Cancelled(BaseException):
-    """Ends a job whose result is no longer wanted."""
+    """Raised inside a job whose result is no longer needed."""
 
 
 def run_jobs(
@@ -59,12 +59,12 @@ def run_jobs(
     watch: Watch = lambda done, simulated_s, events: None,
     side: Side = "processes",
 ) -> None:
-    """Do all jobs. An exception of any job, or Ctrl-C, ends the others and is raised.
+    """Run all jobs. An exception in any job, or Ctrl-C, cancels the others and is re-raised.
 
     Args:
-        work: a function of a module (processes import it), called as work(job, report).
-        workers: jobs at a time, where 1 stays in this thread; or the executor that does them.
-        side: where the jobs run if there are several workers.
+        work: a module-level function (processes import it), called as `work(job, report)`.
+        workers: the number of concurrent jobs (1 runs them in this thread), or an executor.
+        side: whether several workers are threads or processes.
     """
     board = np.zeros(2 * len(jobs) + 1)
 
@@ -93,7 +93,7 @@ def run_jobs(
 
 
 def _run_here(
-    work: Work[Job, Result], jobs: Sequence[Job], take: Take[Result], board: Board, look: Callable[[int], None]
+    work: Work[Job, Result], jobs: Sequence[Job], take: Take[Result], board: ProgressBoard, look: Callable[[int], None]
 ) -> None:
     for number, job in enumerate(jobs):
 
@@ -105,21 +105,23 @@ def _run_here(
         look(number + 1)
 
 
-def _submit(executor: Executor, work: Work[Job, Result], jobs: Sequence[Job], board: Board | Path | None) -> Waiting:
+def _submit(
+    executor: Executor, work: Work[Job, Result], jobs: Sequence[Job], board: ProgressBoard | Path | None
+) -> Waiting:
     with _deaf_to_signals(starts_processes=not isinstance(executor, ThreadPoolExecutor)):
         return {executor.submit(_do, work, job, board, number): number for number, job in enumerate(jobs)}
 
 
 @contextmanager
 def _deaf_to_signals(*, starts_processes: bool) -> Iterator[None]:
-    """Processes that start meanwhile stay deaf: signals may reach the whole group, and this process decides."""
+    """Block SIGINT and SIGTERM, so that processes started meanwhile inherit the mask and only this one handles them."""
     if not hasattr(signal, "pthread_sigmask"):
         yield
         return
     if starts_processes:
         from multiprocessing import resource_tracker
 
-        resource_tracker.ensure_running()  # would end the deafness, if it started meanwhile
+        resource_tracker.ensure_running()  # starting it later would unblock the signals
     before = signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
     try:
         yield
@@ -127,8 +129,10 @@ def _deaf_to_signals(*, starts_processes: bool) -> Iterator[None]:
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
 
-def _do(work: Work[Job, Result], job: Job, board: Board | Path | None, number: int) -> tuple[Result, tuple[float, int]]:
-    """One job, in a thread or a process, and its last report. An executor elsewhere has no board."""
+def _do(
+    work: Work[Job, Result], job: Job, board: ProgressBoard | Path | None, number: int
+) -> tuple[Result, tuple[float, int]]:
+    """Run one job, and return its result and its last progress report. A remote executor has no progress board."""
     rows = np.memmap(board, float, "r+") if isinstance(board, Path) else board
     reached = (0.0, 0)
 
@@ -144,12 +148,12 @@ def _do(work: Work[Job, Result], job: Job, board: Board | Path | None, number: i
 
 
 def _gather(
-    waiting: Waiting, take: Take[Result], board: Board, look: Callable[[int], None], *, are_killed: bool = False
+    waiting: Waiting, take: Take[Result], board: ProgressBoard, look: Callable[[int], None], *, are_killed: bool = False
 ) -> None:
-    """Hand over each result as it comes, and keep none; with a look around now and then.
+    """Pass each result to `take` as it arrives, without keeping it, and report progress periodically.
 
-    After a mistake or Ctrl-C the other jobs are cancelled, unless the caller has their processes killed: the executor
-    ends those by itself, and takes a cancelled one for a bug.
+    After an error or Ctrl-C the other jobs are cancelled, unless the caller kills their processes: the executor then
+    ends those jobs itself, and treats a cancelled one as a bug.
     """
     jobs = len(waiting)
     ended: SimpleQueue[Future[Any]] = SimpleQueue()
@@ -174,7 +178,7 @@ def _gather(
 
 @contextmanager
 def _kept_processes(workers: int) -> Iterator[Executor]:
-    """Processes that stay for the next call, unless something goes wrong."""
+    """Yield a process pool that stays alive for the next call, unless an exception occurs."""
     from loky import get_reusable_executor
 
     given = loaded_plugins(), os.getpid()
@@ -196,7 +200,7 @@ def _begin(plugins: tuple[Plugin, ...], parent: int) -> None:
 
 
 def _end_with(parent: int) -> None:
-    """End this process once the one that started it has ended: a killed one cannot say so."""
+    """Exit this process when its parent has exited; a killed parent cannot notify it."""
     from multiprocessing import parent_process
 
     if os.name == "posix":

@@ -1,8 +1,8 @@
-"""What clients knew, in numbers: of each variant over its replications, with intervals, and as tidy tables.
+"""Service-discovery and coordination metrics of each variant, with confidence intervals, and as tidy tables.
 
-Times (detect, converge, return, hand-off) are means over all events of all replications; those that were not over
-before the instance was back, or the run ended, have no time: `unseen` counts them, and the mean is of the others. Sums
-and counts are means over replications.
+Times (detect, converge, return, hand-off) are means over all events of all replications. Events that had not completed
+when the instance returned or the run ended are excluded from the mean and counted in `unseen`. Sums and counts are
+means over replications.
 """
 
 from __future__ import annotations
@@ -28,13 +28,13 @@ if TYPE_CHECKING:
     import pandas as pd
 
 
-MET_THE_DEAD = {"lost": "timeout", "refused": "refused"}
-"""A server's words for requests that reached a dead host, or a dead process on a living one, and their callers'."""
+DEAD_SERVER_OUTCOMES = {"lost": "timeout", "refused": "refused"}
+"""The server-side outcomes of requests to a dead host or a dead process, mapped to the outcomes that callers record."""
 
 
 @dataclass(frozen=True, slots=True)
 class Duration:
-    """A mean time, the events whose time was seen, and those that were not over when nobody looked any more."""
+    """A mean duration in seconds, with the numbers of events that completed (`seen`) and that did not (`unseen`)."""
 
     mean_s: Estimate
     seen: int
@@ -43,47 +43,47 @@ class Duration:
 
 @dataclass(frozen=True, slots=True)
 class Knowledge:
-    """Of one variant."""
+    """The service-discovery and coordination metrics of one variant."""
 
     variant: str
     deaths: int
     by_fault: Mapping[str, Duration]
-    """converge_all, by the entry of `failures` that the deaths came from."""
+    """Time until all clients had converged, by the entry of `failures` that caused the deaths."""
     times: Mapping[str, Duration]
-    """detect, converge (a view), converge_all, registered, back_all, handoff."""
+    """Mean durations by name: detect, converge (per view), converge_all, registered, back_all and handoff."""
     sums: Mapping[str, Estimate]
-    """A replication: stale_view_s, missing_s, requests_to_dead, false_ejections, false_removals, unwritable_s,
-    unwritable, elections, leader_changes, acquired, accepted, stale, fenced, lost_writes."""
+    """Mean totals per replication, by name: stale_view_s, missing_s, requests_to_dead, false_ejections, false_removals,
+    unwritable_s, unwritable, elections, leader_changes, acquired, accepted, stale, fenced and lost_writes."""
 
 
 def tells_clients(results: Replications) -> bool:
-    """Does a registry, or do health checks, tell clients whom to call, in any variant?"""
+    """Return whether any variant has a registry or health checks that tell clients which instances to call."""
     return any(model.tells_clients for model in results.models.values())
 
 
 def is_logged(results: Replications) -> bool:
-    """Did anything happen in the control plane that is told: of registries, or of stores and locks?"""
+    """Return whether the results have control-plane events to report, from registries, stores or locks."""
     return tells_clients(results) or any(line.component != TRUTH for run in results.runs for line in run.journal)
 
 
 def knowledge_of(results: Replications) -> list[Knowledge]:
-    """Variant by variant."""
+    """Return the discovery metrics of each variant."""
     return [_of_variant(results, variant) for variant in results.variants]
 
 
 def journals_of(results: Replications, variant: str) -> list[Journal]:
-    """A replication each."""
+    """Return the journal of each replication of a variant."""
     instances = results.models[variant].instances
     return [read_journal(run, instances) for run in results.of(variant)]
 
 
 def journal_of(results: Replications, variant: str, replication: int) -> Journal:
-    """Raises: DsimError for a replication that was not run."""
+    """Return the journal of one replication. Raises: DsimError if it was not run."""
     return read_journal(results.run_of(variant, replication), results.models[variant].instances)
 
 
-def cause_of(run: Run, model: Outline, end: discovery.End) -> str:
-    """The entry of `failures` that took an instance down; empty where none did at that moment."""
+def cause_of(run: Run, model: Outline, end: discovery.Termination) -> str:
+    """Return the entry of `failures` that took an instance down, or "" if no fault started at that moment."""
     node = next(i.node for service in model.services for i in service.instances if i.name == end.instance)
     places = {("instance", end.instance), ("node", node)}
     struck = {name for name, start_s, _ in run.faults if start_s == end.at_s}
@@ -91,12 +91,13 @@ def cause_of(run: Run, model: Outline, end: discovery.End) -> str:
 
 
 def registry_table(found: Sequence[Knowledge]) -> pd.DataFrame:
-    """A row a variant and measure: value, low, high (95 %), seen, unseen, note. Times in seconds."""
+    """Return one row per variant and measure, with value, low, high (95 %), seen, unseen and note. Times are in
+    seconds."""
     rows: list[tuple[Any, ...]] = []
-    for of in found:
-        times = [(f"{name}_s", time.mean_s, time.seen, time.unseen) for name, time in of.times.items()]
-        for name, estimate, *events in (*times, *((name, sum_, None, None) for name, sum_ in of.sums.items())):
-            rows.append((of.variant, name, estimate.value, estimate.low, estimate.high, *events, estimate.reason))
+    for metrics in found:
+        times = [(f"{name}_s", time.mean_s, time.seen, time.unseen) for name, time in metrics.times.items()]
+        for name, estimate, *events in (*times, *((name, sum_, None, None) for name, sum_ in metrics.sums.items())):
+            rows.append((metrics.variant, name, estimate.value, estimate.low, estimate.high, *events, estimate.reason))
     table = frame(rows, ["variant", "measure", "value", "low", "high", "seen", "unseen", "note"])
     return table.astype({"seen": "Int64", "unseen": "Int64"}).set_index(["variant", "measure"])
 
@@ -114,11 +115,11 @@ EVENTS: dict[str, tuple[Callable[[Journal], Iterable[Any]], Sequence[str]]] = {
         ("component", "key", "holder", "next_holder", "how", "free_s", "taken_s", "takes_s"),
     ),
 }
-"""What happened to what clients knew, one by one: how to find it in a journal, and the columns of its table."""
+"""For each kind of event, the function that finds such events in a journal, and the columns of its table."""
 
 
 def events_table(results: Replications, each: str) -> pd.DataFrame:
-    """A row an event of one kind of `EVENTS`; a death has the `fault` that it came from. Raises: DsimError."""
+    """Return one row per event of a kind in `EVENTS`; deaths also have a `fault` column. Raises: DsimError."""
     if each not in EVENTS:
         raise DsimError(f"each: got {each!r}; must be one of {', '.join(EVENTS)}, or None")
     events_of, columns = EVENTS[each]
@@ -141,29 +142,32 @@ def _of_variant(results: Replications, variant: str) -> Knowledge:
     returns = [discovery.returns(journal) for journal in journals]
     stopped = stop_caveat(runs)
     times = {
-        "detect": [[end.detect_s for end in of] for of in deaths],
-        "converge": [[time_s for end in of for time_s in end.converge_s.values()] for of in deaths],
-        "converge_all": [[end.converge_all_s for end in of] for of in deaths],
-        "registered": [[back.registered_s for back in of] for of in returns],
-        "back_all": [[back.back_all_s for back in of] for of in returns],
+        "detect": [[end.detect_s for end in items] for items in deaths],
+        "converge": [[time_s for end in items for time_s in end.converge_s.values()] for items in deaths],
+        "converge_all": [[end.converge_all_s for end in items] for items in deaths],
+        "registered": [[back.registered_s for back in items] for items in returns],
+        "back_all": [[back.back_all_s for back in items] for items in returns],
         "handoff": [[handoff.takes_s for handoff in coordination.handoffs(journal)] for journal in journals],
     }
     sums = [_sums(run, journal) for run, journal in zip(runs, journals, strict=True)]
     model = results.models[variant]
-    causes = [[cause_of(run, model, end) for end in of] for run, of in zip(runs, deaths, strict=True)]
+    causes = [[cause_of(run, model, end) for end in items] for run, items in zip(runs, deaths, strict=True)]
     by_fault = {
         cause: [
-            [end.converge_all_s for end, its in zip(of, theirs, strict=True) if its == cause]
-            for of, theirs in zip(deaths, causes, strict=True)
+            [end.converge_all_s for end, own_cause in zip(items, run_causes, strict=True) if own_cause == cause]
+            for items, run_causes in zip(deaths, causes, strict=True)
         ]
-        for cause in dict.fromkeys(cause for of in causes for cause in of)
+        for cause in dict.fromkeys(cause for items in causes for cause in items)
     }
     return Knowledge(
         variant,
         sum(map(len, deaths)),
-        {cause: _duration(of, stopped) for cause, of in by_fault.items()},
-        {name: _duration(of, stopped) for name, of in times.items()},
-        {name: with_caveats(_at_least_0(mean_estimate([of[name] for of in sums])), "", stopped) for name in sums[0]},
+        {cause: _duration(items, stopped) for cause, items in by_fault.items()},
+        {name: _duration(items, stopped) for name, items in times.items()},
+        {
+            name: with_caveats(_at_least_0(mean_estimate([items[name] for items in sums])), "", stopped)
+            for name in sums[0]
+        },
     )
 
 
@@ -179,31 +183,33 @@ def _sums(run: Run, journal: Journal) -> dict[str, float]:
 
 
 def _requests_to_dead(run: Run, service: tuple[str, Sequence[str]]) -> int:
-    """What dead servers were sent, but for health probes."""
+    """Return the number of requests that were sent to dead instances, excluding health probes."""
     name, instances = service
-    met: dict[str, int] = dict.fromkeys(MET_THE_DEAD, 0)
+    met: dict[str, int] = dict.fromkeys(DEAD_SERVER_OUTCOMES, 0)
     for scope in run.scopes:
         if scope.kind == "instance" and scope.name in instances:
-            for outcome in MET_THE_DEAD:
+            for outcome in DEAD_SERVER_OUTCOMES:
                 met[outcome] += scope.total.outcomes.get(outcome, 0)
         elif scope.kind == "call" and scope.call.caller.probe and scope.call.to.service == name:
-            for outcome, seen_as in MET_THE_DEAD.items():
+            for outcome, seen_as in DEAD_SERVER_OUTCOMES.items():
                 met[outcome] -= scope.attempts.get(seen_as, 0)
     return sum(max(count, 0) for count in met.values())
 
 
 def _at_least_0(estimate: Estimate) -> Estimate:
-    """Of counts and sums, which are never negative."""
+    """Clip an interval at 0, since counts and sums are never negative."""
     return replace(estimate, low=max(estimate.low, 0.0)) if estimate.has_interval else estimate
 
 
 def _duration(times_s: Sequence[Sequence[float]], stopped: str) -> Duration:
-    """Of a list a replication; nan is none."""
-    seen = [[time_s for time_s in of if math.isfinite(time_s)] for of in times_s]
-    unseen = sum(math.isinf(time_s) for of in times_s for time_s in of)
+    """Return the mean of the durations, given as one list per replication; nan entries are ignored."""
+    seen = [[time_s for time_s in run_times_s if math.isfinite(time_s)] for run_times_s in times_s]
+    unseen = sum(math.isinf(time_s) for run_times_s in times_s for time_s in run_times_s)
     if not any(seen):
         nothing = withheld(f"none of {unseen} was over before the end" if unseen else "there was none")
         return Duration(nothing, 0, unseen)
-    mean_s = ratio_estimate([sum(of) for of in seen], [len(of) for of in seen], "there was none")
+    mean_s = ratio_estimate(
+        [sum(run_times_s) for run_times_s in seen], [len(run_times_s) for run_times_s in seen], "there was none"
+    )
     note = f"of {sum(map(len, seen))} that were over; {unseen} were not" if unseen else ""
     return Duration(with_caveats(mean_s, note, stopped), sum(map(len, seen)), unseen)

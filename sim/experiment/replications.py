@@ -14,7 +14,7 @@ from sim.engine.measures import MEASURES, Measure, Seen, measures_of
 from sim.engine.measures.measure import WINDOW_TARGET
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
-from sim.experiment.bimodal import Fates, fates_of
+from sim.experiment.bimodal import BimodalOutcome, find_bimodal_outcome
 from sim.experiment.estimates import Estimates
 from sim.experiment.origin import Origin
 from sim.experiment.outlooks import outlook_if_shown
@@ -152,10 +152,10 @@ class Replications:
         declared = {of.name: of.slo_availability for of in self.models[variant].sources}[source]
         return WINDOW_TARGET if declared is None else declared
 
-    def fates(self) -> tuple[Fates, ...]:
+    def fates(self) -> tuple[BimodalOutcome, ...]:
         """Variants and sources whose replications fall into two groups, so that averages describe neither."""
         found = (
-            fates_of(variant, source, self.of(variant))
+            find_bimodal_outcome(variant, source, self.of(variant))
             for variant in self.variants
             for source in self.sources
             if variant in self.variants_with(source)

@@ -13,7 +13,7 @@ from sim.core.statistics.means import CONFIDENCE
 from sim.engine.observed.outline import outline
 from sim.engine.observed.run import Run
 from sim.experiment import tables
-from sim.experiment.availability import accounts, accounts_table, burn_table, downtime_table
+from sim.experiment.availability import availability_reports, availability_table, burn_table, downtime_table
 from sim.experiment.blast_radius import blast_table, blasts, impact_table, impacts
 from sim.experiment.comparison import Comparison, compare
 from sim.experiment.display import NotebookDisplay
@@ -134,7 +134,7 @@ class Results(Replications, NotebookDisplay):
         requests, nines, error budget and burn rate against `slo: {availability: …}`, downtimes, MTTR and MTBF, with
         95 % intervals. A window is down where less than `down_below` of its requests were good (or less than the
         objective, where that is lower). Defined in docs/reference/availability.md."""
-        return accounts_table(accounts(self, down_below))
+        return availability_table(availability_reports(self, down_below))
 
     def downtime(self, *, down_below: float = DOWN_BELOW) -> pd.DataFrame:
         """A row an episode of downtime, with its start, end and what had broken then."""

@@ -38,14 +38,16 @@ class ScenarioFile(pytest.File):
 
     def collect(self) -> Iterator[ClaimItem]:
         from sim.core.errors import DsimError
-        from sim.experiment.judging import lines_of
+        from sim.experiment.judging import claim_variant_pairs
         from sim.scenario import load
 
         try:
             self.scenario = load(self.path)
         except DsimError as error:
             raise self.CollectError(str(error)) from None
-        for number, (claim, variant) in enumerate(lines_of(self.scenario.expectations, self.scenario.variants)):
+        for number, (claim, variant) in enumerate(
+            claim_variant_pairs(self.scenario.expectations, self.scenario.variants)
+        ):
             yield ClaimItem.from_parent(self, name=f"{variant}: {claim.text}", number=number)
 
     @cached_property

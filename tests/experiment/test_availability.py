@@ -15,7 +15,7 @@ from sim.engine.observed.outline import FaultOutline, patience_s
 from sim.engine.observed.series import series_of
 from sim.engine.observed.windows import windows_by_thing, windows_of
 from sim.experiment import Results, run_scenario
-from sim.experiment.availability import accounts, burn_rates, burn_window_s, mtbf
+from sim.experiment.availability import availability_reports, burn_rates, burn_window_s, mtbf
 from sim.experiment.downtime import course
 from sim.scenario import load_text
 from sim.scenario.resolved import plain
@@ -143,7 +143,7 @@ def test_the_accounts_of_an_outage(outage: Results) -> None:
     assert (robots.availability, robots.downtimes) == (1.0, 0)
     assert math.isinf(robots.mtbf_s) and robots.mtbf_s_low == pytest.approx(300 / 2.9957, rel=1e-3)
     assert math.isnan(robots.budget_used)
-    assert [set(of.causes) for of in accounts(outage) if of.downtimes] == [{"stock dies"}] * 3
+    assert [set(of.causes) for of in availability_reports(outage) if of.downtimes] == [{"stock dies"}] * 3
 
 
 def test_a_service_is_accounted_for_as_its_callers_see_it(outage: Results) -> None:
@@ -205,7 +205,7 @@ def test_requests_that_never_end_are_told() -> None:
     text = OUTAGE.replace("crash: [stock-1, stock-2], for: 10s", "crash: app-1, for: 10s").replace(
         "timeout: 500ms, ", ""
     )
-    found = accounts(run_scenario(load_text(text, "silent.yaml"), replications=2))
+    found = availability_reports(run_scenario(load_text(text, "silent.yaml"), replications=2))
     users = next(of for of in found if of.name == "users")
     assert any("requests never ended" in note for note in users.notes)
     assert users.availability.value < 0.97
@@ -213,7 +213,7 @@ def test_requests_that_never_end_are_told() -> None:
 
 def test_small_windows_are_told() -> None:
     text = OUTAGE.replace("constant(50/s)", "constant(5/s)")
-    users = accounts(run_scenario(load_text(text, "few.yaml"), replications=2))[0]
+    users = availability_reports(run_scenario(load_text(text, "few.yaml"), replications=2))[0]
     assert any("make run.window longer" in note for note in users.notes)
 
 

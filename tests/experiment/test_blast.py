@@ -127,7 +127,7 @@ def test_the_difference_from_the_same_runs_without_the_fault() -> None:
 
 def test_a_calm_run_that_does_not_fit_is_refused() -> None:
     struck = run_scenario(load_text(CRASH, "crash.yaml"), replications=2)
-    with pytest.raises(DsimError, match="calm: got results in which faults struck"):
+    with pytest.raises(DsimError, match="calm: got results in which faults occurred"):
         struck.blast_radius(struck)
     other = run_scenario(load_text(CRASH, "crash.yaml", {"failures": None}), replications=2, seed=99)
     with pytest.raises(DsimError, match="calm: got other seeds"):

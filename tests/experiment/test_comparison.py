@@ -233,7 +233,7 @@ def test_nobody_is_stuck_while_a_fault_lasts() -> None:
     for run in results.runs:
         run.faults.append(("db dies", 0.8 * run.duration_s, run.duration_s))
     (fates,) = results.fates()
-    assert fates.happened == "fared worse"
+    assert fates.happened == "had lower availability"
 
 
 def test_fates_of_the_baseline_and_of_latency() -> None:

@@ -220,7 +220,7 @@ def test_requests_that_have_gone(tmp_path: Path) -> None:
 
 
 def test_a_name_that_is_taken_meanwhile_loses_nothing(tmp_path: Path) -> None:
-    with pytest.raises(DsimError, match="somebody else wrote there meanwhile; the results are kept in") as caught:
+    with pytest.raises(DsimError, match="another process wrote there meanwhile; the results are kept in") as caught:
         _write_while_another_does(tmp_path / "out")
     kept = Path(str(caught.value).rpartition(" ")[2])
     assert (kept / "mine").read_text() == "precious"

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.experiment.folder import write_whole
+from sim.experiment.folder import write_atomically
 from sim.importers.calibration.evidence import StageStatistics
 from sim.importers.loadtests.stage import Stage
 from sim.scenario import Scenario, load_text
@@ -70,7 +70,7 @@ class Calibration:
             raise DsimError(
                 f"{path}: would not find the files that it names; {advice} ({errors.messages[0]})"
             ) from None
-        write_whole(path, text.encode())
+        write_atomically(path, text.encode())
 
     def summary(self) -> pd.DataFrame:
         """Return one row for each stage, with its figures as measured, before calibration and after it."""

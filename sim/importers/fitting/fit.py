@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING
 from sim.core.errors import DsimError
 from sim.core.units import UnitError, parse_duration, parse_rate, parse_share
 from sim.experiment.display import NotebookDisplay
-from sim.experiment.folder import write_whole
+from sim.experiment.folder import write_atomically
 from sim.importers.calibration.calibrate import calibrate
 from sim.importers.calibration.files import calibrate_without_scenario
 from sim.importers.calibration.result import Calibration
@@ -75,8 +75,8 @@ class Fit(NotebookDisplay):
     def save(self, file: str | Path) -> None:
         """Write the scenario to `file`, and its data files beside it."""
         for name, content in self.files.items():
-            write_whole(Path(file).with_name(name), content)
-        write_whole(Path(file), self.text.encode())
+            write_atomically(Path(file).with_name(name), content)
+        write_atomically(Path(file), self.text.encode())
 
     def changed(self, changes: Mapping[str, object] | Iterable[str]) -> Scenario:
         """Return the scenario with overrides applied. Keys are as for `--set`."""

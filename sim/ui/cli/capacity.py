@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
     from rich.console import Console
 
-    from sim.experiment.capacity_results import Attempt, Capacities
+    from sim.experiment.capacity_results import Capacities, SearchProgress
     from sim.scenario import Scenario
 
 
@@ -78,7 +78,7 @@ def capacity(
             return
         with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
 
-            def progress(attempt: Attempt) -> None:
+            def progress(attempt: SearchProgress) -> None:
                 tell(attempt.text)
 
             found = find_capacity(scenario, claim, variants=variant, executor=executor, progress=progress, **given.plan)

@@ -68,7 +68,7 @@ def _check(has_two: bool, as_: str | None, is_for_patches: bool, as_json: bool) 
 
 
 def _patch(old: Side, new: Side, manifests: Sequence[Path], beside: Path, out: Path | None) -> None:
-    from sim.experiment.folder import check_file, write_whole
+    from sim.experiment.folder import check_file, write_atomically
     from sim.importers.fitting.sources import read_objects
     from sim.importers.manifests.kubernetes.patches import Patch, origins_of
 
@@ -83,7 +83,7 @@ def _patch(old: Side, new: Side, manifests: Sequence[Path], beside: Path, out: P
     out.mkdir(parents=True, exist_ok=True)
     for name, text in patch.files().items():
         check_file(out / name)
-        write_whole(out / name, text.encode())
+        write_atomically(out / name, text.encode())
     print("".join(printable(line[2:]) + "\n" for line in patch.comments().splitlines()), end="")
     print(
         printable(

@@ -86,7 +86,7 @@ def _copies(original: Path, file: Path, scenario: str) -> dict[Path, bytes]:
 def _write(file: Path, copies: dict[Path, bytes]) -> None:
     """Raises: DsimError before anything is written, if the file or another text is in one of the places."""
     from sim.core.errors import DsimError
-    from sim.experiment.folder import write_whole
+    from sim.experiment.folder import write_atomically
 
     if not file.parent.is_dir():
         raise DsimError(f"{file}: there is no folder {file.parent}; create it first")
@@ -96,4 +96,4 @@ def _write(file: Path, copies: dict[Path, bytes]) -> None:
         raise DsimError(f"{taken[0]}: is there already; nothing is overwritten, choose another name")
     for place in copies:
         if place not in there:
-            write_whole(place, copies[place])
+            write_atomically(place, copies[place])

@@ -51,7 +51,7 @@ def report(
 ) -> None:
     """Write the page of a scenario into one HTML file, which opens anywhere, without dsim and without a network."""
     with exit_status() as stage:
-        from sim.experiment.folder import check_file, write_whole
+        from sim.experiment.folder import check_file, write_atomically
         from sim.ui.page.report import report as written
 
         plan = {"replications": given.replications, "seed": given.seed}
@@ -69,7 +69,7 @@ def report(
         ]
         command = shlex.join(["dsim", "report", str(file), *words, *(["--ask"] if ask else [])])
         place = out or Path(f"{baked.scenario.name}.html")
-        write_whole(place, written(baked, results, command, ask=ask).encode())
+        write_atomically(place, written(baked, results, command, ask=ask).encode())
         if not given.quiet:
             print(f"The report is in {printable(str(place))}. Open it in a browser.")
 

@@ -26,7 +26,7 @@ def schema(
     """
     with exit_status("nothing was written"):
         from sim.core.plugins import load_plugin
-        from sim.experiment.folder import write_whole
+        from sim.experiment.folder import write_atomically
         from sim.scenario import schema as scenario_schema
 
         for path in plugins or []:
@@ -35,7 +35,7 @@ def schema(
         if out is None:
             print_json(document)
         else:
-            write_whole(out, _text(document).encode())
+            write_atomically(out, _text(document).encode())
 
 
 def _text(schema: dict[str, Any]) -> str:

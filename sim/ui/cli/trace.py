@@ -29,7 +29,7 @@ def trace(
 ) -> None:
     """Simulate a scenario, and write its requests as OpenTelemetry traces, which open in Jaeger."""
     with exit_status("nothing was written"):
-        from sim.experiment.folder import check_file, write_whole
+        from sim.experiment.folder import check_file, write_atomically
         from sim.experiment.live import trace_requests
         from sim.importers.telemetry.export import otlp_of
         from sim.scenario.analysis import explain_scenario
@@ -48,7 +48,7 @@ def trace(
         announce_compilation(not quiet)
         traced = trace_requests(scenario, model.variant, from_s=model.run.warmup_s, one_in=one_in)
         content, spans = otlp_of(traced, model, out)
-        write_whole(out, content)
+        write_atomically(out, content)
         if not quiet:
             print(printable(f"{out} is written: {spans:,} spans of {len(traced.request_columns['index']):,} requests."))
             print(printable(f"Open it in Jaeger (Search, Upload), or get the scenario back: dsim fit {out}"))

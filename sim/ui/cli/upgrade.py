@@ -58,7 +58,7 @@ def format_(
 
 def _rewrite(files: list[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool, has: str) -> None:
     """`rewrite` gives the new content of a file, and a sentence for each change."""
-    from sim.experiment.folder import check_file, write_whole
+    from sim.experiment.folder import check_file, write_atomically
     from sim.scenario.files import read_scenario
 
     found = {file: rewrite(read_scenario(file), file) for file in dict.fromkeys(files)}
@@ -66,7 +66,7 @@ def _rewrite(files: list[Path], rewrite: Callable[[str, Path], tuple[bytes, list
     for file in () if check else old:
         check_file(file)
     for file in () if check else old:
-        write_whole(file, old[file])
+        write_atomically(file, old[file])
     for _, told in found.values():
         for sentence in told:
             print(printable(sentence))

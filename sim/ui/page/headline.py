@@ -44,7 +44,7 @@ class Trouble:
 TROUBLES = {
     "stopped": ("it stops at a limit", "stops at a limit", "stop at a limit"),
     NOT_RECOVERED: ("it never recovers", "never recovers", "never recover"),
-    "fared worse": ("many more requests fail", "many more requests fail", "fail many more requests"),
+    "had lower availability": ("many more requests fail", "many more requests fail", "fail many more requests"),
     "were much slower": ("it is much slower", "is much slower", "are much slower"),
 }
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.experiment.folder import write_whole
+from sim.experiment.folder import write_atomically
 from sim.model import Model
 from sim.model.forms import MistakeError
 from sim.model.forms.fields import read_identifier
@@ -49,7 +49,7 @@ def save(scenario: Scenario, state: State, name: str) -> str:
     patch = _patch(scenario, state["variant"], _useful(scenario, state))
     longer = _with_more(text, VARIANTS, _entries(scenario, name, patch))
     _check(scenario, state, name, longer)
-    write_whole(path, mark + longer.encode())
+    write_atomically(path, mark + longer.encode())
     return name
 
 
@@ -70,7 +70,7 @@ def save_faults(scenario: Scenario, state: State) -> list[str]:
     found, wanted = (sorted(map(repr, of.models[variant].faults)) for of in (after, changed(scenario, alone)))
     if found != wanted:
         raise DsimError(f"The variant {variant} would not get these faults from the file. {instead}")
-    write_whole(path, mark + longer.encode())
+    write_atomically(path, mark + longer.encode())
     return list(faults)
 
 

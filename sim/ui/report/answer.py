@@ -16,7 +16,7 @@ from sim.core.statistics import Estimate
 from sim.engine.measures.latency import QUANTILES
 from sim.engine.observed.run import Run
 from sim.experiment import Results
-from sim.experiment.bimodal import Fates
+from sim.experiment.bimodal import BimodalOutcome
 from sim.experiment.estimates import scope_estimates
 from sim.ui.report import style
 from sim.ui.report.groups import chosen_sources
@@ -100,7 +100,7 @@ def _estimates(results: Results, variant: str, source: str) -> Estimates:
     return {**found, **latency, "availability": done["done_share"]}
 
 
-def _row(results: Results, variant: str, source: str, estimates: Estimates, fates: Fates | None) -> Row:
+def _row(results: Results, variant: str, source: str, estimates: Estimates, fates: BimodalOutcome | None) -> Row:
     latency = {p: [estimates[f"latency_{p}_s"]] for p in LATENCIES}
     successful = {p: estimates[f"latency_{p}_ok_s"] for p in LATENCIES}
     if fates is None:
@@ -206,7 +206,7 @@ def _places(number: int, count: int) -> tuple[np.ndarray, np.ndarray]:
     return number - BAR / 2 + step * (np.arange(count) + 0.5), np.full(count, step * (1.0 if count == 1 else 0.8))
 
 
-def headline(fates: Sequence[Fates], estimates: Mapping[str, Mapping[str, Estimates]]) -> str:
+def headline(fates: Sequence[BimodalOutcome], estimates: Mapping[str, Mapping[str, Estimates]]) -> str:
     """The worst variant and the best one, or all three, in the class of traffic where they differ most: at p99, or in
     availability where more than 1 % failed. Before all that: a variant of which some runs never recovered.
 
@@ -229,7 +229,7 @@ def _judged(results: Results) -> str:
     return f"{of.label}: {', '.join(values)}"
 
 
-def _fate(of: Fates) -> str:
+def _fate(of: BimodalOutcome) -> str:
     worse, better = of.groups
     return f"{of.variant}: {worse.count} of {worse.count + better.count} runs {of.happened}"
 

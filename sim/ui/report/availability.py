@@ -10,7 +10,7 @@ from sim.core.numbers import MISSING, measured, write
 from sim.core.units import format_duration
 from sim.core.words import listed
 from sim.experiment import Results
-from sim.experiment.availability import Account, accounts
+from sim.experiment.availability import AvailabilityReport, availability_reports
 from sim.experiment.blast_radius import OVERLAPPED, Blast, blasts, impacts
 from sim.experiment.downtime import DOWN_BELOW
 
@@ -33,7 +33,7 @@ def availability_grids(results: Results) -> tuple[list[Grid], list[str]]:
     neither a fault nor an objective."""
     if not is_told(results):
         return [], []
-    found = accounts(results)
+    found = availability_reports(results)
     grids = [_accounts_grid(results, found)]
     sentences = [down_sentence(results), *_notes(found)]
     replications = {variant: len(results.of(variant)) for variant in results.variants}
@@ -56,7 +56,7 @@ def down_sentence(results: Results) -> str:
     )
 
 
-def _accounts_grid(results: Results, found: Sequence[Account]) -> Grid:
+def _accounts_grid(results: Results, found: Sequence[AvailabilityReport]) -> Grid:
     sources = [of for of in found if of.kind == "source"]
     services = sorted(
         (of for of in found if of.kind == "service" and of.downtimes), key=lambda of: of.availability.value
@@ -107,12 +107,12 @@ def _overlapped(found: Sequence[Blast]) -> list[str]:
     return [f"Blast radius of {words.short_list(causes)}: {OVERLAPPED}."] if causes else []
 
 
-def _burn_window(found: Iterable[Account]) -> str:
+def _burn_window(found: Iterable[AvailabilityReport]) -> str:
     lengths = [of.burn_window_s for of in found]
     return format_duration(float(f"{max(lengths):.3g}"))
 
 
-def _causes(account: Account) -> str:
+def _causes(account: AvailabilityReport) -> str:
     if not account.causes:
         return MISSING
     ranked = sorted(account.causes, key=lambda cause: -account.causes[cause])
@@ -120,7 +120,7 @@ def _causes(account: Account) -> str:
     return ", ".join(ranked[:CAUSES_SHOWN]) + (f" and {more} more" if more > 0 else "")
 
 
-def _notes(found: Sequence[Account]) -> list[str]:
+def _notes(found: Sequence[AvailabilityReport]) -> list[str]:
     """Why numbers are missing, and what they leave out; each once, with whom it concerns."""
     concerned: dict[str, dict[str, list[str]]] = {}
     for of in found:

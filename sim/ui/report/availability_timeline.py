@@ -14,7 +14,7 @@ from sim.engine.observed.outline import FaultOutline, Outline
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import windows_of
 from sim.experiment import Results
-from sim.experiment.availability import lag_of
+from sim.experiment.availability import failure_lag_s
 from sim.experiment.downtime import DOWN_BELOW, course
 from sim.ui.report import style
 from sim.ui.report.groups import chosen_sources
@@ -68,7 +68,7 @@ def availability(
 
 def _bars(run: Run, model: Outline, sources: Sequence[str]) -> list[Bar]:
     """Sources, then each node with the instances on it."""
-    lag_s = lag_of(model)
+    lag_s = failure_lag_s(model)
     bars = []
     for name in sources:
         windows = windows_of(run, "source", name)

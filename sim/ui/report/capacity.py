@@ -14,7 +14,7 @@ from sim.core.grid import Grid, paragraph, to_html
 from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.experiment.capacity_range import CapacityRange
-from sim.experiment.capacity_results import Capacities, Capacity, Point
+from sim.experiment.capacity_results import Capacities, Capacity, LoadPoint
 from sim.experiment.goals import KeepsUp
 from sim.experiment.load_search import PRECISION
 from sim.scenario.analysis import words
@@ -169,11 +169,11 @@ def curve_grid(found: Capacities) -> Grid:
     return Grid.of("Loads that were tried", rows, columns, names=1 + several)
 
 
-def _busy(point: Point) -> str:
+def _busy(point: LoadPoint) -> str:
     return "–" if point.busiest is None else f"{100.0 * point.busiest.share:.0f} %"
 
 
-def _shown(of: Capacity) -> list[Point]:
+def _shown(of: Capacity) -> list[LoadPoint]:
     """Without the steps of the search close to the answer, except for its two neighbours."""
     beyond = next((point for point in of.curve if not point.holds), None)
     return [p for p in of.curve if p in (of.at, beyond) or abs(p.load / of.load.value - 1.0) > CLOSE]

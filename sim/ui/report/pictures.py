@@ -11,7 +11,7 @@ from sim.answer.traffic import display_order
 from sim.core.errors import DsimError
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
-from sim.experiment.folder import write_whole
+from sim.experiment.folder import write_atomically
 from sim.ui.report.answer import answer
 from sim.ui.report.elections import elections, variants_with_elections
 from sim.ui.report.forest import forest
@@ -50,7 +50,7 @@ def write_pictures(results: Results, comparison: Comparison, folder: Path) -> li
 
 def write_picture(picture: Picture, path: Path) -> Path:
     """In the format that the path's suffix says. Raises: DsimError where it cannot be written."""
-    write_whole(path, drawn(picture, path.suffix[1:]))
+    write_atomically(path, drawn(picture, path.suffix[1:]))
     return path
 
 

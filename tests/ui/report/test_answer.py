@@ -60,7 +60,7 @@ def test_runs_with_two_fates_are_drawn_one_by_one() -> None:
     for run in found.of("other")[:2]:
         run.scopes[0] = fakes.scope("source", "users", np.full(500, 0.01), failed=1500)
     figure = answer(found, "users")
-    assert title(figure) == "other: 2 of 4 runs fared worse"
+    assert title(figure) == "other: 2 of 4 runs had lower availability"
     _, p99, shares = figure.axes
     assert values(p99)[1] == "∞ in 2 of 4 runs"
     assert [bar.get_width() for bar in shares.patches[3::3]] == [25.0, 25.0, 100.0, 100.0]

@@ -67,7 +67,7 @@ def lock_stories(seeds: int, fencing: bool = True) -> Iterator[str]:
 
 @pytest.mark.slow
 def test_a_resource_that_does_not_look_at_tokens_is_found_out() -> None:
-    """Kleppmann's example: a holder stands still for longer than its lease."""
+    """Kleppmann's example: a holder stalls for longer than its lease."""
     assert any("a stale write of" in sentence for sentence in lock_stories(12, fencing=False))
 
 

@@ -1,4 +1,4 @@
-"""A service with a pool of workers calls itself: when all workers wait for another worker, none ever gets one."""
+"""Lint rule: a service with a worker pool calls itself, and deadlocks once all workers wait for another worker."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ from sim.answer.linting.system import LintedSystem
 from sim.answer.linting.trials import as_written, fault, instances
 from sim.model import Threads
 
-PLENTY = 100
-"""Times as many workers, where nothing bounds the callers."""
+WORKER_FACTOR = 100
+"""Factor by which the fix multiplies the number of workers, since nothing bounds the callers."""
 
 
 @rule
@@ -18,17 +18,17 @@ def nested_calls(system: LintedSystem) -> Iterator[LintSuspicion]:
     for service in system.active_services:
         name, pool = service.name, service.concurrency
         if not isinstance(pool, Threads) or not any(
-            name in system.downstream(of.callee) for of in system.calls_from[name]
+            name in system.downstream(edge.callee) for edge in system.calls_from[name]
         ):
             continue
         key = f"services.{name}.concurrency"
-        stall = fault(system, f"pause: {instances(of.name for of in service.instances)}", 2.0)
+        stall = fault(system, f"pause: {instances(instance.name for instance in service.instances)}", 2.0)
         yield LintSuspicion(
             name,
             f"Requests hold a worker of {name} while they wait for another one",
             f"Once all {pool.workers:,} workers wait like this, none becomes free again.",
             system.line(key),
-            (as_written(system), LintTrial(f"{name} stands still for 2 s", stall, Urgency.BUSY)),
-            (Fix("more workers than requests at once", system.within(key, workers=PLENTY * pool.workers)),),
+            (as_written(system), LintTrial(f"{name} stalls for 2 s", stall, Urgency.BUSY)),
+            (Fix("more workers than requests at once", system.within(key, workers=WORKER_FACTOR * pool.workers)),),
             system.share(name),
         )

@@ -1,4 +1,4 @@
-"""A call without a timeout: when the callee hangs, its callers wait for ever, and hold their workers meanwhile."""
+"""Lint rule: without a timeout, callers of a hung service wait forever and hold their workers meanwhile."""
 
 from __future__ import annotations
 
@@ -14,34 +14,34 @@ from sim.core.numbers import declared_time
 from sim.core.units import ascii_duration
 from sim.model import Threads
 
-TIMES_THE_MEAN, LEAST_S = 10.0, 0.5
-"""The timeout of the cure."""
+MEAN_FACTOR, MIN_TIMEOUT_S = 10.0, 0.5
+"""The proposed timeout is this multiple of the mean latency, and at least this many seconds."""
 
 
 @rule
 def no_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
-    """Only where a timeout can save requests: another instance can answer, or others need the workers."""
+    """Flag calls only where a timeout can save requests: another instance can respond, or others need the workers."""
     means_s: dict[str, float] = defaultdict(float)
     for call in system.loads.calls:
         name = Endpoint.read(call.callee).service
         means_s[name] = max(means_s[name], call.attempt_s)
     for name, service in system.services.items():
-        edges = [edge for edge in system.calls_to[name] if _waits_for_ever(system, edge)]
+        edges = [edge for edge in system.calls_to[name] if _waits_forever(system, edge)]
         if not edges or system.share(name) == 0.0 or not math.isfinite(means_s[name]):
             continue
         has_other = len(service.instances) > 1 and service.log is None
         holds = any(_holds_workers_of_others(system, edge) for edge in edges)
         if has_other or holds or has_events(system):
-            timeout_s = float(f"{max(TIMES_THE_MEAN * means_s[name], LEAST_S):.1g}")
+            timeout_s = float(f"{max(MEAN_FACTOR * means_s[name], MIN_TIMEOUT_S):.1g}")
             yield _suspicion(system, edges, timeout_s, has_other=has_other, holds=holds)
 
 
-def _waits_for_ever(system: LintedSystem, edge: CallEdge) -> bool:
-    """Users are not the system's to change, and a deadline of theirs holds for all calls made for them."""
+def _waits_forever(system: LintedSystem, edge: CallEdge) -> bool:
+    """Return whether a service's call has no timeout, and no user deadline that would bound it."""
     policy = edge.policy
     is_bounded = policy.timeout_s or policy.deadline_s or "hedge" in policy.filters
     return (
-        not (edge.is_source or is_bounded or all(of.policy.deadline_s for of in system.model.sources))
+        not (edge.is_source or is_bounded or all(source.policy.deadline_s for source in system.model.sources))
         and edge.caller in system.form.services
     )
 
@@ -55,7 +55,7 @@ def _suspicion(
     system: LintedSystem, edges: list[CallEdge], timeout_s: float, *, has_other: bool, holds: bool
 ) -> LintSuspicion:
     name, callers = edges[0].callee, list(dict.fromkeys(edge.caller for edge in edges))
-    who = f"{callers[0]} waits" if len(callers) == 1 else f"{callers[0]} and other callers wait"
+    subject = f"{callers[0]} waits" if len(callers) == 1 else f"{callers[0]} and other callers wait"
     first = system.services[name].instances[0].name
     hangs = LintTrial(f"{first} hangs", fault(system, f"pause: {instances([first])}", 2.0 * LENGTH_S), Urgency.TROUBLE)
     timeout, text = (
@@ -65,10 +65,14 @@ def _suspicion(
     again = system.setting([edge for edge in edges if not edge.policy.retry], "retry", "{attempts: 2, server: another}")
     return LintSuspicion(
         name,
-        f"{who} for {name} without a timeout",
-        "A call to an instance that hangs never ends." + " It holds a worker that other requests need." * holds,
+        f"{subject} for {name} without a timeout",
+        "A call to an instance that hangs never ends."
+        + (" It holds a worker that other requests need." if holds else ""),
         system.line_of(edges[0], "timeout"),
         (*own_events_trial(system), *([hangs] if has_other or holds else [])),
-        (Fix(text, timeout), *([Fix(f"{text}, and a try at another instance", timeout | again)] * has_other)),
+        (
+            Fix(text, timeout),
+            *([Fix(f"{text}, and a retry on another instance", timeout | again)] if has_other else []),
+        ),
         system.share(name) * (1.0 if holds else 0.5 * has_other),
     )

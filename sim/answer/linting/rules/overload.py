@@ -1,4 +1,4 @@
-"""A service that is full at the file's own load, also with all instances that its autoscaler may start."""
+"""Lint rule: a service is saturated at the scenario's own load, even with all instances that autoscaling may start."""
 
 from __future__ import annotations
 
@@ -13,39 +13,48 @@ from sim.answer.linting.trials import as_written
 from sim.core.numbers import write
 from sim.model import Service
 
-FULL, AIM = 0.95, 0.7
+FULL, TARGET_UTILIZATION = 0.95, 0.7
 
 
 @rule
 def overload(system: LintedSystem) -> Iterator[LintSuspicion]:
-    """Of several services on full nodes, the one that computes most."""
-    told: set[str] = set()
-    work = Counter({of.name: _cores(system, of) for of in system.active_services if of.name in system.busiest})
+    """Flag each saturated station once; if several services share it, name the one that uses the most CPU."""
+    reported: set[str] = set()
+    work = Counter(
+        {
+            service.name: _cores_demanded(system, service)
+            for service in system.active_services
+            if service.name in system.busiest
+        }
+    )
     for name, _ in work.most_common():
         station = system.busiest[name]
-        if FULL <= station.peak_utilization < math.inf and station.name not in told:
-            told.add(station.name)
+        if FULL <= station.peak_utilization < math.inf and station.name not in reported:
+            reported.add(station.name)
             yield _suspicion(system, system.services[name], station.peak_utilization)
 
 
-def _cores(system: LintedSystem, service: Service) -> float:
+def _cores_demanded(system: LintedSystem, service: Service) -> float:
     loads = (system.endpoints[f"{service.name}.{endpoint.name}"] for endpoint in service.endpoints)
-    return sum(of.rate_per_s * of.cpu_s for of in loads)
+    return sum(load.rate_per_s * load.cpu_s for load in loads)
 
 
 def _suspicion(system: LintedSystem, service: Service, peak: float) -> LintSuspicion:
     name, form, key = service.name, system.form.services[service.name], f"services.{service.name}"
-    count = math.ceil(service.most * peak / AIM)
+    count = math.ceil(service.most * peak / TARGET_UTILIZATION)
     changes = system.within(f"{key}.autoscale", max=count) if form.autoscale else {f"{key}.instances": str(count)}
-    cures = [Fix(f"{'up to ' * bool(form.autoscale)}{count:,} instances", changes)]
+    cures = [Fix(f"{'up to ' if form.autoscale else ''}{count:,} instances", changes)]
     if form.nodes:
-        nodes = {f"nodes.{of}.count": str(math.ceil(system.form.nodes[of].count * peak / AIM)) for of in form.nodes}
+        nodes = {
+            f"nodes.{pool}.count": str(math.ceil(system.form.nodes[pool].count * peak / TARGET_UTILIZATION))
+            for pool in form.nodes
+        }
         cures.append(Fix(f"{cures[0].text} on more nodes", changes | nodes))
-    full = f"{name} is full" + " at the peak of the traffic" * (system.utilization(name) < FULL)
+    full = f"{name} is saturated" + (" at peak traffic" if system.utilization(name) < FULL else "")
     return LintSuspicion(
         name,
-        f"The autoscaler of {name} ends at {service.most:,}, which is too few" if form.autoscale else full,
-        f"At the highest load of the file, it is asked for {write(peak, 'share', 2)} of what it can do.",
+        f"The autoscaler of {name} stops at {service.most:,} instances, which is too few" if form.autoscale else full,
+        f"At the scenario's peak load, demand is {write(peak, 'share', 2)} of its capacity.",
         system.line(f"{key}.autoscale" if form.autoscale else f"{key}.instances"),
         (as_written(system), as_written(system, P99)),
         tuple(cures),

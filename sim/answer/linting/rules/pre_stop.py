@@ -1,4 +1,4 @@
-"""An instance that ends at once on SIGTERM refuses the requests of clients that have not yet heard of its end."""
+"""Lint rule: an instance that exits at once on SIGTERM refuses requests from clients that still route to it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Probes wait in the same queue as requests. So a busy instance looks dead, and the others get its load."""
+"""Lint rule: probes share a queue with requests, so a busy instance looks dead and its load moves to the others."""
 
 from __future__ import annotations
 
@@ -34,10 +34,11 @@ def probes(system: LintedSystem) -> Iterator[LintSuspicion]:
 
 
 def _may_wait(system: LintedSystem, service: Service) -> bool:
-    """Not where probes have a cheap endpoint of their own, and no queue of workers stands before it."""
+    """Return whether probes can queue behind requests: they cannot on a cheap, dedicated endpoint without a worker
+    pool."""
     asked = {probe.endpoint for probe in system.model.probes if probe.service == service.name}
     loads = [system.endpoints.get(f"{service.name}.{name}") for name in asked]
-    is_cheap = all(of and of.rate_per_s == 0.0 and of.residence_s < CHEAP_S for of in loads)
+    is_cheap = all(load and load.rate_per_s == 0.0 and load.residence_s < CHEAP_S for load in loads)
     return not (is_cheap and isinstance(service.concurrency, Goroutines) and not service.limits)
 
 
@@ -62,12 +63,12 @@ def _suspicion(
         system.line(key if liveness else ready),
         (
             *own_events_trial(system),
-            LintTrial(f"{name} has 10 % more work than it can do for 1 min", slow, _when(system, name)),
+            LintTrial(f"{name} is loaded 10 % above its capacity for 1 min", slow, _urgency(system, name)),
         ),
         (Fix(f"probes that wait {declared_time(PATIENT_S)} and may fail {PATIENT_FAILURES} times", changes),),
         system.share(name) * system.utilization(name) * (1.0 if liveness else 0.5),
     )
 
 
-def _when(system: LintedSystem, service: str) -> Urgency:
+def _urgency(system: LintedSystem, service: str) -> Urgency:
     return Urgency.BUSY if system.utilization(service) >= 0.3 else Urgency.TROUBLE

@@ -1,8 +1,8 @@
-"""A timeout with a retry turns a passing overload into one that stays.
+"""Lint rule: a timeout with a retry turns a temporary overload into a permanent one (a metastable failure).
 
-Once the queue is longer than the timeout, every call is sent again, while the server still works on the attempts that
-were given up. If that is more than it can do, the queue never gets shorter (Bronson et al., "Metastable Failures in
-Distributed Systems", HotOS 2021).
+Once the queueing delay exceeds the timeout, every call is sent again while the server still works on the abandoned
+attempts. If that exceeds its capacity, the queue never drains (Bronson et al., "Metastable Failures in Distributed
+Systems", HotOS 2021).
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ from sim.core.numbers import declared_time, write
 from sim.core.words import listed
 
 NEARLY_FULL, BUSY = 0.93, 0.8
-"""Utilizations at which chance alone may fill the queue, and at which a hiccup is tried."""
-MOST_PER_S = 20_000.0
-"""Higher loads are not tried."""
-LUCKY_RUNS = 8
+"""The utilization at which random variation alone may fill the queue, and the one at which a short stall is tried."""
+MAX_RATE_PER_S = 20_000.0
+"""Highest request rate that a trial may use."""
+RANDOM_COLLAPSE_RUNS = 8
 
 
 @rule
@@ -40,18 +40,19 @@ def retry_collapse(system: LintedSystem) -> Iterator[LintSuspicion]:
 def _suspicion(
     system: LintedSystem, service: str, edges: list[CallEdge], trials: tuple[LintTrial, ...]
 ) -> LintSuspicion:
-    edge = max(edges, key=lambda of: (of.callee == service, of.attempts))
-    others = sorted({of.caller for of in edges} - {edge.caller})
-    also = f" {listed(others) if len(others) <= 3 else f'{len(others)} more callers'} retry too." if others else ""
-    also = also.replace(" retry ", " retries ") if len(others) == 1 else also
+    edge = max(edges, key=lambda call: (call.callee == service, call.attempts))
+    others = sorted({call.caller for call in edges} - {edge.caller})
+    verb = "retries" if len(others) == 1 else "retry"
+    also = f" {listed(others) if len(others) <= 3 else f'{len(others)} more callers'} {verb} too." if others else ""
     limit = write(system.rate_per_s / system.utilization(service), "rate", 2)
     waits = declared_time(edge.policy.timeout_s or 0.0)
     no_retry = system.setting(edges, "retry", "none")
     return LintSuspicion(
         f"{edge.caller} → {edge.callee}",
         f"The retry of {edge.caller} after its timeout of {waits} towards {edge.callee} can make the system collapse",
-        f"{service} is full when users send {limit}. Once its queue is longer than {waits}, {edge.caller} makes up to "
-        f"{edge.attempts} attempts for each call. That work keeps the queue long, also below this limit.{also}",
+        f"{service} saturates when users send {limit}. Once its queue is longer than {waits}, "
+        f"{edge.caller} makes up to "
+        f"{edge.attempts} attempts for each call. That work keeps the queue long, even below this load.{also}",
         system.line_of(edge, "retry"),
         trials,
         (
@@ -63,30 +64,30 @@ def _suspicion(
 
 
 def _trials(system: LintedSystem, service: str, edges: list[CallEdge]) -> Iterator[LintTrial]:
-    """From what needs least to what needs most."""
+    """Yield the trials, from the mildest to the most severe."""
     yield from own_events_trial(system, lasting=True)
-    used, busiest = system.utilization(service), max(of.utilization for of in system.busiest.values())
+    used, busiest = system.utilization(service), max(station.utilization for station in system.busiest.values())
     attempts = max(edge.attempts for edge in edges)
     if busiest >= 1.0:
         return
     if used * attempts > 1.0:
-        yield _hiccup(system, service, edges, "", {}, Urgency.BUSY)
+        yield _stall_trial(system, service, edges, "", {}, Urgency.BUSY)
     for level in (NEARLY_FULL, BUSY):
         factor = level / busiest
-        if factor <= 1.0 or factor * used * attempts <= 1.0 or factor * system.rate_per_s > MOST_PER_S:
+        if factor <= 1.0 or factor * used * attempts <= 1.0 or factor * system.rate_per_s > MAX_RATE_PER_S:
             continue
         load, when = at_load(system, factor), Urgency.BUSY if factor <= BUSY_DAY_FACTOR else Urgency.FAR
         users = f"users send {write(factor * system.rate_per_s, 'rate', 2)} ({write(factor, digits=2)} times the load)"
         if level == NEARLY_FULL:
-            yield LintTrial(users, baseline_changes(system) | load, when, runs=LUCKY_RUNS, lasting=True)
+            yield LintTrial(users, baseline_changes(system) | load, when, runs=RANDOM_COLLAPSE_RUNS, lasting=True)
         else:
-            yield _hiccup(system, service, edges, f"{users} and ", load, when)
+            yield _stall_trial(system, service, edges, f"{users} and ", load, when)
 
 
-def _hiccup(
+def _stall_trial(
     system: LintedSystem, service: str, edges: list[CallEdge], users: str, load: Changes, when: Urgency
 ) -> LintTrial:
     for_s = min(max(5.0, 3.0 * min(edge.policy.timeout_s or 0.0 for edge in edges)), 45.0)
-    pause = f"pause: {instances(of.name for of in system.services[service].all_instances)}"
-    text = f"{users}{service} stands still for {declared_time(for_s)}"
+    pause = f"pause: {instances(instance.name for instance in system.services[service].all_instances)}"
+    text = f"{users}{service} stalls for {declared_time(for_s)}"
     return LintTrial(text, {**fault(system, pause, for_s), **load}, when, lasting=True)

@@ -1,4 +1,4 @@
-"""A timeout that is shorter than the p99 of what it waits for: healthy answers are thrown away."""
+"""Lint rule: a timeout below the callee's p99 latency discards healthy responses."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from sim.core.numbers import declared_time, write
 from sim.core.units import ascii_duration
 
 DEVIATIONS = 3.6
-"""From the mean to the p99 of an exponential distribution."""
-MOST_BUSY = 0.9
+"""Distance from the mean to the p99 of an exponential distribution, in standard deviations."""
+MAX_UTILIZATION = 0.9
 
 
 @rule
@@ -25,7 +25,7 @@ def short_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
     bounded = [edge for edge in system.edges if _limit_s(edge) < math.inf and system.share(edge.callee) > 0.0]
     if not bounded:
         return
-    p99s_s = _p99s_s(system, {edge.to for edge in bounded})
+    p99s_s = _estimate_p99s_s(system, {edge.to for edge in bounded})
     pairs: dict[tuple[str, str], list[CallEdge]] = defaultdict(list)
     for edge in bounded:
         if _limit_s(edge) < p99s_s[edge.to] < math.inf:
@@ -34,7 +34,7 @@ def short_timeout(system: LintedSystem) -> Iterator[LintSuspicion]:
         yield _suspicion(system, edges, max(p99s_s[edge.to] for edge in edges))
 
 
-def _key(edge: CallEdge) -> str:
+def _limit_key(edge: CallEdge) -> str:
     return "timeout" if edge.policy.timeout_s == _limit_s(edge) else "deadline"
 
 
@@ -42,35 +42,35 @@ def _limit_s(edge: CallEdge) -> float:
     return min(edge.policy.timeout_s or math.inf, edge.policy.deadline_s or math.inf)
 
 
-def _p99s_s(system: LintedSystem, endpoints: set[Endpoint]) -> dict[Endpoint, float]:
-    """A rough guess from two moments, the network, and the wait at a busy server. The trial decides."""
-    way_s: dict[str, float] = defaultdict(float)
+def _estimate_p99s_s(system: LintedSystem, endpoints: set[Endpoint]) -> dict[Endpoint, float]:
+    """Estimate each endpoint's p99 from two moments, the network delay and queueing. The trial checks the estimate."""
+    attempt_s: dict[str, float] = defaultdict(float)
     for call in system.loads.calls:
-        way_s[call.callee] = max(way_s[call.callee], call.attempt_s)
+        attempt_s[call.callee] = max(attempt_s[call.callee], call.attempt_s)
     found = {}
     with np.errstate(invalid="ignore", over="ignore"):
         times = system.loads.times.residence
-        for to in (of for of in endpoints if of in times):
-            mean_s = max(float(times[to].mean.max()), way_s[str(to)])
+        for to in (endpoint for endpoint in endpoints if endpoint in times):
+            mean_s = max(float(times[to].mean.max()), attempt_s[str(to)])
             spread_s = math.sqrt(max(float(times[to].variance.max()), 0.0))
-            found[to] = (mean_s + DEVIATIONS * min(spread_s, 3.0 * mean_s)) * _stretch(system, to.service)
+            found[to] = (mean_s + DEVIATIONS * min(spread_s, 3.0 * mean_s)) * _queueing_factor(system, to.service)
     return defaultdict(float, found)
 
 
-def _stretch(system: LintedSystem, service: str) -> float:
-    """How much longer a request takes for waiting: 1 / (1 - ρ^c), near enough to M/M/c."""
+def _queueing_factor(system: LintedSystem, service: str) -> float:
+    """Return the factor by which queueing increases latency: 1 / (1 - ρ^√c), an approximation of M/M/c."""
     if service not in system.busiest:
         return 1.0
     station = system.busiest[service]
-    return float(1.0 / (1.0 - min(station.utilization, MOST_BUSY) ** max(station.capacity, 1.0) ** 0.5))
+    return float(1.0 / (1.0 - min(station.utilization, MAX_UTILIZATION) ** max(station.capacity, 1.0) ** 0.5))
 
 
 def _suspicion(system: LintedSystem, edges: list[CallEdge], p99_s: float) -> LintSuspicion:
     edge = min(edges, key=_limit_s)
-    key, longer_s = _key(edge), float(f"{max(2.0 * p99_s, 3.0 * _limit_s(edge)):.1g}")
+    key, longer_s = _limit_key(edge), float(f"{max(2.0 * p99_s, 3.0 * _limit_s(edge)):.1g}")
     return LintSuspicion(
         f"{edge.caller} → {edge.callee}",
-        f"The {key} of {declared_time(_limit_s(edge))} from {edge.caller} to {edge.callee} cuts off healthy answers",
+        f"The {key} of {declared_time(_limit_s(edge))} from {edge.caller} to {edge.callee} cuts off healthy responses",
         f"The slowest 1 % of them take roughly {write(p99_s, 'time', 1)} or more.",
         system.line_of(edge, key),
         (as_written(system),),

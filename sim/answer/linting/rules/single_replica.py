@@ -1,4 +1,4 @@
-"""A service or a store that runs once: when that process dies, all requests that need it fail."""
+"""Lint rule: a service or store has a single instance, so all requests that need it fail when that process dies."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from sim.core.numbers import declared_time
 from sim.model import Directory, Service
 
 SERVICE_DOWN_S, STORE_DOWN_S = 30.0, 90.0
-"""A store has to read its data again, and its failover takes half a minute."""
+"""Downtime in the trial. A store must reload its data, and its failover takes half a minute."""
 TRY_ANOTHER = "{attempts: 2, on: [refused, reset], server: another}"
 REPLICATED = {"replicas": 1, "members": 3, "servers": 3}
-"""The keys by which stores are replicated, and the least that survives a crash."""
+"""The settings that replicate a store, with the smallest value that survives a crash."""
 
 
 @rule
@@ -47,12 +47,12 @@ def _suspicion(
 
 
 def _second_instance(system: LintedSystem, service: Service) -> Fix:
-    """Without a registry, callers go on asking the dead one."""
+    """Return the fix that adds an instance, with retries if no registry keeps callers away from a dead one."""
     key = f"services.{service.name}"
     changes = {f"{key}.instances": "2"}
     if system.form.services[service.name].autoscale is not None:
         changes |= system.within(f"{key}.autoscale", min=2, max=max(service.most, 2))
-    is_registered = any(service.name in of.services for of in system.model.directories)
+    is_registered = any(service.name in directory.services for directory in system.model.directories)
     blind = [edge for edge in system.calls_to[service.name] if not (edge.policy.retry or edge.policy.health)]
     blind = [edge for edge in blind if "hedge" not in edge.policy.filters]
     if is_registered or not blind:
@@ -62,6 +62,6 @@ def _second_instance(system: LintedSystem, service: Service) -> Fix:
 
 def _replicas(system: LintedSystem, store: Directory) -> Iterator[Fix]:
     settings = system.form.stores[store.name]
-    keys = {of.name for of in fields(settings) if of.metadata}
+    keys = {setting.name for setting in fields(settings) if setting.metadata}
     for key in (key for key in REPLICATED if key in keys):
         yield Fix(f"{key}: {REPLICATED[key]}", system.within(f"stores.{store.name}", **{key: REPLICATED[key]}))

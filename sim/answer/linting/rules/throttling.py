@@ -1,4 +1,4 @@
-"""A CPU limit stops a container for the rest of each period in which it has used its quota, however idle it is."""
+"""Lint rule: a CPU limit throttles a container for the rest of each period in which it has used up its quota."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from sim.core.units import plain_number
 
 @rule
 def throttling(system: LintedSystem) -> Iterator[LintSuspicion]:
-    """Where a few requests at once, or the mean load, come near the quota."""
+    """Flag services where a few concurrent requests, or the mean load, come close to the quota."""
     cores = {node.name: node.cores for node in system.model.nodes}
     longest_s: dict[str, float] = {}
     for endpoint in system.loads.endpoints:
@@ -29,7 +29,7 @@ def throttling(system: LintedSystem) -> Iterator[LintSuspicion]:
             yield LintSuspicion(
                 name,
                 f"The CPU limit of {plain_number(cgroup.limit)} cores throttles {name}",
-                "When it has used its quota, all its requests stand still until the next period.",
+                "When it has used its quota, all its requests stall until the next period.",
                 system.line(key),
                 (as_written(system, P99),),
                 (Fix("a request and no limit", {key: f"{{request: {plain_number(cgroup.requested)}}}"}),),

@@ -1,4 +1,4 @@
-"""A server takes so many connections, and its clients have no pool that bounds theirs: a short stall uses all up."""
+"""Lint rule: clients without a bounded pool exhaust a server's connection limit during a short stall."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def _suspicion(
 ) -> LintSuspicion:
     name, served, wanted = server.name, server.accepting.max_connections or 0, sum(map(_may_open, callers))
     each = max(served // sum(caller.most for caller in callers), 1)
-    stall = fault(system, f"pause: {instances(of.name for of in server.instances)}", stall_s)
+    stall = fault(system, f"pause: {instances(instance.name for instance in server.instances)}", stall_s)
     pools = system.setting(edges, "limit", f"{{fixed: {{concurrent: {each}, queue: {WAITING}}}}}")
     return LintSuspicion(
         name,
@@ -48,7 +48,7 @@ def _suspicion(
         + (f"{wanted:,}" if wanted < math.inf else "any number"),
         "When it is slow for a moment, they open more and more, and it refuses them.",
         system.line(f"{'stores' if name in system.form.stores else 'services'}.{name}"),
-        (LintTrial(f"{name} stands still for {declared_time(stall_s)}", stall, Urgency.TROUBLE),),
+        (LintTrial(f"{name} stalls for {declared_time(stall_s)}", stall, Urgency.TROUBLE),),
         (Fix(f"a pool of {each} in each client", pools),),
         0.1 * system.share(name),
     )
