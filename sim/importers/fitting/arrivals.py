@@ -10,7 +10,7 @@ import numpy as np
 from sim.core.numbers import write
 from sim.importers.fitting.counts import percentages
 from sim.importers.fitting.distributions import time_text
-from sim.importers.fitting.measured import Measured
+from sim.importers.fitting.measured import MetricsHandlerFitter
 from sim.importers.fitting.traffic import duration_for, length_text, rate_text
 from sim.importers.fitting.yaml_text import Said
 from sim.importers.known import Basis, Fact, MeasuredLoad
@@ -44,7 +44,7 @@ def rate_profile(series: Course | None) -> Course | None:
 class TrafficBuilder:
     """Builds a scenario's traffic (`sources`), its `run` section, and the data files that it needs (`files`)."""
 
-    def __init__(self, name: str, measured: Measured, is_given: bool) -> None:
+    def __init__(self, name: str, measured: MetricsHandlerFitter, is_given: bool) -> None:
         self.name, self.measured, self.flows, self.is_given = name, measured, measured.flows, is_given
         self.files: dict[str, bytes] = {}
         self.peak = 1.0

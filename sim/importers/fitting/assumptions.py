@@ -11,7 +11,7 @@ from sim.core.numbers import declared_time
 from sim.importers.fitting.capacities import ObservedCapacity, ObservedLimits
 from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.cpu_range import percentage
-from sim.importers.fitting.policies import Policy
+from sim.importers.fitting.policies import InferredPolicy
 from sim.importers.fitting.traffic import Traffic
 from sim.importers.fitting.yaml_text import Path
 from sim.importers.known import UncertainRange
@@ -73,7 +73,7 @@ def saturation_factor(capacity: ObservedCapacity, scale: float) -> float:
 def list_assumptions(
     services: Mapping[str, str],
     waiting: ObservedLimits,
-    calls: Mapping[tuple[str, str], Policy],
+    calls: Mapping[tuple[str, str], InferredPolicy],
     traffic: Traffic,
     unpooled_services: Container[str] = (),
 ) -> list[Assumption]:
@@ -159,7 +159,7 @@ def _worker_limit_question(name: str, role: str, capacity: ObservedCapacity, tra
         yield Assumption(most / mean, question, f"No limit was assumed; {reason}.", example, path)
 
 
-def _call_policy_question(caller: str, callee: str, policy: Policy, load: float) -> Assumption:
+def _call_policy_question(caller: str, callee: str, policy: InferredPolicy, load: float) -> Assumption:
     path = "services", caller, "calls", callee
     if policy.timeout_s is not None:
         return Assumption(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from sim.importers.fitting.limits import Limit
+from sim.importers.fitting.limits import DetectedLimit
 
 MIN_STARTS = 20
 """Minimum number of request starts at a concurrency level for conclusions about that level."""
@@ -58,7 +58,7 @@ class ObservedLimits:
     def instances(self, service: str) -> int:
         return self.capacities[service].instances if service in self.capacities else 1
 
-    def add_pool(self, caller: str, callee: str, limit: Limit, held_s: float, is_per_server: bool) -> None:
+    def add_pool(self, caller: str, callee: str, limit: DetectedLimit, held_s: float, is_per_server: bool) -> None:
         """Record a connection pool. `held_s` is the total time for which all calls held a connection."""
         count = self.instances(caller) * (self.instances(callee) if is_per_server else 1)
         self.pools[caller, callee] = ObservedPool(

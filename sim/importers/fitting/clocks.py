@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.numbers import write
-from sim.importers.fitting.recording import Attempts, Recording, Visits, groups
+from sim.importers.fitting.recording import Attempts, Recording, Visits, group_rows
 
 COARSE_S, FINE_S = 1e-3, 2.5e-6
 """Largest error in the order of two timestamps from one host, for millisecond and microsecond clocks."""
@@ -24,7 +24,7 @@ def remove_rounding_overlaps(visits: Visits, attempts: Attempts) -> None:
 
     A call that starts less than a millisecond before an earlier one ends is shifted to follow it, in place.
     """
-    for _, rows in groups(visits.endpoint[attempts.visit], among=attempts.visit >= 0):
+    for _, rows in group_rows(visits.endpoint[attempts.visit], among=attempts.visit >= 0):
         if clock_resolution_s(attempts.start_s[rows]) < COARSE_S:
             continue
         rows = rows[np.lexsort((attempts.end_s[rows], attempts.start_s[rows], attempts.visit[rows]))]

@@ -15,8 +15,8 @@ from itertools import combinations
 
 import numpy as np
 
-from sim.importers.fitting.limits import at_once
-from sim.importers.fitting.recording import Recording, parts_of
+from sim.importers.fitting.limits import concurrency_at_starts
+from sim.importers.fitting.recording import Recording, rows_by_group
 from sim.importers.fitting.segments import Segments
 from sim.importers.fitting.slowdown import (
     CORES,
@@ -99,7 +99,7 @@ def shares_cores(one: Intervals, other: Intervals, least: float = SHARED_BY_PROC
 
 def _are_brief(calls: Intervals) -> bool:
     """Return whether most of the calls' time is in kinds of calls that are brief when nothing delays them."""
-    usual_s = np.array([(np.quantile(calls.length_s[rows], 0.25), len(rows)) for rows in parts_of(calls.kind)])
+    usual_s = np.array([(np.quantile(calls.length_s[rows], 0.25), len(rows)) for rows in rows_by_group(calls.kind)])
     return bool(np.average(usual_s[:, 0], weights=usual_s[:, 0] * usual_s[:, 1] + 1e-12) < BRIEF_S)
 
 
@@ -272,7 +272,9 @@ class ContentionAnalysis:
             return found
         visits, rows = self.recording.visits, np.unique(self.segments.visit[self.segments.rows[name]])
         overlaps = (
-            at_once(visits.start_s[rows], visits.end_s[rows], parts_of(visits.instance[rows]), self.slacks_s[name])[0]
+            concurrency_at_starts(
+                visits.start_s[rows], visits.end_s[rows], rows_by_group(visits.instance[rows]), self.slacks_s[name]
+            )[0]
             > 1
         )
         return found if overlaps.mean() > 0.05 and (best.is_observed or found[0] >= EXCLUSIVE) else None

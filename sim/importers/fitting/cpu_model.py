@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from sim.importers.fitting.contention import Contention
 from sim.importers.fitting.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
 from sim.importers.fitting.cpu_range import add_cpu_range
-from sim.importers.fitting.names import identifier, unique
+from sim.importers.fitting.names import identifier, unique_name
 from sim.importers.fitting.slowdown import Evidence
 from sim.importers.known import Basis, Fact, SharedHost, SystemFacts, UncertainRange
 
@@ -200,7 +200,7 @@ def _uncertain_cores(cores: CoreCount, owner: str) -> UncertainRange | None:
 def _add_machine(
     result: SystemFacts, host: SharedHost, cores: CoreCount, group: list[tuple[ServiceWorkload, CpuPlan]]
 ) -> None:
-    name = unique(identifier(host.name), [path[1] for path in result.sections if path[0] == "nodes"])
+    name = unique_name(identifier(host.name), [path[1] for path in result.sections if path[0] == "nodes"])
     largest = max((limit.value for load, _ in group if (limit := load.part.cpu_limit)), default=0.0)
     result.sections["nodes", name] = Fact({"cores": _int_if_whole(max(cores.count, largest))}, cores.why, cores.basis)
     if uncertain := _uncertain_cores(cores, f"the machine of {group[0][0].part.name}"):

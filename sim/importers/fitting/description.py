@@ -16,9 +16,9 @@ from sim.importers.fitting.assumptions import Assumption
 from sim.importers.fitting.database_times import add_measured_databases
 from sim.importers.fitting.gathering import build_recording
 from sim.importers.fitting.instances import split_slow_instances
-from sim.importers.fitting.joining import joined
-from sim.importers.fitting.merging import Merge
-from sim.importers.fitting.periods import CHANGE, Period, periods_of
+from sim.importers.fitting.joining import join_sources
+from sim.importers.fitting.merging import SettingsMerger
+from sim.importers.fitting.periods import MIN_RATE_RATIO, Period, steady_periods
 from sim.importers.fitting.proxies import add_proxies
 from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.replicas import group_processes
@@ -63,7 +63,7 @@ class SystemDescription:
     """The order of the table of services, with the rows of those that are built-in stores."""
 
     def __post_init__(self) -> None:
-        self.writer = Writer(self.name, self.system, Merge(self.system, self.known).settings)
+        self.writer = Writer(self.name, self.system, SettingsMerger(self.system, self.known).settings)
 
     @property
     def recorded(self) -> str:
@@ -93,7 +93,9 @@ class SystemDescription:
         handlers = [handler for part in self.system.parts.values() for handler in part.handlers.values()]
         rates = [period.per_s for period in self.periods]
         is_open = self.is_sampled and any("cpu_share" in part.keys for part in self.system.parts.values())
-        is_informative = is_open and max(rates) >= CHANGE * min(rates) and all(h.unseen_s is None for h in handlers)
+        is_informative = (
+            is_open and max(rates) >= MIN_RATE_RATIO * min(rates) and all(h.unseen_s is None for h in handlers)
+        )
         if not rates or not (load_tests or is_informative):
             return list(load_tests)
         visible = entry_visibility(handlers)[0]
@@ -106,7 +108,7 @@ class SystemDescription:
 
 def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> SystemDescription:
     """Describe a system of which no traces exist."""
-    known = joined(sources, (), options.same)
+    known = join_sources(sources, (), options.same)
     add_measured_databases(known)
     sketch = Sketch(options.name, known, options.per_s)
     if sketch.flows.has_rates and sketch.flows.basis:
@@ -132,7 +134,7 @@ def describe_traces(
     traffic = traffic_of(recording, options.sampled, options.per_s, is_tail)
     entries = [recording.endpoints[entry.endpoint].service for entry in traffic.entries]
     services = dict.fromkeys([*entries, *recording.services()[0]])
-    known = joined(sources, services, options.same, recording.stores)
+    known = join_sources(sources, services, options.same, recording.stores)
     counted = counted_requests(known, recording, traffic)
     rate: tuple[float | None, str] = options.per_s, "--rate"
     if counted and options.per_s is None and is_better(counted[0], traffic):
@@ -142,7 +144,7 @@ def describe_traces(
     split_slow_instances(recording)
     traffic = traffic_of(recording, None if rate[0] else options.sampled, rate[0], is_tail, rate[1])
     traffic = with_counted_mix(known, recording, traffic) if traffic.is_sampled else traffic
-    periods = periods_of(recording, traffic)
+    periods = steady_periods(recording, traffic)
     recording.notes += clocks.clock_skew_notes(recording)
     event_loops = {name for name, service in replicas.items() if service.server.is_event_loop}
     waiting = waiting_of(recording, traffic.length_s, traffic.is_sampled, event_loops)

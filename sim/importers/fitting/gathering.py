@@ -12,7 +12,7 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.words import bare, first_few, listed
 from sim.importers.fitting import clocks, names
-from sim.importers.fitting.recording import Attempts, Endpoint, Recording, Role, Visits, groups
+from sim.importers.fitting.recording import Attempts, RecordedEndpoint, Recording, Role, Visits, group_rows
 from sim.importers.fitting.roles import roles_of
 from sim.importers.fitting.splitting import split_by_shape
 from sim.importers.fitting.yaml_text import so_many
@@ -73,8 +73,8 @@ class _RecordingBuilder:
     def _no_handlers_message(self) -> str:
         kinds = "only spans of clients" if (self.roles.kind == CLIENT).all() else "no span of a server"
         return (
-            f"got {len(self.spans):,} spans of {listed(first_few(sorted(self.named), 3))}, but {kinds}; the spans of the "
-            "called services are needed too; enable tracing in their servers, or add their files"
+            f"got {len(self.spans):,} spans of {listed(first_few(sorted(self.named), 3))}, but {kinds}; the "
+            "spans of the called services are needed too; enable tracing in their servers, or add their files"
         )
 
     def _endpoint_index(self, key: EndpointKey) -> int:
@@ -87,7 +87,7 @@ class _RecordingBuilder:
         by_key: dict[EndpointKey, list[np.ndarray]] = defaultdict(list)
         paths: dict[tuple[str, str], set[str]] = defaultdict(set)
         sent_by = np.where(sender >= 0, spans.label[sender], NONE)
-        for (number, kind, sent), part in groups(spans.label[rows], self.roles.kind[rows], sent_by):
+        for (number, kind, sent), part in group_rows(spans.label[rows], self.roles.kind[rows], sent_by):
             label = self.labels[number]
             service, role = self.named[label.service], ROLES.get(kind, "job")
             if role == "consumes":
@@ -132,7 +132,7 @@ class _RecordingBuilder:
         calls = calls[np.argsort(self.visit[self.roles.owner[calls]], kind="stable")]
         return self.visit[self.roles.owner[calls]], self.spans.label[calls]
 
-    def _behaviour(self, visits: np.ndarray) -> names.Behaviour:
+    def _behaviour(self, visits: np.ndarray) -> names.PathBehaviour:
         owners, labels = self._calls_by_visit()
         some = visits[:50]
         ends = zip(np.searchsorted(owners, some), np.searchsorted(owners, some, "right"), strict=True)
@@ -209,11 +209,11 @@ class _RecordingBuilder:
         served, label = answer[calls], spans.label[calls]
         callee = np.where(served >= 0, self.endpoint[served], NONE)
         targets: dict[tuple[str, ...], Counter[int]] = defaultdict(Counter)
-        for (number, endpoint), part in groups(label, callee, among=served >= 0):
+        for (number, endpoint), part in group_rows(label, callee, among=served >= 0):
             for signature in _signatures(self.labels[number]):
                 targets[signature][endpoint] += len(part)
         unknown: dict[EndpointKey, list[np.ndarray]] = defaultdict(list)
-        for (number,), part in groups(label, among=served < 0):
+        for (number,), part in group_rows(label, among=served < 0):
             call_label = self.labels[number]
             like = next((targets[key].most_common(1)[0][0] for key in _signatures(call_label) if key in targets), NONE)
             if like != NONE and like not in self.endpoint[self.visit[roles.owner[calls[part]]]]:
@@ -264,7 +264,7 @@ class _RecordingBuilder:
         found: dict[str, set[int]] = defaultdict(set)
         via = self.roles.via[self.handlers]
         reads = (self.roles.kind[self.handlers] == CONSUMER) & (via >= 0)
-        for (sender, endpoint), _ in groups(self.spans.label[via], self.endpoint, among=reads):
+        for (sender, endpoint), _ in group_rows(self.spans.label[via], self.endpoint, among=reads):
             found[_queue_name(self.labels[sender])].add(endpoint)
         for key, number in self.keys.items():
             if key[1] == "consumes":
@@ -283,7 +283,7 @@ class _RecordingBuilder:
         """Return one attempt per message and consumer. They take no time: sending counts as the sender's self time."""
         spans, roles = self.spans, self.roles
         senders, readers = [np.zeros(0, np.int64)], [np.zeros(0, np.int64)]
-        for (number,), part in groups(spans.label, among=self._sends() & self.wanted & (roles.owner >= 0)):
+        for (number,), part in group_rows(spans.label, among=self._sends() & self.wanted & (roles.owner >= 0)):
             for reader, sends in self._deliveries(self.labels[number], part).items():
                 senders.append(sends)
                 readers.append(np.full(len(sends), reader))
@@ -321,7 +321,7 @@ class _RecordingBuilder:
         owner = self.visit[self.roles.owner[rows]]
         served = np.flatnonzero((owner >= 0) & (self.roles.via[rows] == NONE) & (self.roles.kind[rows] != CONSUMER))
         owner, start_s, end_s = owner[served], visits.start_s[served], visits.end_s[served]
-        for _, part in groups(visits.instance[owner], visits.instance[served]):
+        for _, part in group_rows(visits.instance[owner], visits.instance[served]):
             early_s = float(np.quantile(visits.start_s[owner[part]] - start_s[part], 0.9))
             late_s = float(np.quantile(end_s[part] - visits.end_s[owner[part]], 0.9))
             shift_s = early_s if early_s > 0.0 else -min(max(late_s, 0.0), -early_s)
@@ -366,12 +366,12 @@ class _RecordingBuilder:
             )
         return entries, len(np.setdiff1d(broken, trace[entries]))
 
-    def _named_endpoints(self) -> list[Endpoint]:
+    def _named_endpoints(self) -> list[RecordedEndpoint]:
         """Name the endpoints. The consumers and jobs of a service that has other work become separate services."""
         parts: dict[str, dict[tuple[str, str], str]] = defaultdict(dict)
         order = ("serves", "job", "consumes", "untraced")
         taken: set[str] = {key[0] for key in self.keys}
-        found: dict[EndpointKey, Endpoint] = {}
+        found: dict[EndpointKey, RecordedEndpoint] = {}
         used: dict[str, set[str]] = defaultdict(set)
         for key in sorted(self.keys, key=lambda key: (key[0], order.index(key[1]), key[2:])):
             service, role, method, operation = key
@@ -379,13 +379,17 @@ class _RecordingBuilder:
             if part not in parts[service]:
                 more = {"job": "jobs", "untraced": "untraced"}.get(role, operation)
                 parts[service][part] = (
-                    names.unique(names.identifier(f"{service}-{more}"), taken) if parts[service] else service
+                    names.unique_name(names.identifier(f"{service}-{more}"), taken) if parts[service] else service
                 )
                 taken.add(parts[service][part])
             service = parts[service][part]
-            name = "main" if role == "consumes" else names.unique(names.endpoint_name(method, operation), used[service])
+            name = (
+                "main"
+                if role == "consumes"
+                else names.unique_name(names.endpoint_name(method, operation), used[service])
+            )
             used[service].add(name)
-            found[key] = Endpoint(service, name, f"{method} {operation}".strip(), role)
+            found[key] = RecordedEndpoint(service, name, f"{method} {operation}".strip(), role)
         return [found[key] for key in self.keys]
 
 

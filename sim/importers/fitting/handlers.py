@@ -10,8 +10,8 @@ import numpy as np
 from sim.importers.fitting import counts
 from sim.importers.fitting.capacities import ObservedLimits
 from sim.importers.fitting.distributions import fit_distribution, time_text
-from sim.importers.fitting.policies import Policies
-from sim.importers.fitting.recording import Recording, groups
+from sim.importers.fitting.policies import InferredPolicies
+from sim.importers.fitting.recording import Recording, group_rows
 from sim.importers.fitting.self_time import Work
 from sim.importers.fitting.shapes import Call, Calls, Shapes
 from sim.importers.fitting.waiting import outside_s
@@ -34,10 +34,10 @@ class HandlerFitter:
     as the caller's self time.
     """
 
-    def __init__(self, recording: Recording, waiting: ObservedLimits, policies: Policies, broker: str) -> None:
+    def __init__(self, recording: Recording, waiting: ObservedLimits, policies: InferredPolicies, broker: str) -> None:
         self.recording, self.waiting, self.policies, self.broker = recording, waiting, policies, broker
         visits, attempts, endpoints = recording.visits, recording.attempts, recording.endpoints
-        self.visits_of = {endpoint: rows for (endpoint,), rows in groups(visits.endpoint)}
+        self.visits_of = {endpoint: rows for (endpoint,), rows in group_rows(visits.endpoint)}
         self.length_s = visits.length_s
         self.lag_s = np.array(
             [capacity.lag_s if (capacity := waiting.capacities.get(e.service)) else 0.0 for e in endpoints]
@@ -45,7 +45,9 @@ class HandlerFitter:
         uses_network = np.array([endpoint.role not in ("untraced", "pool") for endpoint in endpoints])
         travels = uses_network[attempts.callee] & uses_network[visits.endpoint[attempts.visit]] & (attempts.visit >= 0)
         away_s = outside_s(recording) - visits.waited_s[attempts.served] - np.maximum(self.lag_s, 0.0)[attempts.callee]
-        usual_s = [np.median(away_s[rows]) for _, rows in groups(attempts.callee, among=travels & ~np.isnan(away_s))]
+        usual_s = [
+            np.median(away_s[rows]) for _, rows in group_rows(attempts.callee, among=travels & ~np.isnan(away_s))
+        ]
         self.round_trip_s = float(min(usual_s)) if usual_s and min(usual_s) > MIN_NETWORK_S else 0.0
         made_s = (visits.length_s + visits.waited_s + self.lag_s[visits.endpoint])[
             attempts.served
@@ -133,7 +135,7 @@ class HandlerFitter:
         """Return the callees whose failure usually does not fail the caller."""
         failed = calls[self.call_failed[calls]]
         fatal = self.recording.visits.failed[self.owner[failed]]
-        return {callee for (callee,), part in groups(self.callee[failed]) if fatal[part].mean() < 0.5}
+        return {callee for (callee,), part in group_rows(self.callee[failed]) if fatal[part].mean() < 0.5}
 
     def _unbiased(self, rows: np.ndarray, calls: np.ndarray, optional: set[int]) -> np.ndarray:
         """Subsample the requests to correct survivorship bias: those with many calls fail more often and are

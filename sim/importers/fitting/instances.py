@@ -8,9 +8,9 @@ import numpy as np
 from scipy import special
 
 from sim.importers.fitting.capacities import ObservedLimits
-from sim.importers.fitting.limits import LEAST_WAITS, SURE
-from sim.importers.fitting.names import unique
-from sim.importers.fitting.recording import Attempts, Recording, groups
+from sim.importers.fitting.limits import MIN_WAITS, SIGNIFICANCE
+from sim.importers.fitting.names import unique_name
+from sim.importers.fitting.recording import Attempts, Recording, group_rows
 
 MIN_VISITS = 20
 """Minimum number of visits for inferring an instance's lifetime from its first and last visit."""
@@ -34,8 +34,8 @@ def split_slow_instances(recording: Recording) -> None:
     visits, attempts = recording.visits, recording.attempts
     length_s, is_usable = visits.length_s, (visits.instance >= 0) & ~visits.failed
     usual_s = np.bincount(visits.endpoint, length_s) / np.maximum(np.bincount(visits.endpoint), 1)
-    for (service,), rows in groups(service_of[visits.endpoint], among=is_usable):
-        parts = [rows[part] for _, part in groups(visits.instance[rows])]
+    for (service,), rows in group_rows(service_of[visits.endpoint], among=is_usable):
+        parts = [rows[part] for _, part in group_rows(visits.instance[rows])]
         is_called = recording.endpoints[visits.endpoint[rows[0]]].role in ("serves", "untraced")
         if not (is_called and 1 < len(parts) <= MAX_COMPARED and count_instances(recording, parts) == len(parts)):
             continue
@@ -44,16 +44,21 @@ def split_slow_instances(recording: Recording) -> None:
         cut = int(np.argmax(np.diff([logs[at].mean() for at in order]))) + 1
         quick, slow = (np.concatenate([logs[at] for at in side]) for side in (order[:cut], order[cut:]))
         chance = np.sqrt(quick.var() / len(quick) + slow.var() / len(slow))
-        if min(len(quick), len(slow)) < MIN_VISITS or slow.mean() - quick.mean() < max(np.log(SLOWER), SURE * chance):
+        if min(len(quick), len(slow)) < MIN_VISITS or slow.mean() - quick.mean() < max(
+            np.log(SLOWER), SIGNIFICANCE * chance
+        ):
             continue
-        name, slow_ones = unique(f"{names[service]}-slow", names), [visits.instance[parts[at][0]] for at in order[cut:]]
+        name, slow_ones = (
+            unique_name(f"{names[service]}-slow", names),
+            [visits.instance[parts[at][0]] for at in order[cut:]],
+        )
         is_mine = service_of[visits.endpoint] == service
         moved, times = is_mine & np.isin(visits.instance, slow_ones), np.exp(slow.mean() - quick.mean())
         said = f"{len(slow_ones)} of {len(parts)} instances of {names[service]} took {times:.1f} times as long"
         if _retries_cross_groups(recording, moved, is_mine):
             recording.notes.append(f"{said}. The scenario has their mean, since retries go from one to another.")
             continue
-        for (endpoint,), part in groups(visits.endpoint, among=moved):
+        for (endpoint,), part in group_rows(visits.endpoint, among=moved):
             visits.endpoint[part] = len(recording.endpoints)
             recording.endpoints.append(recording.endpoints[endpoint]._replace(service=name))
         service_of = np.append(service_of, np.full(len(recording.endpoints) - len(service_of), -1))
@@ -73,7 +78,7 @@ def _retries_cross_groups(recording: Recording, is_slow: np.ndarray, is_mine: np
     again = attempts.failed[one] & (attempts.visit[one] == attempts.visit[other])
     again &= attempts.start_s[other] >= attempts.end_s[one]
     across = np.sum(again & (is_slow[attempts.served[one]] != is_slow[attempts.served[other]]))
-    return bool(across >= max(LEAST_WAITS, 0.2 * attempts.failed[rows].sum()))
+    return bool(across >= max(MIN_WAITS, 0.2 * attempts.failed[rows].sum()))
 
 
 class InferredBalancing(NamedTuple):
@@ -97,7 +102,7 @@ def infer_balancing(
     served, nobody = np.append(attempts.served[made], recording.entries), np.full(len(recording.entries), -1)
     owner, is_first = np.append(attempts.visit[made], nobody), np.append(first[made] == made, nobody < 0)
     caller, server, found = np.where(owner >= 0, service_of[visits.endpoint[owner]], -1), visits.instance[served], {}
-    for (one, other), rows in groups(caller, service_of[visits.endpoint[served]], among=server >= 0):
+    for (one, other), rows in group_rows(caller, service_of[visits.endpoint[served]], among=server >= 0):
         count, role = waiting.instances(names[other]), recording.endpoints[visits.endpoint[served[rows[0]]]].role
         if (
             count < 2

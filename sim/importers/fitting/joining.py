@@ -1,4 +1,4 @@
-"""What several sources know, as one `SystemFacts` whose parts have their names in the scenario."""
+"""Join the facts of several sources into one `SystemFacts`, whose parts have their scenario names."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from typing import Any
 
 from sim.core.numbers import write
 from sim.core.words import bare
-from sim.importers.fitting.names import identifier, unique
+from sim.importers.fitting.names import identifier, unique_name
 from sim.importers.known import Fact, Keys, ServerRuntime, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
 from sim.importers.monitoring.spelling import are_alike
 from sim.systems.stores.store import is_cache, store_named
 
 UNNAMED = "web"
-"""The service of measurements that name none."""
+"""Service name for measurements that do not name a service."""
 UPSTREAM = "upstream"
-"""What the reader of access logs calls an upstream that has only an address."""
+"""The name that the access-log reader gives to an upstream that has only an address."""
 
 
-def joined(
+def join_sources(
     sources: Sequence[SystemFacts],
     traced: Collection[str],
     same: Mapping[str, str],
@@ -31,27 +31,27 @@ def joined(
     """Join the parts of all sources by name.
 
     Args:
-        traced: the services that traces have, entry points first; their names hold.
-        same: other names for some.
+        traced: the traced services, entry points first. Their names take precedence.
+        same: services to rename or merge.
         stores: the kind of each traced service that is a database.
     """
     found, links = SystemFacts(), dict[tuple[str, str], ServiceLink]()
     same = _store_names(sources, traced, stores or {}) | _upstream_name(sources, traced) | dict(same)
     for source in sources:
-        names = _names(source, found, traced, same)
-        found.warnings += _misspelt(source, names, [*traced, *found.parts])
+        names = _match_names(source, found, traced, same)
+        found.warnings += _misspelling_warnings(source, names, [*traced, *found.parts])
         for name, part in source.parts.items():
             own = replace(part, name=names[name], also=[name, *part.also])
             own.weights = {names[target]: weight for target, weight in part.weights.items()}
-            found.warnings += _apart(found.parts[own.name], own) if own.name in found.parts else []
-            found.parts[own.name] = _both(found.parts[own.name], own) if own.name in found.parts else own
+            found.warnings += _rate_conflict_warnings(found.parts[own.name], own) if own.name in found.parts else []
+            found.parts[own.name] = _merge_parts(found.parts[own.name], own) if own.name in found.parts else own
         for link in source.links:
             pair = names[link.caller], names[link.callee]
             new = replace(link, caller=pair[0], callee=pair[1])
-            low, high = sorted([new, links.get(pair, new)], key=lambda of: of.basis)
-            links[pair] = replace(high, keys=best(low.keys, high.keys), load=high.load or low.load)
+            low, high = sorted([new, links.get(pair, new)], key=lambda candidate: candidate.basis)
+            links[pair] = replace(high, keys=best_supported(low.keys, high.keys), load=high.load or low.load)
         found.sections = source.sections | found.sections
-        found.busy_cores |= {names.get(of, same.get(of, of)): fact for of, fact in source.busy_cores.items()}
+        found.busy_cores |= {names.get(name, same.get(name, name)): fact for name, fact in source.busy_cores.items()}
         found.cpu_series |= {
             names.get(name, same.get(name, name)): series for name, series in source.cpu_series.items()
         }
@@ -62,7 +62,7 @@ def joined(
     found.links = [link for (caller, callee), link in links.items() if caller != callee]
     for name in traced:
         if name in found.parts and found.parts[name].role == "split":
-            _as_one(found, found.parts[name], traced)
+            _merge_versions(found, found.parts[name], traced)
     return found
 
 
@@ -101,83 +101,103 @@ def _upstream_name(sources: Sequence[SystemFacts], traced: Collection[str]) -> d
     return {UPSTREAM: candidates.pop() or UNNAMED} if len(candidates) == 1 else {}
 
 
-def best(*keys: Keys) -> Keys:
-    """Of each key the fact with the best basis; of equal ones, the last."""
+def best_supported(*keys: Keys) -> Keys:
+    """Merge settings, keeping for each key the fact with the strongest basis. The last one wins a tie."""
     found: Keys = {}
-    for key, fact in (item for of in keys for item in of.items()):
+    for key, fact in (item for settings in keys for item in settings.items()):
         if key not in found or fact.basis >= found[key].basis:
             found[key] = fact
     return found
 
 
-def _names(
+def _match_names(
     source: SystemFacts, before: SystemFacts, traced: Collection[str], same: Mapping[str, str]
 ) -> dict[str, str]:
-    """A part is one that was there before if they share a name; else if one name ends with the other, `shop-cart` with
-    `cart`, and no other does."""
-    there = {name: [name] for name in traced} | {name: [name, *of.also] for name, of in before.parts.items()}
-    by_name = {bare(other): name for name, others in there.items() for other in others} | {bare(of): of for of in there}
+    """Map the names of a source's parts to scenario names.
+
+    A part matches an earlier one if they share a name or, failing that, if exactly one name is a suffix of the other
+    (`cart` and `shop-cart`).
+    """
+    existing = {name: [name] for name in traced} | {name: [name, *part.also] for name, part in before.parts.items()}
+    by_name = {bare(other): name for name, others in existing.items() for other in others} | {
+        bare(candidate): candidate for candidate in existing
+    }
     found = {name: by_name.get(bare(same[name]), identifier(same[name])) for name in source.parts if name in same}
     for others in (lambda part: [part.name], lambda part: part.also):
         for name, part in source.parts.items():
-            free = [by_name[bare(of)] for of in others(part) if bare(of) in by_name]
-            if name not in found and (free := [of for of in free if of not in found.values()]):
+            free = [by_name[bare(candidate)] for candidate in others(part) if bare(candidate) in by_name]
+            if name not in found and (free := [candidate for candidate in free if candidate not in found.values()]):
                 found[name] = free[0]
-    left, taken = [name for name in source.parts if name not in found], {*there, *found.values()}
-    open_ = [name for name in there if name not in found.values()]
+    left, taken = [name for name in source.parts if name not in found], {*existing, *found.values()}
+    open_ = [name for name in existing if name not in found.values()]
     for name in left:
-        near = [of for of in open_ if _ends_alike(name, of)] if name else _doors(before, traced)
-        if is_door := bool(name and not near and source.parts[name].role == "proxy" and source.parts[name].routes):
-            near = [of for of in open_ if of in before.parts and before.parts[of].role == "proxy"]
-        if len(near) == 1 and (not name or is_door or sum(_ends_alike(of, near[0]) for of in left) == 1):
+        near = (
+            [candidate for candidate in open_ if _is_name_suffix(name, candidate)]
+            if name
+            else _entry_points(before, traced)
+        )
+        if is_gateway := bool(name and not near and source.parts[name].role == "proxy" and source.parts[name].routes):
+            near = [
+                candidate
+                for candidate in open_
+                if candidate in before.parts and before.parts[candidate].role == "proxy"
+            ]
+        if len(near) == 1 and (
+            not name or is_gateway or sum(_is_name_suffix(candidate, near[0]) for candidate in left) == 1
+        ):
             found[name] = near[0]
-            source.notes += [f"{name} was taken for {near[0]}."] * bool(name)
+            source.notes += [f"{name} was matched to {near[0]}."] if name else []
         else:
-            taken.add(found.setdefault(name, unique(identifier(name or UNNAMED), taken)))
+            taken.add(found.setdefault(name, unique_name(identifier(name or UNNAMED), taken)))
     return found
 
 
-def _misspelt(source: SystemFacts, names: Mapping[str, str], before: Sequence[str]) -> Iterator[str]:
-    """Measured services that are new, with nearly the name of another. The less busy one is taken for the mistake."""
-    calls = {frozenset((of.caller, of.callee)) for of in source.links}
-    measured = {name for of in source.links if of.load for name in (of.caller, of.callee)}
-    sizes = {name: sum(of.count for of in part.routes.values()) for name, part in source.parts.items()}
+def _misspelling_warnings(source: SystemFacts, names: Mapping[str, str], before: Sequence[str]) -> Iterator[str]:
+    """Warn of new measured services whose name nearly equals another's. The less busy one is treated as the
+    misspelling."""
+    calls = {frozenset((link.caller, link.callee)) for link in source.links}
+    measured = {name for link in source.links if link.load for name in (link.caller, link.callee)}
+    sizes = {name: sum(load.count for load in part.routes.values()) for name, part in source.parts.items()}
     own = [name for name in sizes if name and (sizes[name] or name in measured)]
     right = [name for name in own if names[name] in before] + list(before)
-    for name in sorted((of for of in own if names[of] not in before), key=lambda of: -sizes[of]):
-        if meant := next((of for of in right if are_alike(name, of) and {name, of} not in calls), None):
-            hint = f"If they are one, say so: --same {shlex.quote(f'{name}={meant}')}."
+    for name in sorted((other for other in own if names[other] not in before), key=lambda other: -sizes[other]):
+        if meant := next((other for other in right if are_alike(name, other) and {name, other} not in calls), None):
+            hint = f"If they are the same service, add --same {shlex.quote(f'{name}={meant}')}."
             yield f"{name} ({source.parts[name].origin}) and {meant} became two services. {hint}"
         else:
             right.append(name)
 
 
-def _ends_alike(one: str, other: str) -> bool:
+def _is_name_suffix(one: str, other: str) -> bool:
     short, long = sorted((one.lower().replace("_", "-"), other.lower().replace("_", "-")), key=len)
     return long.endswith(f"-{short}")
 
 
-def _doors(known: SystemFacts, traced: Iterable[str]) -> list[str]:
-    """Where users come in."""
+def _entry_points(known: SystemFacts, traced: Iterable[str]) -> list[str]:
+    """Return the names of the parts that receive requests from users."""
     called = {link.callee for link in known.links if known.parts[link.caller].role != "load"}
-    serving = [of for of in known.parts.values() if of.role in ("service", "proxy", "split") and of.name not in called]
-    return [of.name for of in serving if of.is_entry] or [of.name for of in serving] or list(traced)[:1]
+    serving = [
+        part for part in known.parts.values() if part.role in ("service", "proxy", "split") and part.name not in called
+    ]
+    return [part.name for part in serving if part.is_entry] or [part.name for part in serving] or list(traced)[:1]
 
 
-def _apart(old: SystemPart, new: SystemPart) -> list[str]:
-    """Where a log and metrics count the requests of one service."""
+def _rate_conflict_warnings(old: SystemPart, new: SystemPart) -> list[str]:
+    """Return a warning if two sources, such as a log and metrics, disagree on a service's request rate."""
     rates = [sum(load.per_s or 0.0 for load in part.routes.values()) for part in (old, new)]
     if not min(rates) or max(rates) < 1.3 * min(rates):
         return []
     one, other = (
-        f"{write(rate, 'rate')} in {next(iter(of.routes.values())).why}"
-        for rate, of in zip(rates, (old, new), strict=True)
+        f"{write(rate, 'rate')} in {next(iter(part.routes.values())).why}"
+        for rate, part in zip(rates, (old, new), strict=True)
     )
-    return [f"{old.name}: {one}, {other}. The scenario has the first."]
+    return [f"{old.name}: {one}, {other}. The scenario uses the first."]
 
 
-def _both(old: SystemPart, new: SystemPart) -> SystemPart:
-    found: dict[str, Any] = {key: best(getattr(new, key), getattr(old, key)) for key in ("keys", "called", "calling")}
+def _merge_parts(old: SystemPart, new: SystemPart) -> SystemPart:
+    found: dict[str, Any] = {
+        key: best_supported(getattr(new, key), getattr(old, key)) for key in ("keys", "called", "calling")
+    }
     for key in ("store", "rollout", "cpu_s", "routes", "outside", "weights", "is_entry", "host"):
         found[key] = getattr(old, key) or getattr(new, key)
     found["server"] = new.server if old.server == ServerRuntime() else old.server
@@ -185,15 +205,15 @@ def _both(old: SystemPart, new: SystemPart) -> SystemPart:
     return replace(old, role=role, also=old.also + new.also, remarks=old.remarks + new.remarks, **found)
 
 
-def _as_one(known: SystemFacts, split: SystemPart, traced: Collection[str]) -> None:
-    """Traces know several versions under one name: so they are one service, with the instances of all."""
+def _merge_versions(known: SystemFacts, split: SystemPart, traced: Collection[str]) -> None:
+    """Merge the versions behind a traffic split into one service, because the traces give them one name."""
     versions = [known.parts[name] for name in split.weights if name not in traced]
     if len(versions) < len(split.weights) or not versions:
         return
-    whole = _both(replace(split, role="service"), max(versions, key=lambda of: split.weights[of.name]))
-    counts = [of.keys["instances"] for of in versions if "instances" in of.keys]
+    whole = _merge_parts(replace(split, role="service"), max(versions, key=lambda version: split.weights[version.name]))
+    counts = [version.keys["instances"] for version in versions if "instances" in version.keys]
     if counts:
-        whole.keys["instances"] = Fact(sum(of.value for of in counts), "; ".join(of.why for of in counts))
+        whole.keys["instances"] = Fact(sum(count.value for count in counts), "; ".join(count.why for count in counts))
     known.parts[split.name] = replace(whole, weights={}, origin=versions[0].origin)
     for version in versions:
         version.role = "tool"

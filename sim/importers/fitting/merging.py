@@ -1,4 +1,4 @@
-"""Merge the settings of manifests into the system that was observed. Where they disagree, the observation holds."""
+"""Merge the settings of manifests into the observed system. Where they disagree, the observation wins."""
 
 from __future__ import annotations
 
@@ -12,21 +12,21 @@ from sim.core.numbers import declared_time
 from sim.core.words import bare as plain_name
 from sim.core.words import first_few, listed
 from sim.importers.fitting.database_times import BUSY_CORES
-from sim.importers.fitting.joining import best
+from sim.importers.fitting.joining import best_supported
 from sim.importers.fitting.yaml_text import Path, Said, bare, so_many
 from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
 from sim.importers.manifests.calls import duration_of
 from sim.model.forms.scalar import written
 
-NEAR = 0.15
-"""Share by which a time that was seen may differ from the one that is set."""
-MOST_ROLLED = 20
-"""Services that are rolled out although their manifests have no strategy."""
+TIME_TOLERANCE = 0.15
+"""Relative tolerance between an observed time and a configured one."""
+MAX_DEFAULT_ROLLOUTS = 20
+"""Maximum number of services that get a rollout although their manifests have no strategy."""
 PROBES = ("readiness_probe", "liveness_probe", "startup_probe")
 SIZES = ("instances", "autoscale")
 
 
-class Merge:
+class SettingsMerger:
     """Adds to `described` what `known` configures. `settings` has the facts that were added, by scenario path.
 
     Args:
@@ -54,7 +54,7 @@ class Merge:
 
     def _disagree(self, name: str, seen: str, configured: str, fact: Fact) -> None:
         self.known.warnings.append(
-            f"{name}: {seen} seen, {configured} configured ({fact.why}). The scenario has what was seen."
+            f"{name}: {seen} seen, {configured} configured ({fact.why}). The scenario uses the observed value."
         )
 
     def _keys(self, service: SystemPart, configured: SystemPart) -> None:
@@ -69,7 +69,7 @@ class Merge:
             elif service.observed and key == "concurrency":
                 is_open = self._threads(service, seen, fact)
             else:
-                is_open = seen is None or _agree(seen.value, _value(configured, key))
+                is_open = seen is None or _values_agree(seen.value, _comparable_value(configured, key))
                 if seen and not is_open:
                     self._disagree(service.name, f"{key}: {written(seen.value)}", written(fact.value), fact)
             if is_open and (key, fact.value) != ("instances", 1):
@@ -77,11 +77,15 @@ class Merge:
                 service.unknowns.pop(key, None)
         probes = [bare(service.keys[key].value) for key in PROBES if key in service.keys]
         if any(probe != "none" and probe.get("endpoint") != "none" for probe in probes):
-            health = FittedHandler([{"cpu": "100us"}], Basis.ASSUMED, "assumed: what probes ask", is_block=False)
-            service.handlers.setdefault("health", health)  # Else probes would ask a real endpoint, with all its calls.
+            health = FittedHandler(
+                [{"cpu": "100us"}], Basis.ASSUMED, "assumed: the endpoint for health probes", is_block=False
+            )
+            # Otherwise probes would call a real endpoint, with all its calls.
+            service.handlers.setdefault("health", health)
 
     def _instances(self, service: SystemPart, configured: SystemPart, fact: Fact) -> bool:
-        """Return whether the configured number holds. Spans that name no instance show the threads of all together."""
+        """Return whether to use the configured instance count. Spans without instance ids show the threads of all
+        together."""
         assert service.observed
         seen = _instances(service)
         if seen == 1 and not service.observed.has_instances and fact.value > 1:
@@ -110,7 +114,7 @@ class Merge:
 
     def _policy(self, caller: SystemPart, callee: str) -> Keys:
         called = self.known.parts[callee].called if callee in self.known.parts else {}
-        return best(called, caller.calling, self.links.get((caller.name, callee), {}))
+        return best_supported(called, caller.calling, self.links.get((caller.name, callee), {}))
 
     def _call_settings(self, service: SystemPart, configured: SystemPart, callee: str) -> Keys:
         """A proxy's balancer is left out where it has one server and never retries. It has no effect there, except that
@@ -142,21 +146,21 @@ class Merge:
         observed = caller.observed
         if seen == "none" or observed is None:
             slowest_s = observed.slowest_s[callee] if observed and key == "timeout" else 0.0
-            if not slowest_s or slowest_s <= (1.0 + NEAR) * (duration_of(fact.value) or math.inf):
+            if not slowest_s or slowest_s <= (1.0 + TIME_TOLERANCE) * (duration_of(fact.value) or math.inf):
                 return fact
-            told = f"an answer after {declared_time(slowest_s)}", f"a timeout of {fact.value}"
+            conflict = f"a response after {declared_time(slowest_s)}", f"a timeout of {fact.value}"
         elif key == "retry" and _attempts(fact.value) >= observed.attempts[callee] and fact.basis > Basis.ASSUMED:
             return replace(fact, value=seen | fact.value) if "attempts" in fact.value else fact
-        elif _agree(seen, fact.value):
+        elif _values_agree(seen, fact.value):
             return fact
         else:
-            told = f"{key}: {written(seen)}", written(fact.value)
+            conflict = f"{key}: {written(seen)}", written(fact.value)
         if fact.basis >= Basis.CONFIGURED:
-            self._disagree(f"{caller.name} → {callee}", *told, fact)
+            self._disagree(f"{caller.name} → {callee}", *conflict, fact)
         return None
 
     def _traffic(self) -> None:
-        """Users call as a load generator does, if one calls that service."""
+        """Give user traffic the call policy of the load generator that calls the same service, if there is one."""
         loads = [part for part in self.known.parts.values() if part.role == "load"]
         for name, source in self.described.traffic.items():
             to = bare(source.value["to"])
@@ -168,11 +172,11 @@ class Merge:
                     self.settings["traffic", name, key] = fact
 
     def _sections(self) -> None:
-        """Roll-outs are a variant, so that the system as it is stays undisturbed."""
+        """Merge the other sections. Rollouts go into a variant, so that the baseline runs without them."""
         sections = dict(self.known.sections)
         for number, (name, service) in enumerate(self.described.parts.items()):
             by, stop = self.known.parts.get(name, SystemPart(name, "")).rollout, service.keys.get("stop")
-            if by and by.value == "kubernetes" and number >= MOST_ROLLED:
+            if by and by.value == "kubernetes" and number >= MAX_DEFAULT_ROLLOUTS:
                 if stop and not stop.value:
                     del service.keys["stop"], self.settings["services", name, "stop"]
             elif by:
@@ -190,7 +194,7 @@ class Merge:
         self._note_unused_cpu()
         unseen = [name for name, role in unused.items() if role not in ("tool", "load")]
         if unseen and any(part.observed for part in self.described.parts.values()):
-            text = f"No trace has {listed(first_few(unseen, 6))}; left out. If one has another name there, say so:"
+            text = f"No trace has {listed(first_few(unseen, 6))}; left out. If one has another name in the traces, add"
             self.known.notes.append(f"{text} --same {unseen[0]}=NAME.")
 
     def _note_unused_cpu(self) -> None:
@@ -201,7 +205,7 @@ class Merge:
         names = sorted((name for name in busy if name and busy[name] >= BUSY_CORES), key=lambda name: -busy[name])
         if names:
             usage = listed(first_few([f"{name} ({busy[name]:.2g} cores)" for name in names], 4))
-            hint = f"If one is a service under another name, say so: --same {shlex.quote(names[0])}=NAME."
+            hint = f"If one is a service under another name, add --same {shlex.quote(names[0])}=NAME."
             self.known.notes.append(f"The CPU usage of {usage} is not in the scenario. {hint}")
 
 
@@ -220,17 +224,17 @@ def _attempts(retry: Any) -> int:
     return int(retry["attempts"]) if "attempts" in retry else _attempts(next(iter(retry.values())))
 
 
-def _value(part: SystemPart, key: str) -> Any:
+def _comparable_value(part: SystemPart, key: str) -> Any:
     """Return a configured value in the form in which traces show it."""
     return part.cpu_limit.value if key == "cores" and part.cpu_limit else part.keys[key].value
 
 
-def _agree(seen: Any, configured: Any) -> bool:
-    """Return whether two values are the same in all that both say."""
+def _values_agree(seen: Any, configured: Any) -> bool:
+    """Return whether two values agree on all keys that both have."""
     if isinstance(seen, dict) and isinstance(configured, dict):
         shared = seen.keys() & configured.keys()
-        return bool(shared) and all(_agree(seen[key], configured[key]) for key in shared)
+        return bool(shared) and all(_values_agree(seen[key], configured[key]) for key in shared)
     times_s = [duration_of(value) if isinstance(value, str) else None for value in (seen, configured)]
     if times_s[0] and times_s[1]:
-        return math.isclose(times_s[0], times_s[1], rel_tol=NEAR)
+        return math.isclose(times_s[0], times_s[1], rel_tol=TIME_TOLERANCE)
     return bool(seen == configured)

@@ -15,9 +15,9 @@ from sim.importers.loadtests.stage import Stage
 MIN_REQUESTS = 100
 MIN_SECONDS = 10.0
 MAX_DEPTH = 4
-CHANGE = 1.25
-"""The least factor between the rates of two neighbouring periods."""
-EVIDENCE = 12.0
+MIN_RATE_RATIO = 1.25
+"""Minimum ratio between the rates of two neighbouring periods."""
+MIN_LIKELIHOOD_GAIN = 12.0
 """The least gain in log-likelihood for a change of the rate."""
 
 
@@ -51,7 +51,7 @@ class Period:
         )
 
 
-def periods_of(recording: Recording, traffic: Traffic) -> list[Period]:
+def steady_periods(recording: Recording, traffic: Traffic) -> list[Period]:
     """Return the periods in the order of time. Pauses separate periods, and so do changes of the rate."""
     visits = recording.visits
     order = np.argsort(visits.start_s[recording.entries], kind="stable")
@@ -92,8 +92,8 @@ def _split(rows: np.ndarray, start_s: np.ndarray, depth: int) -> list[np.ndarray
     )
     best, gaps_s = int(np.argmax(gain)), np.diff(times_s)
     dispersion = max(float(np.mean(np.diff(gaps_s) ** 2) / (2.0 * gaps_s.mean() ** 2)), 1.0)
-    if gain[best] < EVIDENCE * dispersion:
+    if gain[best] < MIN_LIKELIHOOD_GAIN * dispersion:
         return [rows]
     parts = [part for half in np.split(rows, [before[best]]) for part in _split(half, start_s, depth + 1)]
     per_s = [len(part) / max(float(np.ptp(start_s[part])), 1e-9) for part in parts]
-    return parts if max(per_s) >= CHANGE * min(per_s) else [rows]
+    return parts if max(per_s) >= MIN_RATE_RATIO * min(per_s) else [rows]

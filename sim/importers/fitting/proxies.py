@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from sim.core.names import Endpoint
 from sim.importers.fitting.distributions import fit_distribution
-from sim.importers.fitting.names import unique
+from sim.importers.fitting.names import unique_name
 from sim.importers.fitting.yaml_text import Said
 from sim.importers.known import Basis, Fact, FittedHandler, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import mixed
@@ -26,11 +26,11 @@ def add_proxies(described: SystemFacts, known: SystemFacts) -> None:
         link, source = in_front[endpoint.service], dict(fact.value)
         proxy = proxies.setdefault(link.caller, SystemPart(link.caller, "", remarks=["writes no spans"], per_s=0.0))
         own, basis = _self_time(known.parts[link.caller])
-        route = unique(endpoint.name, proxy.handlers)
+        route = unique_name(endpoint.name, proxy.handlers)
         proxy.handlers[route] = FittedHandler([own, {"call": source["to"]}], basis, is_block=False)
         proxy.per_s += handler.recorded.per_s or 0.0
         policy = proxy.calls.setdefault(endpoint.service, {})
-        policy |= {key: Fact("none", "not seen: write yours", Basis.ASSUMED) for key in ("timeout", "retry")}
+        policy |= {key: Fact("none", "not seen: enter your value", Basis.ASSUMED) for key in ("timeout", "retry")}
         if "balance" in source:
             policy["balance"] = Fact(source.pop("balance"), "by the order of the requests", Basis.GUESSED)
         described.traffic[name] = replace(fact, value=source | {"to": f"{link.caller}.{route}"})

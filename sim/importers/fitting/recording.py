@@ -1,4 +1,4 @@
-"""What was recorded, in the words of a simulation: visits of endpoints, and the attempts that they make."""
+"""Traces in the terms of the simulator: visits to endpoints, and the call attempts that they make."""
 
 from __future__ import annotations
 
@@ -11,16 +11,15 @@ import numpy as np
 from sim.importers.telemetry.processes import Process
 
 Role = Literal["serves", "job", "consumes", "untraced", "pool"]
-"""A handler of requests; work that begins by itself; a handler of messages; a service that writes no spans; what holds
-a place in a pool."""
+"""The kind of an endpoint: request handler, background job, message consumer, untraced service, or connection pool."""
 SHIFT = 40
 
 
-class Endpoint(NamedTuple):
+class RecordedEndpoint(NamedTuple):
     service: str
     name: str
     shown: str
-    """As the traces call it: `GET /rooms/*`; of a consumer, its queue."""
+    """The endpoint's name in the traces, such as `GET /rooms/*`; for a consumer, its queue."""
     role: Role
 
     def __str__(self) -> str:
@@ -28,7 +27,7 @@ class Endpoint(NamedTuple):
 
 
 @dataclass
-class Columns:
+class SpanColumns:
     """Arrays of one length. Times are in seconds, on the clock of the host that wrote the span."""
 
     start_s: np.ndarray
@@ -43,54 +42,55 @@ class Columns:
         return np.asarray(self.end_s - self.start_s)
 
     def joined(self, more: Self) -> Self:
-        return type(self)(*(np.concatenate([getattr(of, f.name) for of in (self, more)]) for f in fields(self)))
+        return type(self)(*(np.concatenate([getattr(table, f.name) for table in (self, more)]) for f in fields(self)))
 
 
 @dataclass
-class Visits(Columns):
-    """Requests at work. Where the server wrote no span, the client's stands for it."""
+class Visits(SpanColumns):
+    """The requests that endpoints served. If the server wrote no span, the client span is used instead."""
 
     endpoint: np.ndarray
     instance: np.ndarray
-    """A number; -1: not known."""
+    """Index of the serving instance, or -1 if unknown."""
     is_whole: np.ndarray
-    """No span of its trace is known to be missing."""
+    """Whether the visit's trace has no spans known to be missing."""
     waited_s: np.ndarray
-    """Before its start, for a limit that was found."""
+    """Time spent waiting for a detected limit before the visit started."""
 
     def key(self, visit: np.ndarray, time_s: np.ndarray) -> np.ndarray:
-        """Orders by visit, and within it by time: the visit, and below `SHIFT` the microseconds since its start."""
+        """Return a sort key by visit and then time: the visit index, with the microseconds since its start in the low
+        bits."""
         since_us = np.round((time_s - self.start_s[visit]) * 1e6)
         return np.asarray((visit << SHIFT) + np.clip(since_us, 0, (1 << SHIFT - 1) - 1).astype(np.int64))
 
 
 @dataclass
-class Attempts(Columns):
+class Attempts(SpanColumns):
     """Calls as their clients saw them, and messages."""
 
     visit: np.ndarray
-    """That makes it; -1: a client outside."""
+    """Index of the visit that makes the attempt, or -1 for an external client."""
     callee: np.ndarray
-    """An endpoint."""
+    """Index of the called endpoint."""
     served: np.ndarray
-    """The visit that answers it; -1."""
+    """Index of the visit that serves the attempt, or -1 if there is none."""
     waited_s: np.ndarray
-    """Before its start, for a place in a pool."""
+    """Time spent waiting for a pool slot before the attempt started."""
 
 
 @dataclass
 class Recording:
-    endpoints: list[Endpoint]
+    endpoints: list[RecordedEndpoint]
     visits: Visits
     attempts: Attempts
     entries: np.ndarray
-    """The visits that begin requests."""
+    """Indices of the visits at which requests enter the system."""
     trace: np.ndarray
-    """Of each of these: the last 64 bits of its trace's id."""
+    """For each entry, the last 64 bits of its trace id."""
     kept: np.ndarray
-    """Likewise: the probability with which it was sampled; 0: not said."""
+    """For each entry, its sampling probability, or 0 if not recorded."""
     headless: int
-    """Traces whose beginning is missing."""
+    """Number of traces whose root span is missing."""
     notes: list[str] = field(default_factory=list)
     processes: list[Process] = field(default_factory=list)
     """Indexed by `Visits.instance`, for the visits of services that write spans."""
@@ -106,13 +106,16 @@ class Recording:
     """Services whose spans do not say which instance wrote them."""
 
     def services(self) -> tuple[list[str], np.ndarray]:
-        """Their names, and the number of each endpoint's."""
+        """Return the service names, and the service index of each endpoint."""
         names, numbers = np.unique([endpoint.service for endpoint in self.endpoints], return_inverse=True)
         return names.tolist(), numbers
 
 
-def groups(*keys: np.ndarray, among: np.ndarray | None = None) -> Iterator[tuple[tuple[int, ...], np.ndarray]]:
-    """Rows with equal keys, ascending; `among` is a mask. NumPy sorts keys of 16 bits in linear time."""
+def group_rows(*keys: np.ndarray, among: np.ndarray | None = None) -> Iterator[tuple[tuple[int, ...], np.ndarray]]:
+    """Yield each distinct key combination in ascending order, with its rows. `among` is a mask of the rows to use.
+
+    Keys are narrowed to 16 bits where possible, because NumPy sorts those in linear time.
+    """
     rows = np.arange(len(keys[0])) if among is None else np.flatnonzero(among)
     columns = [key[rows] for key in reversed(keys)]
     is_small = [len(rows) > 500 and c.dtype.kind == "i" and -(2**15) <= c.min() <= c.max() < 2**15 for c in columns]
@@ -122,14 +125,14 @@ def groups(*keys: np.ndarray, among: np.ndarray | None = None) -> Iterator[tuple
         yield tuple(int(key[part[0]]) for key in keys), part
 
 
-def parts_of(*keys: np.ndarray) -> list[np.ndarray]:
-    """The rows of each group."""
-    return [rows for _, rows in groups(*keys)]
+def rows_by_group(*keys: np.ndarray) -> list[np.ndarray]:
+    """Return the row indices of each group of equal keys."""
+    return [rows for _, rows in group_rows(*keys)]
 
 
-def numbered(*keys: np.ndarray) -> np.ndarray:
-    """Of each row a number from 0 on, the same for rows with equal keys."""
+def group_numbers(*keys: np.ndarray) -> np.ndarray:
+    """Return a group number from 0 for each row, equal for rows with equal keys."""
     found = np.zeros(len(keys[0]), np.int64)
-    for number, rows in enumerate(parts_of(*keys)):
+    for number, rows in enumerate(rows_by_group(*keys)):
         found[rows] = number
     return found

@@ -1,7 +1,7 @@
-"""Tell processes from replicas. Each forked worker has an instance id of its own, but they share one listening socket.
+"""Group processes into replicas. Each forked worker has its own instance id, but they share one listening socket.
 
-In order of precedence: the container in the resource attributes; the numbers of replicas and processes in a manifest
-or command line; and, for runtimes that fork workers, whether the processes behave like workers of one server.
+In order of precedence: the container in the resource attributes; the numbers of replicas and processes in a manifest or
+command line; and, for runtimes that fork workers, whether the processes behave like workers of one server.
 """
 
 from __future__ import annotations
@@ -15,20 +15,20 @@ import numpy as np
 from sim.importers.fitting import clocks, limits
 from sim.importers.fitting.contention import shares_cores
 from sim.importers.fitting.instances import count_instances
-from sim.importers.fitting.recording import Recording, groups, parts_of
+from sim.importers.fitting.recording import Recording, group_rows, rows_by_group
 from sim.importers.fitting.segments import Segments
 from sim.importers.known import Basis, Fact, ServerRuntime, SystemFacts, SystemPart
 
 
 @dataclass(frozen=True)
 class Replicas:
-    """How a traced service runs."""
+    """The runtime and placement of a traced service's replicas."""
 
     server: ServerRuntime
     host: str = ""
     """The machine of all its processes; empty if they have several, or do not say."""
     is_synchronous: bool = False
-    """Each process served one request at a time."""
+    """Whether each process served one request at a time."""
 
 
 def group_processes(
@@ -42,15 +42,15 @@ def group_processes(
     process, (names, service_of) = visits.instance.copy(), recording.services()
     is_traced = np.array([endpoint.role != "untraced" for endpoint in recording.endpoints])[visits.endpoint]
     segments = cache(lambda: Segments(replace(recording, visits=replace(visits, instance=process))))
-    for (number,), rows in groups(service_of[visits.endpoint], among=is_traced & (process >= 0)):
-        name, parts = names[number], parts_of(process[rows])
+    for (number,), rows in group_rows(service_of[visits.endpoint], among=is_traced & (process >= 0)):
+        name, parts = names[number], rows_by_group(process[rows])
         members = [recording.processes[process[rows[part[0]]]] for part in parts]
         part, count = (
             known.parts.get(name, SystemPart(name, "")),
             count_instances(recording, [rows[part] for part in parts]),
         )
-        server = _joined(part.server, members[0].server)
-        levels = limits.at_once(visits.start_s[rows], visits.end_s[rows], parts, clocks.COARSE_S)[0]
+        server = _merge_runtimes(part.server, members[0].server)
+        levels = limits.concurrency_at_starts(visits.start_s[rows], visits.end_s[rows], parts, clocks.COARSE_S)[0]
         is_synchronous = not server.is_event_loop and bool(np.mean(levels > 1) < 0.002)
         hosts = {member.host for member in members}
         replica = _replica_numbers([member.container for member in members], [m.host for m in members], part, server)
@@ -61,7 +61,9 @@ def group_processes(
             first = process[rows[[part[0] for part in parts]]][np.unique(replica, return_index=True)[1]]
             for members_rows, number_of_replica in zip(parts, replica, strict=True):
                 visits.instance[rows[members_rows]] = first[number_of_replica]
-        each = math.ceil(count / count_instances(recording, [rows[part] for part in parts_of(visits.instance[rows])]))
+        each = math.ceil(
+            count / count_instances(recording, [rows[part] for part in rows_by_group(visits.instance[rows])])
+        )
         if each > 1 or members[0].pid or len(parts) > 1 or name not in recording.nameless:
             seen = Fact(each, f"{each} process{'es' if each > 1 else ''} wrote spans", Basis.OBSERVED)
             is_more = server.processes is None or each > server.processes.value
@@ -71,7 +73,7 @@ def group_processes(
     return found, process
 
 
-def _joined(configured: ServerRuntime, traced: ServerRuntime) -> ServerRuntime:
+def _merge_runtimes(configured: ServerRuntime, traced: ServerRuntime) -> ServerRuntime:
     return ServerRuntime(
         traced.language or configured.language,
         configured.processes or traced.processes,

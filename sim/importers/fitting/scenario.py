@@ -24,8 +24,8 @@ from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.handlers import HandlerFitter
 from sim.importers.fitting.instances import infer_balancing
-from sim.importers.fitting.names import unique
-from sim.importers.fitting.policies import Policy, policies_of
+from sim.importers.fitting.names import unique_name
+from sim.importers.fitting.policies import InferredPolicy, infer_policies
 from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.replicas import Replicas
 from sim.importers.fitting.suspicions import suspicion
@@ -76,8 +76,8 @@ class Draft:
     ) -> None:
         self.recording, self.traffic, self.waiting, self.replicas = recording, traffic, waiting, replicas
         self.described = SystemFacts()
-        self.broker = unique("broker", {endpoint.service for endpoint in recording.endpoints})
-        self.policies = policies_of(recording)
+        self.broker = unique_name("broker", {endpoint.service for endpoint in recording.endpoints})
+        self.policies = infer_policies(recording)
         self.handlers = HandlerFitter(recording, waiting, self.policies, self.broker)
         self.cpu = TraceCpu(known, self.handlers, traffic, replicas, process, self.described)
         self.steps = self._reached()
@@ -109,13 +109,13 @@ class Draft:
                 left += sorted(self.handlers.called.get(number, ()), key=self.recording.endpoints.__getitem__)
         return found
 
-    def _calls(self) -> dict[tuple[str, str], dict[int, Policy]]:
-        found: dict[tuple[str, str], dict[int, Policy]] = defaultdict(dict)
+    def _calls(self) -> dict[tuple[str, str], dict[int, InferredPolicy]]:
+        found: dict[tuple[str, str], dict[int, InferredPolicy]] = defaultdict(dict)
         endpoints = self.recording.endpoints
         for number in self.steps:
             for callee in sorted(self.handlers.called.get(number, ()), key=endpoints.__getitem__):
                 caller = endpoints[number].service
-                found[caller, endpoints[callee].service][callee] = self.policies.of[caller, callee]
+                found[caller, endpoints[callee].service][callee] = self.policies.by_call[caller, callee]
         return found
 
     def _capacity(self, service: str) -> ObservedCapacity:
@@ -287,7 +287,7 @@ class Draft:
         for entry in self.traffic.entries:
             endpoint = endpoints[entry.endpoint]
             name = endpoint.name if names[endpoint.name] == 1 else f"{endpoint.service}_{endpoint.name}"[:60]
-            name = unique(endpoint.service if endpoint.name == "main" else name, found)
+            name = unique_name(endpoint.service if endpoint.name == "main" else name, found)
             source: dict[str, Any] = {"to": str(endpoint), "arrivals": entry.arrivals}
             source |= {"from": {"zone": "default"}} if self.handlers.round_trip_s and endpoint.role == "serves" else {}
             source |= {"balance": balance.policy} if (balance := self.balances.get(("", endpoint.service))) else {}
@@ -339,10 +339,10 @@ class Draft:
         return found
 
 
-def _joined(policies: list[Policy]) -> Policy:
+def _joined(policies: list[InferredPolicy]) -> InferredPolicy:
     """What is known of any of them."""
     timeout_s = next((of.timeout_s for of in policies if of.timeout_s), None)
-    return Policy(
+    return InferredPolicy(
         max(of.slowest_s for of in policies), timeout_s, next((of.retry for of in policies if of.retry), None)
     )
 
@@ -355,7 +355,7 @@ def _pool_keys(pool: ObservedPool) -> Keys:
     return {"limit": Fact({"fixed": {"concurrent": pool.size, "queue": UNBOUNDED}}, f"a pool: {why}", Basis.GUESSED)}
 
 
-def _keys(policy: Policy, is_random: bool) -> Keys:
+def _keys(policy: InferredPolicy, is_random: bool) -> Keys:
     """Where instances take turns, a retry goes to another one by itself."""
     retry = policy.retry and policy.retry | ({"server": "another"} if is_random and policy.goes_elsewhere else {})
     keys = {"timeout": policy.timeout_s and time_text(policy.timeout_s), "retry": retry}

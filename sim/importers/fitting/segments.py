@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.importers.fitting.recording import SHIFT, Recording, groups
+from sim.importers.fitting.recording import SHIFT, Recording, group_rows
 from sim.importers.fitting.slowdown import Intervals
 
 
@@ -48,7 +48,7 @@ class Segments:
             start_s[kept], end_s[kept], visits.instance[self.visit], kind[kept], request_numbers(recording)[self.visit]
         )
         names, service_of = recording.services()
-        self.rows = {names[number]: rows for (number,), rows in groups(service_of[visits.endpoint[self.visit]])}
+        self.rows = {names[number]: rows for (number,), rows in group_rows(service_of[visits.endpoint[self.visit]])}
 
     def of_service(self, name: str) -> Intervals:
         return self.intervals.take(self.rows[name])

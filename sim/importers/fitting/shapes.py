@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from sim.importers.fitting import counts
-from sim.importers.fitting.limits import SURE
+from sim.importers.fitting.limits import SIGNIFICANCE
 from sim.importers.fitting.self_time import Work
 from sim.importers.fitting.yaml_text import Said, so_many
 from sim.model.steps.parallel import MOST_TIMES
@@ -97,7 +97,7 @@ class Shapes:
             return 0.0
         sizes = np.bincount(part.branch)
         between = float(np.var((np.bincount(part.branch, own_s) / sizes)[part.branch]))
-        is_sure = len(own_s) * between > (SURE**2 + len(sizes)) * float(own_s.var())
+        is_sure = len(own_s) * between > (SIGNIFICANCE**2 + len(sizes)) * float(own_s.var())
         return between if is_sure and np.sqrt(between) > 0.03 * self.scale_s else 0.0
 
     def _sequence(self, requests: Sequence[Calls]) -> Iterator[Part]:

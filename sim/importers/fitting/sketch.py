@@ -21,7 +21,7 @@ from sim.importers.fitting.database_times import infer_database_times
 from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.flows import DEFAULT_PER_S, RequestFlows
 from sim.importers.fitting.graph import CallGraph
-from sim.importers.fitting.measured import Measured
+from sim.importers.fitting.measured import MetricsHandlerFitter
 from sim.importers.fitting.self_time import cores_for, sample_of
 from sim.importers.fitting.suspicions import FEW
 from sim.importers.fitting.yaml_text import Said
@@ -74,7 +74,7 @@ class Sketch:
         self.described, self.inferred = SystemFacts(), infer_database_times(self.graph)
         self.stores = {name: store for name, part in self.parts.items() if (store := self._store(part))}
         self.flows = RequestFlows(self.graph, per_s)
-        self.measured = Measured(self.flows, self._call, _work)
+        self.measured = MetricsHandlerFitter(self.flows, self._call, _work)
         self.arrivals = TrafficBuilder(name, self.measured, per_s is not None)
         workloads = (self._workload(part) for part in self.parts.values() if part.name not in self.stores)
         self.workloads = {workload.part.name: workload for workload in workloads if workload}
@@ -129,7 +129,7 @@ class Sketch:
 
     def _workload(self, part: SystemPart) -> ServiceWorkload | None:
         """Return the recorded requests of a part; None if neither their latency nor their CPU time was measured."""
-        flows, self_s = self.flows, self.measured.own_s.get(part.name)
+        flows, self_s = self.flows, self.measured.self_time_s.get(part.name)
         per_s = flows.rates[part.name] / (flows.scale if flows.has_rates else 1.0)
         measured = measured_cpu(self.known, part, per_s)
         if not measured and (self_s is None or part.role in ("proxy", "split")):
@@ -147,11 +147,11 @@ class Sketch:
         sections |= {("stores", name): store for name, store in self.stores.items()}
         sections[("play",)] = Fact({"run.load": "50%..1000%"}, "the sliders of dsim play", Basis.ASSUMED, is_block=True)
         self.described.parts = {
-            name: self._service(part) for name, part in self.parts.items() if name not in self.stores
+            name: self._fit_service(part) for name, part in self.parts.items() if name not in self.stores
         }
         self.described.traffic = self.arrivals.sources
 
-    def _service(self, part: SystemPart) -> SystemPart:
+    def _fit_service(self, part: SystemPart) -> SystemPart:
         plan, workload = self.plans.get(part.name, CpuPlan()), self.workloads.get(part.name)
         service = SystemPart(
             part.name, "", keys=dict(plan.keys), unknowns=dict(plan.unknowns), per_s=self.rate(part.name)
@@ -169,13 +169,13 @@ class Sketch:
                     f"{part.name}.{name}".removesuffix(".main"),
                     self._suspicion(part, load),
                 )
-        if part.name in self.measured.own_s and self._may_have_pool(part):
+        if part.name in self.measured.self_time_s and self._may_have_pool(part):
             latency = self.flows.served[part.name].latency
             mean = self.flows.rates[part.name] * self.arrivals.peak * (latency.mean_s if latency else 0.0)
             service.unknowns["concurrency"] = unknown_worker_limit(
                 part.name, likely_peak(mean / _count(part)), is_store=part.role == "database"
             )
-        elif not workload and part.name not in self.measured.own_s:
+        elif not workload and part.name not in self.measured.self_time_s:
             self._assume_work(part, service)
         if broker := self.graph.consumes.get(part.name):
             why = "guessed: it knows the broker, and nobody calls it"
@@ -228,8 +228,8 @@ class Sketch:
     def _assumptions(self) -> Iterator[Assumption]:
         first = self.graph.entries[0]
         yield from self._of_rates()
-        if untimed := [of for of in self.parts if of not in self.measured.own_s and of not in self.stores]:
-            if not self.measured.own_s:
+        if untimed := [of for of in self.parts if of not in self.measured.self_time_s and of not in self.stores]:
+            if not self.measured.self_time_s:
                 assumed = "1 ms of CPU was assumed for all; give traces, metrics, or a log with times."
                 yield Assumption(
                     0.0, "How long does each service work?", assumed, "steps: [{cpu: 5ms}]", ("services", untimed[0])
@@ -266,8 +266,8 @@ class Sketch:
 
     def _of_measured(self) -> Iterator[Assumption]:
         """The busiest first."""
-        timed = [name for name in self.measured.own_s if name not in self.stores]
-        for name in sorted(timed, key=lambda of: -self.flows.rates[of] * self.measured.own_s[of]):
+        timed = [name for name in self.measured.self_time_s if name not in self.stores]
+        for name in sorted(timed, key=lambda of: -self.flows.rates[of] * self.measured.self_time_s[of]):
             latency, path = self.flows.served[name].latency, ("services", name)
             if latency and latency.sample_s[len(latency.sample_s) // 2] < latency.seen_s[0] < math.inf:
                 assumed = (

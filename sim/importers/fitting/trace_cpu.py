@@ -12,7 +12,7 @@ from sim.importers.fitting.cpu_metrics import measured_cpu
 from sim.importers.fitting.cpu_model import plan_cpu, queueing_factor
 from sim.importers.fitting.cpu_plan import CpuPlan, ServiceWorkload
 from sim.importers.fitting.handlers import HandlerFitter
-from sim.importers.fitting.recording import groups
+from sim.importers.fitting.recording import group_rows
 from sim.importers.fitting.replicas import Replicas
 from sim.importers.fitting.segments import Segments
 from sim.importers.fitting.self_time import Work, without_queueing
@@ -44,7 +44,7 @@ class TraceCpu:
         self.known, self.handlers, self.traffic, self.replicas = known, handlers, traffic, replicas
         self.recording = recording = handlers.recording
         self.segments, (names, service_of) = Segments(recording), recording.services()
-        self.rows = {names[number]: rows for (number,), rows in groups(service_of[recording.visits.endpoint])}
+        self.rows = {names[number]: rows for (number,), rows in group_rows(service_of[recording.visits.endpoint])}
         self.roles = {endpoint.service: endpoint.role for endpoint in recording.endpoints}
         self.counted = counted_requests(known, recording, traffic)
         self.analysis = self._analysis(process)
@@ -92,7 +92,7 @@ class TraceCpu:
         endpoint = self.recording.visits.endpoint
         is_affected = is_contended.copy()
         is_affected[endpoint[self.handlers.owner[is_contended[self.handlers.callee]]]] = True
-        for _, rows in groups(endpoint, among=is_affected[endpoint] & (np.abs(away_s) > 1e-6)):
+        for _, rows in group_rows(endpoint, among=is_affected[endpoint] & (np.abs(away_s) > 1e-6)):
             excess_s = np.maximum(away_s[rows] - np.quantile(away_s[rows], 0.7), 0.0)
             self.work_s[rows] = np.maximum(self.work_s[rows] - excess_s, 0.0)
 
@@ -143,7 +143,8 @@ class TraceCpu:
         workload, endpoints = self.workloads[name], self.recording.endpoints
         by_route = workload.measured.by_route if workload.measured else {}
         parts = {
-            number: self.rows[name][rows] for (number,), rows in groups(self.recording.visits.endpoint[self.rows[name]])
+            number: self.rows[name][rows]
+            for (number,), rows in group_rows(self.recording.visits.endpoint[self.rows[name]])
         }
         factors = {n: by_route.get(matching_route(endpoints[n].shown, workload.part) or "") for n in parts}
         for rows in parts.values():

@@ -13,7 +13,7 @@ from sim.core.errors import DsimError
 from sim.core.numbers import declared_time, write
 from sim.core.units import format_rate
 from sim.importers.fitting.distributions import time_text
-from sim.importers.fitting.recording import Recording, groups
+from sim.importers.fitting.recording import Recording, group_rows
 from sim.importers.fitting.sampling import sampled_share
 from sim.importers.fitting.yaml_text import so_many
 
@@ -85,7 +85,7 @@ def traffic_of(
         weight, how = weight * rate_per_s * length_s / weight.sum(), f"by {by}"
     tail = "they name a policy of tail sampling" if is_tail else _tail(visits.length_s[rows])
     entries = []
-    for (number,), part in groups(endpoint):
+    for (number,), part in group_rows(endpoint):
         if len(part) < 3 and len(rows) >= LEAST_REQUESTS and recording.endpoints[number].role == "job":
             recording.notes.append(
                 f"The job {recording.endpoints[number]} ran too seldom for a rate, and was left out."

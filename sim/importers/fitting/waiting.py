@@ -14,9 +14,9 @@ import numpy as np
 from sim.importers.fitting import clocks, limits
 from sim.importers.fitting.capacities import MIN_STARTS, ObservedCapacity, ObservedLimits
 from sim.importers.fitting.instances import count_instances
-from sim.importers.fitting.limits import Limit, Parts
-from sim.importers.fitting.pools import find_pools, gaps_of
-from sim.importers.fitting.recording import Recording, groups, parts_of
+from sim.importers.fitting.limits import DetectedLimit, Parts
+from sim.importers.fitting.pools import find_pools, gaps_before_attempts
+from sim.importers.fitting.recording import Recording, group_rows, rows_by_group
 
 BETTER = 1.15
 """Pools of callers are taken instead of the server's threads if they explain so many times as much."""
@@ -46,7 +46,7 @@ class _Connections(NamedTuple):
 
     caller: int
     calls: np.ndarray
-    limit: Limit
+    limit: DetectedLimit
     is_per_server: bool
 
 
@@ -57,7 +57,7 @@ class _Search:
         visits, attempts = recording.visits, recording.attempts
         self.excess_s = outside_s(recording)
         """Of each attempt: how much longer it was outside its server than the quickest of its kind."""
-        for _, rows in groups(visits.endpoint[attempts.visit], attempts.callee, among=~np.isnan(self.excess_s)):
+        for _, rows in group_rows(visits.endpoint[attempts.visit], attempts.callee, among=~np.isnan(self.excess_s)):
             self.excess_s[rows] -= np.quantile(self.excess_s[rows], 0.1) if self.excess_s[rows].any() else np.nan
         self.made_by = np.full(len(visits) + 1, -1)
         self.made_by[attempts.served] = np.arange(len(attempts))
@@ -67,11 +67,11 @@ class _Search:
             attempts.visit >= 0
         )
         ends = self.service_of[visits.endpoint[attempts.visit]], self.service_of[attempts.callee]
-        for (caller, callee), rows in groups(*ends, among=is_call):
+        for (caller, callee), rows in group_rows(*ends, among=is_call):
             self.into.setdefault(callee, []).append((caller, rows))
         self.slacks_s = dict.fromkeys(self.names, clocks.FINE_S)
         """By service: of the clocks that gave the times of its visits."""
-        for (service,), rows in groups(self.service_of[visits.endpoint], among=visits.instance >= 0):
+        for (service,), rows in group_rows(self.service_of[visits.endpoint], among=visits.instance >= 0):
             self.slacks_s[self.names[service]] = clocks.clock_resolution_s(visits.start_s[rows])
         for service, callers in self.into.items():
             if self._is_untraced(callers[0][1]):
@@ -81,20 +81,22 @@ class _Search:
 
     def waiting(self, is_sampled: bool, event_loops: Container[str]) -> ObservedLimits:
         recording, visits = self.recording, self.recording.visits
-        served = dict(groups(self.service_of[visits.endpoint], among=visits.instance >= 0))
+        served = dict(group_rows(self.service_of[visits.endpoint], among=visits.instance >= 0))
         for (service,), rows in served.items():
-            count = count_instances(recording, [rows[part] for part in parts_of(visits.instance[rows])])
+            count = count_instances(recording, [rows[part] for part in rows_by_group(visits.instance[rows])])
             self.found.capacities[self.names[service]] = ObservedCapacity(count, 0, 0.0)
         callers = {caller for of in self.into.values() for caller, _ in of}
         for (service,), rows in served.items():
-            parts, capacity = parts_of(visits.instance[rows]), self.found.capacities[self.names[service]]
+            parts, capacity = rows_by_group(visits.instance[rows]), self.found.capacities[self.names[service]]
             role = recording.endpoints[visits.endpoint[rows[0]]].role
             self.slack_s = self.slacks_s[self.names[service]]
             if not is_sampled and role != "job" and self.names[service] not in event_loops:
                 is_found = role != "untraced" and self._threads(service, rows, parts, capacity)
                 if not is_found and role != "consumes" and service not in callers:
                     self._inside(service, rows, parts, capacity)
-            capacity.most = int(limits.at_once(visits.start_s[rows], visits.end_s[rows], parts, self.slack_s)[0].max())
+            capacity.most = int(
+                limits.concurrency_at_starts(visits.start_s[rows], visits.end_s[rows], parts, self.slack_s)[0].max()
+            )
             capacity.mean = float((visits.length_s[rows] + capacity.lag_s).sum()) / self.length_s / capacity.instances
         if not is_sampled:
             find_pools(recording, self.found, self.slacks_s)
@@ -106,7 +108,7 @@ class _Search:
         visits, excess_s = self.recording.visits, np.append(self.excess_s, np.nan)[self.made_by[rows]]
         times, gap_s = (visits.start_s[rows], visits.end_s[rows]), np.maximum(np.nan_to_num(excess_s), 0.0)
         is_unknown = np.isnan(excess_s)
-        limit = _if_longer(limits.held_back(*times, gap_s, 1 * is_unknown, parts, self.slack_s), gap_s)
+        limit = _if_longer(limits.limit_from_delayed_starts(*times, gap_s, 1 * is_unknown, parts, self.slack_s), gap_s)
         if pools := self._pools(service, self._connections, limit):
             for pool in pools:
                 visits.waited_s[self.recording.attempts.served[pool.calls]] = pool.limit.waited_s
@@ -114,7 +116,11 @@ class _Search:
             return True
         if limit is None and np.mean(is_unknown & (self.made_by[rows] >= 0)) > 0.5:
             limit = self._without_clients(rows, parts)
-        if limit is None and is_unknown.mean() > 0.2 and (limit := limits.handed_over(*times, parts, self.slack_s)):
+        if (
+            limit is None
+            and is_unknown.mean() > 0.2
+            and (limit := limits.limit_from_handovers(*times, parts, self.slack_s))
+        ):
             is_served = self.recording.endpoints[visits.endpoint[rows[0]]].role == "serves"
             capacity.is_always_full = is_served and limit.waits > 0.9 * len(rows)
         if limit is not None and not capacity.is_always_full:
@@ -124,17 +130,19 @@ class _Search:
 
     @cached_property
     def _gaps(self) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
-        return gaps_of(self.recording)
+        return gaps_before_attempts(self.recording)
 
-    def _without_clients(self, rows: np.ndarray, parts: Parts) -> Limit | None:
+    def _without_clients(self, rows: np.ndarray, parts: Parts) -> DetectedLimit | None:
         """Where no client writes a span, the wait for a thread looks like its own time. It becomes part of the call."""
         visits, calls = self.recording.visits, self.made_by[rows]
         gap_s, kind = (np.where(calls >= 0, of[calls], 0) for of in self._gaps[:2])
-        if limit := limits.held_back(visits.start_s[rows], visits.end_s[rows], gap_s, kind, parts, self.slack_s):
+        if limit := limits.limit_from_delayed_starts(
+            visits.start_s[rows], visits.end_s[rows], gap_s, kind, parts, self.slack_s
+        ):
             self.recording.attempts.start_s[calls[calls >= 0]] -= limit.waited_s[calls >= 0]
         return limit
 
-    def _connections(self, calls: np.ndarray, parts: Parts) -> Limit | None:
+    def _connections(self, calls: np.ndarray, parts: Parts) -> DetectedLimit | None:
         attempts, excess_s = self.recording.attempts, self.excess_s[calls]
         gap_s = np.maximum(excess_s, 0.0)
         slack_s = max(
@@ -142,17 +150,17 @@ class _Search:
             2.0 * float(np.abs(np.quantile(excess_s, [0.01, 0.3])).max()),
         )
         times = attempts.start_s[calls] + gap_s, attempts.end_s[calls]
-        return _if_longer(limits.held_back(*times, gap_s, 0 * calls, parts, slack_s), gap_s)
+        return _if_longer(limits.limit_from_delayed_starts(*times, gap_s, 0 * calls, parts, slack_s), gap_s)
 
     def _inside(self, service: int, rows: np.ndarray, parts: Parts, capacity: ObservedCapacity) -> None:
         """A wait within the spans of a service that calls nobody. If only its clients write spans, it may be theirs."""
         visits, served = self.recording.visits, self.recording.attempts.served
 
-        def search(rows: np.ndarray, parts: Parts) -> Limit | None:
+        def search(rows: np.ndarray, parts: Parts) -> DetectedLimit | None:
             times = visits.start_s[rows], visits.end_s[rows]
-            return limits.queued_inside(*times, visits.endpoint[rows], parts, self.slack_s)
+            return limits.limit_from_queueing(*times, visits.endpoint[rows], parts, self.slack_s)
 
-        def take_out(rows: np.ndarray, limit: Limit) -> None:
+        def take_out(rows: np.ndarray, limit: DetectedLimit) -> None:
             visits.waited_s[rows] = limit.waited_s
             visits.start_s[rows] += limit.waited_s
 
@@ -168,7 +176,7 @@ class _Search:
             capacity.lag_s = limit.lag_s if service in self.into else 0.0
 
     def _pools(
-        self, service: int, search: Callable[[np.ndarray, Parts], Limit | None], threads: Limit | None
+        self, service: int, search: Callable[[np.ndarray, Parts], DetectedLimit | None], threads: DetectedLimit | None
     ) -> list[_Connections]:
         """Of each caller one pool, or one for each server; nothing if the threads explain as much."""
         visits, attempts, found = self.recording.visits, self.recording.attempts, []
@@ -176,7 +184,7 @@ class _Search:
             calls = calls[~np.isnan(self.excess_s[calls]) | self._is_untraced(calls)]
             ends, best = (visits.instance[attempts.visit[calls]], visits.instance[attempts.served[calls]]), None
             for count in range(1, 2 + bool(np.ptp(ends[1]))) if len(calls) >= MIN_STARTS else ():
-                limit = search(calls, parts_of(*ends[:count]))
+                limit = search(calls, rows_by_group(*ends[:count]))
                 if limit and limit.explains > (BETTER * best.limit.explains if best else 0.0):
                     best = _Connections(caller, calls, limit, count == 2)
             found += [best] if best else []
@@ -190,7 +198,7 @@ class _Search:
         self.found.add_pool(self.names[pool.caller], self.names[service], pool.limit, held_s, pool.is_per_server)
 
 
-def _if_longer(limit: Limit | None, gap_s: np.ndarray) -> Limit | None:
+def _if_longer(limit: DetectedLimit | None, gap_s: np.ndarray) -> DetectedLimit | None:
     """A slow way back looks like a wait too. Real waits are longer than nearly all other ways."""
     if limit is None or not (waited := limit.waited_s > 0.0).any():
         return None

@@ -13,7 +13,7 @@ import numpy as np
 import pytest
 
 from sim.importers.fitting.gathering import build_recording
-from sim.importers.fitting.policies import policies_of
+from sim.importers.fitting.policies import infer_policies
 from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.sampling import sampled_share
 from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, route_template
@@ -188,7 +188,7 @@ def test_retries_that_always_succeeded_are_allowed_enough_attempts(tmp_path: Pat
     for n, parent in enumerate(map(request, range(100))):
         spans += [parent, child(parent, 1, 5, peer, failed=n % 3 == 0)]
         spans += [child(parent, 6, 10, peer)] if n % 3 == 0 else []
-    (policy,) = policies_of(build_recording(read(otlp(spans), tmp_path), {})).of.values()
+    (policy,) = infer_policies(build_recording(read(otlp(spans), tmp_path), {})).by_call.values()
     # A quarter of the attempts fail, so 100 calls lose 6.4 with two attempts, 1.6 with three and 0.4 with four.
     assert (policy.observed_attempts, policy.retry["attempts"]) == (2, 4)
 

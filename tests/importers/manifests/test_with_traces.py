@@ -36,7 +36,7 @@ def test_what_was_seen_holds_and_the_difference_is_told(tmp_path) -> None:
     assert workers == {"front": 64, "catalog": 8, "prices": 16, "stock": 4, "payment": 16}
     assert services["catalog"]["instances"] == 2 and services["front"]["calls"]["stock"]["timeout"] == "none"
     assert [text.partition(" (")[0] for text in found.warnings] == [
-        "front → stock: an answer after 487 ms seen, a timeout of 100ms configured",
+        "front → stock: a response after 487 ms seen, a timeout of 100ms configured",
         "catalog: 2 instances seen, 3 configured",
         "stock: 4 threads seen, 8 configured",
     ]
