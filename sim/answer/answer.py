@@ -49,7 +49,7 @@ from sim.experiment import Results
 from sim.experiment.bimodal import BimodalOutcome
 from sim.experiment.bottleneck import Station, cores_busy, mean_use, stations, workers_busy
 from sim.experiment.estimates import Estimates, scope_estimates
-from sim.experiment.groups import Minority, minorities
+from sim.experiment.groups import OutlierGroup, outlier_groups
 
 if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook
@@ -134,7 +134,7 @@ class Answer:
     outlook: Outlook | None = None
     """The effect of unknowns and extrapolation, or None if it changes no line or the results are from an older
     version."""
-    minorities: tuple[Minority, ...] = ()
+    minorities: tuple[OutlierGroup, ...] = ()
     """Traffic classes and endpoints that perform much worse than the total, the worst first."""
     simplifications: tuple[str, ...] = ()
     """At most two sentences about simplifications of the model that matter in these runs."""
@@ -246,7 +246,7 @@ def brief_answer(results: Results, variant: str) -> Answer:
         cause=None if is_deadlocked else cause_of(results.models[variant], results.of(variant), waiting, ranked),
         judged=primary_measure_text(results, variant),
         outlook=corrected_outlook(results.outlook(variant, only_if_shown=True), next(iter(ranked), None)),
-        minorities=minorities(results, variant),
+        minorities=outlier_groups(results, variant),
         simplifications=simplifications(results.models[variant], results.of(variant)),
     )
 

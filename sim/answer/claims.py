@@ -13,7 +13,7 @@ from sim.engine.measures import CLAIMED
 from sim.engine.measures.measure import MOST_DIGITS
 from sim.experiment import Results
 from sim.experiment.checking import Checked
-from sim.experiment.judging import Judgement, Status, judge_all
+from sim.experiment.judging import ClaimJudgement, Status, judge_all
 from sim.model.claims import Claim, Op
 
 MARKS: dict[Status, str] = {"holds": "✓", "fails": "✗", "undecided": "?"}
@@ -49,13 +49,13 @@ def claim_lines(results: Results) -> list[str]:
     return [f"{MARKS[judged.status]} {claim_text(judged, several=several)}" for judged in judge_all(results)]
 
 
-def claim_text(judged: Judgement, *, several: bool) -> str:
+def claim_text(judged: ClaimJudgement, *, several: bool) -> str:
     """Return the claim's sentence with its title, and with the variant's name if `several` is true."""
     about = ", ".join(text for text in (judged.variant if several else "", _time_range_text(judged.claim)) if text)
     return ": ".join(filter(None, (judged.claim.title, about, claim_sentence(judged))))
 
 
-def claim_sentence(judged: Judgement) -> str:
+def claim_sentence(judged: ClaimJudgement) -> str:
     """Return the measured value together with the limit that the claim sets."""
     claim = judged.claim
     subject = f"{claim.source}.{claim.metric}" if claim.source else claim.metric
@@ -81,7 +81,7 @@ def _time_range_text(claim: Claim) -> str:
     return f"after {after}" if after else f"before {before}" if before else ""
 
 
-def _measured_text(judged: Judgement) -> str:
+def _measured_text(judged: ClaimJudgement) -> str:
     value, base = judged.value.value, judged.base
     if math.isnan(value):
         return "unknown"
@@ -94,14 +94,14 @@ def _measured_text(judged: Judgement) -> str:
     return f"{number}, {share} of the {_format_value(judged.claim, base.value)} of {judged.claim.of}"
 
 
-def _limit_text(judged: Judgement) -> str:
+def _limit_text(judged: ClaimJudgement) -> str:
     claim = judged.claim
     if claim.of is None:
         return spaced(CLAIMED[claim.metric].exact(claim.limit, None))
     return spaced(format_share(claim.limit)) + ("" if _has_ratio(judged) else f" of {claim.of}")
 
 
-def _has_ratio(judged: Judgement) -> bool:
+def _has_ratio(judged: ClaimJudgement) -> bool:
     """Return whether the claim compares with another variant whose value can be divided by."""
     return judged.base is not None and 0.0 < judged.base.value < math.inf and math.isfinite(judged.value.value)
 

@@ -14,7 +14,7 @@ from sim.engine.observed.run import CALLS, Run, Scope
 from sim.engine.observed.windows import windows_of
 from sim.experiment import Results
 from sim.experiment.availability import failure_lag_s
-from sim.experiment.downtime import Struck
+from sim.experiment.downtime import FaultTimeline
 from sim.kernel.state.codes import CAUSES
 
 WORDS = {
@@ -188,7 +188,7 @@ def _failure_share_by_fault(results: Results, variant: str) -> dict[str, float]:
     outline, bad, total = results.models[variant], dict[str, float](), 0.0
     causes = {fault.cause for fault in outline.faults}
     for run in results.of(variant):
-        struck = Struck(run, outline.faults)
+        struck = FaultTimeline(run, outline.faults)
         for source in outline.sources:
             windows = windows_of(run, "source", source.name)
             for window in (windows.measured & (windows.bad > 0.0)).nonzero()[0]:

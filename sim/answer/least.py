@@ -18,8 +18,8 @@ from sim.answer.failures import failures_of
 from sim.core.errors import DsimError
 from sim.experiment.bottleneck import FULL, Station, stations
 from sim.experiment.confirmation import Confirmation, confirmation_of, fresh_seed, runs_to_confirm
-from sim.experiment.judging import Judgement, judge
-from sim.experiment.load_search import SCOUTS
+from sim.experiment.judging import ClaimJudgement, judge
+from sim.experiment.load_search import SCOUT_REPLICATIONS
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.model.claims import Claim
@@ -43,7 +43,7 @@ class Tried:
 
     value: str
     holds: bool
-    judged: tuple[Judgement, ...]
+    judged: tuple[ClaimJudgement, ...]
     why: str
     """The bottleneck: `CPU of api: 45 % utilization, saturates at 1,341/s`. If many requests failed, also how they
     failed."""
@@ -51,7 +51,7 @@ class Tried:
     """Set if the value passed the search, and `holds` and `judged` are those of the fresh runs."""
 
     @property
-    def worst(self) -> Judgement:
+    def worst(self) -> ClaimJudgement:
         """Return the claim that fails, else one that is undecided, else the first."""
         return min(self.judged, key=lambda one: (_holds(one), one.status == "holds"))
 
@@ -239,7 +239,7 @@ class _Search:
             seed = model.run.seed if plan["seed"] is None else plan["seed"]
             plan |= {"replications": self.fresh_runs, "seed": fresh_seed(seed)}
         elif self.corner:
-            plan["replications"] = min(plan["replications"] or model.run.replications, SCOUTS)
+            plan["replications"] = min(plan["replications"] or model.run.replications, SCOUT_REPLICATIONS)
         results = run_scenario(replace(self.scenario, variants=(name,), models={name: model}), **plan)
         judged = tuple(judge(results, one, name) for one in self.claims)
         why = "" if self.corner else _limiting_factor(results, name, has_unknowns=bool(changed.unknowns_in(name)))
@@ -292,7 +292,7 @@ def _parse_single_variant_claims(text: str) -> Sequence[Claim]:
     return claims
 
 
-def _holds(judged: Judgement) -> bool:
+def _holds(judged: ClaimJudgement) -> bool:
     """Return whether a claim holds; if it is undecided, go by the point estimate."""
     if judged.status != "undecided":
         return judged.status == "holds"

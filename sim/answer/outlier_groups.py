@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from sim.core.numbers import write
-from sim.experiment.groups import Minority
+from sim.experiment.groups import OutlierGroup
 
 WORST_HIT = "Worst hit"
 MOST_NAMED = 2
 
 
-def minorities_sentence(minorities: Sequence[Minority]) -> str:
+def minorities_sentence(minorities: Sequence[OutlierGroup]) -> str:
     """Return a sentence for each of the worst groups, and count the others; empty if there is none."""
     sentences = [
         f"{subject(minority)}: {outcome(minority)}, {_others(minority)}" for minority in minorities[:MOST_NAMED]
@@ -21,12 +21,12 @@ def minorities_sentence(minorities: Sequence[Minority]) -> str:
     return ". ".join(sentences)
 
 
-def subject(minority: Minority) -> str:
+def subject(minority: OutlierGroup) -> str:
     """Return `fans → web.buy (0.50 % of requests)`."""
     return f"{minority.name} ({write(minority.traffic_share, 'share', 2)} of requests)"
 
 
-def outcome(minority: Minority) -> str:
+def outcome(minority: OutlierGroup) -> str:
     """Return `3.1 % failed and 69 % were late`, or `p50 12.0 s` for a group that is only slow."""
     if minority.slow_p50_s is not None:
         return f"p50 {write(minority.slow_p50_s, 'time')}"
@@ -34,7 +34,7 @@ def outcome(minority: Minority) -> str:
     return " and ".join(f"{write(share, 'share', 2)} {verb}" for verb, share in shares.items() if share)
 
 
-def _others(minority: Minority) -> str:
+def _others(minority: OutlierGroup) -> str:
     if minority.other_p99_s is not None:
         return f"against a p99 of {write(minority.other_p99_s, 'time')} for the other requests"
     if not minority.other_bad_share:

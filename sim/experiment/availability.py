@@ -20,7 +20,7 @@ from sim.core.statistics.estimate import withheld
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import CALLS, Run
 from sim.engine.observed.windows import Thing, Windows, windows_by_thing
-from sim.experiment.downtime import DOWN_BELOW, NO_FAULT, UptimeHistory, course
+from sim.experiment.downtime import DOWN_BELOW, NO_FAULT, UptimeHistory, uptime_history
 from sim.experiment.estimates import stop_caveat, with_caveats
 from sim.experiment.replications import Replications
 from sim.experiment.tables import frame, row_of
@@ -166,7 +166,7 @@ def _uptime_by_run(
         for subject, windows in windows_by_thing(run).items():
             if subject[0] != "request":
                 below = min(down_below, objectives.get(subject) or 1.0)
-                found[subject] = course(run, windows, model.faults, lag_s, below)
+                found[subject] = uptime_history(run, windows, model.faults, lag_s, below)
         yield run, found
 
 

@@ -23,7 +23,7 @@ from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.engine.observed.windows import Windows, windows_by_thing
 from sim.experiment.availability import failure_lag_s
-from sim.experiment.downtime import Struck, causes_of
+from sim.experiment.downtime import FaultTimeline, causes_of
 from sim.experiment.estimates import with_caveats
 from sim.experiment.replications import Replications
 from sim.experiment.tables import frame, row_of
@@ -173,7 +173,7 @@ def _impacts(run: Run, model: Outline, kind: Kind, fault_free: Run | None) -> It
     lag_s, cause_of = failure_lag_s(model), causes_of(model.faults)
     until_s = run.end_s
     episodes = [(name, start_s, min(end_s, until_s)) for name, start_s, end_s in run.faults]
-    everything = Struck(run, model.faults)
+    everything = FaultTimeline(run, model.faults)
     quiet = None if fault_free is None else windows_by_thing(fault_free)
     for subject, windows in windows_by_thing(run).items():
         if subject[0] != kind:

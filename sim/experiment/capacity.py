@@ -21,7 +21,7 @@ from sim.experiment.confirmation import confirmation_of, fresh_seed, runs_to_con
 from sim.experiment.execution import check_plan, check_workers
 from sim.experiment.goals import Goal, KeepsUp, read_goals
 from sim.experiment.judging import judge
-from sim.experiment.load_search import LEAST, SCOUTS, EveryLoadError, LoadSearch, NoLoadError, Trial
+from sim.experiment.load_search import LEAST, SCOUT_REPLICATIONS, EveryLoadError, LoadSearch, LoadTrial, NoLoadError
 from sim.experiment.results import Results
 from sim.experiment.runner import run_scenario
 from sim.model import Model
@@ -99,7 +99,7 @@ def _across_unknowns(
         found = point.find(replications)
     except DsimError as error:
         raise DsimError(f"{error} (with the most plausible values of the unknowns)") from None
-    runs = {"pessimistic": min(replications, REPLICATIONS), "optimistic": min(replications, SCOUTS)}
+    runs = {"pessimistic": min(replications, REPLICATIONS), "optimistic": min(replications, SCOUT_REPLICATIONS)}
     corners: dict[Corner, Capacity | None] = {}
     for corner in CORNERS:
         other = scenario.at_corner(variant, corner).model
@@ -226,7 +226,7 @@ class _CapacitySearch:
         """Round a load down to a whole number of users if all traffic is closed."""
         return load if self.is_open else math.floor(load * self.declared_users + 1e-9) / self.declared_users
 
-    def _try(self, load: float, replications: int) -> Trial:
+    def _try(self, load: float, replications: int) -> LoadTrial:
         """Run one load of the search, on the same draws as every other."""
         results = self._run(load, replications, self.seed)
         trial, self.points[load] = self._measure(load, results)
@@ -245,7 +245,7 @@ class _CapacitySearch:
             progress=lambda reached: self.progress(SearchProgress(self.model.variant, load, *near, reached)),
         )
 
-    def _measure(self, load: float, results: Results) -> tuple[Trial, LoadPoint]:
+    def _measure(self, load: float, results: Results) -> tuple[LoadTrial, LoadPoint]:
         runs = results.runs
         offered_per_s, throughput_per_s = (
             judge(results, Claim("", rate, ">", 0.0), self.model.variant).value.value
@@ -256,7 +256,7 @@ class _CapacitySearch:
             [(0.0, 1.0) if isinstance(condition, KeepsUp) and not is_beyond else condition.measure(run) for run in runs]
             for condition in self.conditions
         ]
-        trial = Trial(load, np.array(measured).transpose(0, 2, 1), throughput_per_s)
+        trial = LoadTrial(load, np.array(measured).transpose(0, 2, 1), throughput_per_s)
         return trial, LoadPoint(
             load,
             offered_per_s,

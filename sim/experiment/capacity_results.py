@@ -16,7 +16,7 @@ from sim.experiment.confirmation import Confirmation
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.execution import Progress
 from sim.experiment.goals import Goal, KeepsUp
-from sim.experiment.load_search import Trial
+from sim.experiment.load_search import LoadTrial
 from sim.experiment.tables import columns_of, frame
 from sim.scenario.analysis import Explanation, words
 from sim.scenario.analysis.outlook import Outlook
@@ -172,5 +172,5 @@ def _scaled(estimate: Estimate, factor: float) -> Estimate:
     return Estimate(estimate.value * factor, estimate.low * factor, estimate.high * factor, estimate.reason)
 
 
-def _load_factor(point: LoadPoint | Trial) -> float:
+def _load_factor(point: LoadPoint | LoadTrial) -> float:
     return point.load

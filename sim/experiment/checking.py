@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from sim.core.statistics.means import CONFIDENCE
 from sim.experiment.comparison import compare
 from sim.experiment.execution import unrecorded
-from sim.experiment.judging import Judgement, claim_variant_pairs, judge
+from sim.experiment.judging import ClaimJudgement, claim_variant_pairs, judge
 from sim.experiment.results import Results
 from sim.model.claims import Claim
 from sim.scenario import Scenario
@@ -51,14 +51,14 @@ class Checked:
     """The judgements of a scenario's claims, and the wall time that they took."""
 
     scenario: Scenario
-    judged: Sequence[Judgement]
+    judged: Sequence[ClaimJudgement]
     wall_s: float
 
 
 def check_scenario(scenario: Scenario, run: Run, budget: Budget) -> Checked:
     """Judge each claim for each variant that it applies to. A decided claim is not simulated again."""
     lines = claim_variant_pairs(scenario.expectations, scenario.variants)
-    judged: dict[tuple[Claim, str], Judgement] = {}
+    judged: dict[tuple[Claim, str], ClaimJudgement] = {}
     started_s = time.perf_counter()
     for replications, confidence in budget.looks():
         left = [line for line in lines if line not in judged or judged[line].status == "undecided"]

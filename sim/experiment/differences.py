@@ -23,7 +23,7 @@ from sim.engine.measures import MEASURES, Measure, measures_of
 from sim.engine.measures.measure import MARGIN
 from sim.experiment.estimates import Estimates, stop_caveat
 from sim.experiment.groups import RequestGroup, endpoint_groups
-from sim.experiment.replications import Judged, Replications
+from sim.experiment.replications import PrimaryMeasure, Replications
 
 Meaning = Literal["better", "worse", "differs", "equal", "undecided"]
 Outcome = Meaning | Literal["trade-off"]
@@ -88,7 +88,7 @@ class Pair:
     other: Mapping[str, Estimate]
     contrasts: Mapping[str, Contrast]
     """The contrast of each compared measure, by its name."""
-    judged: Judged | None = None
+    judged: PrimaryMeasure | None = None
     stand_ins: Mapping[str, str] = field(default_factory=dict)
     """Metrics that are primary whenever the metric that they map to is, such as a p95 in place of a withheld p99."""
 

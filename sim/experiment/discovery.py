@@ -48,8 +48,8 @@ from sim.engine.observed.control_plane import (
 )
 from sim.engine.observed.journal import Line
 
-NOTHING = math.nan
-NOT_SEEN = math.inf
+NOT_APPLICABLE = math.nan
+NOT_NOTICED = math.inf
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +69,7 @@ class Termination:
 
     @property
     def converge_all_s(self) -> float:
-        return max(self.converge_s.values(), default=NOTHING)
+        return max(self.converge_s.values(), default=NOT_APPLICABLE)
 
     @property
     def views(self) -> int:
@@ -88,7 +88,7 @@ class Convergence(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Return:
+class Restart:
     """An instance that is up again.
 
     `registered_s` is the time until the registry readmitted it, and `back_s` the time until each client that had
@@ -105,7 +105,7 @@ class Return:
 
     @property
     def back_all_s(self) -> float:
-        return max(self.back_s.values(), default=NOTHING)
+        return max(self.back_s.values(), default=NOT_APPLICABLE)
 
     @property
     def views(self) -> int:
@@ -122,7 +122,7 @@ class Staleness:
     false_removals: int
 
 
-def ends(journal: Journal) -> list[Termination]:
+def terminations(journal: Journal) -> list[Termination]:
     """Return all deaths and stops of instances, in time order."""
     decided = _by_instance(journal, (*IN, *OUT))
     found = []
@@ -140,12 +140,12 @@ def ends(journal: Journal) -> list[Termination]:
 
 def convergences(journal: Journal) -> Iterator[Convergence]:
     """Yield each client's convergence time for each death or stop, in time order."""
-    for end in ends(journal):
+    for end in terminations(journal):
         for client, time_s in end.converge_s.items():
             yield Convergence(end.service, end.instance, end.kind, end.at_s, client, time_s)
 
 
-def returns(journal: Journal) -> list[Return]:
+def restarts(journal: Journal) -> list[Restart]:
     """Return all restarts of instances, in time order."""
     decided = _by_instance(journal, (*IN, *OUT))
     found = []
@@ -156,7 +156,7 @@ def returns(journal: Journal) -> list[Return]:
             if at_s >= journal.end_s:
                 continue
             back_s = dict(_recovery(journal, service, instance, at_s, until_s))
-            found.append(Return(service, instance, at_s, until_s, _registered_s(lines, at_s, until_s), back_s))
+            found.append(Restart(service, instance, at_s, until_s, _registered_s(lines, at_s, until_s), back_s))
     return sorted(found, key=lambda restart: (restart.at_s, restart.instance))
 
 
@@ -193,23 +193,23 @@ def _detect_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
             return line.time_s - at_s
         else:
             standing.add(line.event)
-    return NOTHING if any(against.values()) else NOT_SEEN
+    return NOT_APPLICABLE if any(against.values()) else NOT_NOTICED
 
 
 def _registered_s(lines: Sequence[Line], at_s: float, until_s: float) -> float:
     """Return the time from a restart until the first registry that had removed the instance readmits it."""
     before = [line for line in lines if line.time_s < at_s]
     if not before or before[-1].event in IN:
-        return NOTHING
+        return NOT_APPLICABLE
     spoken_s = []
     for component in {line.component for line in before}:
         health = [line.event for line in before if line.component == component and line.event in (UNHEALTHY, HEALTHY)]
         then = [line for line in lines if line.component == component and at_s <= line.time_s < until_s]
-        spoken_s.append(_spoken_for_s(then, health[-1:] == [UNHEALTHY]))
+        spoken_s.append(_readmitted_at_s(then, health[-1:] == [UNHEALTHY]))
     return min(spoken_s) - at_s
 
 
-def _spoken_for_s(lines: Iterable[Line], was_unhealthy: bool) -> float:
+def _readmitted_at_s(lines: Iterable[Line], was_unhealthy: bool) -> float:
     """Return when one component readmits an instance. A registry with health checks first registers it as unhealthy."""
     said: dict[str, float] = {}
     for line in lines:
@@ -218,7 +218,7 @@ def _spoken_for_s(lines: Iterable[Line], was_unhealthy: bool) -> float:
         elif HEALTHY in said or (said and not was_unhealthy):
             break
     if not said or (was_unhealthy and HEALTHY not in said):
-        return NOT_SEEN
+        return NOT_NOTICED
     return max(said.values())
 
 
@@ -233,7 +233,7 @@ def _convergence(
             continue
         last_s = min(listed[-1][1], until_s)
         if _is_up_throughout(journal, view.client, at_s, last_s):
-            yield view.client, last_s - at_s if last_s < until_s else NOT_SEEN
+            yield view.client, last_s - at_s if last_s < until_s else NOT_NOTICED
 
 
 def _recovery(
@@ -244,7 +244,7 @@ def _recovery(
             continue
         absent = next((span for span in view.absent.get(instance, ()) if 0.0 < span[0] <= at_s < span[1]), None)
         if absent is not None and _is_up_throughout(journal, view.client, at_s, min(absent[1], until_s)):
-            yield view.client, absent[1] - at_s if absent[1] < until_s else NOT_SEEN
+            yield view.client, absent[1] - at_s if absent[1] < until_s else NOT_NOTICED
 
 
 def _false_decisions(journal: Journal) -> Iterator[Line]:

@@ -53,7 +53,7 @@ class UptimeHistory:
     down_s: float
 
 
-def course(
+def uptime_history(
     run: Run, windows: Windows, faults: Sequence[FaultOutline], lag_s: float, down_below: float
 ) -> UptimeHistory:
     """Split the measured windows into uptime and downtime. A fault's failures may be recorded up to `lag_s` after
@@ -62,7 +62,7 @@ def course(
     down = windows.good_share[chosen] < down_below
     lengths_s = windows.length_s[chosen]
     edges = np.flatnonzero(np.diff(np.concatenate([[False], down, [False]]).astype(np.int8)))
-    timeline = Struck(run, faults)
+    timeline = FaultTimeline(run, faults)
     episodes = []
     for first, beyond in edges.reshape(-1, 2):
         indices = chosen[first:beyond]
@@ -81,7 +81,7 @@ def course(
     return UptimeHistory(tuple(episodes), windows, *counts, float(lengths_s[~down].sum()), float(lengths_s[down].sum()))
 
 
-class Struck:
+class FaultTimeline:
     """The fault episodes of a run, in order of time."""
 
     def __init__(self, run: Run, faults: Sequence[FaultOutline]) -> None:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError
 from sim.engine.observed.run import Run
-from sim.experiment.jobs import Workers, counting_on, run_groups
+from sim.experiment.jobs import Workers, run_groups, with_offset
 from sim.experiment.pool import Watch
 from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
@@ -91,7 +91,7 @@ def _find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Wa
 
     pilots = [[replace(model, run=pilot_plan(model.run)) for model in groups[number]] for number in asking]
     run_groups(pilots, finish, workers, note)
-    return found, counting_on(watch, *reached)
+    return found, with_offset(watch, *reached)
 
 
 def check_plan(replications: int | None, seed: int | None) -> None:

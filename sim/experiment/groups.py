@@ -47,7 +47,7 @@ class RequestGroup:
 
 
 @dataclass(frozen=True, slots=True)
-class Minority:
+class OutlierGroup:
     """A group that performs much worse than the other requests. Shares are pooled over all runs."""
 
     name: str
@@ -79,7 +79,7 @@ def endpoint_groups(results: Replications, variant: str, source: str) -> list[Re
     )
 
 
-def minorities(results: Replications, variant: str) -> tuple[Minority, ...]:
+def outlier_groups(results: Replications, variant: str) -> tuple[OutlierGroup, ...]:
     """Return the groups that perform much worse than the other requests, the worst first.
 
     A class is left out if one of its endpoints accounts for its trouble, and endpoints are left out if the whole class
@@ -94,22 +94,22 @@ def minorities(results: Replications, variant: str) -> tuple[Minority, ...]:
         return taken_together(group.estimates(results, variant).seen.scopes)
 
     classes = {source.name: pool(RequestGroup(source.name, "", (source.name,))) for source in sources}
-    found: list[Minority] = []
+    found: list[OutlierGroup] = []
     for source in sources:
         others = [scope for name, scope in classes.items() if name != source.name]
         parts = {group.name: pool(group) for group in endpoints[source.name]}
         suffering = []
         for name, part in parts.items():
             siblings = [scope for scope in parts.values() if scope is not part]
-            if _minority(name, source, part, siblings):
-                suffering.append(_minority(name, source, part, [*siblings, *others]))
+            if _outlier_group(name, source, part, siblings):
+                suffering.append(_outlier_group(name, source, part, [*siblings, *others]))
         found += filter(
-            None, suffering if any(suffering) else [_minority(source.name, source, classes[source.name], others)]
+            None, suffering if any(suffering) else [_outlier_group(source.name, source, classes[source.name], others)]
         )
     return tuple(sorted(found, key=lambda minority: -minority.bad_share))
 
 
-def _minority(name: str, source: SourceOutline, own: Scope, others: Sequence[Scope]) -> Minority | None:
+def _outlier_group(name: str, source: SourceOutline, own: Scope, others: Sequence[Scope]) -> OutlierGroup | None:
     """Return the figures of a group if it performs much worse than the others."""
     other_count = sum(scope.wanted for scope in others)
     if own.wanted < LEAST_REQUESTS or not other_count:
@@ -120,7 +120,7 @@ def _minority(name: str, source: SourceOutline, own: Scope, others: Sequence[Sco
     shares = own.not_ok / own.wanted, (bad - own.not_ok) / own.wanted, other_bad / other_count
     traffic_share = own.wanted / (own.wanted + other_count)
     if any(_stands_out(hit, own.wanted, other_hit, other_count, least) for hit, other_hit in counts):
-        return Minority(name, source.name, traffic_share, *shares)
+        return OutlierGroup(name, source.name, traffic_share, *shares)
     if (
         source.slo_latency_s is None
         and traffic_share < 0.5
@@ -130,7 +130,7 @@ def _minority(name: str, source: SourceOutline, own: Scope, others: Sequence[Sco
         rest = taken_together(others).latency
         p50_s, other_p99_s = own.latency.quantile_s(0.5), rest.quantile_s(0.99) if rest.count else math.inf
         if p50_s >= max(LEAST_SLOW_S, TIMES_SLOWER * other_p99_s):
-            return Minority(name, source.name, traffic_share, *shares, p50_s, other_p99_s)
+            return OutlierGroup(name, source.name, traffic_share, *shares, p50_s, other_p99_s)
     return None
 
 

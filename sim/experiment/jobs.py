@@ -80,7 +80,7 @@ def _jobs(models: Sequence[Model], folder: Path | None, first: int) -> list[Repl
 
 def _run_or_read(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers, watch: Watch) -> int:
     store = open_store()
-    keys = _keys(jobs) if store else {}
+    keys = _store_keys(jobs) if store else {}
     left, done, simulated_s, events = [], 0, 0.0, 0
     for number, job in enumerate(jobs):
         run = store.find(keys[number]) if store and number in keys else None
@@ -99,11 +99,11 @@ def _run_or_read(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Worke
         take(number, run)
 
     if left:
-        _simulate([jobs[number] for number in left], take_new, workers, counting_on(watch, done, simulated_s, events))
+        _simulate([jobs[number] for number in left], take_new, workers, with_offset(watch, done, simulated_s, events))
     return done
 
 
-def _keys(jobs: Sequence[ReplicationJob]) -> dict[int, str]:
+def _store_keys(jobs: Sequence[ReplicationJob]) -> dict[int, str]:
     """Return the store key of each job that may be stored. A job that records requests is always simulated."""
     code = code_digest()
     if code is None:
@@ -116,7 +116,7 @@ def _keys(jobs: Sequence[ReplicationJob]) -> dict[int, str]:
     }
 
 
-def counting_on(watch: Watch, done: int, simulated_s: float, events: int) -> Watch:
+def with_offset(watch: Watch, done: int, simulated_s: float, events: int) -> Watch:
     """Return a progress callback that adds the totals of the jobs that finished earlier."""
     return lambda jobs, seconds, number: watch(done + jobs, simulated_s + seconds, events + number)
 
@@ -125,8 +125,8 @@ def _simulate(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers,
     """Simulate the jobs: in threads if the compiled kernel does the work, in processes if much Python code runs."""
     _compile(watch)
     if isinstance(workers, Executor):
-        remote = [FarJob(job, engine_digest(), loaded_plugins()) for job in jobs]
-        run_jobs(simulate_far, remote, take, workers, watch)
+        remote = [RemoteJob(job, engine_digest(), loaded_plugins()) for job in jobs]
+        run_jobs(simulate_remote, remote, take, workers, watch)
     elif not loaded_plugins() and not any(job.model.components for job in jobs):
         run_jobs(simulate_job, jobs, take, workers or cores(), watch, "threads")
     elif workers is not None:
@@ -136,7 +136,7 @@ def _simulate(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers,
         run_jobs(simulate_job, jobs[:1], lambda _, run: first.append(run), 1, watch)
         run = first.pop()
         pays = run.wall_s * (len(jobs) - 1) > WORTH_PROCESSES_S
-        watch = counting_on(watch, 1, run.stopped_at_s, run.events)
+        watch = with_offset(watch, 1, run.stopped_at_s, run.events)
         take(0, run)
         run_jobs(simulate_job, jobs[1:], lambda number, run: take(number + 1, run), cores() if pays else 1, watch)
 
@@ -168,7 +168,7 @@ def simulate_job(job: ReplicationJob, report: Report) -> Run:
 
 
 @dataclass(frozen=True, slots=True)
-class FarJob:
+class RemoteJob:
     """A job for an externally started worker, with the digest of the engine that it requires."""
 
     job: ReplicationJob
@@ -179,7 +179,7 @@ class FarJob:
 _preparing = Lock()
 
 
-def simulate_far(remote: FarJob, report: Report) -> Run:
+def simulate_remote(remote: RemoteJob, report: Report) -> Run:
     """Simulate a job on a remote worker. Raises: DsimError if this process has a different engine or plugins."""
     from sim.engine import prepare
 

@@ -28,7 +28,7 @@ Interval = tuple[float, float]
 
 
 @dataclass(frozen=True, slots=True)
-class Judgement:
+class ClaimJudgement:
     """The verdict on one claim for one variant, after `runs` replications."""
 
     claim: Claim
@@ -43,7 +43,7 @@ class Judgement:
     """Why the claim fails regardless of the measurements, or why no interval can decide it."""
 
 
-def judge_all(results: Replications) -> list[Judgement]:
+def judge_all(results: Replications) -> list[ClaimJudgement]:
     """Judge every claim under the scenario's `expect:`, for each simulated variant that it applies to."""
     lines = claim_variant_pairs(results.origin.expectations, results.variants)
     return [judge(results, claim, variant) for claim, variant in lines]
@@ -60,15 +60,15 @@ def claim_variant_pairs(expectations: Iterable[Expectation], variants: Sequence[
     ]
 
 
-def judge(results: Replications, claim: Claim, variant: str, *, confidence: float = CONFIDENCE) -> Judgement:
+def judge(results: Replications, claim: Claim, variant: str, *, confidence: float = CONFIDENCE) -> ClaimJudgement:
     """Judge one claim against the results of one variant, with an interval at the given `confidence`.
 
     Every claim fails if a run of the variant stopped at a limit because of overload, or violated one of `invariants`.
     """
     runs, measure, own = results.of(variant), CLAIMED[claim.metric], _measured(results, claim, variant)
     samples, value = own.samples(measure.name), _estimate(measure, own, confidence)
-    judged = Judgement(claim, variant, "undecided", len(runs), value, reason=value.reason)
-    for problem, sentences in _mishaps(runs).items():
+    judged = ClaimJudgement(claim, variant, "undecided", len(runs), value, reason=value.reason)
+    for problem, sentences in _run_problems(runs).items():
         if sentences:
             return replace(
                 judged, status="fails", reason=f"{len(sentences)} of {len(runs)} runs {problem}: {sentences[0]}"
@@ -88,10 +88,10 @@ def judge(results: Replications, claim: Claim, variant: str, *, confidence: floa
     status = _status(claim.op, above)
     if status != "undecided":
         return replace(judged, status=status, reason="")
-    return replace(judged, value=_reaching(value, claim.limit)) if claim.of is None else judged
+    return replace(judged, value=_extended_to_limit(value, claim.limit)) if claim.of is None else judged
 
 
-def _mishaps(runs: Sequence[Run]) -> dict[str, list[str]]:
+def _run_problems(runs: Sequence[Run]) -> dict[str, list[str]]:
     """Return the problems that invalidate runs regardless of their measurements, with one sentence per run."""
     return {
         "did not end": [run.stopped for run in runs if run.stopped is not None],
@@ -152,7 +152,7 @@ def _estimate(measure: Measure, estimates: Estimates, confidence: float) -> Esti
     return found
 
 
-def _reaching(value: Estimate, limit: float) -> Estimate:
+def _extended_to_limit(value: Estimate, limit: float) -> Estimate:
     """Widen the interval of an undecided claim to include the limit.
 
     A quantile is judged by a share, so its own interval may end just short of the limit.

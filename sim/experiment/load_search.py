@@ -32,7 +32,7 @@ PRECISION = 0.02
 """Relative half-width of the interval below which no replications are added."""
 MAX_REPLICATION_FACTOR = 4
 """Largest number of replications, as a multiple of the requested number."""
-SCOUTS = 3
+SCOUT_REPLICATIONS = 3
 """Number of replications per load while the search is still locating the limit."""
 
 
@@ -45,7 +45,7 @@ class EveryLoadError(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Trial:
+class LoadTrial:
     """The outcome of the runs at one load. `load` is a factor on the scenario's load.
 
     `excess` has the shape (conditions, 2, replications); the middle axis holds each amount and its allowance.
@@ -73,7 +73,7 @@ class LoadSearch:
     `users` is the number of users at the scenario's load, if all traffic is closed.
     """
 
-    run: Callable[[float, int], Trial]
+    run: Callable[[float, int], LoadTrial]
     most: float
     wanted: int
     """Minimum number of replications for the loads near the result."""
@@ -83,7 +83,7 @@ class LoadSearch:
     """No higher load is tried; a claim that holds there counts as holding at every load."""
     is_coarse: bool = False
     """Whether to stop at neighbours that are `COARSE` apart, and to add no replications."""
-    trials: dict[float, Trial] = field(default_factory=dict)
+    trials: dict[float, LoadTrial] = field(default_factory=dict)
     """The latest trial at each load, which has the most replications."""
     replications: int = 0
     """Number of replications that a trial currently needs in order to count."""
@@ -92,7 +92,7 @@ class LoadSearch:
     """Number of narrowing steps so far."""
 
     def __post_init__(self) -> None:
-        self.replications = min(SCOUTS, self.wanted)
+        self.replications = min(SCOUT_REPLICATIONS, self.wanted)
         self._start = self.most / STEPS if self._is_known else UNKNOWN[0]
 
     @property
@@ -120,13 +120,13 @@ class LoadSearch:
         arrays = np.stack([trial.excess[:, :, : self.replications] for trial in known], axis=2)
         return first_crossing(np.array([trial.load for trial in known]), [Excess(*condition) for condition in arrays])
 
-    def known(self) -> list[Trial]:
+    def known(self) -> list[LoadTrial]:
         """Return the trials that have enough replications, in ascending order of load."""
         return [
             self.trials[load] for load in sorted(self.trials) if self.trials[load].replications >= self.replications
         ]
 
-    def neighbours(self) -> tuple[Trial | None, Trial | None]:
+    def neighbours(self) -> tuple[LoadTrial | None, LoadTrial | None]:
         """Return the bracket: the last trial before the first failure, and that first failing trial."""
         known = self.known()
         fails = next((number for number, trial in enumerate(known) if trial.height >= 0.0), len(known))
@@ -145,7 +145,7 @@ class LoadSearch:
         self._start = below.load
         return self._between(below, above)
 
-    def _higher(self, below: Trial) -> float:
+    def _higher(self, below: LoadTrial) -> float:
         if tried := [load for load in self.trials if load > below.load]:
             return min(tried)
         most = self.most if self._is_known else 1.0
@@ -167,7 +167,7 @@ class LoadSearch:
             return math.inf
         return crossing(np.array([t.load for t in known]), np.array([t.height for t in known]), 0.4 * STEEP)
 
-    def _is_hopeless(self, below: Trial) -> bool:
+    def _is_hopeless(self, below: LoadTrial) -> bool:
         """Return whether the system is saturated and the claim is still no closer to failing."""
         before = max((trial for trial in self.known() if trial.load < below.load), key=lambda t: t.load, default=None)
         if before is None or self.is_closed or not self._is_known or before.load < self.most:
@@ -176,7 +176,7 @@ class LoadSearch:
         is_full = gained < 0.5 * (below.load / before.load - 1.0)
         return is_full and (below.load >= HOPELESS * self.most or below.height <= before.height)
 
-    def _lower(self, above: Trial) -> float:
+    def _lower(self, above: LoadTrial) -> float:
         if tried := [load for load in self.trials if load < above.load]:
             return max(tried)
         least = max(LEAST, 1.0 / self.users if self.users else 0.0)
@@ -184,7 +184,7 @@ class LoadSearch:
             raise NoLoadError
         return max(self._round_to_users(above.load / 4.0), least)
 
-    def _between(self, below: Trial, above: Trial) -> float | None:
+    def _between(self, below: LoadTrial, above: LoadTrial) -> float | None:
         """Return the next load inside the bracket, or None if the bracket is narrow enough.
 
         It aims just past the interpolated crossing, towards the farther end. Every third step bisects, which helps if

@@ -37,7 +37,7 @@ Waiting = dict[Future[Any], int]
 """The indices of the unfinished jobs, by their futures."""
 ProgressBoard = np.ndarray
 """Shared progress array that the jobs write to: each job's simulated seconds and events, then a cancellation flag."""
-Side = Literal["threads", "processes"]
+Backend = Literal["threads", "processes"]
 
 POLL_S = 0.1
 IDLE_S = 300
@@ -57,7 +57,7 @@ def run_jobs(
     take: Take[Result],
     workers: int | Executor,
     watch: Watch = lambda done, simulated_s, events: None,
-    side: Side = "processes",
+    side: Backend = "processes",
 ) -> None:
     """Run all jobs. An exception in any job, or Ctrl-C, cancels the others and is re-raised.
 
@@ -75,7 +75,7 @@ def run_jobs(
         if isinstance(workers, Executor):
             _gather(_submit(workers, work, jobs, None), take, board, look)
         elif min(workers, len(jobs)) <= 1:
-            _run_here(work, jobs, take, board, look)
+            _run_sequentially(work, jobs, take, board, look)
         elif side == "threads":
             with ThreadPoolExecutor(min(workers, len(jobs))) as threads:
                 _gather(_submit(threads, work, jobs, board), take, board, look)
@@ -84,7 +84,7 @@ def run_jobs(
                 path = Path(folder) / "board"
                 board.tofile(path)
                 board = np.memmap(path, float, "r+")
-                with _kept_processes(min(workers, len(jobs))) as processes:
+                with _reusable_processes(min(workers, len(jobs))) as processes:
                     _gather(_submit(processes, work, jobs, path), take, board, look, are_killed=True)
     except BrokenExecutor:
         raise DsimError(
@@ -92,7 +92,7 @@ def run_jobs(
         ) from None
 
 
-def _run_here(
+def _run_sequentially(
     work: Work[Job, Result], jobs: Sequence[Job], take: Take[Result], board: ProgressBoard, look: Callable[[int], None]
 ) -> None:
     for number, job in enumerate(jobs):
@@ -108,12 +108,12 @@ def _run_here(
 def _submit(
     executor: Executor, work: Work[Job, Result], jobs: Sequence[Job], board: ProgressBoard | Path | None
 ) -> Waiting:
-    with _deaf_to_signals(starts_processes=not isinstance(executor, ThreadPoolExecutor)):
-        return {executor.submit(_do, work, job, board, number): number for number, job in enumerate(jobs)}
+    with _signals_blocked(starts_processes=not isinstance(executor, ThreadPoolExecutor)):
+        return {executor.submit(_run_job, work, job, board, number): number for number, job in enumerate(jobs)}
 
 
 @contextmanager
-def _deaf_to_signals(*, starts_processes: bool) -> Iterator[None]:
+def _signals_blocked(*, starts_processes: bool) -> Iterator[None]:
     """Block SIGINT and SIGTERM, so that processes started meanwhile inherit the mask and only this one handles them."""
     if not hasattr(signal, "pthread_sigmask"):
         yield
@@ -129,7 +129,7 @@ def _deaf_to_signals(*, starts_processes: bool) -> Iterator[None]:
         signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
 
-def _do(
+def _run_job(
     work: Work[Job, Result], job: Job, board: ProgressBoard | Path | None, number: int
 ) -> tuple[Result, tuple[float, int]]:
     """Run one job, and return its result and its last progress report. A remote executor has no progress board."""
@@ -177,12 +177,12 @@ def _gather(
 
 
 @contextmanager
-def _kept_processes(workers: int) -> Iterator[Executor]:
+def _reusable_processes(workers: int) -> Iterator[Executor]:
     """Yield a process pool that stays alive for the next call, unless an exception occurs."""
     from loky import get_reusable_executor
 
     given = loaded_plugins(), os.getpid()
-    executor = get_reusable_executor(workers, timeout=IDLE_S, initializer=_begin, initargs=given)
+    executor = get_reusable_executor(workers, timeout=IDLE_S, initializer=_init_worker, initargs=given)
     try:
         yield executor
     except BaseException:
@@ -190,8 +190,8 @@ def _kept_processes(workers: int) -> Iterator[Executor]:
         raise
 
 
-def _begin(plugins: tuple[Plugin, ...], parent: int) -> None:
-    Thread(target=_end_with, args=(parent,), daemon=True).start()
+def _init_worker(plugins: tuple[Plugin, ...], parent: int) -> None:
+    Thread(target=_exit_with_parent, args=(parent,), daemon=True).start()
     for number in SIGNALS:
         signal.signal(number, signal.SIG_IGN)
     for path, source in plugins:
@@ -199,7 +199,7 @@ def _begin(plugins: tuple[Plugin, ...], parent: int) -> None:
     tune_collector()
 
 
-def _end_with(parent: int) -> None:
+def _exit_with_parent(parent: int) -> None:
     """Exit this process when its parent has exited; a killed parent cannot notify it."""
     from multiprocessing import parent_process
 

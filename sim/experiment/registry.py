@@ -33,7 +33,7 @@ DEAD_SERVER_OUTCOMES = {"lost": "timeout", "refused": "refused"}
 
 
 @dataclass(frozen=True, slots=True)
-class Duration:
+class MeanDuration:
     """A mean duration in seconds, with the numbers of events that completed (`seen`) and that did not (`unseen`)."""
 
     mean_s: Estimate
@@ -42,33 +42,33 @@ class Duration:
 
 
 @dataclass(frozen=True, slots=True)
-class Knowledge:
+class DiscoveryMetrics:
     """The service-discovery and coordination metrics of one variant."""
 
     variant: str
     deaths: int
-    by_fault: Mapping[str, Duration]
+    by_fault: Mapping[str, MeanDuration]
     """Time until all clients had converged, by the entry of `failures` that caused the deaths."""
-    times: Mapping[str, Duration]
+    times: Mapping[str, MeanDuration]
     """Mean durations by name: detect, converge (per view), converge_all, registered, back_all and handoff."""
     sums: Mapping[str, Estimate]
     """Mean totals per replication, by name: stale_view_s, missing_s, requests_to_dead, false_ejections, false_removals,
     unwritable_s, unwritable, elections, leader_changes, acquired, accepted, stale, fenced and lost_writes."""
 
 
-def tells_clients(results: Replications) -> bool:
+def has_discovery(results: Replications) -> bool:
     """Return whether any variant has a registry or health checks that tell clients which instances to call."""
     return any(model.tells_clients for model in results.models.values())
 
 
-def is_logged(results: Replications) -> bool:
+def has_control_plane_events(results: Replications) -> bool:
     """Return whether the results have control-plane events to report, from registries, stores or locks."""
-    return tells_clients(results) or any(line.component != TRUTH for run in results.runs for line in run.journal)
+    return has_discovery(results) or any(line.component != TRUTH for run in results.runs for line in run.journal)
 
 
-def knowledge_of(results: Replications) -> list[Knowledge]:
+def discovery_metrics(results: Replications) -> list[DiscoveryMetrics]:
     """Return the discovery metrics of each variant."""
-    return [_of_variant(results, variant) for variant in results.variants]
+    return [_variant_metrics(results, variant) for variant in results.variants]
 
 
 def journals_of(results: Replications, variant: str) -> list[Journal]:
@@ -82,7 +82,7 @@ def journal_of(results: Replications, variant: str, replication: int) -> Journal
     return read_journal(results.run_of(variant, replication), results.models[variant].instances)
 
 
-def cause_of(run: Run, model: Outline, end: discovery.Termination) -> str:
+def termination_cause(run: Run, model: Outline, end: discovery.Termination) -> str:
     """Return the entry of `failures` that took an instance down, or "" if no fault started at that moment."""
     node = next(i.node for service in model.services for i in service.instances if i.name == end.instance)
     places = {("instance", end.instance), ("node", node)}
@@ -90,7 +90,7 @@ def cause_of(run: Run, model: Outline, end: discovery.Termination) -> str:
     return next((f.cause for f in model.faults if f.name in struck and places & set(f.takes_down)), "")
 
 
-def registry_table(found: Sequence[Knowledge]) -> pd.DataFrame:
+def registry_table(found: Sequence[DiscoveryMetrics]) -> pd.DataFrame:
     """Return one row per variant and measure, with value, low, high (95 %), seen, unseen and note. Times are in
     seconds."""
     rows: list[tuple[Any, ...]] = []
@@ -104,11 +104,11 @@ def registry_table(found: Sequence[Knowledge]) -> pd.DataFrame:
 
 EVENTS: dict[str, tuple[Callable[[Journal], Iterable[Any]], Sequence[str]]] = {
     "death": (
-        discovery.ends,
+        discovery.terminations,
         ("service", "instance", "kind", "at_s", "until_s", "detect_s", "converge_all_s", "views"),
     ),
     "view": (discovery.convergences, ("service", "instance", "kind", "at_s", "client", "converge_s")),
-    "return": (discovery.returns, ("service", "instance", "at_s", "until_s", "registered_s", "back_all_s", "views")),
+    "return": (discovery.restarts, ("service", "instance", "at_s", "until_s", "registered_s", "back_all_s", "views")),
     "outage": (coordination.outages, ("component", "start_s", "end_s", "lasts")),
     "handoff": (
         coordination.handoffs,
@@ -133,13 +133,13 @@ def events_table(results: Replications, each: str) -> pd.DataFrame:
     table = frame(rows, ["variant", "replication", *columns])
     if each != "death":
         return table
-    return table.assign(fault=[cause_of(run, results.models[run.variant], end) for run, end in found])
+    return table.assign(fault=[termination_cause(run, results.models[run.variant], end) for run, end in found])
 
 
-def _of_variant(results: Replications, variant: str) -> Knowledge:
+def _variant_metrics(results: Replications, variant: str) -> DiscoveryMetrics:
     runs, journals = results.of(variant), journals_of(results, variant)
-    deaths = [[end for end in discovery.ends(journal) if end.kind == "death"] for journal in journals]
-    returns = [discovery.returns(journal) for journal in journals]
+    deaths = [[end for end in discovery.terminations(journal) if end.kind == "death"] for journal in journals]
+    returns = [discovery.restarts(journal) for journal in journals]
     stopped = stop_caveat(runs)
     times = {
         "detect": [[end.detect_s for end in items] for items in deaths],
@@ -151,7 +151,7 @@ def _of_variant(results: Replications, variant: str) -> Knowledge:
     }
     sums = [_sums(run, journal) for run, journal in zip(runs, journals, strict=True)]
     model = results.models[variant]
-    causes = [[cause_of(run, model, end) for end in items] for run, items in zip(runs, deaths, strict=True)]
+    causes = [[termination_cause(run, model, end) for end in items] for run, items in zip(runs, deaths, strict=True)]
     by_fault = {
         cause: [
             [end.converge_all_s for end, own_cause in zip(items, run_causes, strict=True) if own_cause == cause]
@@ -159,11 +159,11 @@ def _of_variant(results: Replications, variant: str) -> Knowledge:
         ]
         for cause in dict.fromkeys(cause for items in causes for cause in items)
     }
-    return Knowledge(
+    return DiscoveryMetrics(
         variant,
         sum(map(len, deaths)),
-        {cause: _duration(items, stopped) for cause, items in by_fault.items()},
-        {name: _duration(items, stopped) for name, items in times.items()},
+        {cause: _mean_duration(items, stopped) for cause, items in by_fault.items()},
+        {name: _mean_duration(items, stopped) for name, items in times.items()},
         {
             name: with_caveats(_at_least_0(mean_estimate([items[name] for items in sums])), "", stopped)
             for name in sums[0]
@@ -201,15 +201,15 @@ def _at_least_0(estimate: Estimate) -> Estimate:
     return replace(estimate, low=max(estimate.low, 0.0)) if estimate.has_interval else estimate
 
 
-def _duration(times_s: Sequence[Sequence[float]], stopped: str) -> Duration:
+def _mean_duration(times_s: Sequence[Sequence[float]], stopped: str) -> MeanDuration:
     """Return the mean of the durations, given as one list per replication; nan entries are ignored."""
     seen = [[time_s for time_s in run_times_s if math.isfinite(time_s)] for run_times_s in times_s]
     unseen = sum(math.isinf(time_s) for run_times_s in times_s for time_s in run_times_s)
     if not any(seen):
         nothing = withheld(f"none of {unseen} was over before the end" if unseen else "there was none")
-        return Duration(nothing, 0, unseen)
+        return MeanDuration(nothing, 0, unseen)
     mean_s = ratio_estimate(
         [sum(run_times_s) for run_times_s in seen], [len(run_times_s) for run_times_s in seen], "there was none"
     )
     note = f"of {sum(map(len, seen))} that were over; {unseen} were not" if unseen else ""
-    return Duration(with_caveats(mean_s, note, stopped), sum(map(len, seen)), unseen)
+    return MeanDuration(with_caveats(mean_s, note, stopped), sum(map(len, seen)), unseen)

@@ -1,4 +1,5 @@
-"""The runs of an experiment, and what is measured of them. Accounts and comparisons read this; `Results` adds them."""
+"""The runs of an experiment and their estimates. Reports and comparisons build on this class; `Results` exposes
+them."""
 
 from __future__ import annotations
 
@@ -25,8 +26,8 @@ if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook
 
 
-class Judged(NamedTuple):
-    """The measure that a scenario's question is about, and what it calls it."""
+class PrimaryMeasure(NamedTuple):
+    """The measure that a scenario's question is about, with the scenario's label for it."""
 
     measure: Measure
     label: str
@@ -34,10 +35,10 @@ class Judged(NamedTuple):
 
 @dataclass(repr=False)
 class Replications:
-    """Runs in order of variant and replication.
+    """The runs of an experiment, ordered by variant and replication.
 
-    `models` holds what results need of each variant's machine model, `directory` the folder where they were kept,
-    if any, `origin` what it takes to run them again.
+    `models` holds an outline of each variant's model, `wall_s` the wall time in seconds, `directory` the folder in
+    which the results were saved (or None), and `origin` everything needed to reproduce them.
     """
 
     models: Mapping[str, Outline]
@@ -45,14 +46,14 @@ class Replications:
     wall_s: float
     directory: Path | None = None
     scratch: TemporaryDirectory[str] | None = None
-    """Holds recorded requests that nobody asked to keep, for as long as these results live."""
+    """The temporary folder that holds recorded requests for the lifetime of these results, if they were not saved."""
     origin: Origin = field(default_factory=Origin)
     warmup: Warmup | None = None
-    """What was found, where the scenario left the warm-up to be found."""
+    """The detected warm-up if the scenario has `warmup: auto`, otherwise None."""
     stored: int = 0
-    """How many of the runs had been computed before."""
+    """Number of runs that were read from the run store instead of being simulated."""
     scenario: Scenario | None = None
-    """What was run; None where the results were read from a folder."""
+    """The scenario that was run, or None if the results were loaded from a folder."""
     outlooks: dict[str, Outlook] = field(default_factory=dict, compare=False)
     """The outlooks that were read from a folder or computed so far, by variant; see `outlook`."""
 
@@ -69,59 +70,63 @@ class Replications:
 
     @property
     def variants(self) -> list[str]:
+        """Return the names of the variants that were run."""
         return list(self.models)
 
     @property
     def title(self) -> str:
-        """The scenario's title, or its name."""
+        """Return the scenario's title, or its name if it has none."""
         return self.origin.texts.get("title") or next(iter(self.models.values())).scenario
 
     @property
     def sources(self) -> list[str]:
-        """The classes of traffic of all variants."""
+        """Return the names of the traffic classes of all variants."""
         return list(dict.fromkeys(source.name for model in self.models.values() for source in model.sources))
 
     def variants_with(self, source: str) -> list[str]:
-        """The variants that have this class of traffic."""
+        """Return the names of the variants that have this traffic class."""
         return [v for v, model in self.models.items() if source in [s.name for s in model.sources]]
 
     def of(self, variant: str) -> list[Run]:
-        """The replications of a variant."""
+        """Return the runs of a variant, one per replication. Raises: DsimError if the variant was not run."""
         if variant not in self.models:
             raise DsimError(f"variant {variant!r} was not run; there are {', '.join(self.models)}")
         return [run for run in self.runs if run.variant == variant]
 
     def run_of(self, variant: str, replication: int) -> Run:
-        """One replication. Raises: DsimError where it was not run."""
+        """Return one replication of a variant, counted from 0. Raises: DsimError if it was not run."""
         runs = {run.replication: run for run in self.of(variant)}
         if replication not in runs:
             raise DsimError(f"replication: got {replication}; must be one of 0 to {max(runs)}, as they were run")
         return runs[replication]
 
     def only(self, variants: Sequence[str]) -> Self:
-        """The results of these variants alone, in this order."""
+        """Return a copy restricted to these variants, in the given order."""
         runs = [run for variant in variants for run in self.of(variant)]
         return replace(self, models={variant: self.models[variant] for variant in variants}, runs=runs)
 
     @property
     def caveat(self) -> str:
-        """What every number has to say of itself, or nothing."""
+        """Return the caveat that applies to every estimate, such as `no steady state shown`, or ""."""
         return "" if self.warmup is None else self.warmup.caveat
 
     @property
     def has_queues(self) -> bool:
-        """Has any variant a broker? Then requests may cause work that is done after their answer."""
+        """Return whether any variant has a message broker, so that requests may cause work after their response."""
         return any(self.of(variant)[0].all_work == "done" for variant in self.variants)
 
     def estimates(self, variant: str, source: str) -> dict[str, Estimate]:
-        """Each metric of a traffic source with its 95 % interval, or why it has none."""
+        """Return each metric of a traffic class by name, with its 95 % confidence interval or the reason why it has
+        none."""
         return self.measured(variant, source).of("traffic", "windows")
 
     def measured(self, variant: str, *sources: str, span: tuple[float, float] | None = None) -> Estimates:
-        """Any measure by its name, of these classes of traffic together, or of all: `measured("one")["lost_writes"]`.
+        """Return the estimates of all measures for these traffic classes together, by default for all traffic.
+
+        Measures are looked up by name: `results.measured("one")["lost_writes"]`.
 
         Args:
-            span: a part of the run that a claim of `expect:` names, [from, to) in seconds.
+            span: a time range [from, to) in seconds; it must be one that a claim under `expect:` names.
         """
         runs, model = self.of(variant), self.models[variant]
         names = sources or [source.name for source in model.sources]
@@ -129,40 +134,47 @@ class Replications:
         return Estimates(Seen(runs, names, "source", model.services, span, target), self.caveat)
 
     def with_extras(self, variant: str, source: str, extras: Iterable[Measure]) -> dict[str, Estimate]:
-        """`estimates`, and these measures; what all traffic shares is the same for each source."""
+        """Return `estimates` plus the given measures. Measures of all traffic have the same value for each class."""
         own, together = self.measured(variant, source), self.measured(variant)
-        return own.of("traffic", "windows") | {of.name: (together if of.shared else own)[of.name] for of in extras}
+        return own.of("traffic", "windows") | {
+            measure.name: (together if measure.shared else own)[measure.name] for measure in extras
+        }
 
     @property
-    def judged(self) -> Judged | None:
-        """None where the scenario names none, or one of a plugin that is not loaded."""
+    def judged(self) -> PrimaryMeasure | None:
+        """Return the scenario's primary measure, or None if it names none or its plugin is not loaded."""
         plan = next(iter(self.models.values())).run
         measure = MEASURES.get(plan.judged_by)
-        return None if measure is None else Judged(measure, plan.judged_as or measure.label)
+        return None if measure is None else PrimaryMeasure(measure, plan.judged_as or measure.label)
 
     def extra_measures(self) -> list[Measure]:
-        """Those that are told only where they matter, as they do in some variant here."""
-        claimed = {claim.metric for of in self.origin.expectations for claim in of.claims}
+        """Return the optional measures that are relevant in at least one variant."""
+        claimed = {claim.metric for expectation in self.origin.expectations for claim in expectation.claims}
         claimed |= {self.judged.measure.claim} if self.judged else set()
         seen = [self.measured(variant).seen for variant in self.variants]
-        return [of for of in measures_of("extra") if any(of.matters(one, claimed=of.claim in claimed) for one in seen)]
+        return [
+            measure
+            for measure in measures_of("extra")
+            if any(measure.matters(observed, claimed=measure.claim in claimed) for observed in seen)
+        ]
 
     def window_target(self, variant: str, source: str) -> float:
-        """The share of good requests from which on a window has met its objective: the declared one, or 99.9 %."""
-        declared = {of.name: of.slo_availability for of in self.models[variant].sources}[source]
+        """Return the share of good requests that a window needs to meet its objective: the declared one, or 99.9 %."""
+        declared = {outline.name: outline.slo_availability for outline in self.models[variant].sources}[source]
         return WINDOW_TARGET if declared is None else declared
 
     def fates(self) -> tuple[BimodalOutcome, ...]:
-        """Variants and sources whose replications fall into two groups, so that averages describe neither."""
+        """Return the bimodal outcomes: variants and traffic classes whose replications fall into two distinct
+        groups."""
         found = (
             find_bimodal_outcome(variant, source, self.of(variant))
             for variant in self.variants
             for source in self.sources
             if variant in self.variants_with(source)
         )
-        return tuple(fates for fates in found if fates is not None)
+        return tuple(outcome for outcome in found if outcome is not None)
 
     def unstable(self) -> dict[str, str]:
-        """Of each variant that stopped at a limit, the sentence of its first such replication."""
+        """Return the reason for the first stop of each variant that stopped at a limit, by variant."""
         stopped = [run for run in self.runs if run.stopped is not None]
         return {run.variant: str(run.stopped) for run in reversed(stopped)}

@@ -1,4 +1,4 @@
-"""The runs of an experiment and the tables that are read from them."""
+"""`Results`: the runs of an experiment, and the tables and plots derived from them."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 
 
 class Results(Replications, NotebookDisplay):
-    """The runs of an experiment, with all tables that are read from them."""
+    """The result of `sim.run`: all runs of an experiment, with methods that return them as pandas DataFrames."""
 
     def __repr__(self) -> str:
         name = next(iter(self.models.values())).scenario
@@ -48,23 +48,28 @@ class Results(Replications, NotebookDisplay):
 
     @property
     def plot(self) -> SimpleNamespace:
-        """The plots of these results, such as `results.plot.latency_ccdf()`. Each returns a matplotlib Figure."""
+        """Return the plots of these results, such as `results.plot.latency_ccdf()`. Each returns a matplotlib
+        Figure."""
         from sim.ui.report.plots import plots_of
 
         return plots_of(self)
 
     def more(self, replications: int) -> Results:
-        """These results with so many more replications of each variant, as if all had been run at once.
+        """Return new results with `replications` more runs of each variant, as if all had been run at once.
 
-        Raises: DsimError where the results were read from a folder, or recorded requests.
+        Raises: DsimError if the results were loaded from a folder or have recorded requests.
         """
 
         return run_more(self, replications)
 
     def summary(self) -> pd.DataFrame:
-        """A row a variant and source (the index). Rates are per second, latencies in seconds; `_half_width` belongs to
-        the 95 % interval over replications. Headline quantiles rank failures as infinitely slow, `_ok_s` leaves them
-        out; nan is withheld, and `notes` says why. `stopped` counts the replications that stopped at a limit."""
+        """Return the main metrics, one row per variant and traffic class (index: `variant`, `source`).
+
+        Rates are per second, latencies in seconds, and shares from 0 to 1. `_half_width` columns give the 95 %
+        confidence interval over replications. Latency quantiles count failed requests as infinitely slow; the `_ok_s`
+        columns cover only successful ones. A value that cannot be estimated is nan, and `notes` says why. `stopped`
+        counts the replications that stopped at a limit.
+        """
         extras = self.extra_measures()
         rows = [
             {
@@ -80,69 +85,91 @@ class Results(Replications, NotebookDisplay):
         return tables.frame(rows).set_index(["variant", "source"])
 
     def scopes(self) -> pd.DataFrame:
-        """Counts, rates and latencies of every source, call edge, endpoint, service, instance and node, tidy."""
+        """Return counts, rates (per second) and latencies (in seconds), one row per run and scope.
+
+        A scope is a traffic class, call edge, endpoint, service, instance or node.
+        """
         return tables.scopes_table(self.runs)
 
     def gauges(self) -> pd.DataFrame:
-        """Time averages of every instance, node, disk and link."""
+        """Return time averages, such as utilization and queue length: one row per run and instance, node, disk or
+        link."""
         return tables.stacked(self.runs, lambda run: tables.frame(run.gauges))
 
     def timeseries(self) -> pd.DataFrame:
-        """What happened window by window."""
+        """Return the time series of all runs, one row per run, time window and measured object."""
         return tables.stacked(self.runs, lambda run: run.series)
 
     def control(self) -> pd.DataFrame:
-        """The control plane's journal, a row a line: what became of instances (component truth), what registries
-        decided, what each client's view listed from then on."""
+        """Return the control plane's journal, one row per event.
+
+        It holds the true state changes of instances (component `truth`), the decisions of registries, and the changes
+        in each client's view.
+        """
         return tables.stacked(self.runs, lambda run: run.control)
 
     def registry(self, each: Literal["death", "view", "return", "outage", "handoff"] | None = None) -> pd.DataFrame:
-        """What clients knew: a row a variant and measure, with its 95 % interval; `seen` and `unseen` count the events
-        behind a time. Defined in docs/reference/registries.md.
+        """Return service-discovery metrics, one row per variant and measure, with 95 % intervals. Times are in seconds.
+
+        `seen` and `unseen` count the completed and uncompleted events behind a time. docs/reference/registries.md
+        defines the measures.
 
         Args:
-            each: a row each death of an instance, death and client's view, return, time in which a registry could not
-                commit, or hand-off of a lock. Infinite is what was not over before anybody could have seen it.
+            each: return one row per event instead: the `death` of an instance, a client's `view` of a death, the
+            `return`
+                of an instance, a registry's write `outage`, or the `handoff` of a lock. A time is inf if the event did
+                not complete before the instance returned or the run ended.
         """
         from sim.experiment import registry
 
         if each is None:
-            return registry.registry_table(registry.knowledge_of(self))
+            return registry.registry_table(registry.discovery_metrics(self))
         return registry.events_table(self, each)
 
     @cached_property
     def notes(self) -> tuple[Note, ...]:
-        """What the scenario says without any effect in these variants; nothing of results from a folder."""
+        """Return notes about scenario settings that have no effect in these variants; empty for loaded results."""
         from sim.scenario.diagnostics import notes
 
         return () if self.scenario is None else notes(self.scenario, self.variants)
 
     def violations(self) -> dict[str, list[str]]:
-        """What the scenario's `invariants` found broken, by variant; nothing where all was well."""
+        """Return the violations of the scenario's `invariants`, by variant; variants without any are omitted."""
         found = {variant: [text for run in self.of(variant) for text in run.violations] for variant in self.variants}
         return {variant: texts for variant, texts in found.items() if texts}
 
     def requests(self) -> pd.DataFrame:
-        """The recorded requests."""
+        """Return the recorded requests, one row each. Raises: DsimError if `run.record` is `none`."""
         recorded = [run for run in self.runs if run.requests is not None]
         if not recorded:
             raise DsimError("run.record: none, so no request was recorded; set it to sample or all")
         return tables.stacked(recorded, tables.requests_of)
 
     def availability(self, *, down_below: float = DOWN_BELOW) -> pd.DataFrame:
-        """A row a variant and class of traffic (kind source) or service (as its callers see it): share of good
-        requests, nines, error budget and burn rate against `slo: {availability: …}`, downtimes, MTTR and MTBF, with
-        95 % intervals. A window is down where less than `down_below` of its requests were good (or less than the
-        objective, where that is lower). Defined in docs/reference/availability.md."""
+        """Return availability, one row per variant and traffic class (kind `source`) or service (as its callers see
+        it).
+
+        The columns are the share of good requests, nines, error budget and burn rate against `slo: {availability: …}`,
+        the number of downtimes, and MTTR and MTBF in seconds, with 95 % intervals. docs/reference/availability.md
+        defines them.
+
+        Args:
+            down_below: a window is down if its share of good requests is below this, or below a lower objective.
+        """
         return availability_table(availability_reports(self, down_below))
 
     def downtime(self, *, down_below: float = DOWN_BELOW) -> pd.DataFrame:
-        """A row an episode of downtime, with its start, end and what had broken then."""
+        """Return one row per downtime episode, with its start and end in seconds and the faults that were active."""
         return downtime_table(self, down_below)
 
     def burn_rate(self, *, over_s: float | None = None) -> pd.DataFrame:
-        """How many times as fast as the objective allows requests failed, over the `over_s` seconds before each end of
-        a window (None: five minutes, or a twelfth of a short run)."""
+        """Return the error-budget burn rate, one row per run, traffic class with an objective, and time window.
+
+        A burn rate of 1 uses the budget exactly as fast as the objective allows.
+
+        Args:
+            over_s: the trailing period in seconds; by default five minutes, or a twelfth of a short run.
+        """
         return burn_table(self, over_s)
 
     def blast_radius(
@@ -152,13 +179,14 @@ class Results(Replications, NotebookDisplay):
         kind: Literal["source", "request", "service"] = "source",
         each: bool = False,
     ) -> pd.DataFrame:
-        """What each fault cost each class of traffic: a row a variant, entry of `failures` and class; with `each`, a
-        row an episode.
+        """Return the requests that each fault cost, one row per variant, entry of `failures` and class.
 
         Args:
-            calm: the same runs without the faults (`failures: null`), for the difference on the same random numbers
-                instead of that from the level before the fault.
-            kind: classes are sources, endpoints of their mixes (request), or services as their callers see them.
+            calm: the same runs without faults (`failures: null`). They serve as the baseline, on the same random
+                numbers, instead of the failure rate before the fault.
+            kind: the classes to report: traffic classes (`source`), their endpoints (`request`), or services as their
+                callers see them (`service`).
+            each: return one row per fault episode and class instead.
         """
         found = impacts(self, calm, kind)
         if each:
@@ -173,12 +201,14 @@ class Results(Replications, NotebookDisplay):
         confidence: float = CONFIDENCE,
         corners: bool | Callable[[Scenario, int], Results] = True,
     ) -> Comparison:
-        """Every variant against the baseline (by default the scenario's), in pairs on common random numbers.
+        """Compare every variant with the baseline, in pairs on common random numbers.
 
-        `margin`: differences within this share of the baseline's value count as equal. `confidence`: with which all
-        verdicts on primary metrics hold at once. `corners`: whether to simulate the pessimistic and optimistic values
-        of the scenario's unknowns too, for `Comparison.robustness`; or a function that runs so many replications of
-        a scenario with the seed of these results.
+        Args:
+            baseline: the name of a variant; by default the scenario's baseline.
+            margin: differences within this share of the baseline's value count as equal.
+            confidence: the joint confidence level of all verdicts on primary metrics.
+            corners: whether to also simulate the pessimistic and optimistic values of the scenario's unknowns, for
+                `Comparison.robustness`; or a function `(scenario, replications)` that runs them with the same seed.
         """
         comparison = compare(self, baseline, margin=margin, confidence=confidence)
         if not corners or not comparison.outlooks:
@@ -196,7 +226,7 @@ class Results(Replications, NotebookDisplay):
 
 
 def run_more(results: Results, replications: int) -> Results:
-    """See `Results.more`. The warm-up stays as it was found."""
+    """Implement `Results.more`. An automatic warm-up keeps its detected length."""
     scenario, before = results.scenario, len(results.of(results.variants[0]))
     if scenario is None or any(run.requests for run in results.runs):
         what = "from a folder, not from a run" if scenario is None else "with recorded requests"
@@ -213,7 +243,7 @@ def run_more(results: Results, replications: int) -> Results:
 
 
 def results_of(scenario: Scenario, experiment: Experiment, wall_s: float) -> Results:
-    from sim.scenario.resolved import plain  # workers need no language
+    from sim.scenario.resolved import plain  # imported here, since workers do not need the scenario language
 
     models = {model.variant: plain(model) for model in experiment.models}
     origin = Origin(scenario.files, scenario.texts, scenario.overrides, models, scenario.expectations)

@@ -15,9 +15,9 @@ if TYPE_CHECKING:
 
 MOST_REPLICATIONS = 5
 MOST_SUSPECTS = 3
-"""If a verdict changes, so many unknowns are simulated one by one to find the cause."""
+"""If a verdict changes, up to this many unknowns are simulated one by one to find the cause."""
 CompareAgain = Callable[["Scenario", int], "Comparison"]
-"""Runs so many replications of a scenario's variants, and compares them as the original runs were."""
+"""A function that runs a scenario's variants with the given replications, and compares them like the original runs."""
 
 
 def robustness(results: Replications, comparison: Comparison, again: CompareAgain) -> tuple[Robustness, ...]:

@@ -1,7 +1,7 @@
-"""The store of runs: a run that was computed once is read from the user's cache folder from then on.
+"""The run store: a cache of finished runs in the user's cache folder.
 
-A file is a run behind the checksum of its bytes, and holds no code. It appears whole or not at all; the runs that were
-used least recently go when there are too many. The environment variable DSIM_STORE names another folder, or `off`.
+Each file holds a checksum followed by one serialized run, and no code. Files are written atomically, and the least
+recently used are evicted when the store is full. The environment variable DSIM_STORE names another folder, or `off`.
 """
 
 from __future__ import annotations
@@ -16,40 +16,40 @@ from pathlib import Path
 from sim.core.cache import cache_root
 from sim.core.compiled.declarations import CHECKED, INTERPRETED
 from sim.engine.observed.run import Run
-from sim.experiment.serialization import packed, unpacked
+from sim.experiment.serialization import pack_run, unpack_run
 from sim.experiment.unfinished import ABANDONED_S
 
 VARIABLE = "DSIM_STORE"
 OFF = "off"
 MOST_BYTES = 2 * 10**9
-SHELVES = 16
-"""Folders of the store. Each is kept below its share of MOST_BYTES, so that no write looks through all runs."""
+SHARDS = 16
+"""Number of subfolders. Each stays below its share of `MOST_BYTES`, so that no write has to scan all runs."""
 PARTIAL = "partial"
 CHECKSUM_BYTES = hashlib.sha256().digest_size
 
 
 def open_store() -> RunStore | None:
-    """The user's store; None where it is switched off, and where code runs that is being examined (NUMBA_DISABLE_JIT,
+    """Return the user's run store, or None if it is off or the kernel is being debugged (NUMBA_DISABLE_JIT,
     NUMBA_BOUNDSCHECK)."""
-    place = os.environ.get(VARIABLE)
-    if place == OFF or INTERPRETED or CHECKED:
+    setting = os.environ.get(VARIABLE)
+    if setting == OFF or INTERPRETED or CHECKED:
         return None
     with suppress(RuntimeError):  # a user without a home
-        return RunStore(Path(place) if place else cache_root() / "runs")
+        return RunStore(Path(setting) if setting else cache_root() / "runs")
     return None
 
 
 class RunStore:
-    """Runs by their key, a text of hexadecimal digits."""
+    """A folder of runs, addressed by hexadecimal keys."""
 
     def __init__(self, folder: Path, most_bytes: int = MOST_BYTES) -> None:
         self._folder = folder
-        self._shelf_bytes = most_bytes // SHELVES
+        self._shard_bytes = most_bytes // SHARDS
         self._writes = False
         self._broken = False
 
     def find(self, key: str) -> Run | None:
-        """None where there is none, or it is damaged."""
+        """Return the stored run, or None if it is missing or damaged."""
         path = self._path(key)
         try:
             data = path.read_bytes()
@@ -60,15 +60,15 @@ class RunStore:
         if hashlib.sha256(content).digest() != data[:CHECKSUM_BYTES]:
             return None
         with suppress(ValueError):
-            return unpacked(content)
+            return unpack_run(content)
         return None
 
     def keep(self, key: str, run: Run) -> None:
-        """Where that fails, says so and keeps no more."""
+        """Store a run. If that fails, warn once and store nothing more."""
         if self._broken:
             return
         try:
-            self._write(self._path(key), packed(run))
+            self._write(self._path(key), pack_run(run))
         except OSError as error:
             self._broken = True
             warnings.warn(
@@ -81,14 +81,14 @@ class RunStore:
         return self._folder / key[0] / key[1:]
 
     def _write(self, path: Path, content: bytes) -> None:
-        if len(content) > self._shelf_bytes:
+        if len(content) > self._shard_bytes:
             return
         drafts = self._folder / PARTIAL
         drafts.mkdir(parents=True, exist_ok=True)
         number, draft = tempfile.mkstemp(dir=drafts)
         if not self._writes:
             self._writes = True
-            _sweep(drafts, os.stat(draft).st_mtime)
+            _remove_abandoned(drafts, os.stat(draft).st_mtime)
         try:
             with open(number, "wb") as file:
                 file.write(hashlib.sha256(content).digest())
@@ -98,23 +98,23 @@ class RunStore:
         except BaseException:
             Path(draft).unlink(missing_ok=True)
             raise
-        self._make_room(path.parent)
+        self._evict(path.parent)
 
-    def _make_room(self, shelf: Path) -> None:
-        """Remove what was used least recently."""
+    def _evict(self, shard: Path) -> None:
+        """Delete the least recently used runs until the shard fits its size limit."""
         found = []
-        for entry in os.scandir(shelf):
-            with suppress(FileNotFoundError):  # another process makes room too
+        for entry in os.scandir(shard):
+            with suppress(FileNotFoundError):  # another process may be evicting too
                 found.append((entry.stat().st_mtime, entry.stat().st_size, entry.path))
-        excess = sum(size for _, size, _ in found) - self._shelf_bytes
+        excess = sum(size for _, size, _ in found) - self._shard_bytes
         for _, size, path in sorted(found) if excess > 0 else ():
             if excess > 0:
                 Path(path).unlink(missing_ok=True)
                 excess -= size
 
 
-def _sweep(drafts: Path, now_s: float) -> None:
-    """Remove what killed processes have left."""
+def _remove_abandoned(drafts: Path, now_s: float) -> None:
+    """Delete the partial files that killed processes left behind."""
     for draft in drafts.iterdir():
         with suppress(FileNotFoundError):
             if now_s - draft.stat().st_mtime > ABANDONED_S:

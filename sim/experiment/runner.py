@@ -1,4 +1,4 @@
-"""From a scenario to results: every variant, every replication."""
+"""`run_scenario`: simulate every replication of every variant of a scenario."""
 
 from __future__ import annotations
 
@@ -40,17 +40,19 @@ def run_scenario(
     progress: Report | None = None,
     directory: str | Path | None = None,
 ) -> Results:
-    """Run every replication of every variant. What was run before is read from the store of runs.
+    """Run every replication of every variant. Runs that were computed before are read from the run store.
 
     Args:
-        scenario: or the path of its file, or a name of the gallery.
-        variants: names (None: all).
-        replications, seed: instead of the scenario's own.
-        workers: replications at a time; the results do not depend on it. None: one a core, if that pays.
-        executor: runs the replications instead of this process and its workers.
-        progress: called when all input has been checked, and again and again while it runs.
-        directory: a new folder for the results; it appears when all is done.
-    Raises: DsimError for what cannot be run.
+        scenario: a scenario, the path of its file, or the name of a gallery scenario.
+        variants: the names of the variants to run; by default all.
+        replications, seed: override the scenario's own values.
+        workers: the number of concurrent replications, which does not affect the results. By default one per core,
+            if that is faster.
+        executor: an executor that runs the replications instead of this process and its workers.
+        progress: called once the input has been validated, and then repeatedly during the runs.
+        directory: a new folder to save the results in; it appears only when they are complete.
+
+    Raises: DsimError if the scenario or an argument is invalid.
     """
     from sim.scenario import scenario_of
 
@@ -58,11 +60,11 @@ def run_scenario(
     scenario = scenario_of(scenario)
     models = models_of(scenario, variants, replications, seed)
     records = any(model.run.record != "none" for model in models)
-    crew = check_workers(workers, executor, records=records)
+    runners = check_workers(workers, executor, records=records)
     start = time.perf_counter()
     with _folder(records, directory) as (folder, scratch):
         ended: list[Experiment] = []
-        stored = run_experiments([models], lambda _, experiment: ended.append(experiment), crew, progress, folder)
+        stored = run_experiments([models], lambda _, experiment: ended.append(experiment), runners, progress, folder)
         results = results_of(scenario, ended[0], time.perf_counter() - start)
         results.scratch, results.stored = scratch, stored
         if folder is not None and scratch is None:
@@ -77,7 +79,7 @@ def run_scenario(
 def _folder(
     records: bool, directory: str | Path | None
 ) -> Iterator[tuple[Path | None, TemporaryDirectory[str] | None]]:
-    """Where to write: a folder that will become `directory`, or a scratch one where requests are recorded."""
+    """Yield the output folder: one that will become `directory`, a temporary one for recorded requests, or None."""
     if directory is not None:
         with new_folder(Path(directory)) as folder:
             yield folder, None
@@ -93,7 +95,7 @@ def _folder(
 
 
 def _move_requests(runs: Sequence[Run], directory: Path) -> None:
-    """Point the runs to their files' final place."""
+    """Update the runs' paths to the final location of their recorded requests."""
     for run in runs:
         if run.requests is not None:
             run.requests = directory / "requests" / run.requests.name

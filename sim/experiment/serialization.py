@@ -1,6 +1,6 @@
-"""Runs as bytes that hold numbers and names only. Whoever wrote them, to read them runs no code.
+"""Serialize runs as plain numbers and names, so that reading untrusted data executes no code.
 
-A JSON text of the run comes first, behind its length. Its arrays follow, one behind the other.
+The format is a length prefix, the run as JSON, and then the bytes of its arrays in order.
 """
 
 from __future__ import annotations
@@ -20,12 +20,12 @@ KINDS: dict[str, type[Any]] = {
 }
 FIELDS = {kind: [field.name for field in fields(kind)] for kind in KINDS.values()}
 KIND, ARRAY = "\0kind", "\0array"
-"""Keys that no other mapping of a run has."""
+"""Marker keys that cannot occur in any other mapping of a run."""
 LENGTH_BYTES = 8
 
 
-def packed(run: Run) -> bytes:
-    """Raises: TypeError for a run with anything else in it."""
+def pack_run(run: Run) -> bytes:
+    """Serialize a run. Raises: TypeError if it holds an unsupported type."""
     arrays: list[bytes] = []
 
     def plain(value: Any) -> Any:
@@ -43,21 +43,21 @@ def packed(run: Run) -> bytes:
     return b"".join([len(text).to_bytes(LENGTH_BYTES), text, *arrays])
 
 
-def unpacked(content: bytes | memoryview) -> Run:
-    """Raises: ValueError for what `packed` has not made."""
+def unpack_run(content: bytes | memoryview) -> Run:
+    """Deserialize a run. Raises: ValueError if the content was not produced by `pack_run`."""
     start = LENGTH_BYTES + int.from_bytes(content[:LENGTH_BYTES])
-    place = start
+    offset = start
 
     def known(given: dict[str, Any]) -> Any:
-        nonlocal place
+        nonlocal offset
         if ARRAY in given:
             wide, narrow, shape = given[ARRAY]
             kind = np.dtype(narrow)
             if {kind.kind, np.dtype(wide).kind} - set("biuf"):
                 raise ValueError("an array of something else than numbers")
             count = int(np.prod(shape))
-            values = np.frombuffer(content, kind, count, place).reshape(shape)
-            place += values.nbytes
+            values = np.frombuffer(content, kind, count, offset).reshape(shape)
+            offset += values.nbytes
             return values.astype(wide)
         return KINDS[given.pop(KIND)](**given) if KIND in given else given
 
@@ -73,7 +73,7 @@ def unpacked(content: bytes | memoryview) -> Run:
 
 
 def _narrow(values: np.ndarray) -> np.ndarray:
-    """Whole numbers in as few bytes as the largest of them needs: a run takes a third of the space."""
+    """Return non-negative integers in the smallest dtype that holds them, which shrinks a run to a third."""
     if values.dtype.kind == "i" and values.size and values.min() >= 0:
         return values.astype(np.min_scalar_type(values.max()))
     return values

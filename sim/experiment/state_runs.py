@@ -1,9 +1,9 @@
-"""From states to requests: a run of requests in each state, weighted by the share of time that the state lasts.
+"""Availability over failure states: simulate requests in each state, and weight it by the time spent in it.
 
-The quasi-stationary view of performability (Meyer, On Evaluating the Performability of Degradable Computing Systems,
-IEEE Transactions on Computers 29(8), 1980; Trivedi, Probability and Statistics, 2nd ed., section 8.4.2): a state lasts
-so long against a request that what happens on the way from one state to the next does not count. It therefore leaves
-out what a direct simulation shows: requests that a crash cuts off, and queues that outlast their state.
+This is the quasi-stationary view of performability (Meyer, On Evaluating the Performability of Degradable Computing
+Systems, IEEE Transactions on Computers 29(8), 1980; Trivedi, Probability and Statistics, 2nd ed., section 8.4.2):
+states last so much longer than requests that transitions can be ignored. It therefore omits what a direct simulation
+shows: requests that a crash cuts off, and backlogs that outlast their state.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from sim.engine.observed.outline import outline
 from sim.engine.observed.run import Run
 from sim.experiment.estimates import scope_estimates
 from sim.experiment.jobs import run_groups
-from sim.experiment.states import State, States
+from sim.experiment.states import FailureState, States
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model, Once
 from sim.scenario.resolved import plain
@@ -31,30 +31,30 @@ if TYPE_CHECKING:
     import pandas as pd
 
 COVERED = 1.0 - 1e-6
-"""Share of time whose states are run, the most probable first, unless there are more than MOST_STATES."""
+"""The most probable states are simulated until they cover this share of the time, up to `MOST_STATES`."""
 MOST_STATES = 24
 SLOW_ENOUGH = 20.0
-"""Times the callers' patience that the states should last."""
+"""States should last at least this multiple of the callers' longest timeout."""
 
 
 @dataclass(frozen=True, slots=True)
 class StateRun:
-    """What requests saw in one state, by source."""
+    """The availability of each traffic class in one state."""
 
-    state: State
+    state: FailureState
     availability: Mapping[str, Estimate]
 
 
 @dataclass(frozen=True)
 class WeightedStates:
-    """`availability` by source: over all states, each weighted by its probability."""
+    """The availability of each traffic class over all failure states, each weighted by its probability."""
 
     runs: tuple[StateRun, ...]
     availability: Mapping[str, Estimate]
     notes: tuple[str, ...]
 
     def to_frame(self) -> pd.DataFrame:
-        """A row a state and source, and a last one a source, over all states (`state` all)."""
+        """Return one row per state and traffic class, followed by the weighted totals (`state` is "all")."""
         rows = [(run.state.label, run.state.probability.value, run.availability) for run in self.runs]
         return frame(
             {"state": label, "probability": probability, "source": source}
@@ -65,53 +65,57 @@ class WeightedStates:
 
 
 def weigh(states: States, *, replications: int | None = None) -> WeightedStates:
-    """Run the requests of each state: its faults strike at time 0 and last, no other fault does.
+    """Simulate requests in each failure state, and weight their availability by the states' probabilities.
+
+    In each state, its faults start at time 0 and last throughout the run; no other fault occurs.
 
     Args:
-        replications: of each state, instead of the scenario's own.
+        replications: the number of runs per state, instead of the scenario's own.
     """
-    chosen = _chosen(states.states)
+    chosen = _most_probable(states.states)
     if replications is not None and replications < 2:
         raise DsimError(f"replications: got {replications}; must be at least 2, so that there are intervals")
-    models = [_model(states.model, state, replications) for state in chosen]
+    models = [_state_model(states.model, state, replications) for state in chosen]
     runs_of: dict[int, list[Run]] = {}
     run_groups([[model] for model in models], runs_of.__setitem__, workers=1)
     names = [source.name for source in states.model.sources]
     runs = []
-    for place, state in enumerate(chosen):
-        its_runs = runs_of[place]
+    for index, state in enumerate(chosen):
+        its_runs = runs_of[index]
         seen = {name: scope_estimates(its_runs, "source", name) for name in names}
-        runs.append(StateRun(state, {name: of["availability"] for name, of in seen.items()}))
+        runs.append(StateRun(state, {name: estimates["availability"] for name, estimates in seen.items()}))
     return WeightedStates(
         tuple(runs),
-        {name: _weighted(states, runs, [of.availability[name] for of in runs]) for name in names},
+        {name: _weighted_availability(states, runs, [run.availability[name] for run in runs]) for name in names},
         tuple(_notes(states, chosen)),
     )
 
 
-def _chosen(states: Sequence[State]) -> list[State]:
+def _most_probable(states: Sequence[FailureState]) -> list[FailureState]:
     reached = np.cumsum([state.probability.value for state in states])
     enough = int(np.searchsorted(reached, COVERED)) + 1
     return list(states[: min(enough, MOST_STATES)])
 
 
-def _model(model: Model, state: State, replications: int | None) -> Model:
+def _state_model(model: Model, state: FailureState, replications: int | None) -> Model:
     faults = tuple(replace(fault, when=Once(0.0)) for fault in state.faults)
     plan = replace(model.run, record="none", replications=replications or model.run.replications)
     return replace(model, run=plan, faults=faults)
 
 
-def _weighted(states: States, runs: Sequence[StateRun], shares: Sequence[Estimate]) -> Estimate:
-    """Σ probability · share. The error comes from both: of the probabilities, by the replications of the states; of
-    the shares, by those of the requests. States that were not run widen the interval: none or all may be good there."""
+def _weighted_availability(states: States, runs: Sequence[StateRun], shares: Sequence[Estimate]) -> Estimate:
+    """Return Σ probability · availability, with the sampling errors of both factors.
+
+    States that were not simulated widen the interval, since their availability may be anything from 0 to 1.
+    """
     values = np.array([share.value for share in shares])
     if not np.isfinite(values).all():
         return Estimate(math.nan, reason="a state in which no request was offered")
     probabilities = np.array([run.state.probability.value for run in runs])
     missing = max(1.0 - float(probabilities.sum()), 0.0)
     each = [
-        sum(states.share_of(of, run.state) * value for run, value in zip(runs, values, strict=True))
-        for of in range(states.replications)
+        sum(states.share_of(replication, run.state) * value for run, value in zip(runs, values, strict=True))
+        for replication in range(states.replications)
     ]
     reach = student_factor(states.replications - 1) * float(np.std(each, ddof=1)) / math.sqrt(states.replications)
     halves = np.array([share.half_width if share.has_interval else 0.0 for share in shares])
@@ -120,7 +124,7 @@ def _weighted(states: States, runs: Sequence[StateRun], shares: Sequence[Estimat
     return Estimate(value, max(value - half_width - missing, 0.0), min(value + half_width + missing, 1.0))
 
 
-def _notes(states: States, chosen: Sequence[State]) -> list[str]:
+def _notes(states: States, chosen: Sequence[FailureState]) -> list[str]:
     found = list(states.notes)
     left_out = 1.0 - sum(state.probability.value for state in chosen)
     if len(chosen) < len(states.states) and left_out > 1.0 - COVERED:

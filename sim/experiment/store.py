@@ -29,7 +29,7 @@ from sim.experiment.warmup import Warmup
 from sim.model.claims import Claim, Expectation
 
 FORMAT = 5
-"""Of the folder. It grows with every change that an older reader would misread. Then `migrations` gets a step."""
+"""Version of the folder format. Increase it for any change that an older reader would misread, and add a migration."""
 MANIFEST = "manifest.json"
 TABLES = {
     "metrics": tidy.METRICS,
@@ -37,7 +37,7 @@ TABLES = {
     "timeseries": ("variant", "replication"),
     "control": tidy.CONTROL,
 }
-"""Tables, and columns that each must have."""
+"""The tables of a results folder, with the columns that each must have."""
 REPAIR = "copy the whole folder again, or run the scenario again"
 
 
@@ -50,7 +50,7 @@ def save(results: Results, folder: Path) -> None:
 
 
 def manifest(results: Results) -> dict[str, Any]:
-    """What was run, with what. A fault that lasts until the end has no `end_s`."""
+    """Return the manifest: the inputs, the versions and each run's facts. A fault that never ends has no `end_s`."""
     first = results.runs[0]
     return {
         "format": FORMAT,
@@ -70,10 +70,11 @@ def manifest(results: Results) -> dict[str, Any]:
 
 
 def load_results(directory: str | Path) -> Results:
-    """The results that a run wrote to a folder; they offer everything that fresh ones do, with equal numbers.
+    """Load the results that a run saved to a folder, including those of older versions.
 
-    Those of older versions, too. Raises: DsimError where the folder is none of results, is incomplete or damaged, or
-    was written by a newer version.
+    They offer the same tables and numbers as fresh results.
+
+    Raises: DsimError if the folder is not a results folder, is incomplete or damaged, or is from a newer version.
     """
     from sim.scenario.analysis.outlook import Outlook  # workers need no analysis
 
@@ -82,14 +83,15 @@ def load_results(directory: str | Path) -> Results:
     tables = {name: read_table(folder / f"{name}.parquet", columns) for name, columns in TABLES.items()}
     try:
         facts = migrated(facts, FORMAT)
-        keys = [(of["variant"], of["replication"]) for of in facts["runs"]]
-        measured = tidy.measured(tables, keys)
-        runs = [_run(folder, facts, of, measured[key]) for of, key in zip(facts["runs"], keys, strict=True)]
+        keys = [(entry["variant"], entry["replication"]) for entry in facts["runs"]]
+        measured = tidy.run_fields(tables, keys)
+        runs = [_run(folder, facts, entry, measured[key]) for entry, key in zip(facts["runs"], keys, strict=True)]
         models = {variant: outline(facts["models"][variant]) for variant in facts["variants"]}
         given: dict[str, Any] = {field.name: facts[field.name] for field in fields(Origin)}
         given["overrides"] = tuple(given["overrides"])
         given["expectations"] = tuple(
-            Expectation(tuple(Claim(**claim) for claim in of.pop("claims")), **of) for of in given["expectations"]
+            Expectation(tuple(Claim(**claim) for claim in entry.pop("claims")), **entry)
+            for entry in given["expectations"]
         )
         origin = Origin(**given)
         warmup = None if facts["warmup"] is None else Warmup(**facts["warmup"])
@@ -100,31 +102,31 @@ def load_results(directory: str | Path) -> Results:
 
 
 def is_results(path: Path) -> bool:
-    """Is it a folder that a run wrote?"""
+    """Return whether the path is a results folder."""
     return (path / MANIFEST).is_file()
 
 
 FACTS = (
     "variant", "replication", "warmup_s", "duration_s", "stopped", "stopped_at_s", "events", "wall_s", "violations",
 )  # fmt: skip
-"""Fields of a run that the manifest has as they are."""
+"""The fields of a run that are copied to the manifest unchanged."""
 
 
 def _run_facts(run: Run) -> dict[str, Any]:
     faults = [{"name": n, "start_s": s, "end_s": e if math.isfinite(e) else None} for n, s, e in run.faults]
     requests = None if run.requests is None else run.requests.name
-    blame = [asdict(of) for of in run.blame]
+    blame = [asdict(entry) for entry in run.blame]
     return {**{name: getattr(run, name) for name in FACTS}, "requests": requests, "faults": faults, "blame": blame}
 
 
-def _run(folder: Path, facts: Mapping[str, Any], of: Mapping[str, Any], measured: Mapping[str, Any]) -> Run:
+def _run(folder: Path, facts: Mapping[str, Any], run_facts: Mapping[str, Any], measured: Mapping[str, Any]) -> Run:
     return Run(
         scenario=facts["scenario"],
         seed=facts["seed"],
-        requests=None if of["requests"] is None else folder / "requests" / of["requests"],
-        faults=[(f["name"], f["start_s"], math.inf if f["end_s"] is None else f["end_s"]) for f in of["faults"]],
-        blame=[Blame(**given) for given in of.get("blame", ())],
-        **{name: of[name] for name in FACTS},
+        requests=None if run_facts["requests"] is None else folder / "requests" / run_facts["requests"],
+        faults=[(f["name"], f["start_s"], math.inf if f["end_s"] is None else f["end_s"]) for f in run_facts["faults"]],
+        blame=[Blame(**given) for given in run_facts.get("blame", ())],
+        **{name: run_facts[name] for name in FACTS},
         **measured,
     )
 
@@ -136,7 +138,7 @@ def _read_manifest(folder: Path) -> dict[str, Any]:
         facts = json.loads(path.read_text(encoding="utf-8"))
         written, by = int(facts["format"]), facts["versions"]["dsim"]
     except OSError as error:
-        raise DsimError(f"{path}: cannot be read: {error.strerror}; give a folder that can") from error
+        raise DsimError(f"{path}: cannot be read: {error.strerror}; check its permissions") from error
     except (ValueError, KeyError, TypeError) as error:
         raise DsimError(f"{path}: is damaged, or not a manifest of dsim ({error!r}); {REPAIR}") from error
     if written > FORMAT:
@@ -147,18 +149,18 @@ def _read_manifest(folder: Path) -> dict[str, Any]:
     if written < OLDEST:
         raise DsimError(
             f"{folder}: was written by an older dsim ({by}, format {written}); this one reads format {OLDEST} and "
-            f"later ones; run the scenario again: it stands in {path}"
+            f"later ones; run the scenario again: its text is in {path}"
         )
     return dict(facts)
 
 
 def _check_folder(folder: Path) -> None:
-    what = "give a folder that `dsim run --out` wrote"
+    advice = "give a folder that `dsim run --out` wrote"
     if not folder.exists():
-        raise DsimError(f"{folder}: there is no such folder; {what}")
+        raise DsimError(f"{folder}: there is no such folder; {advice}")
     if not folder.is_dir():
-        raise DsimError(f"{folder}: is a file; {what}")
+        raise DsimError(f"{folder}: is a file; {advice}")
     if not is_results(folder):
         inside = sorted(entry for entry in folder.iterdir() if is_results(entry))
         hint = f", such as {inside[-1]}" if inside else ""
-        raise DsimError(f"{folder}: holds no {MANIFEST}, so it is no folder of results; {what}{hint}")
+        raise DsimError(f"{folder}: holds no {MANIFEST}, so it is not a results folder; {advice}{hint}")

@@ -1,7 +1,7 @@
-"""Sweeps: a scenario at every point of one or more ranges, all in one batch of runs.
+"""Parameter sweeps: run a scenario at every point of one or more ranges, in one batch.
 
-A point that is invalid, or whose runs stop at a limit, says so and ends nothing. Of each point only the estimates stay
-in memory; its runs stay in the store, so a sweep that was ended goes on where it was.
+A point that is invalid, or whose runs stop at a limit, is marked and does not abort the sweep. Only each point's
+estimates stay in memory. Its runs stay in the run store, so an interrupted sweep resumes where it stopped.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from sim.engine.measures import measures_of
 from sim.engine.observed.outline import SourceOutline
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.execution import Experiment, Progress, check_plan, check_workers, models_of, run_experiments
-from sim.experiment.groups import Minority, endpoint_groups, minorities
+from sim.experiment.groups import OutlierGroup, endpoint_groups, outlier_groups
 from sim.experiment.results import results_of
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Objective:
-    """What the scenario's `slo` asks of a class of traffic: `metric` at least, or at most, `limit`."""
+    """A traffic class's objective from the scenario's `slo`: `metric` must be at least, or at most, `limit`."""
 
     metric: str
     limit: float
@@ -41,50 +41,53 @@ class Objective:
 
 
 @dataclass(frozen=True, slots=True)
-class Point:
-    """One variant at one value of each range."""
+class SweepPoint:
+    """The results of one variant at one combination of the swept values."""
 
     variant: str
     values: tuple[str, ...]
     estimates: Mapping[str, Mapping[str, Estimate]]
-    """By source and metric; none where the point is `invalid`."""
+    """Estimates by traffic class and metric; empty if the point is `invalid`."""
     invalid: str = ""
-    """Why this point cannot be run."""
+    """Why this point cannot be run, or ""."""
     stopped: str = ""
-    """The limit at which a run of it stopped."""
+    """The limit at which one of its runs stopped, or ""."""
     endpoints: Mapping[str, Mapping[str, Estimate]] = field(default_factory=dict)
-    """By name (`fans → web.buy`) and metric, for the classes that have several endpoints."""
-    minorities: tuple[Minority, ...] = ()
-    """Traffic classes and endpoints that fare much worse than the total at this point."""
+    """Estimates by endpoint (`fans → web.buy`) and metric, for the classes that have several endpoints."""
+    minorities: tuple[OutlierGroup, ...] = ()
+    """Traffic classes and endpoints that perform much worse than the total at this point."""
 
 
 @dataclass(frozen=True)
 class Sweep(NotebookDisplay):
+    """The result of `sim.sweep`: the estimates at every point of the swept ranges, for each variant."""
+
     title: str
     ranges: tuple[Range, ...]
     variants: tuple[str, ...]
     objectives: Mapping[str, Objective]
-    """By source, where the scenario declares an `slo`."""
-    points: tuple[Point, ...]
-    """In the order of variants and values, the last range varying fastest."""
+    """The objective of each traffic class that declares an `slo`."""
+    points: tuple[SweepPoint, ...]
+    """All points, ordered by variant and then by value, with the last range varying fastest."""
     runs: int
     stored: int
-    """How many of the runs had been computed before."""
+    """Number of runs that were read from the run store instead of being simulated."""
     extras: tuple[str, ...] = ()
-    """Names of the measures that are told only where they matter, as they do at some point here."""
+    """Names of the optional measures that are relevant at some point."""
 
     def __repr__(self) -> str:
-        return f"<Sweep of {self.title}: {' × '.join(of.key for of in self.ranges)}; {len(self.points)} points>"
+        return f"<Sweep of {self.title}: {' × '.join(span.key for span in self.ranges)}; {len(self.points)} points>"
 
     @property
     def sources(self) -> list[str]:
         return list(dict.fromkeys(source for point in self.points for source in point.estimates))
 
     @property
-    def worst_hit(self) -> list[Minority]:
-        """Return each class or endpoint that suffers at any point, as it fares at its worst; the worst first."""
+    def worst_hit(self) -> list[OutlierGroup]:
+        """Return each class or endpoint that performs much worse than the total at some point, at its worst; the worst
+        first."""
         found = (minority for point in self.points for minority in point.minorities)
-        worst: dict[str, Minority] = {}
+        worst: dict[str, OutlierGroup] = {}
         for minority in sorted(found, key=lambda minority: (-minority.failed_share, -minority.late_share)):
             worst.setdefault(minority.name, minority)
         return list(worst.values())
@@ -96,19 +99,24 @@ class Sweep(NotebookDisplay):
         return along(self, metric)
 
     def to_frame(self) -> pd.DataFrame:
-        """A row a variant, point and source: each metric with the ends of its 95 % interval, `_low` and `_high`. A
-        point that could not be run has one row, without numbers; `note` says why."""
+        """Return one row per variant, point and traffic class, with `_low` and `_high` columns for each 95 % interval.
+
+        A point that could not be run has one row without numbers; `note` says why.
+        """
         rows: list[dict[str, Any]] = []
         for point in self.points:
-            place = {"variant": point.variant, **dict(zip((of.key for of in self.ranges), point.values, strict=True))}
+            coordinates = {
+                "variant": point.variant,
+                **dict(zip((span.key for span in self.ranges), point.values, strict=True)),
+            }
             note = {"note": point.invalid or point.stopped}
             for source, estimates in point.estimates.items():
-                row: dict[str, Any] = {**place, "source": source}
+                row: dict[str, Any] = {**coordinates, "source": source}
                 for metric, estimate in estimates.items():
                     row |= columns_of(metric, estimate)
                 rows.append(row | note)
             if not point.estimates:
-                rows.append({**place, **note})
+                rows.append({**coordinates, **note})
         return frame(rows)
 
 
@@ -129,72 +137,75 @@ def run_sweep(
         over: ranges by key, such as {"nodes.app.count": "2..10", "defaults.calls.balance": ["random", "round_robin"]};
             keys are those of `--set`.
         variants, replications, seed, workers, executor, progress: as for `sim.run`.
-    Raises: DsimError for what cannot be run at any point.
+    Raises: DsimError if no point can be run.
     """
     check_plan(replications, seed)
-    crew = check_workers(workers, executor)
+    runners = check_workers(workers, executor)
     ranges = read_ranges(over)
     scenario = scenario_of(scenario)
     names = tuple(dict.fromkeys(variants or scenario.variants))
     for name in names:
         scenario.resolve(name)
-    points, groups = _resolved(scenario, ranges, names, replications, seed)
-    places, extras = list(groups), measures_of("extra")
+    points, groups = _resolve_points(scenario, ranges, names, replications, seed)
+    indices, extras = list(groups), measures_of("extra")
     objectives: dict[str, Objective] = {}
-    matter: set[str] = set()
+    relevant: set[str] = set()
 
     def finish(number: int, experiment: Experiment) -> None:
-        point = points[places[number]]
+        point = points[indices[number]]
         results = results_of(scenario, experiment, 0.0)
         sources = results.models[point.variant].sources
         objectives.update({source.name: found for source in sources if (found := _objective(source)) is not None})
         estimates = {source.name: results.with_extras(point.variant, source.name, extras) for source in sources}
-        matter.update(of.name for of in results.extra_measures())
+        relevant.update(measure.name for measure in results.extra_measures())
         stopped = results.unstable().get(point.variant, "")
         mixes = [group for source in sources for group in endpoint_groups(results, point.variant, source.name)]
         endpoints = {group.name: group.estimates(results, point.variant).of("traffic") for group in mixes}
-        suffering = minorities(results, point.variant)
-        points[places[number]] = replace(
+        suffering = outlier_groups(results, point.variant)
+        points[indices[number]] = replace(
             point, estimates=estimates, stopped=stopped, endpoints=endpoints, minorities=suffering
         )
 
-    stored = run_experiments(list(groups.values()), finish, crew, progress)
+    stored = run_experiments(list(groups.values()), finish, runners, progress)
     runs = sum(model.run.replications for models in groups.values() for model in models)
-    idle = {of.name for of in extras} - matter
-    told = tuple(_without(point, idle) for point in points)
-    shown = tuple(of.name for of in extras if of.name in matter)
-    return Sweep(scenario.title or scenario.name, ranges, names, objectives, told, runs, stored, shown)
+    idle = {measure.name for measure in extras} - relevant
+    trimmed = tuple(_without_metrics(point, idle) for point in points)
+    shown = tuple(measure.name for measure in extras if measure.name in relevant)
+    return Sweep(scenario.title or scenario.name, ranges, names, objectives, trimmed, runs, stored, shown)
 
 
-def _without(point: Point, metrics: Collection[str]) -> Point:
-    kept = {source: {name: of[name] for name in of if name not in metrics} for source, of in point.estimates.items()}
+def _without_metrics(point: SweepPoint, metrics: Collection[str]) -> SweepPoint:
+    kept = {
+        source: {name: estimates[name] for name in estimates if name not in metrics}
+        for source, estimates in point.estimates.items()
+    }
     return replace(point, estimates=kept)
 
 
-def _resolved(
+def _resolve_points(
     scenario: Scenario, ranges: Sequence[Range], variants: Sequence[str], replications: int | None, seed: int | None
-) -> tuple[list[Point], dict[int, list[Model]]]:
-    """All points, and the models of those that can be run. Raises: ScenarioErrors where none can."""
-    points: list[Point] = []
+) -> tuple[list[SweepPoint], dict[int, list[Model]]]:
+    """Return all points, and the models of the valid ones. Raises: ScenarioErrors if none is valid."""
+    points: list[SweepPoint] = []
     groups: dict[int, list[Model]] = {}
     errors = []
-    for variant, values in product(variants, product(*(of.values for of in ranges))):
+    for variant, values in product(variants, product(*(span.values for span in ranges))):
         invalid = ""
         try:
-            changes = dict(zip((of.key for of in ranges), values, strict=True))
+            changes = dict(zip((span.key for span in ranges), values, strict=True))
             models = models_of(scenario.changed(changes, [variant]), None, replications, seed)
             groups[len(points)] = [replace(model, run=replace(model.run, record="none")) for model in models]
         except ScenarioErrors as error:
             errors.append(about_ranges(error, ranges))
             invalid = errors[-1].messages[0]
-        points.append(Point(variant, values, {}, invalid))
+        points.append(SweepPoint(variant, values, {}, invalid))
     if not groups:
         raise errors[0]
     return points, groups
 
 
 def _objective(source: SourceOutline) -> Objective | None:
-    """Without a share of good requests, 99 % have to be within the declared latency."""
+    """Return a class's objective. Without an availability objective, the p99 must be within the declared latency."""
     if source.slo_availability is not None:
         return Objective("availability", source.slo_availability, at_least=True)
     if source.slo_latency_s is not None:

@@ -1,4 +1,4 @@
-"""Tidy tables of what was measured: a row a variant, a replication and a thing that was measured."""
+"""Helpers for tidy tables, which have one row per variant, replication and measured object."""
 
 from __future__ import annotations
 
@@ -17,14 +17,15 @@ if TYPE_CHECKING:
 
 
 def frame(rows: Iterable[Any], columns: Sequence[str] | None = None) -> pd.DataFrame:
-    """A table of dictionaries, dataclasses or tuples. The import of pandas takes half a second, so it waits."""
+    """Return a DataFrame of dictionaries, dataclasses or tuples. pandas is imported lazily, as it takes half a
+    second."""
     import pandas as pd
 
     return pd.DataFrame(list(rows), columns=None if columns is None else list(columns))
 
 
 def stacked(runs: Iterable[Run], table_of: Callable[[Run], pd.DataFrame]) -> pd.DataFrame:
-    """A table of each run, one below the other, with variant and replication in front."""
+    """Concatenate one table per run, with `variant` and `replication` as the first columns."""
     import pandas as pd
 
     tables = {(run.variant, run.replication): table_of(run) for run in runs}
@@ -39,12 +40,14 @@ RATES = ("throughput_per_s", "goodput_per_s")
 
 
 def scope_numbers(scope: Scope) -> dict[str, float]:
-    """All numbers of a scope by name: counts and outcomes of the cohort, those of the whole run with `total_` in front,
-    rates, latencies, attempts, what a cache did."""
+    """Return all numbers of a scope by name: counts, outcomes, rates, latencies, attempts and cache statistics.
+
+    Counts cover the requests that arrived while measuring; those prefixed `total_` cover the whole run.
+    """
     numbers: dict[str, float] = {}
-    for prefix, of in (("", scope.cohort), ("total_", scope.total)):
-        numbers |= {prefix + name: getattr(of, name) for name in COUNTS}
-        numbers |= {f"{prefix}outcome_{outcome}": count for outcome, count in of.outcomes.items()}
+    for prefix, counts in (("", scope.cohort), ("total_", scope.total)):
+        numbers |= {prefix + name: getattr(counts, name) for name in COUNTS}
+        numbers |= {f"{prefix}outcome_{outcome}": count for outcome, count in counts.outcomes.items()}
     numbers |= {rate: getattr(scope, rate) for rate in RATES}
     numbers |= {f"latency_{moment}": getattr(scope.latency, moment) for moment in LATENCIES}
     numbers |= {f"attempts_{outcome}": count for outcome, count in scope.attempts.items()}
@@ -54,7 +57,7 @@ def scope_numbers(scope: Scope) -> dict[str, float]:
 
 
 def scopes_table(runs: Sequence[Run]) -> pd.DataFrame:
-    """Columns: variant, replication, kind, name, the numbers of `scope_numbers`, and quantiles of the ok ones."""
+    """Return one row per run and scope, with the values of `scope_numbers` and the quantiles of successful requests."""
 
     def row(scope: Scope) -> dict[str, Any]:
         quantiles = {f"latency_{label}_ok_s": scope.latency.quantile_s(q) for label, q in QUANTILES.items()}
@@ -67,7 +70,7 @@ def scopes_table(runs: Sequence[Run]) -> pd.DataFrame:
 
 
 def requests_of(run: Run) -> pd.DataFrame:
-    """The recorded requests of a run that has some."""
+    """Return the recorded requests of a run, which must have some."""
     assert run.requests is not None
     table = read_table(run.requests, ["index"])
     if "priority" not in table:  # format 4 of results had none
@@ -75,11 +78,11 @@ def requests_of(run: Run) -> pd.DataFrame:
     return table
 
 
-def row_of(thing: Any, *names: str) -> dict[str, Any]:
-    """Attributes of a thing as columns, of a dataclass all; of an estimate its value, `_low` and `_high`."""
+def row_of(record: Any, *names: str) -> dict[str, Any]:
+    """Return the named attributes, or all dataclass fields, as columns. An estimate adds `_low` and `_high` columns."""
     row: dict[str, Any] = {}
-    for name in names or [field.name for field in fields(thing)]:
-        value = getattr(thing, name)
+    for name in names or [field.name for field in fields(record)]:
+        value = getattr(record, name)
         row |= columns_of(name, value) if isinstance(value, Estimate) else {name: value}
     return row
 
@@ -89,7 +92,7 @@ def columns_of(name: str, estimate: Estimate) -> dict[str, float]:
 
 
 def read_table(path: Path, columns: Iterable[str]) -> pd.DataFrame:
-    """A Parquet file that must have these columns. Raises: DsimError where it has not, or cannot be read."""
+    """Read a Parquet file that must have these columns. Raises: DsimError if it is unreadable or lacks one."""
     import pandas as pd
 
     again = "copy the whole folder of results again, or run the scenario again"
@@ -107,8 +110,10 @@ def read_table(path: Path, columns: Iterable[str]) -> pd.DataFrame:
 
 
 def summary_row(estimates: Mapping[str, Estimate]) -> dict[str, Any]:
-    """Each metric, and beside it the half-width of its 95 % interval; ends of the interval for availability, which
-    may be one-sided; the reasons for what is missing."""
+    """Return a summary row: each metric with the half-width of its 95 % interval, and notes on missing values.
+
+    Availability also gets both ends of its interval, which may be one-sided.
+    """
     row: dict[str, Any] = {}
     for metric, estimate in estimates.items():
         row[metric] = estimate.value

@@ -1,7 +1,7 @@
-"""Runs as tidy tables, and back: everything that a replication measured, without loss.
+"""Convert runs to tidy tables and back, without loss.
 
-`metrics` holds a row a number, `histograms` a row an occupied bin, `timeseries` a row a window, `control` a row a line
-of the control plane's journal. Counts stay exact up to 2^53 in the float64 column of `metrics`.
+`metrics` has one row per number, `histograms` per non-empty bin, `timeseries` per window, and `control` per entry of
+the control plane's journal. Counts stay exact up to 2^53 in the float64 column of `metrics`.
 """
 
 from __future__ import annotations
@@ -26,16 +26,16 @@ HISTOGRAMS = ("variant", "replication", "kind", "name", "bin", "count")
 TEXTS = ("variant", "kind", "name", "metric", "component", "event", "subject", "detail")
 AVERAGES = ("in_system_mean", "queue_mean", "busy_cores_mean", "utilization")
 THROTTLED = "throttled_share"
-"""Only of instances that were."""
+"""A metric that is stored only for instances that were throttled."""
 
 Replication = tuple[str, int]
 """A variant and the number of one of its replications."""
-Thing = tuple[str, str]
-"""Kind and name of what was measured."""
+ObjectKey = tuple[str, str]
+"""The kind and name of a measured object."""
 
 
 def tables_of(runs: Sequence[Run]) -> dict[str, pd.DataFrame]:
-    """The tables by name."""
+    """Return the tidy tables of the runs, by name."""
     return {
         "metrics": _metrics(runs),
         "histograms": _histograms(runs),
@@ -44,22 +44,27 @@ def tables_of(runs: Sequence[Run]) -> dict[str, pd.DataFrame]:
     }
 
 
-def measured(
+def run_fields(
     tables: Mapping[str, pd.DataFrame], replications: Iterable[Replication]
 ) -> dict[Replication, dict[str, Any]]:
-    """The inverse of `tables_of`: what the tables hold of the replications named, as fields of `Run`.
+    """Invert `tables_of`: return the fields of `Run` for each of the given replications.
 
-    Raises: KeyError, ValueError where the tables lack something."""
+    Raises: KeyError, ValueError if the tables are incomplete.
+    """
     numbers = _numbers(tables["metrics"])
     bins = _bins(tables["histograms"])
     series = dict(iter(tables["timeseries"].groupby(["variant", "replication"], sort=False)))
     lines = dict(iter(tables["control"].groupby(["variant", "replication"], sort=False, observed=True)))
     found = {}
     for key in replications:
-        things = numbers[key]
+        subjects = numbers[key]
         found[key] = {
-            "scopes": [_scope(it, of, bins.get((key, it), NO_BINS)) for it, of in things.items() if "offered" in of],
-            "gauges": [_gauge(it, of) for it, of in things.items() if "utilization" in of],
+            "scopes": [
+                _scope(subject, values, bins.get((key, subject), NO_BINS))
+                for subject, values in subjects.items()
+                if "offered" in values
+            ],
+            "gauges": [_gauge(subject, values) for subject, values in subjects.items() if "utilization" in values],
             "windows": series_of(series[key].drop(columns=["variant", "replication"])),
             "journal": _journal(lines[key]) if key in lines else [],
         }
@@ -72,33 +77,33 @@ def _journal(lines: pd.DataFrame) -> list[Line]:
 
 def _metrics(runs: Sequence[Run]) -> pd.DataFrame:
     rows = [
-        (run.variant, run.replication, thing.kind, thing.name, metric, float(value))
+        (run.variant, run.replication, subject.kind, subject.name, metric, float(value))
         for run in runs
-        for thing in chain[Scope | Gauge](run.scopes, run.gauges)
-        for metric, value in _numbers_of(thing).items()
+        for subject in chain[Scope | Gauge](run.scopes, run.gauges)
+        for metric, value in _numbers_of(subject).items()
     ]
     return _with_categories(frame(rows, METRICS))
 
 
-def _numbers_of(thing: Scope | Gauge) -> dict[str, float]:
-    if isinstance(thing, Scope):
-        return scope_numbers(thing)
-    return {name: getattr(thing, name) for name in (*AVERAGES, *[THROTTLED] * bool(thing.throttled_share))}
+def _numbers_of(subject: Scope | Gauge) -> dict[str, float]:
+    if isinstance(subject, Scope):
+        return scope_numbers(subject)
+    return {name: getattr(subject, name) for name in (*AVERAGES, *([THROTTLED] if subject.throttled_share else []))}
 
 
 def _histograms(runs: Sequence[Run]) -> pd.DataFrame:
     scopes = [(run, scope) for run in runs for scope in run.scopes]
-    things = [(run.variant, run.replication, scope.kind, scope.name) for run, scope in scopes]
+    subjects = [(run.variant, run.replication, scope.kind, scope.name) for run, scope in scopes]
     lengths = [len(scope.latency.bins) for _, scope in scopes]
-    table = _with_categories(frame(things, HISTOGRAMS[:4]))
-    table = table.take(np.repeat(np.arange(len(things)), lengths)).reset_index(drop=True)
+    table = _with_categories(frame(subjects, HISTOGRAMS[:4]))
+    table = table.take(np.repeat(np.arange(len(subjects)), lengths)).reset_index(drop=True)
     table["bin"] = np.concatenate([scope.latency.bins for _, scope in scopes]).astype(np.int32)
     table["count"] = np.concatenate([scope.latency.bin_counts for _, scope in scopes]).astype(np.int64)
     return table
 
 
 def _with_categories(table: pd.DataFrame) -> pd.DataFrame:
-    """Texts that repeat are stored once."""
+    """Convert the repetitive text columns to categories, so that each text is stored once."""
     repeated = [column for column in TEXTS if column in table]
     return table.astype(dict.fromkeys(repeated, "category"))
 
@@ -106,39 +111,44 @@ def _with_categories(table: pd.DataFrame) -> pd.DataFrame:
 NO_BINS = (np.empty(0, np.int32), np.empty(0, np.int64))
 
 
-def _numbers(metrics: pd.DataFrame) -> dict[Replication, dict[Thing, dict[str, float]]]:
-    found: dict[Replication, dict[Thing, dict[str, float]]] = {}
+def _numbers(metrics: pd.DataFrame) -> dict[Replication, dict[ObjectKey, dict[str, float]]]:
+    found: dict[Replication, dict[ObjectKey, dict[str, float]]] = {}
     for variant, replication, kind, name, metric, value in zip(*(metrics[c].tolist() for c in METRICS), strict=True):
         found.setdefault((variant, replication), {}).setdefault((kind, name), {})[metric] = value
     return found
 
 
-def _bins(histograms: pd.DataFrame) -> dict[tuple[Replication, Thing], tuple[np.ndarray, np.ndarray]]:
+def _bins(histograms: pd.DataFrame) -> dict[tuple[Replication, ObjectKey], tuple[np.ndarray, np.ndarray]]:
     keys = list(HISTOGRAMS[:4])
     bins, counts = (histograms[column].to_numpy() for column in HISTOGRAMS[4:])
     groups: Mapping[Any, Any] = histograms.groupby(keys, sort=False, observed=True).indices
     return {((v, r), (kind, name)): (bins[rows], counts[rows]) for (v, r, kind, name), rows in groups.items()}
 
 
-def _scope(thing: Thing, of: Mapping[str, float], bins: tuple[np.ndarray, np.ndarray]) -> Scope:
-    kind: Any = thing[0]
-    cohort, total = _counts(of, ""), _counts(of, "total_")
-    mean_s, variance_s2, min_s, max_s = (of[f"latency_{moment}"] for moment in LATENCIES)
+def _scope(subject: ObjectKey, values: Mapping[str, float], bins: tuple[np.ndarray, np.ndarray]) -> Scope:
+    kind: Any = subject[0]
+    cohort, total = _counts(values, ""), _counts(values, "total_")
+    mean_s, variance_s2, min_s, max_s = (values[f"latency_{moment}"] for moment in LATENCIES)
     latency = Latency(cohort.outcomes.get("ok", 0), mean_s, variance_s2, min_s, max_s, *bins)
-    throughput, goodput = (of[rate] for rate in RATES)
-    counted = _whole(of, "attempts_"), _whole(of, "cache_"), of.get("unasked", 0.0), _whole(of, "cause_")
-    return Scope(kind, thing[1], cohort, total, latency, throughput, goodput, *counted)
+    throughput, goodput = (values[rate] for rate in RATES)
+    counted = (
+        _counts_with_prefix(values, "attempts_"),
+        _counts_with_prefix(values, "cache_"),
+        values.get("unasked", 0.0),
+        _counts_with_prefix(values, "cause_"),
+    )
+    return Scope(kind, subject[1], cohort, total, latency, throughput, goodput, *counted)
 
 
-def _counts(of: Mapping[str, float], prefix: str) -> Counts:
-    offered, good, unfinished = (int(of[prefix + name]) for name in COUNTS)
-    return Counts(offered, _whole(of, prefix + "outcome_"), unfinished, good)
+def _counts(values: Mapping[str, float], prefix: str) -> Counts:
+    offered, good, unfinished = (int(values[prefix + name]) for name in COUNTS)
+    return Counts(offered, _counts_with_prefix(values, prefix + "outcome_"), unfinished, good)
 
 
-def _whole(of: Mapping[str, float], prefix: str) -> dict[str, int]:
-    return {name.removeprefix(prefix): int(value) for name, value in of.items() if name.startswith(prefix)}
+def _counts_with_prefix(values: Mapping[str, float], prefix: str) -> dict[str, int]:
+    return {name.removeprefix(prefix): int(value) for name, value in values.items() if name.startswith(prefix)}
 
 
-def _gauge(thing: Thing, of: Mapping[str, float]) -> Gauge:
-    kind: Any = thing[0]
-    return Gauge(kind, thing[1], **{name: of[name] for name in (*AVERAGES, THROTTLED) if name in of})
+def _gauge(subject: ObjectKey, values: Mapping[str, float]) -> Gauge:
+    kind: Any = subject[0]
+    return Gauge(kind, subject[1], **{name: values[name] for name in (*AVERAGES, THROTTLED) if name in values})

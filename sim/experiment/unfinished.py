@@ -1,7 +1,7 @@
-"""Folders that are still being written, and what killed processes have left of them.
+"""Track folders that are still being written, and remove those that killed processes left behind.
 
-Who writes to one holds a lock on a file in it. The system gives the lock back when the process ends, however it ends.
-So the next process that writes beside it sees that nobody will finish it, and removes it.
+A writer holds a lock on a file in its folder. The operating system releases the lock however the process ends, so the
+next process that writes nearby can tell that the folder is abandoned, and removes it.
 """
 
 from __future__ import annotations
@@ -19,24 +19,24 @@ if sys.platform != "win32":
     import fcntl
 
 WRITER = ".writer"
-"""The file that is locked."""
+"""Name of the lock file."""
 PARTIAL = ".partial-"
 SCRATCH = "dsim-"
 ABANDONED_S = 600
-"""Age at which something half-written without such a file has no writer any more."""
+"""Age in seconds at which a partial folder without a lock file counts as abandoned."""
 YOUNG_S = 1.0
-"""A file that is younger may not be locked yet."""
+"""A lock file younger than this many seconds may not be locked yet."""
 
 _held: dict[Path, int] = {}
-"""Of each folder that this process writes, the open file that is locked."""
+"""The descriptor of the lock file of each folder that this process is writing."""
 
 
 def claim(folder: Path) -> None:
-    """Let others see that somebody writes there. Beside a file system without locks they go by the folder's age."""
+    """Mark a folder as being written. On a file system without locks, other processes go by the folder's age."""
     marker = folder / WRITER
     descriptor = os.open(marker, os.O_CREAT | os.O_RDWR)
     _held[folder] = descriptor
-    if sys.platform != "win32":  # there an open file cannot be removed, which is as good
+    if sys.platform != "win32":  # on Windows an open file cannot be removed, which works like a lock
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:
@@ -44,7 +44,7 @@ def claim(folder: Path) -> None:
 
 
 def release(folder: Path) -> None:
-    """The folder is finished, or will be removed."""
+    """Release the lock of a folder that is finished or about to be removed."""
     if folder in _held:
         os.close(_held.pop(folder))
         with suppress(OSError):
@@ -52,19 +52,20 @@ def release(folder: Path) -> None:
 
 
 def remove_unfinished() -> None:
-    """Of this process, which ends now."""
+    """Remove the folders that this process was still writing; called when it exits."""
     for folder in list(_held):
         shutil.rmtree(folder, ignore_errors=True)
 
 
-def remove_rests(new: Path, name: str = "") -> None:
-    """Remove what killed processes left beside a new folder. Of an older dsim only what was to be called `name`."""
+def remove_abandoned(new: Path, name: str = "") -> None:
+    """Remove the folders that killed processes left next to a new one. Without a lock file, only those meant for
+    `name`."""
     now_s = new.stat().st_mtime
     for entry in os.scandir(new.parent):
         folder = Path(entry.path)
-        of_ours = entry.name.startswith(SCRATCH) or (entry.name.startswith(".") and PARTIAL in entry.name)
-        with suppress(OSError):  # another process may remove it too, or it is somebody else's
-            if of_ours and entry.is_dir(follow_symlinks=False) and _is_abandoned(folder, f".{name}{PARTIAL}", now_s):
+        is_ours = entry.name.startswith(SCRATCH) or (entry.name.startswith(".") and PARTIAL in entry.name)
+        with suppress(OSError):  # another process may remove it too, or another user owns it
+            if is_ours and entry.is_dir(follow_symlinks=False) and _is_abandoned(folder, f".{name}{PARTIAL}", now_s):
                 shutil.rmtree(folder, ignore_errors=True)
 
 
@@ -86,13 +87,13 @@ def _is_abandoned(folder: Path, start: str, now_s: float) -> bool:
 
 
 class Scratch(TemporaryDirectory[str]):
-    """A temporary folder that does not outlive a killed process by long."""
+    """A temporary folder that a later process removes if this one is killed."""
 
     def __init__(self) -> None:
         super().__init__(prefix=SCRATCH, ignore_cleanup_errors=True)
         folder = Path(self.name)
         claim(folder)
-        remove_rests(folder)
+        remove_abandoned(folder)
         self._release = finalize(self, release, folder)
 
     def cleanup(self) -> None:
@@ -100,9 +101,9 @@ class Scratch(TemporaryDirectory[str]):
         super().cleanup()
 
 
-def new_partial(place: Path, beside: Path) -> Path:
-    """A hidden folder that is to become `place`."""
-    partial = Path(tempfile.mkdtemp(prefix=f".{place.name}{PARTIAL}", dir=beside))
+def new_partial(target: Path, beside: Path) -> Path:
+    """Create and lock a hidden folder in `beside` that will be renamed to `target`."""
+    partial = Path(tempfile.mkdtemp(prefix=f".{target.name}{PARTIAL}", dir=beside))
     claim(partial)
-    remove_rests(partial, place.name)
+    remove_abandoned(partial, target.name)
     return partial

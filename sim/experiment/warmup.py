@@ -1,10 +1,10 @@
-"""`warmup: auto`: where the start of the runs is over, found from a first pass that measures everything.
+"""`warmup: auto`: detect the end of the initial transient from a pilot pass that measures everything.
 
-The first pass makes the same runs (same seeds, same paths) in 500 windows. Two series of each variant are looked at,
-both over all its replications: how many tasks are in the system, which a start from empty bends first, and the mean
-latency of the requests that ended, which is what is reported and follows later. Batches of five windows go through
-MSER-5 (`sim.core.statistics.mser`). The latest of all cuts holds for all variants, so that they stay comparable. Where
-it lies in the second half of the run, no steady state was shown.
+The pilot makes the same runs (same seeds) with 500 windows. Two series of each variant are examined, pooled over its
+replications: the number of tasks in the system, which an empty start biases first, and the mean latency of finished
+requests, which lags behind. Batches of five windows go through MSER-5 (`sim.core.statistics.mser`). The latest
+truncation point applies to all variants, so that they stay comparable. If it lies in the second half of the run, no
+steady state was shown.
 """
 
 from __future__ import annotations
@@ -30,8 +30,8 @@ IN_SYSTEM, LATENCY = "the number of tasks in the system", "the mean latency"
 
 @dataclass(frozen=True, slots=True)
 class Warmup:
-    """What was found; nothing before `cut_s` is measured. Where no steady state was `found`, that is half of what was
-    simulated."""
+    """The detected warm-up: nothing before `cut_s` is measured. If no steady state was `found`, that is half the
+    run."""
 
     cut_s: float
     found: bool
@@ -39,13 +39,13 @@ class Warmup:
 
     @property
     def caveat(self) -> str:
-        """What every number has to say of itself, or nothing."""
+        """Return the caveat that applies to every estimate, or ""."""
         return "" if self.found else NO_STEADY_STATE
 
 
 @dataclass(frozen=True, slots=True)
 class _Cut:
-    """Where one series settles, and how long it is."""
+    """The time at which one series settles (`at_s`), and the length of that series (`of_s`)."""
 
     at_s: float
     of_s: float
@@ -53,23 +53,27 @@ class _Cut:
 
 
 def pilot_plan(plan: RunPlan) -> RunPlan:
-    """Of the first pass: all is measured, and nothing recorded."""
+    """Return the plan of the pilot pass, which measures from time 0 and records no requests."""
     return replace(plan, warmup_s=0.0, window_s=plan.duration_s / WINDOWS, record="none")
 
 
 def final_plan(plan: RunPlan, warmup: Warmup) -> RunPlan:
-    """What a file that states the warm-up would have asked for."""
+    """Return the plan with the detected warm-up, as if the file had stated it."""
     return replace(plan, warmup_s=warmup.cut_s, warmup_auto=False)
 
 
 def find_warmup(runs: Mapping[str, Sequence[Run]]) -> Warmup:
-    """The cut for all variants, from the replications of each (of the first pass)."""
-    cuts = [cut for variant, of in runs.items() for cut in _cuts(f" of {variant}" if len(runs) > 1 else "", of)]
+    """Return the warm-up for all variants, from each variant's pilot runs."""
+    cuts = [
+        cut
+        for variant, variant_runs in runs.items()
+        for cut in _cuts(f" of {variant}" if len(runs) > 1 else "", variant_runs)
+    ]
     half_s = _as_written(min((cut.of_s for cut in cuts), default=0.0) / 2)
-    for variant, of in runs.items():
-        stopped = sum(run.stopped is not None for run in of)
+    for variant, variant_runs in runs.items():
+        stopped = sum(run.stopped is not None for run in variant_runs)
         if stopped:
-            return _not_found(half_s, f"{stopped} of {len(of)} replications of {variant} stopped at a limit")
+            return _not_found(half_s, f"{stopped} of {len(variant_runs)} replications of {variant} stopped at a limit")
     late = [cut for cut in cuts if cut.at_s > half_s]
     if late:
         return _not_found(half_s, f"{late[0].what} still changes in the second half of the run")
@@ -84,8 +88,8 @@ def _not_found(half_s: float, why: str) -> Warmup:
     return Warmup(half_s, False, f"{NO_STEADY_STATE}: {why}; {measured}; make run.duration longer or the load lower")
 
 
-def _cuts(whose: str, runs: Sequence[Run]) -> list[_Cut]:
-    """Of the two series of a variant. One in which nothing ended, or that stopped at once, has none."""
+def _cuts(suffix: str, runs: Sequence[Run]) -> list[_Cut]:
+    """Return the truncation points of a variant's two series, omitting a series without data."""
     import pandas as pd
 
     step_s = runs[0].duration_s / WINDOWS
@@ -95,25 +99,25 @@ def _cuts(whose: str, runs: Sequence[Run]) -> list[_Cut]:
     table["batch"] = (table["window_start_s"] / step_s).round().astype(int) // BATCH
     table = table[table["batch"] < batches]
     found = []
-    for what, means in ((IN_SYSTEM, _in_system(table)), (LATENCY, _latency(table))):
+    for series, means in ((IN_SYSTEM, _in_system(table)), (LATENCY, _latency(table))):
         if len(means):
-            found.append(_Cut(_as_written(mser_cut(means) * batch_s), batches * batch_s, f"{what}{whose}"))
+            found.append(_Cut(_as_written(mser_cut(means) * batch_s), batches * batch_s, f"{series}{suffix}"))
     return found
 
 
 def _as_written(seconds: float) -> float:
-    """15.3, not 15.299999999999999: a time that a file can state."""
+    """Round a time to what a file would state: 15.3, not 15.299999999999999."""
     return float(f"{seconds:.12g}")
 
 
 def _in_system(table: pd.DataFrame) -> np.ndarray:
-    """By batch; sums over windows, instances and replications do as well as means."""
+    """Return the number of tasks in the system per batch, summed over windows, instances and replications."""
     instances = table[table["kind"] == "instance"]
     return instances.groupby("batch")["in_system"].sum().to_numpy(dtype=float)
 
 
 def _latency(table: pd.DataFrame) -> np.ndarray:
-    """By batch, of all requests that ended well in it; a batch without any takes the next one's."""
+    """Return the mean latency of successful requests per batch; an empty batch takes the next one's value."""
     sources = table[table["kind"] == "source"]
     total_s = (sources["latency_mean_s"].fillna(0.0) * sources["ok"]).groupby(sources["batch"]).sum()
     ok = sources.groupby("batch")["ok"].sum()

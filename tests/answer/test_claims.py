@@ -10,15 +10,15 @@ import pytest
 from sim.answer.claims import MARKS, claim_text, junit_xml
 from sim.core.statistics import Estimate
 from sim.experiment.checking import Checked
-from sim.experiment.judging import Judgement, Status
+from sim.experiment.judging import ClaimJudgement, Status
 from sim.scenario import load_text
 from sim.scenario.expectations import parse_claims
 
 TEXT = "scenario: s\nservices: {api: {cpu: 5ms}}\ntraffic: {u: {to: api, arrivals: poisson(9/s)}}\n"
 
 
-def judged(claim: str, status: Status, value: Estimate, **given: object) -> Judgement:
-    return Judgement(parse_claims(claim)[0], "two_zones", status, 40, value, **given)  # type: ignore[arg-type]
+def judged(claim: str, status: Status, value: Estimate, **given: object) -> ClaimJudgement:
+    return ClaimJudgement(parse_claims(claim)[0], "two_zones", status, 40, value, **given)  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize(
@@ -51,7 +51,7 @@ def judged(claim: str, status: Status, value: Estimate, **given: object) -> Judg
         ),
     ],
 )
-def test_sentences(of: Judgement, sentence: str) -> None:
+def test_sentences(of: ClaimJudgement, sentence: str) -> None:
     assert claim_text(of, several=False) == sentence
     assert claim_text(of, several=True) == f"two_zones: {sentence}"
 

@@ -16,7 +16,7 @@ from sim.engine.observed.series import series_of
 from sim.engine.observed.windows import windows_by_thing, windows_of
 from sim.experiment import Results, run_scenario
 from sim.experiment.availability import availability_reports, burn_rates, burn_window_s, mtbf
-from sim.experiment.downtime import course
+from sim.experiment.downtime import uptime_history
 from sim.scenario import load_text
 from sim.scenario.resolved import plain
 from tests.experiment import fakes
@@ -43,7 +43,7 @@ def run(good: list[int], offered: list[int] | None = None, faults: list[tuple[st
 
 
 def episodes(of: Run, lag_s: float = 1.0, below: float = 0.9) -> list[tuple[float, float, float, tuple[str, ...]]]:
-    seen = course(of, windows_of(of, "source", "users"), [FAULT], lag_s, below).episodes
+    seen = uptime_history(of, windows_of(of, "source", "users"), [FAULT], lag_s, below).episodes
     return [(e.start_s, e.end_s, e.down_s, e.causes) for e in seen]
 
 
@@ -51,7 +51,7 @@ def test_downtime_is_a_row_of_windows_below_the_threshold() -> None:
     """What is lost before the warm-up does not count; exactly 90 % is up."""
     of = run([100, 89, 0, 50, 90, 100, 100, 80, 100, 100])
     assert episodes(of) == [(3.0, 6.0, 3.0, ("no fault",)), (9.0, 10.0, 1.0, ("no fault",))]
-    seen = course(of, windows_of(of, "source", "users"), [], 0.0, 0.9)
+    seen = uptime_history(of, windows_of(of, "source", "users"), [], 0.0, 0.9)
     assert (seen.up_s, seen.down_s, seen.up, seen.down) == (6.0, 4.0, 6, 4)
     assert [e.failed for e in seen.episodes] == [11 + 100 + 50, 20]
     assert episodes(of, below=0.5) == [(4.0, 5.0, 1.0, ("no fault",))]
@@ -60,7 +60,7 @@ def test_downtime_is_a_row_of_windows_below_the_threshold() -> None:
 def test_windows_without_requests_are_neither_up_nor_down() -> None:
     of = run([100, 0, 0, 0, 0, 100, 100, 100, 100, 100], [100, 100, 0, 0, 100, 100, 100, 100, 100, 100])
     assert episodes(of) == [(3.0, 7.0, 2.0, ("no fault",))]
-    seen = course(of, windows_of(of, "source", "users"), [], 0.0, 0.9)
+    seen = uptime_history(of, windows_of(of, "source", "users"), [], 0.0, 0.9)
     assert (seen.up_s, seen.down_s) == (6.0, 2.0)
 
 
@@ -79,7 +79,7 @@ def test_causes_are_faults_in_force_or_shortly_before() -> None:
 
 def test_an_episode_that_lasts_says_so() -> None:
     of = run([100] * 8 + [0, 0])
-    [last] = course(of, windows_of(of, "source", "users"), [], 0.0, 0.9).episodes
+    [last] = uptime_history(of, windows_of(of, "source", "users"), [], 0.0, 0.9).episodes
     assert last.lasts and (last.start_s, last.end_s) == (10.0, 12.0)
 
 

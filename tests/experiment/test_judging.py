@@ -10,7 +10,7 @@ import pytest
 
 from sim.engine.observed.run import Run, taken_together
 from sim.experiment import Results
-from sim.experiment.judging import Judgement, judge, judge_all
+from sim.experiment.judging import ClaimJudgement, judge, judge_all
 from sim.scenario.expectations import parse_claims
 from tests.experiment import fakes
 
@@ -23,7 +23,7 @@ def results(runs: Iterable[Run]) -> Results:
     return Results({run.variant: fakes.outlined(run.variant) for run in made}, made, 0.1)
 
 
-def judged(claim: str, of: Results | None = None, variant: str = "base") -> Judgement:
+def judged(claim: str, of: Results | None = None, variant: str = "base") -> ClaimJudgement:
     of = of or results(fakes.run("base", replication) for replication in range(8))
     return judge(of, parse_claims(claim)[0], variant)
 

@@ -8,15 +8,15 @@ from collections.abc import Callable
 import numpy as np
 import pytest
 
-from sim.experiment.load_search import EveryLoadError, LoadSearch, NoLoadError, Trial
+from sim.experiment.load_search import EveryLoadError, LoadSearch, LoadTrial, NoLoadError
 
 
-def system(excess: Callable[[float], float], *, spread: float = 0.01) -> Callable[[float, int], Trial]:
+def system(excess: Callable[[float], float], *, spread: float = 0.01) -> Callable[[float, int], LoadTrial]:
     """What is allowed is exceeded by so much; replications differ a little, each in the same way at every load."""
 
-    def run(load: float, replications: int) -> Trial:
+    def run(load: float, replications: int) -> LoadTrial:
         luck = np.exp(spread * np.random.default_rng(1).standard_normal(replications))
-        return Trial(load, np.stack([excess(load) * luck, np.ones(replications)])[None], min(load, 1.0))
+        return LoadTrial(load, np.stack([excess(load) * luck, np.ones(replications)])[None], min(load, 1.0))
 
     return run
 

@@ -16,7 +16,7 @@ import pytest
 from sim.core.errors import DsimError, PluginError
 from sim.core.plugins import load_plugin
 from sim.experiment import pool
-from sim.experiment.pool import Report, Side
+from sim.experiment.pool import Backend, Report
 
 
 def run_jobs(work: Any, jobs: list[Any], workers: int | Executor, *options: Any, **more: Any) -> list[Any]:
@@ -71,13 +71,13 @@ def process_number(job: int, report: Report) -> int:
 @pytest.mark.one_in(2)
 @pytest.mark.parametrize("side", ["threads", "processes"])
 @pytest.mark.parametrize("workers", [1, 2, 3])
-def test_results_come_in_job_order_whatever_the_workers(workers: int, side: Side) -> None:
+def test_results_come_in_job_order_whatever_the_workers(workers: int, side: Backend) -> None:
     assert run_jobs(square, [3, 1, 2, 0, 5], workers, side=side) == [9, 1, 4, 0, 25]
 
 
 @pytest.mark.parametrize("side", ["threads", "processes"])
 @pytest.mark.parametrize("workers", [1, 2])
-def test_progress_reaches_the_total(workers: int, side: Side) -> None:
+def test_progress_reaches_the_total(workers: int, side: Backend) -> None:
     seen: list[tuple[int, float, int]] = []
     run_jobs(square, [1, 2, 3, 2], workers, lambda *progress: seen.append(progress), side)
     assert seen[-1][1:] == (8.0, 8)

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from sim.engine.observed.outline import FaultOutline
-from sim.experiment.registry import knowledge_of, registry_table
+from sim.experiment.registry import discovery_metrics, registry_table
 from sim.ui.report.discovery import knowledge_grids
 from tests.experiment import fakes
 from tests.experiment.journals import results, run
@@ -21,7 +21,7 @@ def killed(detected_s: float | None) -> str:
 
 
 def test_times_are_means_over_events_with_an_interval() -> None:
-    (of,) = knowledge_of(results({"base": [killed(5.0), killed(6.0), killed(7.0)]}))
+    (of,) = discovery_metrics(results({"base": [killed(5.0), killed(6.0), killed(7.0)]}))
     detect = of.times["detect"]
     assert (of.deaths, detect.seen, detect.unseen, detect.mean_s.value) == (3, 3, 0, 4.0)
     half_width = 4.302653 * 1.0 / math.sqrt(3)
@@ -30,11 +30,11 @@ def test_times_are_means_over_events_with_an_interval() -> None:
 
 
 def test_what_was_not_seen_is_counted_and_never_averaged() -> None:
-    (of,) = knowledge_of(results({"base": [killed(5.0), killed(7.0), killed(None)]}))
+    (of,) = discovery_metrics(results({"base": [killed(5.0), killed(7.0), killed(None)]}))
     detect = of.times["detect"]
     assert (detect.seen, detect.unseen, detect.mean_s.value) == (2, 1, 4.0)
     assert "1 were not" in detect.mean_s.reason
-    (never,) = knowledge_of(results({"base": [killed(None), killed(None)]}))
+    (never,) = discovery_metrics(results({"base": [killed(None), killed(None)]}))
     assert math.isnan(never.times["detect"].mean_s.value) and never.times["detect"].unseen == 2
 
 
@@ -49,12 +49,12 @@ def test_requests_to_the_dead_are_what_dead_servers_were_sent_without_probes(cal
     probes = fakes.scope("call", f"{caller} → api.main", np.full(10, 0.01))
     probes.attempts.update(refused=3, timeout=2, ok=50)
     found = replace(found, runs=[replace(one, scopes=[*one.scopes, met, other, probes])])
-    assert knowledge_of(found)[0].sums["requests_to_dead"].value == 11 - 5
+    assert discovery_metrics(found)[0].sums["requests_to_dead"].value == 11 - 5
 
 
 def test_the_table_has_a_row_a_variant_and_measure() -> None:
     found = results({"base": [killed(5.0), killed(6.0)], "other": [killed(None)] * 2})
-    table = registry_table(knowledge_of(found))
+    table = registry_table(discovery_metrics(found))
     assert table.loc[("base", "detect_s"), "value"] == 3.5
     assert table.loc[("other", "detect_s"), "unseen"] == 2
     assert np.isnan(table.loc[("other", "detect_s"), "value"])
@@ -72,7 +72,7 @@ def test_deaths_are_told_by_the_fault_that_brought_them() -> None:
     runs = [replace(found.runs[0], faults=[("kill", 2.0, 9.0), ("blackout", 2.0, 9.0)])]
     found = replace(found, models={"base": model}, runs=runs)
     assert found.registry("death").set_index("instance")["fault"].to_dict() == {"api-1": "kill", "api-2": ""}
-    by_fault = knowledge_of(found)[0].by_fault
+    by_fault = discovery_metrics(found)[0].by_fault
     assert (by_fault["kill"].mean_s.value, by_fault["kill"].seen, by_fault[""].unseen) == (3.0, 1, 1)
     [_, grid], _ = knowledge_grids(found)
     assert [row[0] for row in grid.rows] == ["kill", "no fault of the file"]

@@ -17,7 +17,7 @@ import sim.engine
 from sim.core.plugins import load_plugin
 from sim.experiment import Results, fingerprint, run_scenario
 from sim.experiment.fingerprint import code_digest, model_digest
-from sim.experiment.run_store import ABANDONED_S, PARTIAL, SHELVES, RunStore, open_store
+from sim.experiment.run_store import ABANDONED_S, PARTIAL, SHARDS, RunStore, open_store
 from sim.model.balancing import POLICIES, Policy, register
 from sim.scenario import load_text
 from tests.experiment import fakes
@@ -154,7 +154,7 @@ def test_the_runs_used_least_recently_go(tmp_path: Path) -> None:
     some = fakes.run()
     RunStore(tmp_path).keep("a0", some)
     size = files(tmp_path)[0].stat().st_size
-    store = RunStore(tmp_path, most_bytes=SHELVES * (3 * size + size // 2))
+    store = RunStore(tmp_path, most_bytes=SHARDS * (3 * size + size // 2))
     for number in range(1, 4):
         os.utime(tmp_path / "a" / str(number - 1), (number, number))
         store.find("a0")

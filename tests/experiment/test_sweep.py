@@ -9,7 +9,7 @@ import pytest
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.experiment import run_scenario
-from sim.experiment.jobs import FarJob, ReplicationJob, simulate_far
+from sim.experiment.jobs import RemoteJob, ReplicationJob, simulate_remote
 from sim.experiment.sweep import Sweep, run_sweep
 from sim.scenario import Scenario, load_text
 from tests.experiment import fakes
@@ -71,7 +71,7 @@ def test_the_executor_does_not_matter(scenario: Scenario, sweep: Sweep) -> None:
 
 def test_another_engine_is_refused() -> None:
     with pytest.raises(DsimError, match="another version of dsim"):
-        simulate_far(FarJob(ReplicationJob(fakes.model(), 0), "another", ()), lambda simulated_s, events: None)
+        simulate_remote(RemoteJob(ReplicationJob(fakes.model(), 0), "another", ()), lambda simulated_s, events: None)
 
 
 def test_an_executor_writes_no_requests(tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""The measured bottleneck of a variant and its saturation load. Answers, causes and searches all take it from here.
+"""The measured bottleneck of a variant and its saturation load, as used by summaries, causes and searches.
 
 `measure` lists the resources with their utilization, `imbalance` and `consumers` find the busiest member of a group,
 `ranking` orders them at the peak of the load, and `extrapolation` withholds saturation loads that would be wrong.

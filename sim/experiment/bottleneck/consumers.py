@@ -19,13 +19,13 @@ SKEWED = 1.25
 
 
 def consumer_station(runs: Sequence[Run], outline: Outline, queue: str, done_per_s: float) -> Station:
-    """Return the station of a queue; `done_per_s` are the user requests whose work was all done."""
+    """Return the station of a queue. `done_per_s` is the rate of user requests whose work was completed."""
     readers = outline.consumers_of(queue)
     gauges = [run.gauge_of["queue", queue] for run in runs]
-    what = f"{'consumers' if Backlog.read(queue).group else 'prefetch'} of {queue}"
+    label = f"{'consumers' if Backlog.read(queue).group else 'prefetch'} of {queue}"
     names = tuple(service.name for service in readers)
     busy = fmean(gauge.utilization for gauge in gauges)
-    station = Station(what, busy, done_per_s, kind="queue", members=(queue,), services=names)
+    station = Station(label, busy, done_per_s, kind="queue", members=(queue,), services=names)
     in_handlers = fmean(gauge.busy_cores_mean for gauge in gauges)
     if not busy > 0.0 or not readers:
         return station
@@ -76,6 +76,6 @@ def _partitioned(runs: Sequence[Run], even: Station, readers: Sequence[ServiceOu
 
 
 def _expected_share(hottest: float, partitions: int, consumers: float) -> float:
-    """Return the share of the messages for a consumer with the hottest partition and its fill of average ones."""
+    """Return the share of messages for a consumer that has the hottest partition, and average ones otherwise."""
     others = math.ceil(partitions / consumers - 1e-9) - 1
     return hottest + others * (1.0 - hottest) / max(partitions - 1, 1)

@@ -28,7 +28,7 @@ from sim.experiment.differences import (
 )
 from sim.experiment.estimates import Estimates
 from sim.experiment.groups import endpoint_groups
-from sim.experiment.replications import Judged
+from sim.experiment.replications import PrimaryMeasure
 from sim.ui.page.headline import Look
 from sim.ui.page.labels import AS_IT_IS, label_of, value_label
 
@@ -169,7 +169,7 @@ def _runs_are_the_same(before: Look, now: Look) -> bool:
 
 
 def _judged(
-    before: Estimates, now: Estimates, done: bool, asked: Judged | None, confidence: float
+    before: Estimates, now: Estimates, done: bool, asked: PrimaryMeasure | None, confidence: float
 ) -> Iterator[Difference]:
     """Measure by measure. What has no value in one of the two is left out, and so is throughput where the load differs.
     After one run, its difference stands for itself."""

@@ -15,7 +15,7 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.windows import windows_of
 from sim.experiment import Results
 from sim.experiment.availability import failure_lag_s
-from sim.experiment.downtime import DOWN_BELOW, course
+from sim.experiment.downtime import DOWN_BELOW, uptime_history
 from sim.ui.report import style
 from sim.ui.report.groups import chosen_sources
 from sim.ui.report.lanes import draw_spans, name_rows
@@ -73,7 +73,7 @@ def _bars(run: Run, model: Outline, sources: Sequence[str]) -> list[Bar]:
     for name in sources:
         windows = windows_of(run, "source", name)
         all_of_them = replace(windows, measured=np.ones(len(windows.measured), bool))
-        seen = course(run, all_of_them, model.faults, lag_s, DOWN_BELOW)
+        seen = uptime_history(run, all_of_them, model.faults, lag_s, DOWN_BELOW)
         bars.append(Bar(name, {"down": [(episode.start_s, episode.end_s) for episode in seen.episodes]}))
     states = _states(run, {fault.name: fault for fault in model.faults})
     for node in model.nodes:

@@ -8,7 +8,13 @@ from typing import Any
 from sim.core.grid import Grid
 from sim.core.numbers import MISSING, measured
 from sim.experiment import Results
-from sim.experiment.registry import Duration, Knowledge, is_logged, knowledge_of, tells_clients
+from sim.experiment.registry import (
+    DiscoveryMetrics,
+    MeanDuration,
+    discovery_metrics,
+    has_control_plane_events,
+    has_discovery,
+)
 
 Cell = Callable[[Any], str]
 
@@ -25,13 +31,13 @@ VIOLATIONS_SHOWN = 5
 def knowledge_grids(results: Results) -> tuple[list[Grid], list[str]]:
     """A table of what clients knew, or of leaders alone where lists are static, and one of locks, each where there
     is any, with what is to be known of them."""
-    if not is_logged(results):
+    if not has_control_plane_events(results):
         return [], []
-    found = knowledge_of(results)
+    found = discovery_metrics(results)
     grids, sentences = [], []
     has_led = any(_counted(of, "unwritable", "elections") for of in found)
     leaders = LEADERS | (LOSSES if any(_counted(of, "lost_writes") for of in found) else {})
-    if tells_clients(results):
+    if has_discovery(results):
         grids.append(_grid("What clients knew", found, KNOWLEDGE | (leaders if has_led else {})))
         sentences.append(READS)
         if by_fault := _by_fault(found):
@@ -56,13 +62,13 @@ def violation_sentences(results: Results) -> list[str]:
     return found[:VIOLATIONS_SHOWN] + ([f"and {more} more violations."] if more > 0 else [])
 
 
-def _by_fault(found: Sequence[Knowledge]) -> Grid | None:
+def _by_fault(found: Sequence[DiscoveryMetrics]) -> Grid | None:
     """A row a fault that killed, a column a variant; none where there is one such fault."""
     causes = list(dict.fromkeys(cause for of in found for cause in of.by_fault))
     if len(causes) < 2:
         return None
 
-    def told(of: Knowledge) -> Cell:
+    def told(of: DiscoveryMetrics) -> Cell:
         return lambda cause: duration(of.by_fault[cause]) if cause in of.by_fault else MISSING
 
     columns = {"fault": lambda cause: cause or "no fault of the file", **{of.variant: told(of) for of in found}}
@@ -92,16 +98,16 @@ LOCKS: dict[str, Cell] = {
 }
 
 
-def duration(of: Duration) -> str:
+def duration(of: MeanDuration) -> str:
     """`3.2 ±0.1`, with how many were never over; `never` where none was."""
     if not of.seen:
         return f"never ({of.unseen})" if of.unseen else MISSING
     return measured(of.mean_s, "time") + (f" ({of.unseen} never)" if of.unseen else "")
 
 
-def _grid(title: str, found: Sequence[Knowledge], columns: dict[str, Cell]) -> Grid:
+def _grid(title: str, found: Sequence[DiscoveryMetrics], columns: dict[str, Cell]) -> Grid:
     return Grid.of(title, found, {"variant": lambda of: of.variant, **columns})
 
 
-def _counted(of: Knowledge, *sums: str) -> bool:
+def _counted(of: DiscoveryMetrics, *sums: str) -> bool:
     return any(of.sums[name].value > 0.0 for name in sums)

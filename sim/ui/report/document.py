@@ -51,13 +51,13 @@ def document(results: Results) -> dict[str, Any]:
 
 def _tables(results: Results) -> dict[str, pd.DataFrame]:
     """Accounts and blast radii where there is anything to account for, what clients knew where anything told them."""
-    from sim.experiment.registry import is_logged
+    from sim.experiment.registry import has_control_plane_events
     from sim.ui.report.availability import is_told
 
     tables = {}
     if is_told(results):
         tables = {"availability": results.availability().reset_index(), "blast_radius": results.blast_radius()}
-    if is_logged(results):
+    if has_control_plane_events(results):
         known = results.registry().reset_index().astype({"seen": object, "unseen": object})
         tables["registry"] = known.where(known.notna(), None)
     return tables

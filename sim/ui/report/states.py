@@ -6,7 +6,7 @@ from sim.core.grid import Grid, paragraph, to_html
 from sim.core.numbers import LEAST_SHARE, MISSING, measured, write
 from sim.core.statistics import Estimate
 from sim.experiment.state_runs import WeightedStates
-from sim.experiment.states import YEAR_S, State, States
+from sim.experiment.states import YEAR_S, FailureState, States
 
 STATES_SHOWN = 24
 
@@ -90,6 +90,6 @@ def _small(probability: Estimate) -> str:
     return f"1 in {float(f'{1.0 / probability.value:.2g}'):,.0f}"
 
 
-def _yearly(states: States, state: State) -> str:
+def _yearly(states: States, state: FailureState) -> str:
     per_year = state.visits * YEAR_S / states.total_s
     return f"{per_year:,.0f}" if per_year >= 100 else write(per_year)

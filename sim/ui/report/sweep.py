@@ -16,8 +16,8 @@ from sim.core.numbers import Kind, write
 from sim.core.statistics import Estimate
 from sim.core.words import listed
 from sim.engine.measures import MEASURES
-from sim.experiment.groups import Minority
-from sim.experiment.sweep import Objective, Point, Sweep
+from sim.experiment.groups import OutlierGroup
+from sim.experiment.sweep import Objective, Sweep, SweepPoint
 from sim.scenario.analysis import words
 from sim.scenario.ranges import Range
 from sim.ui.report.columns import latency_caption, latency_columns, outcome_columns
@@ -57,7 +57,7 @@ def told(sweep: Sweep) -> tuple[str, ...]:
 def lines_of(sweep: Sweep) -> Iterator[Line]:
     """Along the first range of numbers, or the first of all."""
     axis = next((place for place, of in enumerate(sweep.ranges) if of.numbers), 0)
-    lines: dict[tuple[str, str, tuple[str, ...]], list[Point]] = {}
+    lines: dict[tuple[str, str, tuple[str, ...]], list[SweepPoint]] = {}
     for point in sweep.points:
         held = (*point.values[:axis], *point.values[axis + 1 :])
         for source in point.estimates:
@@ -100,7 +100,7 @@ def sweep_sentences(sweep: Sweep) -> list[str]:
     return sentences
 
 
-def _worst_hit(sweep: Sweep, minority: Minority) -> str:
+def _worst_hit(sweep: Sweep, minority: OutlierGroup) -> str:
     """Return how a suffering class or endpoint fares at its worst point and at its best."""
     rows = [(point, row) for point in sweep.points if (row := _rows_of(point).get(minority.name))]
     figures: dict[str, Callable[[Mapping[str, Estimate]], float]] = {"failed": failed_share, "late": late_share}
@@ -137,11 +137,11 @@ def _hidden(sweep: Sweep, line: Line) -> str:
     )
 
 
-def _rows_of(point: Point) -> dict[str, Mapping[str, Estimate]]:
+def _rows_of(point: SweepPoint) -> dict[str, Mapping[str, Estimate]]:
     return {**point.estimates, **point.endpoints}
 
 
-def _place(sweep: Sweep, point: Point) -> str:
+def _place(sweep: Sweep, point: SweepPoint) -> str:
     return " with ".join([*point.values, *([point.variant] if len(sweep.variants) > 1 else [])])
 
 
@@ -175,7 +175,7 @@ def _best(sweep: Sweep) -> Iterator[str]:
     yield f"Best{whose}: {which}, with {listed(figures)}.{ties}"
 
 
-def _ahead(points: list[Point], source: str) -> list[Point]:
+def _ahead(points: list[SweepPoint], source: str) -> list[SweepPoint]:
     """Those that no other is surely better than, the best first."""
     for metric, sign in RANKING.items():
         if not any(math.isnan(point.estimates[source].get(metric, UNKNOWN).value) for point in points):
@@ -262,7 +262,7 @@ def sweep_grid(sweep: Sweep) -> Grid:
     figures = latency_columns(known, ["p99"], spread=True) | {"availability": partial(_figure, "availability")}
     figures |= outcome_columns(known)
     figures |= {MEASURES[metric].label: partial(_figure, metric) for metric in ("throughput_per_s", *sweep.extras)}
-    columns: dict[str, Callable[[tuple[Point, str]], str] | None] = {
+    columns: dict[str, Callable[[tuple[SweepPoint, str]], str] | None] = {
         "variant": (lambda row: row[0].variant) if len(sweep.variants) > 1 else None,
         **{key: lambda row, place=place: row[0].values[place] for place, key in enumerate(_short_keys(sweep))},
         "source": (lambda row: row[1]) if len({name for _, name in rows if name}) > 1 else None,
@@ -287,7 +287,7 @@ def _figure(metric: str, estimates: Mapping[str, Estimate]) -> str:
     return MEASURES[metric].text(estimates[metric]) if metric in estimates else ""
 
 
-def _cell(figure: Callable[[Mapping[str, Estimate]], str], row: tuple[Point, str]) -> str:
+def _cell(figure: Callable[[Mapping[str, Estimate]], str], row: tuple[SweepPoint, str]) -> str:
     point, name = row
     return figure(_rows_of(point)[name]) if name else ""
 

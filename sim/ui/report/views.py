@@ -14,7 +14,7 @@ from sim.engine.observed.control_plane import IN, OUT, Fate, Journal, Span, comm
 from sim.engine.observed.journal import Line
 from sim.experiment import Results
 from sim.experiment.coordination import outages
-from sim.experiment.registry import journal_of, journals_of, tells_clients
+from sim.experiment.registry import has_discovery, journal_of, journals_of
 from sim.ui.report import style
 from sim.ui.report.lanes import TRUTHS, UNWRITABLE, draw_spans, open_lanes, truths_seen
 
@@ -68,7 +68,7 @@ def views(
 
 def variants_with_views(results: Results) -> list[str]:
     """All in which somebody calls a service; none where no registry told anybody anything."""
-    if not tells_clients(results):
+    if not has_discovery(results):
         return []
     return [variant for variant in results.variants if journals_of(results, variant)[0].views]
 

@@ -7,7 +7,7 @@ import math
 import pytest
 
 from sim.core.statistics import Estimate
-from sim.experiment.sweep import Objective, Point, Sweep
+from sim.experiment.sweep import Objective, Sweep, SweepPoint
 from sim.scenario.ranges import read_ranges
 from sim.ui.report.sweep import sweep_sentences
 from sim.ui.report.sweep_lines import along
@@ -18,7 +18,7 @@ def sweep(p99_ms: list[float], over: str = "1..4", limit_ms: float = 100.0) -> S
     ranges = read_ranges({"size": over})
     same = Estimate(1.0, 0.999, 1.0)
     points = [
-        Point("plain", (value,), {"users": {
+        SweepPoint("plain", (value,), {"users": {
             "latency_p99_s": Estimate(ms / 1e3, 0.9 * ms / 1e3, 1.1 * ms / 1e3) if ms < math.inf else Estimate(ms),
             "availability": same, "throughput_per_s": Estimate(100.0, 99.0, 101.0),
         }})
@@ -67,7 +67,9 @@ def grid(over: dict[str, str], *points: tuple[float, float, float]) -> list[str]
     values = [(one, other) for one in ranges[0].values for other in ranges[1].values]
     metrics = "availability", "throughput_per_s", "latency_p99_s"
     found = [
-        Point("plain", at, {"users": {m: Estimate(x, 0.99 * x, 1.01 * x) for m, x in zip(metrics, of, strict=True)}})
+        SweepPoint(
+            "plain", at, {"users": {m: Estimate(x, 0.99 * x, 1.01 * x) for m, x in zip(metrics, of, strict=True)}}
+        )
         for at, of in zip(values, points, strict=True)
     ]
     return sweep_sentences(Sweep("Shop", ranges, ("plain",), {}, tuple(found), 4, 0))

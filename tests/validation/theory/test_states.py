@@ -14,7 +14,7 @@ from sim.engine import simulate
 from sim.engine.episodes import episodes
 from sim.experiment import run_scenario
 from sim.experiment.state_runs import weigh
-from sim.experiment.states import _falls, failure_states
+from sim.experiment.states import _down_crossings, failure_states
 from sim.scenario import Scenario, load_text
 
 REPAIRS = {
@@ -137,7 +137,7 @@ failures:
         assert abs(probability[state].value - true) <= 1.8 * probability[state].half_width
     assert len(found.notes) == 2
     assert "“once” is not in the states: it strikes on a schedule" in found.notes[0]
-    assert "“limps” is not in the states: it takes down nobody who is known beforehand" in found.notes[1]
+    assert "“limps” is not in the states: it takes down no instance that is known in advance" in found.notes[1]
 
 
 def test_a_change_hands_over_within_a_state() -> None:
@@ -160,7 +160,7 @@ failures:
 
 def test_falls_below_k_are_counted_once_each() -> None:
     """From 3 to 1 is a fall below 3 and below 2; from 1 to 0 one below 1."""
-    assert _falls(np.array([3, 1, 2, 1, 0, 3])).tolist() == [0, 1, 2, 1, 0]
+    assert _down_crossings(np.array([3, 1, 2, 1, 0, 3])).tolist() == [0, 1, 2, 1, 0]
 
 
 def test_what_was_never_seen_is_a_bound() -> None:
