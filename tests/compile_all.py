@@ -26,16 +26,16 @@ def engine() -> None:
 
 
 def messages() -> None:
-    wire.WIRE.address(wire.wire)
-    log.LOG.address(log.log)
+    wire.TRANSPORT_UNIT.address(wire.handle_transport)
+    log.LOG.address(log.handle_raft_log)
     wal.WAL.address(wal.wal)
-    load_reports.REPORTS.address(load_reports.reports)
+    load_reports.REPORTS.address(load_reports.handle_load_reports)
     kafka.RULES.address(kafka.rules)
 
 
 def hooks() -> None:
-    queues.QUEUES.address(queues.queues)
-    go_channels.PIPES.address(go_channels.pipes)
+    queues.QUEUES.address(queues.handle_queues)
+    go_channels.GO_CHANNELS.address(go_channels.handle_go_channels)
     rules.RULES.address(rules.rules)
     for kinds in (POLICIES, *FILTERS.values(), EVICTIONS, LIMITS, STEPS):
         for kind in kinds.values():

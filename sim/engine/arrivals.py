@@ -12,7 +12,7 @@ from sim.kernel.rpc import calls
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
-from sim.kernel.state.hooks import ask, data_of
+from sim.kernel.state.hooks import call_unit, data_of
 from sim.kernel.state.rows import new_call
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import REQUESTED
@@ -66,8 +66,8 @@ def issue(S, source_row, user, index, key):
     if S.in_flight > S.in_flight_limit:
         S.unchecked = 0
     S.cohort_open += measured
-    ask(S, S.tracer, REQUESTED, call_row, 0)
-    ask(S, S.queues, codes.REQUESTED, call_row, 0)
+    call_unit(S, S.tracer, REQUESTED, call_row, 0)
+    call_unit(S, S.queues, codes.REQUESTED, call_row, 0)
     calls.start_call(S, call_row)
 
 

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any
 from sim.core.compiled.draws import stream_key
 from sim.core.names import Backlog
 from sim.engine.devices import add_device, add_node, check_room
-from sim.kernel.messaging.go_channels import PIPES, pipes
-from sim.kernel.messaging.queues import QUEUES, queues
+from sim.kernel.messaging.go_channels import GO_CHANNELS, handle_go_channels
+from sim.kernel.messaging.queues import QUEUES, handle_queues
 from sim.kernel.state.codes import BY_LIBRARY, GOROUTINES, IN_PROCESS, NONE
 from sim.model import Model, Service, Workers
 from sim.model.messaging import Consume
@@ -40,7 +40,7 @@ def add_brokers(
     kept: dict[str, Any] = {}
     if not places:
         return kept
-    S.queues = QUEUES.address(queues)
+    S.queues = QUEUES.address(handle_queues)
     for row, (_, number) in enumerate(model.crowds):
         S.source[row].done = stats + number
     check_room("queue", len(places))
@@ -105,7 +105,7 @@ def add_pipes(S: Any, model: Model, entries: Mapping[tuple[str, str], int]) -> N
     """Fill the tables of all services with channels; `entries` are the first rows of the workers' programs."""
     if not any(service.workers for service in model.services):
         return
-    S.pipes = PIPES.address(pipes)
+    S.pipes = GO_CHANNELS.address(handle_go_channels)
     node, next_pipe, instance = add_node(S, 0.0), 0, 0
     for number, service in enumerate(model.services):
         S.service[number].pipe_count = len(pipes_of(service))

@@ -25,7 +25,12 @@ from sim.core.compiled.jit import KERNEL
 from sim.engine.clock import Environment
 from sim.engine.hosts import Host
 from sim.engine.network_faults import Interference
-from sim.kernel.transport.control_messages import MOMENTS, first_odd_turn, longest_time, time_of_message
+from sim.kernel.transport.control_messages import (
+    TICKS_PER_SECOND,
+    first_failed_exchange,
+    max_message_time,
+    time_of_message,
+)
 from sim.model import Ideal
 
 RULES = Ideal()
@@ -77,7 +82,7 @@ class Way:
             if self._calm_s is None:
                 self._calm_s = self._ask(time_of_message, 0.0, 0, 0)
             return self._calm_s
-        moment, (last, size, others) = int(self._env.now * MOMENTS), self._last[self._env.is_in_past]
+        moment, (last, size, others) = int(self._env.now * TICKS_PER_SECOND), self._last[self._env.is_in_past]
         others = others + 1 if (moment, size_bytes) == (last, size) else 0
         self._last[self._env.is_in_past] = moment, size_bytes, others
         return float(self._ask(time_of_message, size_bytes, self.key(size_bytes), moment + others))
@@ -189,7 +194,7 @@ class Mail:
             return inf
         places = np.array([self.env.tables.place_row[host.place] for host in hosts], np.int64)
         with addresses_of(places) as (rows,):
-            return float(KERNEL.callable(longest_time)(self.env.tables.entry, rows, len(places)))
+            return float(KERNEL.callable(max_message_time)(self.env.tables.entry, rows, len(places)))
 
     def first_odd(
         self, times_s: np.ndarray, hosts: Sequence[Host], stops: np.ndarray, sizes_bytes: np.ndarray, limit_s: float
@@ -211,7 +216,9 @@ class Mail:
         turns, count = len(times_s), legs.shape[1]
         legs = np.broadcast_to(legs, (turns, count, 4)).ravel()
         with addresses_of(np.ascontiguousarray(times_s), legs) as (begins, rows):
-            return int(KERNEL.callable(first_odd_turn)(self.env.tables.entry, begins, turns, rows, count, limit_s))
+            return int(
+                KERNEL.callable(first_failed_exchange)(self.env.tables.entry, begins, turns, rows, count, limit_s)
+            )
 
     def next_odd(
         self, turn: int, time_s: Callable[[Any], Any], stops: Sequence[Host], size_bytes: float, limit_s: float

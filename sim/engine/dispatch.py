@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
 from sim.engine.arrivals import arrive, end_thinking
-from sim.kernel.resources.pauses import hold, is_paused, must_wait
-from sim.kernel.resources.timeouts import expired
+from sim.kernel.resources.pauses import defer_event, defer_if_paused, is_paused
+from sim.kernel.resources.timeouts import pop_expired_attempt
 from sim.kernel.rpc import call_completion, calls
-from sim.kernel.rpc.admission import deliver
-from sim.kernel.rpc.servers import cancel
+from sim.kernel.rpc.admission import deliver_request
+from sim.kernel.rpc.servers import handle_cancel
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.hooks import ask, ask_log
+from sim.kernel.state.hooks import call_group, call_unit
 from sim.kernel.state.rows import free_task
 from sim.kernel.state.tables import STATE
 from sim.model.steps import run_task
@@ -32,15 +32,15 @@ def time_out(S, row):
     if S.task[row].state == codes.SILENT:
         free_task(S, row)
     elif S.edge[S.task[row].edge].recalls:
-        call_completion.recall(S, row)
+        call_completion.send_cancellation(S, row)
 
 
 @kernel(void, STATE, i8)
 def run_out(S, row):
     """The time of an attempt is up; a paused caller notices later."""
     if S.paused and is_paused(S, S.task[row].client_instance):
-        S.task[row].timed = codes.STRUCK
-        hold(S, codes.OVERDUE, row, 0)
+        S.task[row].timed = codes.EXPIRED_IN_PAUSE
+        defer_event(S, codes.OVERDUE, row, 0)
     else:
         time_out(S, row)
 
@@ -48,7 +48,7 @@ def run_out(S, row):
 @kernel(void, STATE, i8, inline=True)
 def strike(S, row):
     """An attempt's timeout fell due while its caller was paused; a response that waited too came before it."""
-    if S.task[row].call != NONE and S.task[row].timed == codes.STRUCK:
+    if S.task[row].call != NONE and S.task[row].timed == codes.EXPIRED_IN_PAUSE:
         time_out(S, row)
 
 
@@ -64,14 +64,14 @@ def sever(S, row):
 @kernel(void, STATE, i8, i8, i8, inline=True)
 def handle(S, kind, slot, generation):
     """One event. Events of rows carry the row's generation; those of an earlier use are stale."""
-    if S.paused and must_wait(S, kind, slot, generation):
+    if S.paused and defer_if_paused(S, kind, slot, generation):
         return
     if kind == codes.ARRIVE:
         arrive(S, slot)
     elif kind == codes.THINK:
         end_thinking(S, slot)
     elif kind == codes.EXPIRE:
-        attempt = expired(S, slot)
+        attempt = pop_expired_attempt(S, slot)
         if attempt != NONE:
             run_out(S, attempt)
     elif kind == codes.RETRY:
@@ -81,11 +81,11 @@ def handle(S, kind, slot, generation):
         strike(S, slot)
     elif kind >= codes.SEVERED:
         if kind >= codes.LAPSED:
-            ask(S, S.reports if kind >= codes.QUESTIONED else S.queues, kind, slot, generation)
-        elif kind >= codes.NOTE:
-            ask_log(S, kind, slot, generation)
+            call_unit(S, S.reports if kind >= codes.LOAD_PROBE else S.queues, kind, slot, generation)
+        elif kind >= codes.PEER_MESSAGE:
+            call_group(S, kind, slot, generation)
         elif kind >= codes.HOP:
-            ask(S, S.wire, kind, slot, generation)
+            call_unit(S, S.wire, kind, slot, generation)
         else:
             sever(S, slot)
     elif S.task[slot].generation != generation:
@@ -93,8 +93,8 @@ def handle(S, kind, slot, generation):
     elif kind == codes.STEP:
         run_task(S, slot)
     elif kind == codes.DELIVER:
-        deliver(S, slot)
+        deliver_request(S, slot)
     elif kind == codes.REPLY:
         receive(S, slot)
     elif kind == codes.CANCEL:
-        cancel(S, slot)
+        handle_cancel(S, slot)

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.kernel.rpc.hash_tables import WAYS
+from sim.kernel.rpc.hash_tables import ASSOCIATIVITY
 from sim.kernel.state.hooks import set_array
 from sim.model.balancing.policy import Policy
 
@@ -24,6 +24,6 @@ def reserve_table(S: Any, kind: type[Policy], params: Mapping[str, Any], server_
 def make_room(S: Any) -> np.ndarray:
     """The array of all tables; the caller keeps it alive."""
     words = int(S.lookup_words)
-    tables = np.zeros(words * max(WORDS // words, WAYS) if words else 0, np.int64)
+    tables = np.zeros(words * max(WORDS // words, ASSOCIATIVITY) if words else 0, np.int64)
     set_array(S, "lookups", tables)
     return tables

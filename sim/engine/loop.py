@@ -12,23 +12,23 @@ from sim.core.compiled.addresses import address_of, invoke
 from sim.core.compiled.jit import KERNEL, b1, f8, i8, kernel, u8
 from sim.engine.arrivals import FAR, arrive, choose_crowd, choose_target, end_thinking, issue, probe, schedule_arrival  # noqa: F401 (re-exported)
 from sim.engine.dispatch import handle, receive, run_out, sever, strike, time_out  # noqa: F401 (re-exported)
-from sim.kernel.metrics.measure import count_pending
-from sim.kernel.metrics.windows import book_at, count_window, next_end
-from sim.kernel.resources.io_jobs import disk_time, occupy
+from sim.kernel.metrics.measure import flush_pending_bins
+from sim.kernel.metrics.windows import close_window, next_window_end, time_series_at
+from sim.kernel.resources.io_jobs import disk_time, start_io_job
 from sim.kernel.resources.memory import weigh
-from sim.kernel.resources.pauses import change_cap, pause_instance, pause_node, release
-from sim.kernel.resources.processors import change_speed, finish_burst, start_burst
-from sim.kernel.resources.scheduler import take_turns
-from sim.kernel.resources.timeouts import stop_alarm
+from sim.kernel.resources.pauses import pause_instance, pause_node, release_deferred_events, update_core_cap
+from sim.kernel.resources.processors import finish_burst, start_burst, update_speed
+from sim.kernel.resources.scheduler import handle_scheduler_event
+from sim.kernel.resources.timeouts import stop_deadline_timer
 from sim.kernel.rpc import call_completion, channels
 from sim.kernel.rpc.servers import crash_instance
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.events import KIND_MASK, READY_MASK, pop_heap, wake
-from sim.kernel.state.hooks import ask, state_at
+from sim.kernel.state.hooks import call_unit, state_at
 from sim.kernel.state.rows import new_branch
 from sim.kernel.state.tables import ATTEMPTS, CAPACITY, STATE
-from sim.kernel.state.traces import must_be_taken
+from sim.kernel.state.traces import needs_draining
 
 TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"], CAPACITY["ready"]
 ARENA, HELD, PACKETS = CAPACITY["arena"], CAPACITY["held"], CAPACITY["packet"]
@@ -74,7 +74,7 @@ def look_around(S):
     may_wait = told > 0 and S.outbox[told - 1].kind == codes.SIGNAL_APPLIED and more_is_due(S)
     if told > 0 and not may_wait:
         return codes.OUTBOX
-    if S.spool_length >= call_completion.SPOOLED or must_be_taken(S):
+    if S.spool_length >= call_completion.SPOOL_LIMIT or needs_draining(S):
         return codes.SPOOL
     if S.in_flight > S.in_flight_limit:
         return codes.LIMIT
@@ -130,11 +130,14 @@ def handle_events(S, until, budget):
         if queue == 2:
             attempt = S.armed[0].instance - ATTEMPTS
             if attempt >= 0:
-                stop_alarm(S, attempt)
+                stop_deadline_timer(S, attempt)
                 run_out(S, attempt)
                 continue
             host = S.armed[0].instance
-            kind, slot = codes.STEP, take_turns(S, host) if S.instance[host].scheduled else finish_burst(S, host)
+            kind, slot = (
+                codes.STEP,
+                handle_scheduler_event(S, host) if S.instance[host].scheduled else finish_burst(S, host),
+            )
             if slot == codes.NONE:
                 continue
             generation = S.task[slot].generation
@@ -165,14 +168,14 @@ def advance(address, until, budget):
     if S.goes_on == 0:
         S.last_event = S.events + budget
     while S.book != 0:
-        book = book_at(S.book)
-        end_s = next_end(book)
+        book = time_series_at(S.book)
+        end_s = next_window_end(book)
         if end_s > until or (end_s == until and book.window > 0):
             break
         status = handle_events(S, end_s, S.last_event - S.events)
         if status != codes.DUE:
             return status
-        count_window(S, book)
+        close_window(S, book)
     return handle_events(S, until, S.last_event - S.events)
 
 
@@ -201,12 +204,12 @@ def control(address, act, row, generation, pc, operation, amount):
         for user in range(S.source[row].first_user, S.source[row].first_user + S.source[row].users):
             call_completion.start_thinking(S, user)
     elif act == FLUSH:
-        count_pending(S)
-        ask(S, S.queues, codes.ADD_UP, 0, 0)
+        flush_pending_bins(S)
+        call_unit(S, S.queues, codes.UPDATE_AGES, 0, 0)
     elif act == CRASH_INSTANCE:
         S.instance[row].down += 1
         crash_instance(S, row, S.node[S.instance[row].node].down)
-        release(S)
+        release_deferred_events(S)
     elif act == RESTORE_INSTANCE:
         S.instance[row].down -= 1
         if S.instance[row].weighed:
@@ -220,7 +223,7 @@ def control(address, act, row, generation, pc, operation, amount):
             instance = S.instance[instance].node_next
         if S.node[row].disk != NONE:
             crash_instance(S, S.node[row].disk, 1)
-        release(S)
+        release_deferred_events(S)
     elif act == RESTORE_NODE:
         S.node[row].down -= 1
     elif act in (PAUSE_INSTANCE, RESUME_INSTANCE):
@@ -231,43 +234,43 @@ def control(address, act, row, generation, pc, operation, amount):
         S.node[row].speed = amount
         instance = S.node[row].first_instance
         while instance != NONE:
-            change_speed(S, instance)
+            update_speed(S, instance)
             instance = S.instance[instance].node_next
     elif act == SET_OWN_SPEED:
         S.instance[row].own_speed = amount
-        change_speed(S, row)
+        update_speed(S, row)
     elif act == SET_PACE:
         S.instance[row].pace = amount
-        change_speed(S, row)
+        update_speed(S, row)
     elif act == SET_CORES:
         S.instance[row].own_cores = amount
-        change_cap(S, row)
+        update_core_cap(S, row)
     elif act == WEIGH:
         weigh(S, row)
     elif act == RENEW_VIEW:
-        channels.renew_view(S, row)
+        channels.notify_view_change(S, row)
     elif act in (PROBE, WRITE) and room(S) == 0:
         return -1
     elif act == PROBE:
         probe(S, row, pc, operation, int(amount), np.uint64(generation))
     elif act == WRITE:
         work = disk_time(S, row, amount, 1, np.uint64(generation), operation)
-        occupy(S, operation, 0, S.node[row].disk, codes.REPORT_PC, work)
+        start_io_job(S, operation, 0, S.node[row].disk, codes.REPORT_PC, work)
     elif act == CUT_SESSIONS:
-        call_completion.cut_sessions(S, row, pc)
+        call_completion.reset_connections_to(S, row, pc)
     elif act == CHANGE_NETWORK:
         pass  # somebody has changed its tables; those below want to know
     elif act == SIGN_OFF:
         if pc == 0:  # 1: the process will exit without closing its consumers
-            ask(S, S.queues, codes.SIGN_OFF, row, 0)
-        ask(S, S.wire, codes.STOPPING, row, 0)
+            call_unit(S, S.queues, codes.SIGN_OFF, row, 0)
+        call_unit(S, S.wire, codes.STOPPING, row, 0)
     elif act == TELL_MEMBER:
         rules = S.group[S.replica[row].group].rules
         invoke(rules, address_of(S), row, np.uint64(generation), pc, amount, operation)
     elif S.task[row].generation != generation:
         return 0
     elif act == FINISH:
-        call_completion.resume(S, row, pc)
+        call_completion.resume_task(S, row, pc)
     elif room(S) == 0:
         return -1
     else:
@@ -281,7 +284,7 @@ def control(address, act, row, generation, pc, operation, amount):
         else:
             wake(S, branch)
     if act in (START, RESTORE_INSTANCE, RESTORE_NODE):
-        ask(S, S.reports, codes.LIVES, 0, 0)
+        call_unit(S, S.reports, codes.DETECT_STARTS, 0, 0)
     if S.queues and (CRASH_INSTANCE <= act <= RESUME_NODE or act == CHANGE_NETWORK):
-        ask(S, S.queues, codes.LOOK, 0, 0)
+        call_unit(S, S.queues, codes.CHECK_LIVENESS, 0, 0)
     return 1

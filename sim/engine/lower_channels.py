@@ -12,9 +12,9 @@ from sim.engine.lower_state import LoweringState, put
 from sim.kernel.rpc.hooked import addresses
 from sim.kernel.state.codes import NONE, TCP
 from sim.kernel.state.hooks import set_array
-from sim.kernel.state.metric_tables import REPORT, VITALS
+from sim.kernel.state.metric_tables import LOAD_STATS, REPORT
 from sim.kernel.state.tables import CAPACITY
-from sim.kernel.transport.load_reports import REPORTS, reports
+from sim.kernel.transport.load_reports import REPORTS, handle_load_reports
 from sim.model import Balance
 from sim.model.balancing.policy import POLICIES
 
@@ -91,8 +91,8 @@ class ChannelLowering(LoweringState):
         """Let servers say how they are, where a policy asks for it. Returns what has to be kept."""
         if not any(POLICIES[name].needs_reports() for name in self.policy_row):
             return ()
-        self.state.reports = REPORTS.address(reports)
-        said, vitals = np.zeros(CAPACITY["task"], REPORT), np.zeros(len(self.instances), VITALS)
+        self.state.reports = REPORTS.address(handle_load_reports)
+        said, vitals = np.zeros(CAPACITY["task"], REPORT), np.zeros(len(self.instances), LOAD_STATS)
         vitals["deaths"] = NONE
         set_array(self.state, "reported", said)
         set_array(self.state, "vitals", vitals)

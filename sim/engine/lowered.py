@@ -17,7 +17,7 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import set_array
 from sim.kernel.state.metric_tables import SIGNAL
 from sim.kernel.state.tables import NODES
-from sim.kernel.transport.entry import WIRE, wire
+from sim.kernel.transport.entry import TRANSPORT_UNIT, handle_transport
 from sim.model import CallPolicy, Crowd, Model
 from sim.model.messaging import BrokerRules
 
@@ -165,7 +165,7 @@ class Lowered:
         wires = Wires(self.state, self.model, self.sites, self.laws)
         self.renew_laws()
         self.state.instances += len(wires.stations)
-        self.state.wire = WIRE.address(wire)
+        self.state.wire = TRANSPORT_UNIT.address(handle_transport)
         self.wires = wires
         return wires
 

@@ -12,7 +12,7 @@ from sim.core.distributions import Constant, DistributionTable
 from sim.engine.devices import add_device, add_node, check_room
 from sim.kernel.state.codes import EVENT_LOOP, GOROUTINES, IDEAL, NONE, TCP, UDP
 from sim.kernel.state.tables import annex
-from sim.kernel.transport.packets import AT_ONCE, NO_WAY
+from sim.kernel.transport.packets import AT_ONCE, NO_ROUTE
 from sim.model import Ideal, Link, Model, Network, Tcp, Transport, Udp
 from sim.model.network.routes import next_hops
 
@@ -132,7 +132,7 @@ class Wires:
     def find_ways(self) -> None:
         """Fill in which link comes next, from where, to where."""
         S, count = self.state, len(self.sites)
-        ways = np.full((count, count), NO_WAY if self.model.network.routed else AT_ONCE, np.int32)
+        ways = np.full((count, count), NO_ROUTE if self.model.network.routed else AT_ONCE, np.int32)
         if self.model.network.routed:
             up = {
                 pair: link.latency.mean() * float(S.link[self.rows[pair]].slowness)
@@ -140,10 +140,10 @@ class Wires:
                 if not S.link[self.rows[pair]].down
             }
             hops = next_hops(list(self.sites), up)
-            by_pair = np.full((count, count), NO_WAY, np.int32)
+            by_pair = np.full((count, count), NO_ROUTE, np.int32)
             for (sender, receiver), row in self.rows.items():
                 by_pair[self.sites[sender], self.sites[receiver]] = row
-            ways = np.where(hops >= 0, np.take_along_axis(by_pair, np.maximum(hops, 0), axis=1), NO_WAY)
+            ways = np.where(hops >= 0, np.take_along_axis(by_pair, np.maximum(hops, 0), axis=1), NO_ROUTE)
             np.fill_diagonal(ways, AT_ONCE)
         else:
             for (sender, receiver), row in self.rows.items():

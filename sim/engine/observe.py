@@ -17,7 +17,7 @@ from sim.engine.clock import Environment
 from sim.engine.observed.series import Block, Series
 from sim.engine.scopes import Grouping, place_groupings, stat_groupings
 from sim.engine.unanswered import unanswered
-from sim.kernel.metrics.windows import AREAS, BOOK, COUNTS, QUANTILES, end_last_window
+from sim.kernel.metrics.windows import AREAS, COUNTS, QUANTILES, TIME_SERIES, end_last_window
 from sim.kernel.state.codes import ALL
 
 FLOW_KINDS = ("source", "request", "call", "service", "done")
@@ -51,7 +51,7 @@ class Observer:
 
     def _open_book(self) -> tuple[Any, dict[str, np.ndarray]]:
         """The kernel's record of the windows, and the arrays that it points to."""
-        book = np.zeros(1, BOOK)[0]
+        book = np.zeros(1, TIME_SERIES)[0]
         places = [grouping for grouping, _ in self.place_groupings]
         book["stats"], book["places"] = len(self._flows[0].group), len(places[0].group)
         book["flows"], book["gauged"] = (sum(len(of.names) for of in kind) for kind in (self._flows, places))

@@ -23,10 +23,10 @@ class Tracer:
         self._trace["from_s"], self._trace["to_s"] = tracing.from_s, tracing.to_s
         self._trace["most"] = MASK // tracing.one_in
         tables.state["tracing"] = address_in_python(self._trace)
-        tables.state["tracer"] = KERNEL.address(traces.take_note)
+        tables.state["tracer"] = KERNEL.address(traces.handle_trace_event)
 
     def drain(self) -> None:
-        if self.tracing.thins and self._trace["length"] >= traces.NOTED:
+        if self.tracing.thins and self._trace["length"] >= traces.DRAIN_THRESHOLD:
             self._trace["most"] //= np.uint64(2)
             self._halved_s.append(float(self.tables.state["now"]))
         self._notes.append(self._trace["moment"][: int(self._trace["length"])].copy())

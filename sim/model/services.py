@@ -64,9 +64,9 @@ class ReplicatedLog(Log):
     asks_again: bool = True
 
     def lower(self, group: Any) -> None:
-        from sim.kernel.replication.log import LOG, log
+        from sim.kernel.replication.log import LOG, handle_raft_log
 
-        group.rules, group.broken_after = LOG.address(log), self.broken_after_s
+        group.rules, group.broken_after = LOG.address(handle_raft_log), self.broken_after_s
         group.heartbeat, group.patience, group.asks_again = self.heartbeat_s, self.patience_s, self.asks_again
 
 

@@ -48,7 +48,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_crash_empties_channels_and_frees_workers,
     ),
     "a cancelled sender sends": (
-        Mutant("sim.kernel.rpc.servers", "stop", "ask(S, S.pipes, codes.WITHDRAW, row, 0)", "pass"),
+        Mutant("sim.kernel.rpc.servers", "cancel_current_step", "ask(S, S.pipes, codes.WITHDRAW, row, 0)", "pass"),
         stories.test_a_sender_that_is_cancelled_sends_nothing,
     ),
     "select takes the first that is ready": (

@@ -65,7 +65,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_only_a_ping_finds_a_process_that_stands_still,
     ),
     "the user timeout waits for the next retransmission": (
-        Mutant("sim.kernel.transport.packets", "send_later", "given_up_at(S, p)", "np.inf"),
+        Mutant("sim.kernel.transport.packets", "schedule_retransmission", "given_up_at(S, p)", "np.inf"),
         stories.test_the_user_timeout_ends_one,
     ),
     "glibc gives up with the search list": (

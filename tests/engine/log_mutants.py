@@ -133,7 +133,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "paused members answer": (
         Mutant(
             "sim.kernel.resources.pauses",
-            "waits",
+            "targets_paused_process",
             "if kind >= NOTE:",
             "if kind >= NOTE:\n        return False\n    if kind == 99:",
         ),

@@ -13,7 +13,7 @@ import pytest
 
 from sim.engine import Run, simulate
 from sim.engine.observed.traces import Traced, Tracing, in_sample
-from sim.kernel.state.traces import NOTED
+from sim.kernel.state.traces import DRAIN_THRESHOLD
 from sim.scenario import load_text
 from tests.kernel.fingerprint import columns_of, everything
 
@@ -184,5 +184,5 @@ def test_notes_are_taken_whenever_there_are_many() -> None:
     """Also where one event makes more than there is room for between two looks."""
     text = ONE_PLACE.format(model="event_loop", cpu="10ms", arrivals="constant(5000/s)")
     _, trace = traced(text + "failures: {dies: {crash: api, at: 9s}}")
-    assert len(trace.notes) > 4 * NOTED
+    assert len(trace.notes) > 4 * DRAIN_THRESHOLD
     assert (trace.spans["outcome"] != "").all()

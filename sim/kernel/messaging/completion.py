@@ -1,7 +1,7 @@
-"""Requests until all that they caused is done: the request itself is answered, and its messages are handled.
+"""End-to-end completion: a request is complete when it has been answered and all messages it caused are handled.
 
-A message finds the request that caused it by source and number, which all its tasks carry. A request of which a message
-was lost or given up is never done: it counts as an error, as one that failed does by its outcome.
+An *origin* row tracks one such request. A message finds its origin by the source and request index that all tasks
+carry. If a message is lost or abandoned, the request counts as an error; a request that failed counts by its outcome.
 """
 
 from __future__ import annotations
@@ -11,25 +11,25 @@ import numpy as np
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.metrics.measure import count_offered, count_outcome
 from sim.kernel.state.codes import ERROR, NONE, OK
-from sim.kernel.state.lists import chain
-from sim.kernel.state.rows import give_back, take
+from sim.kernel.state.lists import singly_linked_list
+from sim.kernel.state.rows import allocate_row, free_row
 from sim.kernel.state.tables import CAPACITY, STATE
 
 BUCKETS = CAPACITY["bucket"]
-without = chain("next")
+remove_from_chain = singly_linked_list("next")
 
 
 @kernel(i8, i8, i8)
-def bucket_of(source, index):
+def origin_bucket(source, index):
     return (index + source * 65537) % BUCKETS
 
 
 @kernel(i8, STATE, i8, i8)
 def find_origin(S, source, index):
-    """The row of a request; -1: it is over, or it was never traffic's."""
+    """Return the origin row of a request, or -1 if it is complete or did not come from a traffic source."""
     if source == NONE:
         return NONE
-    row = S.bucket[bucket_of(source, index)] - 1
+    row = S.bucket[origin_bucket(source, index)] - 1
     while row != NONE and (S.origin[row].index != index or S.origin[row].source != source):
         row = S.origin[row].next
     return row
@@ -37,10 +37,10 @@ def find_origin(S, source, index):
 
 @kernel(void, STATE, i8)
 def open_origin(S, call_row):
-    """A request begins."""
+    """Start tracking the end-to-end completion of a new request."""
     call = S.call[call_row]
-    row = take(S.origins, S.origin)
-    origin, bucket = S.origin[row], bucket_of(call.source, call.index)
+    row = allocate_row(S.origins, S.origin)
+    origin, bucket = S.origin[row], origin_bucket(call.source, call.index)
     origin.source = call.source
     origin.index = call.index
     origin.open = 1
@@ -55,7 +55,7 @@ def open_origin(S, call_row):
 
 @kernel(void, STATE, i8)
 def close_origin(S, row):
-    """Nothing of a request is left to do. Its messages' rows are free, but for deliveries that are still under way."""
+    """Count a completed request and free its rows, except for messages whose delivery is still in flight."""
     origin = S.origin[row]
     count_outcome(S, S.source[origin.source].done, origin.failed, origin.measured, S.now - origin.started, np.inf, -1)
     message = origin.messages
@@ -64,22 +64,22 @@ def close_origin(S, row):
         S.message[message].origin = NONE
         free_message(S, message)
         message = following
-    bucket = bucket_of(origin.source, origin.index)
-    S.bucket[bucket] = without(S.bucket[bucket] - 1, S.origin, row) + 1
-    give_back(S.origins, S.origin, row)
+    bucket = origin_bucket(origin.source, origin.index)
+    S.bucket[bucket] = remove_from_chain(S.bucket[bucket] - 1, S.origin, row) + 1
+    free_row(S.origins, S.origin, row)
 
 
 @kernel(void, STATE, i8)
 def free_message(S, row):
-    """Give a message's row back, if neither its request nor a delivery needs it any more."""
+    """Free a message's row if neither its request nor a delivery still needs it."""
     message = S.message[row]
     if message.present == 0 and message.origin == NONE and message.calls == 0 and message.command == 0:
-        give_back(S.messages, S.message, row)
+        free_row(S.messages, S.message, row)
 
 
 @kernel(void, STATE, i8, i8)
-def answer_origin(S, call_row, outcome):
-    """A request has its outcome. If its messages are still to be handled, the run waits for them."""
+def record_origin_outcome(S, call_row, outcome):
+    """Record a request's outcome. If it has unhandled messages, the run keeps waiting for them."""
     call = S.call[call_row]
     row = find_origin(S, call.source, call.index)
     origin = S.origin[row]
@@ -94,18 +94,19 @@ def answer_origin(S, call_row, outcome):
 
 @kernel(void, STATE, i8, i8)
 def release_origin(S, message_row, is_done):
-    """One of its messages is handled, or will never be. What happens to a dead letter changes nothing any more."""
+    """Tell a message's request that the message was handled or never will be. Later calls (dead letters) are
+    ignored."""
     message = S.message[message_row]
     if message.origin == NONE:
         free_message(S, message_row)
     elif message.settled == 0:
         message.settled = 1
-        end_part(S, message.origin, is_done)
+        finish_origin_part(S, message.origin, is_done)
 
 
 @kernel(void, STATE, i8, i8)
-def end_part(S, row, is_done):
-    """Something that a request caused has ended."""
+def finish_origin_part(S, row, is_done):
+    """Record that one piece of a request's asynchronous work has ended, and close the request if it was the last."""
     origin = S.origin[row]
     if not is_done and origin.failed == OK:
         origin.failed = ERROR

@@ -1,12 +1,12 @@
-"""Go's channels between the workers of an instance, as kernel traffic. The kernel's entry to them.
+"""Go channels between the workers of an instance, and the kernel's entry point to them.
 
-The rules are those of Go 1.24 (`src/runtime/chan.go`, `select.go`). A send hands its work to a worker that waits; else
-it goes into the buffer; else the sender waits. Work is taken first in, first out, and when the buffer gets room, the
-work of the sender that has waited longest moves into it. A select chooses at random among the cases that are ready.
+The rules are those of Go 1.24 (`src/runtime/chan.go`, `select.go`). A send hands its work to a waiting worker;
+otherwise the work goes into the buffer; otherwise the sender blocks. Work is received in FIFO order. When the buffer
+has room again, the work of the longest-blocked sender moves into it. A select chooses at random among the ready cases.
 
-A *pipe* is one channel in one instance. Its list holds the buffer, and behind it the work of the senders that wait. All
-workers that range over a pipe are alike, so those that wait are a number. Work is a task row that a worker runs; it
-belongs to the request that sent it. Compiled apart from the main loop, as the wire is.
+A `go_channel` row is one channel in one instance. Its list holds the buffered work, followed by the work of blocked
+senders. All workers that range over a channel are identical, so idle workers are only counted. A work item is a task
+row that a worker runs; it belongs to the request that sent it. This module is compiled separately from the main loop.
 """
 
 from __future__ import annotations
@@ -16,31 +16,31 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import Unit, b1, f8, i8, kernel, u8, void
 from sim.core.compiled.keys import step_key
-from sim.kernel.resources.processors import settle
-from sim.kernel.rpc.call_completion import resume
+from sim.kernel.resources.processors import update_accounting
+from sim.kernel.rpc.call_completion import resume_task
 from sim.kernel.state import codes
-from sim.kernel.state.codes import AT_PIPE, IN_IO, IN_WORK, LATE, NONE, STEP
+from sim.kernel.state.codes import AT_CHANNEL, IN_IO, IN_WORK, LATE, NONE, STEP
 from sim.kernel.state.events import schedule, wake
 from sim.kernel.state.hooks import HOOK, state_at
-from sim.kernel.state.lists import linked
-from sim.kernel.state.rows import free_task, move_out, new_part
+from sim.kernel.state.lists import doubly_linked_list
+from sim.kernel.state.rows import detach_from_instance, free_task, new_subtask
 from sim.kernel.state.tables import STATE
 
-RUN_DOWN = -1
-"""In place of the program row of a select's clock: the clock itself."""
-WORK = np.uint64(0x574F524B)
-"""Salt by which the key of a worker's choice derives from that of its last work."""
-add_last, take_out = linked("head", "tail", "next", "previous")
+SELECT_TIMER = -1
+"""Value of `step.d` that marks the program row of a select's timer."""
+WORK_SALT = np.uint64(0x574F524B)
+"""Salt that derives the random key of a worker's next choice from the key of its last work item."""
+add_last, unlink_work = doubly_linked_list("head", "tail", "next", "previous")
 
-# The list of a pipe -------------------------------------------------------------------------------------------------
+# A channel's work list ----------------------------------------------------------------------------------------------
 
 
 @kernel(void, STATE, i8, i8)
-def append(S, p, row):
-    """Work goes to the end."""
+def append_work(S, p, row):
+    """Append a work item to a channel."""
     pipe = S.pipe[p]
     workers = S.instance[pipe.workers]
-    settle(S, pipe.workers)
+    update_accounting(S, pipe.workers)
     workers.in_system += 1
     workers.queue_length += 1
     add_last(pipe, S.task, row)
@@ -48,14 +48,14 @@ def append(S, p, row):
 
 
 @kernel(void, STATE, i8, i8)
-def remove(S, p, row):
-    """Work leaves, wherever it stands."""
+def remove_work(S, p, row):
+    """Remove a work item from any position in a channel."""
     pipe = S.pipe[p]
-    settle(S, pipe.workers)
+    update_accounting(S, pipe.workers)
     S.instance[pipe.workers].queue_length -= 1
     if pipe.parked == row:
         pipe.parked = S.task[row].next
-    take_out(pipe, S.task, row)
+    unlink_work(pipe, S.task, row)
     pipe.length -= 1
 
 
@@ -63,29 +63,32 @@ def remove(S, p, row):
 
 
 @kernel(b1, STATE, i8)
-def is_ready(S, p):
-    """Can a send go on at once?"""
+def can_send(S, p):
+    """Return whether a send to this channel can proceed without blocking."""
     workers = S.instance[S.pipe[p].workers]
     return workers.busy_workers < workers.workers or S.pipe[p].length < S.pipe[p].buffer
 
 
 @kernel(b1, STATE, i8)
-def is_awaited(S, row):
-    """Does a task still wait for the reply of some work?"""
+def is_reply_awaited(S, row):
+    """Return whether a task still waits for the reply to this work item."""
     work = S.task[row]
     return work.carries != NONE and S.task[work.carries].generation == work.carries_generation
 
 
 @kernel(i8, STATE, i8, i8)
 def new_work(S, sender, p):
-    """Work that a task sends into a pipe. If a worker sends it on, the first sender's reply waits for that too."""
+    """Create the work item that a task sends into a channel.
+
+    If the sender is itself a worker, the original sender's reply also waits for the new item.
+    """
     step = S.step[S.task[sender].pc]
-    row = new_part(S, sender)
+    row = new_subtask(S, sender)
     work = S.task[row]
     work.visit = derive(S.task[sender].visit, step.salt)
     work.pc = S.pipe[p].entry
     work.holds_worker = p + 1
-    work.state = AT_PIPE
+    work.state = AT_CHANNEL
     work.sibling_next = NONE
     work.carries = NONE
     root = sender
@@ -101,34 +104,34 @@ def new_work(S, sender, p):
 
 
 @kernel(void, STATE, i8, i8)
-def go_on(S, sender, row):
-    """A task's work was taken: on to the next step, or to wait for the reply."""
+def resume_sender(S, sender, row):
+    """Let a sender whose work was accepted run its next step, or wait for the reply."""
     task = S.task[sender]
     if S.step[task.pc].b:
         task.state = IN_WORK
         task.join_open = 1
         task.join_needed = 0
         return
-    if is_awaited(S, row):
+    if is_reply_awaited(S, row):
         S.task[S.task[row].carries].join_open += 1
     task.pc += 1
     wake(S, sender)
 
 
 @kernel(void, STATE, i8, f8)
-def count_working(S, sender, by):
-    """A worker that waits to send is blocked: it does not work, and is not free."""
+def adjust_active_workers(S, sender, by):
+    """Adjust the number of active workers when a worker blocks on a send or resumes. A blocked worker is not idle."""
     task = S.task[sender]
     if task.edge == NONE and task.holds_worker:
         workers = S.pipe[task.holds_worker - 1].workers
-        settle(S, workers)
+        update_accounting(S, workers)
         S.instance[workers].share += by
 
 
 @kernel(void, STATE, i8, i8)
-def withdraw(S, sender, taken):
-    """A task does not wait to send any more: all that it offered goes, but for what was taken (or -1)."""
-    count_working(S, sender, 1.0)
+def withdraw_send(S, sender, taken):
+    """Unblock a sender and withdraw all work that it offered, except the item `taken` (-1 for none)."""
+    adjust_active_workers(S, sender, 1.0)
     row = S.task[sender].awaits
     S.task[sender].awaits = NONE
     while row != NONE:
@@ -136,23 +139,23 @@ def withdraw(S, sender, taken):
         following = work.sibling_next
         if row != taken:
             if work.holds_worker:
-                remove(S, work.holds_worker - 1, row)
+                remove_work(S, work.holds_worker - 1, row)
                 S.instance[S.pipe[work.holds_worker - 1].workers].in_system -= 1
-            move_out(S, row)
+            detach_from_instance(S, row)
             free_task(S, row)
         row = following
 
 
 @kernel(void, STATE, i8)
-def wait_to_send(S, sender):
-    """No channel of a task's is ready: it offers its work to all of them, for as long as its patience lasts."""
+def block_sender(S, sender):
+    """Block a sender none of whose channels is ready, and offer its work to all of them until its timeout."""
     task = S.task[sender]
     step = S.step[task.pc]
-    task.state = AT_PIPE
+    task.state = AT_CHANNEL
     task.awaits = NONE
-    count_working(S, sender, -1.0)
+    adjust_active_workers(S, sender, -1.0)
     if step.x > 0.0:
-        clock = new_part(S, sender)
+        clock = new_subtask(S, sender)
         S.task[clock].state = IN_IO
         S.task[clock].pc = step.d
         S.task[clock].awaits = sender
@@ -165,14 +168,14 @@ def wait_to_send(S, sender):
         S.task[row].awaits = sender
         S.task[row].sibling_next = task.awaits
         task.awaits = row
-        append(S, p, row)
+        append_work(S, p, row)
         if S.pipe[p].parked == NONE:
             S.pipe[p].parked = row
 
 
 @kernel(void, STATE, i8)
-def give_up(S, sender):
-    """Nobody takes a task's work: it goes on with what it does instead."""
+def take_fallback_branch(S, sender):
+    """Continue a sender with its fallback steps, because no channel accepted its work."""
     task = S.task[sender]
     step = S.step[task.pc]
     task.pc = S.branch[step.a + step.c].pc
@@ -180,43 +183,43 @@ def give_up(S, sender):
 
 
 @kernel(void, STATE, i8, i8)
-def hand_over(S, sender, p):
-    """A pipe that is ready takes a task's work."""
+def enqueue_work(S, sender, p):
+    """Put a task's work into a ready channel, and start a worker if one is idle."""
     row = new_work(S, sender, p)
-    go_on(S, sender, row)
-    append(S, p, row)
+    resume_sender(S, sender, row)
+    append_work(S, p, row)
     workers = S.instance[S.pipe[p].workers]
     if workers.busy_workers < workers.workers:
         workers.busy_workers += 1
         workers.share += 1.0
-        begin(S, p)
+        start_work(S, p)
 
 
 @kernel(void, STATE, i8)
 def send(S, row):
-    """A task has reached a send, or the clock of one that waits has run down."""
+    """Run a task's send step, or handle the timeout of a blocked sender."""
     task = S.task[row]
     step = S.step[task.pc]
-    if step.d == RUN_DOWN:
+    if step.d == SELECT_TIMER:
         sender = task.awaits
-        withdraw(S, sender, NONE)
-        give_up(S, sender)
+        withdraw_send(S, sender, NONE)
+        take_fallback_branch(S, sender)
         return
     pipes, ready = S.instance[task.instance].pipes, 0
     for case in range(step.a, step.a + step.c):
-        ready += is_ready(S, pipes + S.branch[case].pc)
+        ready += can_send(S, pipes + S.branch[case].pc)
     if ready == 0:
         if step.x == 0.0:
-            give_up(S, row)
+            take_fallback_branch(S, row)
         else:
-            wait_to_send(S, row)
+            block_sender(S, row)
         return
     chosen = int(uniform(step_key(task.fresh, step.salt, task.visit), 0) * ready)
     for case in range(step.a, step.a + step.c):
         p = pipes + S.branch[case].pc
-        if is_ready(S, p):
+        if can_send(S, p):
             if chosen == 0:
-                hand_over(S, row, p)
+                enqueue_work(S, row, p)
                 return
             chosen -= 1
 
@@ -225,24 +228,24 @@ def send(S, row):
 
 
 @kernel(void, STATE, i8)
-def begin(S, p):
-    """A worker takes the oldest work of a pipe; the first sender that waits has its own in the buffer, or taken."""
+def start_work(S, p):
+    """Start a worker on a channel's oldest work item, and unblock the first blocked sender."""
     pipe = S.pipe[p]
     row, moved = pipe.head, pipe.parked
     if moved != NONE:
         pipe.parked = S.task[moved].next
-    remove(S, p, row)
+    remove_work(S, p, row)
     wake(S, row)
     if moved != NONE:
         sender = S.task[moved].awaits
         S.task[moved].awaits = NONE
-        withdraw(S, sender, moved)
-        go_on(S, sender, moved)
+        withdraw_send(S, sender, moved)
+        resume_sender(S, sender, moved)
 
 
 @kernel(void, STATE, i8, u8)
-def take_next(S, p, key):
-    """A worker of a pipe's is free: it takes work from one of its pipes that have some, or waits."""
+def receive_next_work(S, p, key):
+    """Let a free worker receive from a random non-empty channel that it ranges over, or mark it idle."""
     first, count, ready = S.pipe[p].first, S.pipe[p].count, 0
     for other in range(first, first + count):
         ready += S.pipe[other].length > 0
@@ -254,37 +257,37 @@ def take_next(S, p, key):
     for other in range(first, first + count):
         if S.pipe[other].length > 0:
             if chosen == 0:
-                begin(S, other)
+                start_work(S, other)
                 return
             chosen -= 1
 
 
 @kernel(void, STATE, i8, i8)
-def finish(S, row, succeeded):
-    """A worker has done its work: its sender gets the reply, and the worker takes the next work."""
+def finish_work(S, row, succeeded):
+    """Complete a work item: reply to its sender, and let the worker receive the next item."""
     work = S.task[row]
     p = work.holds_worker - 1
-    if is_awaited(S, row):
+    if is_reply_awaited(S, row):
         waiting = S.task[work.carries]
         waiting.join_open -= 1
         waiting.join_needed += 1 - succeeded
         if waiting.join_open == 0:
-            resume(S, work.carries, waiting.join_needed == 0)
-    key = derive(derive(work.fresh, work.visit), WORK)
-    settle(S, S.pipe[p].workers)
+            resume_task(S, work.carries, waiting.join_needed == 0)
+    key = derive(derive(work.fresh, work.visit), WORK_SALT)
+    update_accounting(S, S.pipe[p].workers)
     S.instance[S.pipe[p].workers].in_system -= 1
-    move_out(S, row)
+    detach_from_instance(S, row)
     free_task(S, row)
-    take_next(S, p, key)
+    receive_next_work(S, p, key)
 
 
 @kernel(void, STATE, i8)
-def empty(S, host):
-    """All that an instance's pipes and workers had died with it."""
+def clear_channels(S, host):
+    """Clear the channels and workers of an instance that has crashed."""
     first = S.instance[host].pipes
     for p in range(first, first + S.service[S.instance[host].service].pipe_count):
         pipe = S.pipe[p]
-        settle(S, pipe.workers)
+        update_accounting(S, pipe.workers)
         workers = S.instance[pipe.workers]
         workers.in_system = 0
         workers.queue_length = 0
@@ -296,19 +299,19 @@ def empty(S, host):
         pipe.parked = NONE
 
 
-PIPES = Unit("pipes")
+GO_CHANNELS = Unit("pipes")
 
 
-@PIPES.entry(*HOOK)
-def pipes(address, row, key, value, unused, what):
-    """The kernel's one way in. `row` is a task; for EMPTY_PIPES an instance."""
+@GO_CHANNELS.entry(*HOOK)
+def handle_go_channels(address, row, key, value, unused, what):
+    """Handle a kernel operation on Go channels. `row` is a task, or an instance for CLEAR_CHANNELS."""
     S = state_at(address)
     if what == codes.SEND:
         send(S, row)
     elif what == codes.WITHDRAW:
-        withdraw(S, row, NONE)
+        withdraw_send(S, row, NONE)
     elif what == codes.WORK_DONE:
-        finish(S, row, value)
-    elif what == codes.EMPTY_PIPES:
-        empty(S, row)
+        finish_work(S, row, value)
+    elif what == codes.CLEAR_CHANNELS:
+        clear_channels(S, row)
     return 0

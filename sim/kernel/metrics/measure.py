@@ -1,4 +1,4 @@
-"""Counting: who was offered what, how it ended, how long it took."""
+"""Counters for offered requests, their outcomes and their latencies."""
 
 from __future__ import annotations
 
@@ -22,23 +22,23 @@ def count_offered(S, stat_row, measured):
 
 
 @kernel(void, STATE, i8, f8, inline=True)
-def count_bin(S, row, latency_s):
-    """Add one to a histogram's bin, a little later.
+def increment_bin_deferred(S, row, latency_s):
+    """Increment a histogram bin, with a delay that hides the CPU cache miss.
 
-    With many servers a bin is hardly ever in the cache, and waiting for it would be a tenth of the run time. So the bin
-    is asked for now, and counted when PENDING others have come after it (or in `count_pending`).
+    With many servers a bin is rarely in the cache, and waiting for it would take a tenth of the run time. So the bin is
+    prefetched now, and incremented after PENDING later calls (or in `flush_pending_bins`).
     """
     bins = bins_of(S)
-    place = row * BINS + bin_of(latency_s)
-    prefetch(bins, place)
+    index = row * BINS + bin_of(latency_s)
+    prefetch(bins, index)
     S.pending_next = (S.pending_next + 1) % PENDING
     bins[S.pending[S.pending_next]] += _ONE
-    S.pending[S.pending_next] = place
+    S.pending[S.pending_next] = index
 
 
 @kernel(void, STATE)
-def count_pending(S):
-    """Bring the histograms up to date; their last row takes the counts of empty places."""
+def flush_pending_bins(S):
+    """Apply all deferred histogram increments. Empty slots point at the last histogram row, which is discarded."""
     bins = bins_of(S)
     for k in range(PENDING):
         bins[S.pending[k]] += _ONE
@@ -47,7 +47,7 @@ def count_pending(S):
 
 @kernel(void, STATE, i8, f8)
 def count_latency(S, stat_row, latency_s):
-    """An ok latency of the cohort: moments and histogram."""
+    """Add the latency of a successful measured request to the moments and the histogram."""
     stat = S.stat[stat_row]
     if stat.outcome[OK, COHORT] == 1:
         stat.shift = latency_s
@@ -58,12 +58,13 @@ def count_latency(S, stat_row, latency_s):
     stat.square_total += difference * difference
     stat.minimum = min(stat.minimum, latency_s)
     stat.maximum = max(stat.maximum, latency_s)
-    count_bin(S, stat_row, latency_s)
+    increment_bin_deferred(S, stat_row, latency_s)
 
 
 @kernel(void, STATE, i8, i8, i8, f8, f8, i8, inline=True)
 def count_outcome(S, stat_row, outcome, measured, latency_s, slo_s, other_bins):
-    """An end. Ok latencies outside the cohort enter the histogram `other_bins`, where there is one."""
+    """Count a finished request. Successes outside the measured cohort go to the histogram `other_bins`, if there is
+    one."""
     stat = S.stat[stat_row]
     stat.outcome[outcome, ALL] += 1
     stat.outcome[outcome, COHORT] += measured
@@ -76,4 +77,4 @@ def count_outcome(S, stat_row, outcome, measured, latency_s, slo_s, other_bins):
     if measured:
         count_latency(S, stat_row, latency_s)
     elif other_bins >= 0:
-        count_bin(S, other_bins, latency_s)
+        increment_bin_deferred(S, other_bins, latency_s)

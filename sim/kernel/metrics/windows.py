@@ -1,4 +1,4 @@
-"""Counting a window of the time series: what everything that is measured gained since the last window."""
+"""Time series windows: record how much each metric has increased since the previous window."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from sim.core.compiled.addresses import counts_at, floats_at, integers_at, recor
 from sim.core.compiled.histogram import BINS, BINS_PER_OCTAVE
 from sim.core.compiled.jit import KERNEL, f8, i8, kernel, u4s, u8, void
 from sim.core.compiled.row_types import row
-from sim.kernel.metrics.measure import count_pending
-from sim.kernel.state.codes import ADD_UP, ALL, CANCELLED, OK
-from sim.kernel.state.hooks import ask, bins_of, state_at
+from sim.kernel.metrics.measure import flush_pending_bins
+from sim.kernel.state.codes import ALL, CANCELLED, OK, UPDATE_AGES
+from sim.kernel.state.hooks import bins_of, call_unit, state_at
 from sim.kernel.state.request_tables import OUTCOME_COUNT
 from sim.kernel.state.tables import STATE
 
@@ -20,43 +20,43 @@ COUNT_COLUMNS, AREA_COLUMNS = len(COUNTS), len(AREAS)
 FAILED = COUNTS.index("failed")
 QUANTILES = (0.5, 0.99)
 TAIL_MINIMUM = 1
-"""Requests beyond a quantile that a window must hold before the quantile is shown. One is enough for what happened in
-this window; whoever estimates what usually happens needs more."""
+"""Minimum number of requests above a quantile for a window to report it. One is enough to describe this window; an
+estimate of typical behaviour needs more."""
 
-BOOK = row(
-    ("window", "i8"),  # windows counted so far
-    ("windows", "i8"),  # in all; the last one ends with the run
+TIME_SERIES = row(
+    ("window", "i8"),  # number of windows recorded so far
+    ("windows", "i8"),  # total number of windows; the last one ends with the run
     ("window_s", "f8"),
     ("stats", "i8"),  # stat rows
-    ("flows", "i8"),  # things that requests flow through
+    ("flows", "i8"),  # number of series that count requests
     ("places", "i8"),  # instance rows
-    ("gauged", "i8"),  # things that have areas
-    ("roots", "i8"),  # edges of sources
+    ("gauged", "i8"),  # number of time-weighted gauges
+    ("roots", "i8"),  # number of edges that start at a source
     ("sources", "i8"),
     # Addresses of arrays, with their shapes.
-    ("ends_s", "u8"),  # (windows + 1,), that of no window first
-    ("flow_of", "u8"),  # (stats, 2): the things that a row counts for; -1 for none
+    ("ends_s", "u8"),  # (windows + 1,): end times, preceded by the start of the first window
+    ("flow_of", "u8"),  # (stats, 2): the series that each stat row contributes to; -1 for none
     ("counts", "u8"),  # (windows, flows, COUNTS), since the start of the run
-    ("latency_s", "u8"),  # (windows, flows), of the ok requests of each window
-    ("latency_seen_s", "u8"),  # (stats,), of all windows so far
+    ("latency_s", "u8"),  # (windows, flows): latency sum of the successful requests of each window
+    ("latency_seen_s", "u8"),  # (stats,): latency sum of all windows so far
     ("gauged_of", "u8"),  # (places, 2)
     ("areas", "u8"),  # (windows, gauged, AREAS), integrals over each window
     ("areas_seen", "u8"),  # (places, AREAS)
-    ("root", "u8"),  # (roots, 3): source, and two rows of histograms that together hold its latencies
-    ("bins", "u8"),  # (BINS,), for work
+    ("root", "u8"),  # (roots, 3): source, and the two histogram rows that together hold its latencies
+    ("bins", "u8"),  # (BINS,): scratch space
     ("bins_seen", "u8"),  # (sources, BINS)
-    ("quantiles", "u8"),  # (windows, sources, QUANTILES): their bins; -1 for too few requests, BINS among the failures
+    ("quantiles", "u8"),  # (windows, sources, QUANTILES): bin; -1 if too few requests, BINS if among the failures
 )
-"""What is known of the windows of a run."""
-book_at = record_at(BOOK)
+"""State of a run's time series: sizes, and the addresses of its arrays."""
+time_series_at = record_at(TIME_SERIES)
 
 
-@kernel(void, STATE, BOOK)
-def count_flows(S, book):
-    flow_of, seen_s = integers_at(book.flow_of, 2 * book.stats), floats_at(book.latency_seen_s, book.stats)
-    end = (book.window + 1) * book.flows
-    counts, latency_s = integers_at(book.counts, end * COUNT_COLUMNS), floats_at(book.latency_s, end)
-    for stat_row in range(book.stats):
+@kernel(void, STATE, TIME_SERIES)
+def record_request_counts(S, series):
+    flow_of, seen_s = integers_at(series.flow_of, 2 * series.stats), floats_at(series.latency_seen_s, series.stats)
+    end = (series.window + 1) * series.flows
+    counts, latency_s = integers_at(series.counts, end * COUNT_COLUMNS), floats_at(series.latency_s, end)
+    for stat_row in range(series.stats):
         stat = S.stat[stat_row]
         ended = 0
         for outcome in range(OUTCOME_COUNT):
@@ -66,9 +66,9 @@ def count_flows(S, book):
         seen_s[stat_row] = stat.flow_total
         for column in range(2):
             if flow_of[2 * stat_row + column] >= 0:
-                thing = book.window * book.flows + flow_of[2 * stat_row + column]
-                latency_s[thing] += gained_s
-                at = thing * COUNT_COLUMNS
+                series_row = series.window * series.flows + flow_of[2 * stat_row + column]
+                latency_s[series_row] += gained_s
+                at = series_row * COUNT_COLUMNS
                 counts[at] += stat.offered[ALL]
                 counts[at + 1] += ok
                 counts[at + 2] += stat.good[ALL]
@@ -76,67 +76,77 @@ def count_flows(S, book):
                 counts[at + 4] += cancelled
 
 
-@kernel(void, STATE, BOOK)
-def count_places(S, book):
-    """An instance is not settled for this: that would split the sums of its virtual clock, and so change the last bits
-    of its results."""
-    gauged_of, seen = integers_at(book.gauged_of, 2 * book.places), floats_at(book.areas_seen, 3 * book.places)
-    areas = floats_at(book.areas, (book.window + 1) * book.gauged * AREA_COLUMNS)
-    for place_row in range(book.places):
-        place = S.instance[place_row]
-        since_s = S.now - place.settled
+@kernel(void, STATE, TIME_SERIES)
+def record_gauges(S, series):
+    """Record each instance's time-weighted gauges for the current window.
+
+    Instances are not settled here: that would split the sums of their virtual clocks and change the last bits of
+    results.
+    """
+    gauged_of, previous = (
+        integers_at(series.gauged_of, 2 * series.places),
+        floats_at(series.areas_seen, 3 * series.places),
+    )
+    areas = floats_at(series.areas, (series.window + 1) * series.gauged * AREA_COLUMNS)
+    for instance_row in range(series.places):
+        instance = S.instance[instance_row]
+        since_s = S.now - instance.settled
         totals = (
-            place.in_system_area + place.in_system * since_s,
-            place.queue_area + (place.queue_length + place.held_back) * since_s,
-            place.busy_area + place.share * since_s,
+            instance.in_system_area + instance.in_system * since_s,
+            instance.queue_area + (instance.queue_length + instance.held_back) * since_s,
+            instance.busy_area + instance.share * since_s,
         )
         for area in range(AREA_COLUMNS):
-            gained = totals[area] - seen[3 * place_row + area]
-            seen[3 * place_row + area] = totals[area]
+            gained = totals[area] - previous[3 * instance_row + area]
+            previous[3 * instance_row + area] = totals[area]
             for column in range(2):
-                if gauged_of[2 * place_row + column] >= 0:
-                    thing = book.window * book.gauged + gauged_of[2 * place_row + column]
-                    areas[thing * AREA_COLUMNS + area] += gained
+                if gauged_of[2 * instance_row + column] >= 0:
+                    series_row = series.window * series.gauged + gauged_of[2 * instance_row + column]
+                    areas[series_row * AREA_COLUMNS + area] += gained
 
 
 @kernel(void, u4s, u4s, u4s)
-def gather(one, other, to):
-    for place in range(len(to)):
-        to[place] += one[place] + other[place]
+def add_histograms(one, other, to):
+    for index in range(len(to)):
+        to[index] += one[index] + other[index]
 
 
 @kernel(i8, u4s, u4s)
-def keep_gains(counts, seen):
-    """Turn counts since the start into counts since the last window; returns their sum."""
+def convert_to_deltas(counts, previous):
+    """Replace cumulative counts with their increase since the last window, and return the total increase."""
     gained = 0
-    for place in range(len(counts)):
-        count = counts[place]
-        counts[place] = count - seen[place]
-        gained += np.int64(counts[place])
-        seen[place] = count
+    for index in range(len(counts)):
+        count = counts[index]
+        counts[index] = count - previous[index]
+        gained += np.int64(counts[index])
+        previous[index] = count
     return gained
 
 
-@kernel(void, STATE, BOOK)
-def find_quantiles(S, book):
-    histograms, counts, seen = bins_of(S), counts_at(book.bins, BINS), counts_at(book.bins_seen, book.sources * BINS)
-    root = integers_at(book.root, 3 * book.roots)
-    found = integers_at(book.quantiles, (book.window + 1) * book.sources * len(QUANTILES))
-    totals = integers_at(book.counts, (book.window + 1) * book.flows * COUNT_COLUMNS)
-    for source in range(book.sources):
+@kernel(void, STATE, TIME_SERIES)
+def find_quantiles(S, series):
+    histograms, counts, previous = (
+        bins_of(S),
+        counts_at(series.bins, BINS),
+        counts_at(series.bins_seen, series.sources * BINS),
+    )
+    root = integers_at(series.root, 3 * series.roots)
+    found = integers_at(series.quantiles, (series.window + 1) * series.sources * len(QUANTILES))
+    totals = integers_at(series.counts, (series.window + 1) * series.flows * COUNT_COLUMNS)
+    for source in range(series.sources):
         counts[:] = 0
-        for edge in range(book.roots):
+        for edge in range(series.roots):
             if root[3 * edge] == source:
                 one, other = root[3 * edge + 1] * BINS, root[3 * edge + 2] * BINS
-                gather(histograms[one : one + BINS], histograms[other : other + BINS], counts)
-        answered = keep_gains(counts, seen[source * BINS : (source + 1) * BINS])
-        thing = book.window * book.flows + source  # sources are the first things
-        total = answered + totals[thing * COUNT_COLUMNS + FAILED]
-        if book.window > 0:
-            total -= totals[(thing - book.flows) * COUNT_COLUMNS + FAILED]
+                add_histograms(histograms[one : one + BINS], histograms[other : other + BINS], counts)
+        answered = convert_to_deltas(counts, previous[source * BINS : (source + 1) * BINS])
+        series_row = series.window * series.flows + source  # the sources' series come first
+        total = answered + totals[series_row * COUNT_COLUMNS + FAILED]
+        if series.window > 0:
+            total -= totals[(series_row - series.flows) * COUNT_COLUMNS + FAILED]
         block, below = 0, np.int64(0)
         for number in range(len(QUANTILES)):
-            to = (book.window * book.sources + source) * len(QUANTILES) + number
+            to = (series.window * series.sources + source) * len(QUANTILES) + number
             found[to] = -1
             if total * (1.0 - QUANTILES[number]) < TAIL_MINIMUM:
                 continue
@@ -156,28 +166,28 @@ def find_quantiles(S, book):
             found[to] = at
 
 
-@kernel(f8, BOOK)
-def next_end(book):
-    """When the present window ends; infinite for the last one."""
-    if book.window + 1 >= book.windows:
+@kernel(f8, TIME_SERIES)
+def next_window_end(series):
+    """Return the end time of the current window, or infinity for the last window."""
+    if series.window + 1 >= series.windows:
         return np.inf
-    last_s = floats_at(book.ends_s, book.windows + 1)[book.window]
-    return last_s + ((book.window + 1) * book.window_s - last_s)
+    last_s = floats_at(series.ends_s, series.windows + 1)[series.window]
+    return last_s + ((series.window + 1) * series.window_s - last_s)
 
 
-@kernel(void, STATE, BOOK)
-def count_window(S, book):
-    """The present window ends now."""
-    count_pending(S)
-    ask(S, S.queues, ADD_UP, 0, 0)
-    count_flows(S, book)
-    count_places(S, book)
-    find_quantiles(S, book)
-    book.window += 1
-    floats_at(book.ends_s, book.windows + 1)[book.window] = S.now
+@kernel(void, STATE, TIME_SERIES)
+def close_window(S, series):
+    """Record all metrics of the current window and start the next one."""
+    flush_pending_bins(S)
+    call_unit(S, S.queues, UPDATE_AGES, 0, 0)
+    record_request_counts(S, series)
+    record_gauges(S, series)
+    find_quantiles(S, series)
+    series.window += 1
+    floats_at(series.ends_s, series.windows + 1)[series.window] = S.now
 
 
 @KERNEL.entry(void, u8)
 def end_last_window(address):
     S = state_at(address)
-    count_window(S, book_at(S.book))
+    close_window(S, time_series_at(S.book))

@@ -1,7 +1,8 @@
-"""Logs by their ends: which entries two of them share.
+"""Compare replicated logs by their last entries, to find which entries they share.
 
-A leader appends, and its log as it was elected is the base of its epoch. So a log that ends with entry i of epoch e is
-the base of e and the entries of e up to i (log matching, Ongaro & Ousterhout, section 5.3), and is told by this pair.
+An *epoch* is one leader's tenure, and its base is that leader's log at election. A log that ends with entry i of epoch
+e consists of the base of e and the entries of e up to i (log matching, Ongaro & Ousterhout, section 5.3), so this pair
+identifies it.
 """
 
 from __future__ import annotations
@@ -13,20 +14,20 @@ from sim.kernel.state.tables import STATE
 
 
 @kernel(void, POSITION, POSITION)
-def put(to, source):
+def copy_position(to, source):
     to.epoch = source.epoch
     to.index = source.index
     to.offset = source.offset
 
 
 @kernel(b1, POSITION, POSITION)
-def is_same(a, b):
+def is_same_position(a, b):
     return a.epoch == b.epoch and a.index == b.index
 
 
 @kernel(b1, STATE, POSITION, i8, i8)
-def holds(S, end, epoch, index):
-    """Does the log that ends at `end` have entry `index` of `epoch`? Each has the one before the first."""
+def contains_entry(S, end, epoch, index):
+    """Return whether the log that ends at `end` contains entry `index` of `epoch`. Every log contains index 0."""
     if index == 0:
         return True
     e, upper = end.epoch, end.index
@@ -39,8 +40,8 @@ def holds(S, end, epoch, index):
 
 
 @kernel(void, STATE, POSITION, POSITION, POSITION)
-def meet(S, to, a, b):
-    """Set `to`, which may be one of the two, to the last entry that the logs which end at `a` and `b` share."""
+def find_common_prefix(S, to, a, b):
+    """Set `to` to the last entry shared by the logs that end at `a` and `b`. `to` may alias either of them."""
     epoch, index, offset = a.epoch, a.index, a.offset
     while epoch != NONE:
         other, other_index, other_offset = b.epoch, b.index, b.offset

@@ -1,9 +1,9 @@
-"""Notes: all that one member of a group has to tell another at one time, as one message.
+"""Messages between the members of a replica group, and the rows of client requests (proposals).
 
-Members talk over TCP (etcd's rafthttp): notes come in the order in which they were sent. A network of mere latencies
-loses none. On the wire each is a packet; what is lost is sent again after 200 ms, then after twice as long and so on,
-until the connection counts as broken, after 5 s (rafthttp's read and write timeouts): then the note is given up, and
-its sender knows.
+A *peer message* combines everything that one member sends to another at one time. Members use TCP (etcd's rafthttp), so
+messages arrive in order. A latency-only network loses none. With the transport model each message is a packet. A lost
+one is retransmitted after 200 ms with exponential backoff, until the connection counts as broken after 5 s (rafthttp's
+read and write timeouts). The message is then dropped, and its sender is notified.
 """
 
 from __future__ import annotations
@@ -13,39 +13,41 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.rpc.latency import instance_latency
-from sim.kernel.state.codes import DATA, NONE, NOTE, SEND_NOTE, SIGNAL_COMMAND
+from sim.kernel.state.codes import DATA, NONE, PEER_MESSAGE, SEND_PEER_MESSAGE, SIGNAL_COMMAND
 from sim.kernel.state.events import schedule
-from sim.kernel.state.hooks import ask
-from sim.kernel.state.lists import first_in_first_out, linked
-from sim.kernel.state.rows import give_back, note_for_control, take
+from sim.kernel.state.hooks import call_unit
+from sim.kernel.state.lists import doubly_linked_list, fifo_list
+from sim.kernel.state.rows import allocate_row, free_row, queue_signal
 from sim.kernel.state.tables import STATE
 
-OWN_BYTES = 200.0
-"""Of a note without entries."""
-NOTE_SALT = np.uint64(0x4E4F5445)
-append_note, _ = first_in_first_out("first", "last", "behind")
-append_pending, remove_pending = linked("pending_head", "pending_tail", "pending_next", "pending_previous")
-append_written, remove_written = linked("appended_head", "appended_tail", "appended_next", "appended_previous")
+HEADER_BYTES = 200.0
+"""Size of a peer message without entries, in bytes."""
+MESSAGE_SALT = np.uint64(0x4E4F5445)
+append_in_flight, _ = fifo_list("first", "last", "behind")
+append_pending, remove_pending = doubly_linked_list("pending_head", "pending_tail", "pending_next", "pending_previous")
+append_written, remove_written = doubly_linked_list(
+    "appended_head", "appended_tail", "appended_next", "appended_previous"
+)
 
 
 @kernel(i8, STATE, i8, i8)
-def peer_of(S, r, other):
-    """The row that holds what a replica knows of another one of its group."""
+def peer_row(S, r, other):
+    """Return the row that holds replica `r`'s state about another member of its group."""
     return S.replica[r].peers + other - S.group[S.replica[r].group].first
 
 
 @kernel(u8, STATE, i8)
-def next_key(S, r):
-    """The key of a replica's next draw."""
+def next_random_key(S, r):
+    """Return the key for a replica's next random draw."""
     replica = S.replica[r]
     replica.draws += 1
     return derive(replica.key, np.uint64(replica.draws))
 
 
 @kernel(i8, STATE, i8, i8)
-def new_note(S, sender, receiver):
-    """A note that says nothing yet."""
-    n = take(S.notes, S.note)
+def new_peer_message(S, sender, receiver):
+    """Allocate an empty peer message."""
+    n = allocate_row(S.notes, S.note)
     note = S.note[n]
     note.sender = sender
     note.receiver = receiver
@@ -56,7 +58,7 @@ def new_note(S, sender, receiver):
     note.wired = 0
     note.here = 0
     note.void = 0
-    note.bytes = OWN_BYTES
+    note.bytes = HEADER_BYTES
     note.append = 0
     note.ack = 0
     note.beat = 0
@@ -68,32 +70,34 @@ def new_note(S, sender, receiver):
 
 
 @kernel(void, STATE, i8)
-def free_note(S, n):
+def free_peer_message(S, n):
     S.note[n].generation += 1
-    give_back(S.notes, S.note, n)
+    free_row(S.notes, S.note, n)
 
 
 @kernel(void, STATE, i8)
-def send_note(S, n):
+def send_peer_message(S, n):
     note = S.note[n]
-    note.key = derive(next_key(S, note.sender), NOTE_SALT)
+    note.key = derive(next_random_key(S, note.sender), MESSAGE_SALT)
     note.sent = S.now
-    stream = S.peer[peer_of(S, note.sender, note.receiver)]
+    stream = S.peer[peer_row(S, note.sender, note.receiver)]
     if S.wire:
         note.wired = 1
-        append_note(stream, S.note, n)
-        ask(S, S.wire, SEND_NOTE, n, 0)
+        append_in_flight(stream, S.note, n)
+        call_unit(S, S.wire, SEND_PEER_MESSAGE, n, 0)
     else:
         sender, receiver = S.replica[note.sender].instance, S.replica[note.receiver].instance
         stream.arrives = max(S.now + instance_latency(S, sender, receiver, note.key), stream.arrives)
-        schedule(S, stream.arrives, DATA, NOTE, n, note.generation)
+        schedule(S, stream.arrives, DATA, PEER_MESSAGE, n, note.generation)
 
 
 @kernel(i8, STATE, i8)
-def give_up_stream(S, n):
-    """With a note its connection is given up: what else was on its way is lost, and ends as its packets come in.
-    Returns those that have, linked by `next`, and the note itself behind them."""
-    stream = S.peer[peer_of(S, S.note[n].sender, S.note[n].receiver)]
+def abort_stream(S, n):
+    """Abort the connection of message `n`. Other messages in flight are lost, and are freed as their packets arrive.
+
+    Return the messages that have already arrived, linked by `next` and followed by `n`.
+    """
+    stream = S.peer[peer_row(S, S.note[n].sender, S.note[n].receiver)]
     other, head, tail = stream.first, n, NONE
     stream.first = NONE
     while other != NONE:
@@ -113,9 +117,11 @@ def give_up_stream(S, n):
 
 @kernel(void, STATE, i8, i8)
 def close_stream(S, r, other):
-    """A member opens a new connection to another one. What is on its way in the old one is lost, and no news: it ends
-    as its packets come in."""
-    stream = S.peer[peer_of(S, r, other)]
+    """Drop the old connection when a member reconnects to a peer.
+
+    Messages in flight are lost without notifying the sender, and are freed as their packets arrive.
+    """
+    stream = S.peer[peer_row(S, r, other)]
     n = stream.first
     stream.first = NONE
     while n != NONE:
@@ -125,22 +131,24 @@ def close_stream(S, r, other):
         note.wired = 0
         note.deaths = NONE
         if note.here:
-            free_note(S, n)
+            free_peer_message(S, n)
         n = following
 
 
 @kernel(i8, STATE, i8)
-def arrivals(S, n):
-    """A note comes in, on the wire after all that was sent before it. Returns the first of those that can be taken
-    now, linked by `next`; -1: there is none."""
+def deliverable_messages(S, n):
+    """Record that message `n` has arrived, and return the messages that can now be delivered in order.
+
+    The result is the head of a list linked by `next`, or -1 if earlier messages are still missing.
+    """
     note = S.note[n]
     note.next = NONE
     if note.wired == 0:
         return n
     if note.void:
-        return give_up_stream(S, n)
+        return abort_stream(S, n)
     note.here = 1
-    stream = S.peer[peer_of(S, note.sender, note.receiver)]
+    stream = S.peer[peer_row(S, note.sender, note.receiver)]
     head, tail = stream.first, NONE
     while stream.first != NONE and S.note[stream.first].here:
         tail = stream.first
@@ -157,9 +165,9 @@ def arrivals(S, n):
 
 @kernel(i8, STATE, i8, i8, i8, f8)
 def new_proposal(S, r, task, number, bytes_):
-    """A request that a task makes at a replica, or the control plane (`task` is -1); it stands in the list of those
-    that wait there."""
-    p = take(S.proposals, S.proposal)
+    """Allocate a request of a task, or of the control plane if `task` is -1, and add it to the replica's pending
+    list."""
+    p = allocate_row(S.proposals, S.proposal)
     proposal = S.proposal[p]
     proposal.replica = r
     proposal.task = task
@@ -179,13 +187,13 @@ def new_proposal(S, r, task, number, bytes_):
 @kernel(void, STATE, i8)
 def free_proposal(S, p):
     if S.proposal[p].task == NONE and S.proposal[p].index == 0:
-        note_for_control(S, SIGNAL_COMMAND, NONE, NONE, S.proposal[p].number, 0)
-    give_back(S.proposals, S.proposal, p)
+        queue_signal(S, SIGNAL_COMMAND, NONE, NONE, S.proposal[p].number, 0)
+    free_row(S.proposals, S.proposal, p)
 
 
 @kernel(void, STATE, i8)
-def unlist(S, p):
-    """A request leaves its list by `next`."""
+def unlink_proposal(S, p):
+    """Mark a proposal as removed from its `next` list, and free it if it is done."""
     proposal = S.proposal[p]
     proposal.listed = 0
     proposal.next = NONE
@@ -195,14 +203,14 @@ def unlist(S, p):
 
 @kernel(void, STATE, i8, i8)
 def mark_appended(S, p, epoch):
-    """A write stands in a log, under its index."""
+    """Record that a write has been appended to a log in `epoch`."""
     S.proposal[p].epoch = epoch
     append_written(S.replica[S.proposal[p].replica], S.proposal, p)
 
 
 @kernel(void, STATE, i8)
-def forget_proposal(S, p):
-    """Nobody waits for a request any more; its row stays for as long as it stands in a list by `next`."""
+def release_proposal(S, p):
+    """Stop waiting for a proposal. Its row stays allocated while it is in a `next` list."""
     proposal = S.proposal[p]
     replica = S.replica[proposal.replica]
     remove_pending(replica, S.proposal, p)
@@ -214,9 +222,9 @@ def forget_proposal(S, p):
 
 
 @kernel(void, STATE, i8)
-def unlist_all(S, first):
-    """A list by `next` is given up."""
+def unlink_proposals(S, first):
+    """Unlink all proposals of the `next` list that starts at `first`."""
     while first != NONE:
         following = S.proposal[first].next
-        unlist(S, first)
+        unlink_proposal(S, first)
         first = following

@@ -3,45 +3,47 @@
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.replication.epochs import holds, put
-from sim.kernel.replication.messages import forget_proposal, mark_appended, unlist
-from sim.kernel.rpc.call_completion import resume
+from sim.kernel.replication.epochs import contains_entry, copy_position
+from sim.kernel.replication.messages import mark_appended, release_proposal, unlink_proposal
+from sim.kernel.rpc.call_completion import resume_task
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
-from sim.kernel.state.lists import first_in_first_out
-from sim.kernel.state.rows import note_for_control, tell_control
+from sim.kernel.state.lists import fifo_list
+from sim.kernel.state.rows import queue_signal, signal_control
 from sim.kernel.state.tables import STATE
 
-append_outgoing, take_outgoing = first_in_first_out("outgoing_head", "outgoing_tail", "next")
+append_outgoing, take_outgoing = fifo_list("outgoing_head", "outgoing_tail", "next")
 
 
 @kernel(void, STATE, i8)
-def stir(S, r):
-    """Let a member's loop take a turn, after all that arrives at this time."""
+def schedule_member_loop(S, r):
+    """Schedule an iteration of a member's loop, after all other events that are due now."""
     replica = S.replica[r]
     if replica.turning == 0 and replica.flushing != codes.RUNS_FLUSH:
         replica.turning = 1
-        schedule(S, S.now, DATA, codes.TURN, r, replica.generation)
+        schedule(S, S.now, DATA, codes.MEMBER_LOOP, r, replica.generation)
 
 
 @kernel(void, STATE, i8, i8)
-def finish(S, p, outcome):
-    """A request has its answer: its task goes on, if it still is there; or the control plane hears of it, except for a
-    command that it hears to be applied."""
+def complete_proposal(S, p, outcome):
+    """Complete a request: resume its task if it still exists, or signal the control plane.
+
+    A successful command is not signalled here, because the control plane is told when it is applied.
+    """
     proposal = S.proposal[p]
     task = proposal.task
     if task == NONE:
         if outcome != codes.OK or proposal.index == NONE:
-            tell_control(S, codes.SIGNAL_ANSWERED, proposal.replica, 0, proposal.number, outcome)
+            signal_control(S, codes.SIGNAL_ANSWERED, proposal.replica, 0, proposal.number, outcome)
     elif S.task[task].generation == proposal.task_generation:
-        resume(S, task, outcome == codes.OK)
-    forget_proposal(S, p)
+        resume_task(S, task, outcome == codes.OK)
+    release_proposal(S, p)
 
 
 @kernel(void, STATE, i8, i8)
-def end_round(S, r, outcome):
-    """The reads of a round are answered."""
+def finish_read_batch(S, r, outcome):
+    """Complete all reads of the current batch with `outcome`."""
     replica = S.replica[r]
     p = replica.round_head
     replica.round_head = NONE
@@ -49,33 +51,35 @@ def end_round(S, r, outcome):
     while p != NONE:
         following = S.proposal[p].next
         if S.proposal[p].done == 0:
-            finish(S, p, outcome)
-        unlist(S, p)
+            complete_proposal(S, p, outcome)
+        unlink_proposal(S, p)
         p = following
 
 
 @kernel(void, STATE, i8)
 def apply_committed(S, r):
-    """Answer the writes that were made at this member and are committed. Other writes in the list are not in its log
-    any more: they wait until they time out, as in etcd."""
+    """Answer the committed writes that were submitted at this member.
+
+    Writes that are no longer in its log wait until they time out, as in etcd.
+    """
     replica = S.replica[r]
     if replica.applied < S.group[replica.group].commanded:
-        tell_control(S, codes.SIGNAL_APPLIED, r, replica.commit.epoch, replica.commit.index, 0)
+        signal_control(S, codes.SIGNAL_APPLIED, r, replica.commit.epoch, replica.commit.index, 0)
     replica.applied = replica.commit.index
     p = replica.appended_head
     while p != NONE:
         proposal = S.proposal[p]
         following = proposal.appended_next
-        if holds(S, replica.last, proposal.epoch, proposal.index):
+        if contains_entry(S, replica.last, proposal.epoch, proposal.index):
             if proposal.index > replica.applied:
                 return
-            finish(S, p, codes.OK)
+            complete_proposal(S, p, codes.OK)
         p = following
 
 
 @kernel(void, STATE, i8)
-def sweep_later(S, r):
-    """Look again when the request that has waited for the longest has waited for too long."""
+def schedule_expiry(S, r):
+    """Schedule a check for the time at which the oldest pending request times out."""
     replica = S.replica[r]
     if replica.sweeping == 0 and replica.pending_head != NONE:
         replica.sweeping = 1
@@ -85,46 +89,49 @@ def sweep_later(S, r):
 
 @kernel(void, STATE, i8)
 def sweep(S, r):
-    """Requests that have waited for too long are answered with an error; what was proposed may yet be committed."""
+    """Fail the requests that have timed out. A write that was already proposed may still be committed."""
     replica = S.replica[r]
     replica.sweeping = 0
     patience = S.group[replica.group].patience
     while replica.pending_head != NONE and S.proposal[replica.pending_head].started + patience <= S.now:
-        finish(S, replica.pending_head, codes.TIMEOUT)
+        complete_proposal(S, replica.pending_head, codes.TIMEOUT)
     p = replica.round_head
     while p != NONE and S.proposal[p].done:
         p = S.proposal[p].next
     if replica.reading == codes.ASKED and p == NONE:
-        end_round(S, r, codes.TIMEOUT)
-        stir(S, r)
-    sweep_later(S, r)
+        finish_read_batch(S, r, codes.TIMEOUT)
+        schedule_member_loop(S, r)
+    schedule_expiry(S, r)
 
 
 @kernel(void, STATE, i8, i8)
-def call_for(S, r, row):
-    """A leader sends entries to a peer in its next turn; a probe has those that there are now."""
+def request_append(S, r, row):
+    """Make the leader send entries to a peer in its next iteration. A probe carries the entries that exist now."""
     peer = S.peer[row]
     if peer.probing == 0:
         peer.force = 1
     elif peer.probed == 0:
         peer.probed = 1
         peer.probe = 1
-        put(peer.upto, S.replica[r].last)
+        copy_position(peer.upto, S.replica[r].last)
 
 
 @kernel(void, STATE, i8)
-def call_for_probes(S, r):
+def request_probe_appends(S, r):
     """Send a leader's new entries also to peers that it only probes."""
     replica = S.replica[r]
     for row in range(replica.peers, replica.peers + S.group[replica.group].count):
         if S.peer[row].probing:
-            call_for(S, r, row)
+            request_append(S, r, row)
 
 
 @kernel(void, STATE, i8, i8)
 def propose(S, r, p):
-    """A leader appends a write; another forwards it, or waits for a leader. One that hands over drops it, and says so
-    where it was made there (etcd: ErrProposalDropped)."""
+    """Append a write at the leader; at a follower, forward it or hold it until there is a leader.
+
+    A leader that is transferring leadership drops the write, and fails it if it was submitted there (etcd:
+    ErrProposalDropped).
+    """
     replica, proposal = S.replica[r], S.proposal[p]
     if replica.leading == 0:
         proposal.listed = 1
@@ -132,22 +139,22 @@ def propose(S, r, p):
         return
     if replica.handing:
         if proposal.replica == r and proposal.done == 0:
-            finish(S, p, codes.REFUSED)
+            complete_proposal(S, p, codes.REFUSED)
         return
     replica.last.index += 1
     replica.last.offset += proposal.bytes
     proposal.index = replica.last.index
     if proposal.task == NONE:
         S.group[replica.group].commanded = proposal.index
-        note_for_control(S, codes.SIGNAL_COMMAND, r, replica.last.epoch, proposal.number, proposal.index)
+        queue_signal(S, codes.SIGNAL_COMMAND, r, replica.last.epoch, proposal.number, proposal.index)
     if proposal.done == 0:
         mark_appended(S, p, replica.last.epoch)
-    call_for_probes(S, r)
+    request_probe_appends(S, r)
 
 
 @kernel(void, STATE, i8, i8)
-def take_forwarded(S, r, p):
-    """Writes from another member come in, in the list that begins with `p`."""
+def propose_forwarded(S, r, p):
+    """Propose the writes that another member forwarded, in the list that starts at `p`."""
     while p != NONE:
         proposal = S.proposal[p]
         following = proposal.next
@@ -156,5 +163,5 @@ def take_forwarded(S, r, p):
         done = proposal.done
         propose(S, r, p)
         if done and S.replica[r].leading:
-            unlist(S, p)
+            unlink_proposal(S, p)
         p = following

@@ -1,8 +1,8 @@
-"""Errands: what a task or a packet waits for elsewhere, in a queue that processors serve: a disk's, a link's.
+"""I/O jobs: the time that a task or packet spends at a disk or a link, modelled as a burst on a processor.
 
-An errand is a task row of its own that runs one burst and names the row that it `carries` (of the control plane's, the
-number that it waits for). It holds no worker, answers
-nobody and has no edge. What is cancelled or killed is gone by its generation; the errand is not recalled.
+An I/O job has its own task row, which runs one burst. Its field `carries` names the row that waits for it (for the
+control plane, the operation number). It holds no worker, has no edge and sends no response. If the waiting row is
+cancelled or killed, the job still runs, and the generation check discards its result.
 """
 
 from __future__ import annotations
@@ -12,62 +12,62 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.core.distributions import sample
-from sim.kernel.resources.processors import settle, start_burst
+from sim.kernel.resources.processors import start_burst, update_accounting
 from sim.kernel.state.codes import FLUSHED, LOG_PC, NONE, OK, QUEUE_PC, REPORT_PC, TRANSMITTED, WRITTEN
 from sim.kernel.state.events import wake
-from sim.kernel.state.hooks import ask, ask_log, data_of
-from sim.kernel.state.rows import free_task, move_in, move_out, new_task, report
+from sim.kernel.state.hooks import call_group, call_unit, data_of
+from sim.kernel.state.rows import attach_to_instance, detach_from_instance, free_task, new_task, report
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import PART
 
-ACCESS, FLUSH = np.uint64(1), np.uint64(2)
-"""Salts by which an operation's key is derived into those of the two draws."""
+ACCESS_SALT, FLUSH_SALT = np.uint64(1), np.uint64(2)
+"""Salts that derive the keys of the access time and fsync time draws from an operation's key."""
 
 
 @kernel(void, STATE, i8, i8, i8, i8, f8)
-def occupy(S, carried, generation, host, pc, work):
-    """Send an errand of so many core-seconds to the instance row `host`; at its end it runs row `pc`."""
+def start_io_job(S, carried, generation, host, pc, work):
+    """Start an I/O job of `work` core-seconds on the instance row `host`. When it ends, it runs program row `pc`."""
     row = new_task(S)
-    errand = S.task[row]
-    errand.carries = carried
-    errand.carries_generation = generation
-    errand.edge = NONE
-    errand.instance = host
-    errand.pc = pc
-    ask(S, S.tracer, PART, row, NONE)
-    settle(S, host)
+    io_job = S.task[row]
+    io_job.carries = carried
+    io_job.carries_generation = generation
+    io_job.edge = NONE
+    io_job.instance = host
+    io_job.pc = pc
+    call_unit(S, S.tracer, PART, row, NONE)
+    update_accounting(S, host)
     S.instance[host].in_system += 1
-    move_in(S, row)
+    attach_to_instance(S, row)
     start_burst(S, row, work)
 
 
 @kernel(f8, STATE, i8, f8, i8, u8, i8)
 def disk_time(S, node_row, size_bytes, sync, key, index):
-    """Seconds that an operation takes the disk of a node."""
+    """Return the service time of an operation on a node's disk, in seconds."""
     node = S.node[node_row]
     work = size_bytes * node.disk_byte
     if size_bytes > 0.0 and node.disk_access != NONE:
-        work += sample(S.distribution[node.disk_access], data_of(S), derive(key, ACCESS), index)
+        work += sample(S.distribution[node.disk_access], data_of(S), derive(key, ACCESS_SALT), index)
     if sync and node.disk_fsync != NONE:
-        work += sample(S.distribution[node.disk_fsync], data_of(S), derive(key, FLUSH), index)
+        work += sample(S.distribution[node.disk_fsync], data_of(S), derive(key, FLUSH_SALT), index)
     return work
 
 
 @kernel(void, STATE, i8, inline=True)
-def come_back(S, row):
-    """An errand is done: what it carries goes on, if it still is there."""
-    errand = S.task[row]
-    settle(S, errand.instance)
-    S.instance[errand.instance].in_system -= 1
-    move_out(S, row)
-    if errand.pc == REPORT_PC:
-        report(S, errand.carries, OK)
-    elif errand.pc == LOG_PC:
-        ask_log(S, FLUSHED, errand.carries, errand.carries_generation)
-    elif errand.pc == QUEUE_PC:
-        ask(S, S.queues, WRITTEN, errand.carries, errand.carries_generation)
-    elif S.step[errand.pc].a:
-        ask(S, S.wire, TRANSMITTED, errand.carries, errand.carries_generation)
-    elif S.task[errand.carries].generation == errand.carries_generation:
-        wake(S, errand.carries)
+def finish_io_job(S, row):
+    """Finish an I/O job, and resume the row that waits for it if that still exists."""
+    io_job = S.task[row]
+    update_accounting(S, io_job.instance)
+    S.instance[io_job.instance].in_system -= 1
+    detach_from_instance(S, row)
+    if io_job.pc == REPORT_PC:
+        report(S, io_job.carries, OK)
+    elif io_job.pc == LOG_PC:
+        call_group(S, FLUSHED, io_job.carries, io_job.carries_generation)
+    elif io_job.pc == QUEUE_PC:
+        call_unit(S, S.queues, WRITTEN, io_job.carries, io_job.carries_generation)
+    elif S.step[io_job.pc].a:
+        call_unit(S, S.wire, TRANSMITTED, io_job.carries, io_job.carries_generation)
+    elif S.task[io_job.carries].generation == io_job.carries_generation:
+        wake(S, io_job.carries)
     free_task(S, row)

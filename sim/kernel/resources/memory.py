@@ -1,21 +1,21 @@
-"""Memory: the working set of an instance is its base and what its present tasks hold; over a limit somebody has to die.
+"""Memory limits. An instance's working set is its base memory plus the memory held by its current tasks.
 
-An instance over its own limit dies, as in a memory cgroup; on a node over its memory the one with the largest working
-set, as Linux's OOM killer picks (mm/oom_kill.c, `oom_badness`, without adjustments). The kill is the control plane's: a
-signal names the victim, and the kernel returns before the next event.
+An instance that exceeds its own limit is killed, as in a memory cgroup. If a node runs out of memory, the instance with
+the largest working set is killed, as by Linux's OOM killer (mm/oom_kill.c, `oom_badness`, without adjustments). The
+control plane does the killing: a signal names the victim, and the kernel returns before the next event.
 """
 
 from __future__ import annotations
 
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state.codes import NONE, SIGNAL_FULL
-from sim.kernel.state.rows import tell_control
+from sim.kernel.state.rows import signal_control
 from sim.kernel.state.tables import STATE
 
 
 @kernel(f8, STATE, i8)
 def working_set(S, host):
-    """Bytes that an instance holds; a dead one has none."""
+    """Return the memory that an instance uses, in bytes; 0 if it is down."""
     instance = S.instance[host]
     if instance.down or S.node[instance.node].down:
         return 0.0
@@ -23,8 +23,8 @@ def working_set(S, host):
 
 
 @kernel(i8, STATE, i8, inline=True)
-def largest_on(S, node_row):
-    """Who has to die on a node; -1 where its memory suffices."""
+def choose_oom_victim(S, node_row):
+    """Return the instance to kill on a node that is out of memory, or -1 if the node has enough."""
     node = S.node[node_row]
     total, most, found = node.memory_filled, 0.0, NONE
     host = node.first_instance
@@ -40,10 +40,10 @@ def largest_on(S, node_row):
 
 @kernel(void, STATE, i8)
 def weigh(S, host):
-    """An instance may hold more than before: does somebody have to die?"""
+    """Signal an OOM kill if an instance whose memory may have grown, or its node, is over the limit."""
     instance = S.instance[host]
     victim = host
     if working_set(S, host) <= instance.memory_limit:
-        victim = largest_on(S, instance.node)
+        victim = choose_oom_victim(S, instance.node)
     if victim != NONE:
-        tell_control(S, SIGNAL_FULL, victim, 0, NONE, NONE)
+        signal_control(S, SIGNAL_FULL, victim, 0, NONE, NONE)

@@ -1,13 +1,13 @@
-"""Paused processes: their events wait, in the order in which they fell due, until the process goes on.
+"""Paused processes: their events are deferred, in order, until the process resumes.
 
-A pause costs nothing where there is none: one number says how many are in force, and only then is an event asked for
-whom it is. What a paused process computes stands still because it asks its node for no cores.
+Runs without pauses pay almost nothing: an event's target is only checked while the count of active pauses is nonzero. A
+paused process makes no CPU progress because it requests no cores from its node.
 """
 
 from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.kernel.resources.processors import ask_anew, demand, settle
+from sim.kernel.resources.processors import core_demand, update_accounting, update_demand
 from sim.kernel.state import codes
 from sim.kernel.state.codes import (
     ARRIVE,
@@ -17,22 +17,22 @@ from sim.kernel.state.codes import (
     HOP,
     LATE,
     NONE,
-    NOTE,
     OVERDUE,
+    PEER_MESSAGE,
     REPLY,
     RETRY,
     SEVERED,
     THINK,
 )
 from sim.kernel.state.events import schedule
-from sim.kernel.state.hooks import ask
+from sim.kernel.state.hooks import call_unit
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import STALLED
 
 
 @kernel(b1, STATE, i8)
 def is_paused(S, host):
-    """Is an instance paused, by itself or with its node? No instance (-1) is not."""
+    """Return whether an instance or its node is paused; False for -1."""
     if host == NONE:
         return False
     instance = S.instance[host]
@@ -40,13 +40,16 @@ def is_paused(S, host):
 
 
 @kernel(b1, STATE, i8, i8, i8)
-def waits(S, kind, slot, generation):
-    """Is an event for a paused process? Stale ones are for nobody; a dead host's messages are lost as they arrive, and
-    a dead process's are refused, unless it is the host that is paused."""
+def targets_paused_process(S, kind, slot, generation):
+    """Return whether an event targets a paused process.
+
+    Stale events target nothing. Messages to a dead host are lost on arrival, and messages to a dead process are
+    refused, unless its host is paused.
+    """
     if kind >= codes.LAPSED:
         return False
-    if kind >= NOTE:
-        return is_paused(S, S.replica[S.note[slot].receiver if kind == NOTE else slot].instance)
+    if kind >= PEER_MESSAGE:
+        return is_paused(S, S.replica[S.note[slot].receiver if kind == PEER_MESSAGE else slot].instance)
     if kind in (ARRIVE, THINK, EXPIRE) or kind >= HOP:
         return False
     if kind == RETRY:
@@ -67,8 +70,8 @@ def waits(S, kind, slot, generation):
 
 
 @kernel(void, STATE, i8, i8, i8)
-def hold(S, kind, slot, generation):
-    """Keep an event back."""
+def defer_event(S, kind, slot, generation):
+    """Defer an event until a pause ends."""
     held = S.held[S.held_length]
     S.held_length += 1
     held.kind = kind
@@ -77,60 +80,60 @@ def hold(S, kind, slot, generation):
 
 
 @kernel(b1, STATE, i8, i8, i8)
-def must_wait(S, kind, slot, generation):
-    """Keep an event back if it is for a paused process."""
-    if not waits(S, kind, slot, generation):
+def defer_if_paused(S, kind, slot, generation):
+    """Defer an event if it targets a paused process, and return whether it was deferred."""
+    if not targets_paused_process(S, kind, slot, generation):
         return False
-    hold(S, kind, slot, generation)
+    defer_event(S, kind, slot, generation)
     if kind == DELIVER:
-        ask(S, S.tracer, STALLED, slot, 0)
+        call_unit(S, S.tracer, STALLED, slot, 0)
     return True
 
 
 @kernel(void, STATE)
-def release(S):
-    """What need not wait any more happens now, in the order in which it fell due; timeouts after the rest."""
+def release_deferred_events(S):
+    """Schedule the deferred events of processes that have resumed, in their original order, with timeouts last."""
     length = S.held_length
     S.held_length = 0
     for position in range(length):
         held = S.held[position]
         kind, slot, generation = held.kind, held.slot, held.generation
-        if waits(S, kind, slot, generation):
-            hold(S, kind, slot, generation)
+        if targets_paused_process(S, kind, slot, generation):
+            defer_event(S, kind, slot, generation)
         else:
             schedule(S, S.now, LATE if kind == OVERDUE else DATA, kind, slot, generation)
 
 
 @kernel(void, STATE, i8)
-def change_cap(S, host):
-    """Let a paused or throttled instance ask for no cores, one that runs for its own."""
-    settle(S, host)
+def update_core_cap(S, host):
+    """Update an instance's core limit: 0 while it is paused or throttled, and otherwise its configured cores."""
+    update_accounting(S, host)
     instance = S.instance[host]
-    before = demand(S, host)
+    before = core_demand(S, host)
     instance.cores = instance.own_cores
     if instance.scheduled and S.turns[host].quota > 0.0:
         instance.cores = 0.0 if S.turns[host].throttled else S.turns[host].width
     if is_paused(S, host):
         instance.cores = 0.0
-    ask_anew(S, host, before)
+    update_demand(S, host, before)
 
 
 @kernel(void, STATE, i8, i8)
 def pause_instance(S, host, by):
-    """One pause more (+1) or fewer (-1) in force on a process."""
+    """Add (+1) or remove (-1) a pause of a process."""
     S.paused += by
     S.instance[host].paused += by
-    change_cap(S, host)
-    release(S)
+    update_core_cap(S, host)
+    release_deferred_events(S)
 
 
 @kernel(void, STATE, i8, i8)
 def pause_node(S, row, by):
-    """One pause more (+1) or fewer (-1) in force on a host."""
+    """Add (+1) or remove (-1) a pause of a node."""
     S.paused += by
     S.node[row].paused += by
     host = S.node[row].first_instance
     while host != NONE:
-        change_cap(S, host)
+        update_core_cap(S, host)
         host = S.instance[host].node_next
-    release(S)
+    release_deferred_events(S)

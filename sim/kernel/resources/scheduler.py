@@ -1,29 +1,29 @@
-"""What interrupts a burst: the end of its time slice, and the CPU limit of its container.
+"""CPU preemption: time slices and container CPU limits.
 
-A limit is Linux's bandwidth control (Documentation/scheduler/sched-bwc.rst, 6.6; Turner, Rao & Rao, Linux Symposium
-2010): a container runs at full speed, on as many cores as it wants, until it has used its quota of the period. Then it
-is throttled: it gets nothing until the next period. What it has not used is lost.
+A limit follows Linux's CFS bandwidth control (Documentation/scheduler/sched-bwc.rst, 6.6; Turner, Rao & Rao, Linux
+Symposium 2010). A container runs at full speed on any number of cores until it has used its quota for the period, and
+is then throttled until the next period. Unused quota is lost.
 
-Not modelled: `cpu.max.burst`; that cores take their quota in portions of 5 ms, and that use is counted at ticks.
+Not modelled: `cpu.max.burst`, the distribution of quota to cores in slices of 5 ms, and accounting at timer ticks.
 """
 
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel
-from sim.kernel.resources.pauses import change_cap
+from sim.kernel.resources.pauses import update_core_cap
 from sim.kernel.resources.processors import finish_burst, start_burst
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE
 
 
 @kernel(i8, STATE, i8)
-def take_turns(S, row):
-    """What is due at an instance that is `scheduled`. Returns the task whose burst has ended; -1: none has."""
+def handle_scheduler_event(S, row):
+    """Handle a CPU event of an instance with a quota or time slice. Return the task whose burst ended, or -1."""
     turns = S.turns[row]
     if turns.is_due:
         turns.throttled = 1 if S.now < turns.free_at else 0
         turns.throttled_area += max(turns.free_at - S.now, 0.0)
-        change_cap(S, row)
+        update_core_cap(S, row)
         return NONE
     done = finish_burst(S, row)
     if S.rest[done] > 0.0:

@@ -1,12 +1,12 @@
-"""Timeouts: one list per distinct timeout and drift of a clock, in order of deadline, threaded through the task rows.
+"""Attempt timeouts: one list for each distinct timeout and clock drift, sorted by deadline and linked through tasks.
 
-A constant timeout makes deadlines come in the order in which attempts start, so a list is sorted by appending, an
-answered attempt leaves it in two writes, and only the list's head has an event in the heap. That event is not moved
-when the head leaves: it finds out when it fires, and goes to the new head's deadline. Its order is that of the attempt
-whose deadline it stands for, so that deadlines of one time strike in the order in which they were set.
+With a constant timeout, deadlines are in the order in which attempts start. Appending therefore keeps a list sorted,
+removal takes two writes, and only the head needs an event in the heap. That event is not moved when the head is
+removed: when it fires, it is rescheduled for the new head. It keeps the order word of its attempt, so that equal
+deadlines expire in the order in which they were set.
 
-A call's deadline may be another call's, so deadlines come in no order. An attempt that would outlast its call's
-deadline has no timeout of its own, but an entry in the heap of the processors' next ends, which it can leave.
+Call deadlines can be inherited, so they are in no particular order. An attempt whose call deadline comes before its
+timeout gets a removable entry in the processors' `armed` heap instead.
 """
 
 from __future__ import annotations
@@ -14,18 +14,18 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void
-from sim.kernel.resources.processors import disarm, sift
+from sim.kernel.resources.processors import sift_heap_entry, unschedule_burst_end
 from sim.kernel.state.codes import BOUND, EXPIRE, LATE, NONE, TIMED, UNTIMED
 from sim.kernel.state.events import order_word, schedule_in_order
-from sim.kernel.state.lists import linked
+from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.tables import ATTEMPTS, STATE
 
-append, remove = linked("head", "tail", "timer_next", "timer_previous")
+append, remove = doubly_linked_list("head", "tail", "timer_next", "timer_previous")
 
 
 @kernel(i8, STATE, i8, i8, inline=True)
-def timer_of(S, edge, row):
-    """The list of an attempt's timeout: clients whose clocks drift alike have one of their own."""
+def timer_list_of(S, edge, row):
+    """Return the timer list for an attempt's timeout. Clients with the same clock drift share a list."""
     timer = S.edge[edge].timer
     if S.drifts:
         client = S.task[row].client_instance
@@ -35,8 +35,8 @@ def timer_of(S, edge, row):
 
 
 @kernel(f8, STATE, i8, f8, inline=True)
-def on_clock(S, client, wait_s):
-    """Seconds in which a client's clock advances by `wait_s`; a source's clock is true."""
+def apply_clock_drift(S, client, wait_s):
+    """Return the real seconds in which a client's clock advances by `wait_s`. Traffic sources have no drift."""
     if S.drifts and client != NONE:
         return wait_s * S.instance[client].stretch
     return wait_s
@@ -44,7 +44,7 @@ def on_clock(S, client, wait_s):
 
 @kernel(void, STATE, i8, i8, inline=True)
 def start_timer(S, timer, row):
-    """Append the attempt `row`, whose deadline is set; it ranks with the message that has just been sent."""
+    """Add an attempt, whose deadline is set, to a timer list. Ties are ordered like the message just sent."""
     task, list_ = S.task[row], S.timer[timer]
     task.timed = TIMED
     append(list_, S.task, row)
@@ -56,14 +56,14 @@ def start_timer(S, timer, row):
 
 @kernel(void, STATE, i8, i8)
 def stop_timer(S, timer, row):
-    """Take the attempt out of its list."""
+    """Remove an attempt from its timer list."""
     S.task[row].timed = UNTIMED
     remove(S.timer[timer], S.task, row)
 
 
 @kernel(i8, STATE, i8, inline=True)
-def expired(S, timer):
-    """The attempt that is due, taken out of its list, or -1; arms the event of the next."""
+def pop_expired_attempt(S, timer):
+    """Remove and return the attempt that has timed out, or -1, and schedule the list's next event."""
     list_ = S.timer[timer]
     row = list_.head
     if row != NONE and S.task[row].deadline <= S.now:
@@ -79,16 +79,16 @@ def expired(S, timer):
 
 
 @kernel(void, STATE, i8)
-def start_alarm(S, row):
-    """Let the attempt `row` end with its call's deadline."""
+def start_deadline_timer(S, row):
+    """Schedule attempt `row` to time out at its call's deadline."""
     task = S.task[row]
     task.timed = BOUND
     S.armed_length += 1
     order = order_word(LATE, S.sequence, EXPIRE)
-    sift(S, S.armed_length - 1, np.float64(task.due).view(np.int64), order, ATTEMPTS + row)
+    sift_heap_entry(S, S.armed_length - 1, np.float64(task.due).view(np.int64), order, ATTEMPTS + row)
 
 
 @kernel(void, STATE, i8)
-def stop_alarm(S, row):
+def stop_deadline_timer(S, row):
     S.task[row].timed = UNTIMED
-    disarm(S, ATTEMPTS + row)
+    unschedule_burst_end(S, ATTEMPTS + row)

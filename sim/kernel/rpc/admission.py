@@ -9,29 +9,29 @@ from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.metrics.measure import count_offered, count_outcome
 from sim.kernel.resources.memory import weigh
 from sim.kernel.resources.processors import (
-    append,
-    change_speed,
+    dequeue_task,
+    enqueue_task,
     leave_processor,
     meld,
-    settle,
     start_burst,
-    unqueue,
+    update_accounting,
+    update_speed,
 )
 from sim.kernel.rpc import tied_requests
-from sim.kernel.rpc.responses import answer, fall_silent
+from sim.kernel.rpc.responses import drop_response, respond
 from sim.kernel.state import codes, traces
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule, wake
-from sim.kernel.state.hooks import ask
-from sim.kernel.state.rows import move_in, move_out
+from sim.kernel.state.hooks import call_unit
+from sim.kernel.state.rows import attach_to_instance, detach_from_instance
 from sim.kernel.state.tables import STATE
 
 NO_SLO = float("inf")
 
 
 @kernel(i8, STATE, i8, i8, i8, i8, f8)
-def ask_limit(S, row, number, what, outcome, seconds):
-    """What one of the limits of a task's instance says of it; TAKE where it has no such hook."""
+def call_limit_hook(S, row, number, what, outcome, seconds):
+    """Call one hook of one limit of a task's instance and return its result, or TAKE if the limit lacks that hook."""
     instance = S.instance[S.task[row].instance]
     hook = S.limit[S.service[instance.service].limits + number].hook[what]
     if not hook:
@@ -40,12 +40,12 @@ def ask_limit(S, row, number, what, outcome, seconds):
 
 
 @kernel(i8, STATE, i8, i8, i8, f8)
-def ask_limits(S, row, what, outcome, seconds):
-    """What the limits of a task's instance say of it: the first answer other than 0, which is TAKE."""
+def call_limit_hooks(S, row, what, outcome, seconds):
+    """Call a hook of each limit of a task's instance, and return the first result other than TAKE (0)."""
     instance = S.instance[S.task[row].instance]
     if instance.limit != NONE:
         for number in range(S.service[instance.service].limit_count):
-            answer = ask_limit(S, row, number, what, outcome, seconds)
+            answer = call_limit_hook(S, row, number, what, outcome, seconds)
             if answer != codes.TAKE:
                 return answer
     return codes.TAKE
@@ -57,57 +57,57 @@ def ask_limits(S, row, what, outcome, seconds):
 @kernel(void, STATE, i8)
 def admit(S, row):
     host = S.task[row].instance
-    settle(S, host)
+    update_accounting(S, host)
     S.instance[host].in_system += 1
-    move_in(S, row)
+    attach_to_instance(S, row)
     S.task[row].arrived = S.now
     if S.instance[host].slowest:
-        change_speed(S, host)
+        update_speed(S, host)
     if S.instance[host].weighed:
         weigh(S, host)
 
 
 @kernel(f8, STATE, i8)
 def rank_of(S, row):
-    """A free worker takes the request of highest rank."""
-    return np.int64(ask_limits(S, row, codes.RANK, OK, 0.0)).view(np.float64)
+    """Return a request's rank. A free worker takes the request with the highest rank."""
+    return np.int64(call_limit_hooks(S, row, codes.RANK, OK, 0.0)).view(np.float64)
 
 
 @kernel(void, STATE, i8, i8, i8)
-def line_up(S, host, row, order):
-    """Put a task into its instance's queue by its rank, and among equal ones by `order`."""
+def enqueue_by_rank(S, host, row, order):
+    """Insert a task into its instance's queue by rank, breaking ties by `order`."""
     instance, task = S.instance[host], S.task[row]
     task.finish = -rank_of(S, row)
     task.burst_order = order
     instance.queue_head = meld(S, instance.queue_head, row)
     instance.queue_length += 1
-    traces.note(S, traces.WAITS, row, 0)
+    traces.trace_event(S, traces.WAITS, row, 0)
 
 
 @kernel(void, STATE, i8, inline=True)
-def begin(S, row):
-    """An instance begins to work on a request."""
+def start_handler(S, row):
+    """Start running a request's handler, and cancel its tied copies."""
     wake(S, row)
     if S.ties:
-        tied_requests.call_others_off(S, row)
+        tied_requests.cancel_tied_copies(S, row)
 
 
 @kernel(void, STATE, i8)
-def take(S, row):
-    """A worker takes a request out of the queue; one that was interrupted goes on."""
+def assign_worker(S, row):
+    """Give a worker to a dequeued request. A preempted request resumes its burst."""
     task = S.task[row]
     task.holds_worker = 1
     if task.state == codes.INTERRUPTED:
         start_burst(S, row, np.int64(-task.burst_order).view(np.float64))
     else:
-        ask_limits(S, row, codes.ON_START, OK, S.now - task.arrived)
-        ask(S, S.reports, codes.TAKEN_UP, row, 0)
-        begin(S, row)
+        call_limit_hooks(S, row, codes.ON_START, OK, S.now - task.arrived)
+        call_unit(S, S.reports, codes.DEQUEUED, row, 0)
+        start_handler(S, row)
 
 
 @kernel(i8, STATE, i8)
-def least_important(S, host):
-    """The request of lowest rank on an instance's CPU, of equal ones the last that came; -1: there is none."""
+def lowest_ranked_running(S, host):
+    """Return the lowest-ranked request on an instance's CPU (the latest arrival among equals), or -1 if none."""
     top, found, lowest = S.instance[host].top, NONE, 0.0
     row = top
     while row != NONE:
@@ -128,27 +128,29 @@ def least_important(S, host):
 
 
 @kernel(void, STATE, i8)
-def interrupt(S, host):
-    """The first request in the queue takes the worker of the least important one on the CPU, if that is less important
-    than itself. The interrupted one waits before all others of its rank."""
-    first, row = S.instance[host].queue_head, least_important(S, host)
+def preempt_lower_rank(S, host):
+    """Let the first queued request take the worker of the lowest-ranked running request, if it outranks it.
+
+    The preempted request is queued ahead of all others of its rank.
+    """
+    first, row = S.instance[host].queue_head, lowest_ranked_running(S, host)
     if first == NONE or row == NONE or rank_of(S, row) >= -S.task[first].finish:
         return
-    settle(S, host)
+    update_accounting(S, host)
     left = max(S.task[row].finish - S.instance[host].clock, 0.0)
     if S.instance[host].scheduled:
         left += S.rest[row]
     leave_processor(S, row)
-    unqueue(S, host, first)
-    take(S, first)
+    dequeue_task(S, host, first)
+    assign_worker(S, first)
     S.task[row].holds_worker = 0
     S.task[row].state = codes.INTERRUPTED
-    line_up(S, host, row, -np.float64(left).view(np.int64))
+    enqueue_by_rank(S, host, row, -np.float64(left).view(np.int64))
 
 
 @kernel(b1, STATE, i8)
-def has_room(S, host):
-    """Can another request run, or wait for a worker?"""
+def has_capacity(S, host):
+    """Return whether an instance has a free worker or room in its queue."""
     instance = S.instance[host]
     if instance.workers == 0 or instance.busy_workers < instance.workers:
         return True
@@ -156,106 +158,106 @@ def has_room(S, host):
 
 
 @kernel(void, STATE, i8, i8)
-def seat(S, host, row):
-    """An admitted request runs, or waits for a worker."""
+def run_or_enqueue(S, host, row):
+    """Start an admitted request, or queue it until a worker is free."""
     instance, task = S.instance[host], S.task[row]
-    ask(S, S.reports, codes.SEATED, row, 0)
+    call_unit(S, S.reports, codes.ADMITTED, row, 0)
     if instance.workers > 0:
         if instance.busy_workers == instance.workers:
             task.state = codes.QUEUED
             if instance.ranked:
                 S.sequence += 1
-                line_up(S, host, row, S.sequence)
+                enqueue_by_rank(S, host, row, S.sequence)
                 if instance.ranked > 1:
-                    interrupt(S, host)
+                    preempt_lower_rank(S, host)
             else:
-                append(S, host, row)
+                enqueue_task(S, host, row)
             return
         instance.busy_workers += 1
         task.holds_worker = 1
     if instance.limit != NONE:
-        ask_limits(S, row, codes.ON_START, OK, 0.0)
-    begin(S, row)
+        call_limit_hooks(S, row, codes.ON_START, OK, 0.0)
+    start_handler(S, row)
 
 
 @kernel(void, STATE, i8, i8)
-def turn_away(S, row, outcome):
-    """A task ends at its instance, which never took it or has died."""
-    traces.note(S, traces.ENDED, row, outcome)
+def count_unserved(S, row, outcome):
+    """Count a request that its instance rejected, or lost in a crash."""
+    traces.trace_event(S, traces.ENDED, row, outcome)
     count_outcome(S, S.task[row].stat, outcome, S.task[row].measured, 0.0, NO_SLO, -1)
 
 
 @kernel(b1, STATE, i8)
 def passes_limits(S, row):
-    """Do an instance's limits take a request now? If not, it is answered, or taken later."""
+    """Return whether an instance's limits admit a request now. If not, the request has been shed or delayed."""
     for number in range(S.service[S.instance[S.task[row].instance].service].limit_count):
-        if ask_limit(S, row, number, codes.ON_ARRIVAL, OK, 0.0) == codes.REFUSE:
+        if call_limit_hook(S, row, number, codes.ON_ARRIVAL, OK, 0.0) == codes.REFUSE:
             for other in range(number):
-                ask_limit(S, row, other, codes.ON_DONE, codes.SHED, 0.0)
-            turn_away(S, row, codes.SHED)
-            answer(S, row, codes.SHED)
+                call_limit_hook(S, row, other, codes.ON_DONE, codes.SHED, 0.0)
+            count_unserved(S, row, codes.SHED)
+            respond(S, row, codes.SHED)
             return False
-    delay_s = np.int64(ask_limits(S, row, codes.DELAY, OK, 0.0)).view(np.float64)
+    delay_s = np.int64(call_limit_hooks(S, row, codes.DELAY, OK, 0.0)).view(np.float64)
     if delay_s <= 0.0:
         return True
     admit(S, row)
     S.instance[S.task[row].instance].held_back += 1
     S.task[row].state = codes.HELD_BACK
-    traces.note(S, traces.WAITS, row, 0)
+    traces.trace_event(S, traces.WAITS, row, 0)
     schedule(S, S.now + delay_s, DATA, codes.DELIVER, row, S.task[row].generation)
     return False
 
 
 @kernel(void, STATE, i8)
-def let_in(S, row):
-    """A request has waited for as long as a limit wants. Now it is taken, if there is room."""
+def admit_delayed(S, row):
+    """Admit a request whose delay by a limit is over, or shed it if there is no capacity."""
     host = S.task[row].instance
-    settle(S, host)
+    update_accounting(S, host)
     S.instance[host].held_back -= 1
-    if has_room(S, host):
-        seat(S, host, row)
-        traces.note(S, traces.GOES_ON, row, 0)
+    if has_capacity(S, host):
+        run_or_enqueue(S, host, row)
+        traces.trace_event(S, traces.GOES_ON, row, 0)
     else:
-        leave(S, row, codes.SHED)
-        answer(S, row, codes.SHED)
+        remove_from_instance(S, row, codes.SHED)
+        respond(S, row, codes.SHED)
 
 
 @kernel(void, STATE, i8, inline=True)
-def deliver(S, row):
-    """A request message reaches its instance; or a limit has held it back for long enough."""
+def deliver_request(S, row):
+    """Handle a request that arrives at its instance, or whose delay by a limit is over."""
     task = S.task[row]
     host = task.instance
     instance = S.instance[host]
     if task.state == codes.HELD_BACK:
-        let_in(S, row)
+        admit_delayed(S, row)
         return
     count_offered(S, task.stat, task.measured)
     if S.node[instance.node].down:
-        turn_away(S, row, codes.LOST)
-        fall_silent(S, row)
+        count_unserved(S, row, codes.LOST)
+        drop_response(S, row)
     elif instance.down or instance.closed:
-        turn_away(S, row, codes.REFUSED)
-        answer(S, row, codes.REFUSED)
-    elif S.ties and tied_requests.is_called_off(S, row):
-        turn_away(S, row, codes.CANCELLED)
-        answer(S, row, codes.CANCELLED)
+        count_unserved(S, row, codes.REFUSED)
+        respond(S, row, codes.REFUSED)
+    elif S.ties and tied_requests.has_started_elsewhere(S, row):
+        count_unserved(S, row, codes.CANCELLED)
+        respond(S, row, codes.CANCELLED)
     elif instance.limit == NONE or passes_limits(S, row):
-        if has_room(S, host):
+        if has_capacity(S, host):
             admit(S, row)
-            seat(S, host, row)
+            run_or_enqueue(S, host, row)
         else:
-            ask_limits(S, row, codes.ON_DONE, codes.SHED, 0.0)
-            turn_away(S, row, codes.SHED)
-            answer(S, row, codes.SHED)
-    traces.note(S, traces.ARRIVED, row, 0)
+            call_limit_hooks(S, row, codes.ON_DONE, codes.SHED, 0.0)
+            count_unserved(S, row, codes.SHED)
+            respond(S, row, codes.SHED)
+    traces.trace_event(S, traces.ARRIVED, row, 0)
 
 
 # Departure ----------------------------------------------------------------------------------------------------------
 
 
 @kernel(void, STATE, i8, i8)
-def leave(S, row, outcome):
-    """A task leaves its settled instance, and is counted."""
+def remove_from_instance(S, row, outcome):
+    """Remove a task from its settled instance and count its outcome."""
     task = S.task[row]
     instance = S.instance[task.instance]
     instance.in_system -= 1
@@ -264,48 +266,48 @@ def leave(S, row, outcome):
         instance.cold_requests -= 1
         is_warm_now = instance.cold_requests == 0
     if instance.slowest or is_warm_now:
-        change_speed(S, task.instance)
-    move_out(S, row)
+        update_speed(S, task.instance)
+    detach_from_instance(S, row)
     count_outcome(S, task.stat, outcome, task.measured, S.now - task.arrived, NO_SLO, -1)
-    traces.note(S, traces.ENDED, row, outcome)
+    traces.trace_event(S, traces.ENDED, row, outcome)
     if S.instance[task.instance].limit != NONE:
-        ask_limits(S, row, codes.ON_DONE, outcome, S.now - task.arrived)
+        call_limit_hooks(S, row, codes.ON_DONE, outcome, S.now - task.arrived)
 
 
 @kernel(i8, STATE, i8)
-def choose_next(S, host):
-    """The waiting request that a free worker takes, out of its queue; -1: none. A limit may drop some first."""
+def dequeue_next_request(S, host):
+    """Dequeue and return the next request for a free worker, or -1 if none. A limit may drop some requests first."""
     instance = S.instance[host]
     while instance.queue_head != NONE:
         following = instance.queue_head
-        wanted = ask_limits(S, following, codes.NEXT, OK, S.now - S.task[following].arrived)
+        wanted = call_limit_hooks(S, following, codes.NEXT, OK, S.now - S.task[following].arrived)
         if wanted == codes.TAKE_NEWEST and not instance.ranked:
             following = instance.queue_tail
-        unqueue(S, host, following)
+        dequeue_task(S, host, following)
         if wanted != codes.DROP_OLDEST:
             return following
-        leave(S, following, codes.SHED)
-        answer(S, following, codes.SHED)
+        remove_from_instance(S, following, codes.SHED)
+        respond(S, following, codes.SHED)
     return NONE
 
 
 @kernel(void, STATE, i8, inline=True)
 def release_worker(S, host):
-    """A worker of a settled instance takes the next request, or idles."""
-    following = choose_next(S, host)
+    """Give a settled instance's worker the next request, or mark it idle."""
+    following = dequeue_next_request(S, host)
     if following == NONE:
         S.instance[host].busy_workers -= 1
     else:
-        take(S, following)
+        assign_worker(S, following)
 
 
 @kernel(void, STATE, i8, i8, inline=True)
-def depart(S, row, outcome):
-    """A handler leaves its instance: counted, its worker freed."""
+def finish_handler(S, row, outcome):
+    """Remove a handler from its instance, count its outcome and release its worker."""
     task = S.task[row]
-    settle(S, task.instance)
-    leave(S, row, outcome)
+    update_accounting(S, task.instance)
+    remove_from_instance(S, row, outcome)
     if task.holds_worker:
         task.holds_worker = 0
         release_worker(S, task.instance)
-    ask(S, S.reports, codes.LEFT, row, outcome)
+    call_unit(S, S.reports, codes.LEFT, row, outcome)

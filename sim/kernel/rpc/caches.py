@@ -1,10 +1,10 @@
-"""What a client has kept of earlier answers, and calls that wait for an answer that is on its way.
+"""Client-side caches, and coalescing of concurrent calls for the same key (single flight).
 
-A cache is a hash table with chains, whose entries also stand in a list from the newest to the oldest. Which entry goes
-when it is full is said by compiled hooks (`sim.model.filters.eviction`).
+A cache is a chained hash table whose entries are also linked from newest to oldest. Compiled hooks choose the entry to
+evict (`sim.model.filters.eviction`).
 
-A call that finds nothing leads: it goes to the servers. Calls of the same client about the same key wait until it ends,
-in a ring that begins with it.
+A call that misses becomes the *leader* and goes to the servers. Later calls of the same client for the same key wait
+for it, in a circular list that starts at the leader.
 """
 
 from __future__ import annotations
@@ -17,24 +17,24 @@ from sim.core.compiled.jit import f8, i8, kernel, u8, void
 from sim.kernel.state.codes import DATA, LATE, NONE, OK, RETRY
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import buckets_of, entries_of
-from sim.kernel.state.lists import chain, linked
+from sim.kernel.state.lists import doubly_linked_list, singly_linked_list
 from sim.kernel.state.requests import key_of, size_of
 from sim.kernel.state.tables import CAPACITY, STATE
 
 ALONE, LEADS, WAITS, ANSWERED = range(4)
-"""Roles of a call: nobody can wait for it; others may; it waits; it is about to get the answer of another."""
+"""Roles of a call: not coalesced; leader that others can wait for; waiting; about to receive the leader's response."""
 _ZERO, _HALF = np.uint64(0), np.uint64(32)
 LEADERS = np.uint64(CAPACITY["leader"])
-link, remove = linked("oldest", "newest", "newer", "older", none=0)
-without = chain("next")
+link_entry, remove = doubly_linked_list("oldest", "newest", "newer", "older", none=0)
+remove_from_chain = singly_linked_list("next")
 
 
 # Entries ------------------------------------------------------------------------------------------------------------
 
 
 @kernel()
-def unlink(cache, entries, row):
-    """Take an entry out of the list."""
+def unlink_entry(cache, entries, row):
+    """Remove an entry from the cache's recency list."""
     if cache.hand == row:
         cache.hand = entries[row].newer
     remove(cache, entries, row)
@@ -42,14 +42,14 @@ def unlink(cache, entries, row):
 
 @kernel(i8, STATE, i8, u8)
 def bucket_of(S, row, key):
-    """Where the chain of a key begins."""
+    """Return the hash bucket of a key."""
     cache = S.cache[row]
     return cache.first + np.int64((key * GOLDEN >> _HALF) * np.uint64(cache.buckets) >> _HALF)
 
 
 @kernel(i8, STATE, i8, u8)
-def find(S, row, key):
-    """A key's entry; 0: there is none."""
+def find_entry(S, row, key):
+    """Return the entry for a key, or 0 if there is none."""
     entries, entry = entries_of(S), buckets_of(S)[bucket_of(S, row, key)]
     while entry != 0 and entries[entry].key != key:
         entry = entries[entry].next
@@ -57,19 +57,19 @@ def find(S, row, key):
 
 
 @kernel(void, STATE, i8, i8, inline=True)
-def erase(S, row, entry):
-    """Take an entry out of the hash table. It stands in no list."""
+def erase_entry(S, row, entry):
+    """Remove an entry from the hash table. It must already be unlinked from the recency list."""
     cache, entries, buckets = S.cache[row], entries_of(S), buckets_of(S)
     bucket = bucket_of(S, row, entries[entry].key)
-    buckets[bucket] = without(buckets[bucket], entries, entry)
+    buckets[bucket] = remove_from_chain(buckets[bucket], entries, entry)
     cache.held -= entries[entry].size
     entries[entry].next = cache.free
     cache.free = entry
 
 
 @kernel(i8, STATE, i8, u8, f8, inline=True)
-def insert(S, row, key, size):
-    """A new entry in the hash table, for a key that it does not have. The entry stands in no list yet."""
+def insert_entry(S, row, key, size):
+    """Add and return an entry for a key that is not in the hash table. The caller links it into the recency list."""
     cache, entries, buckets = S.cache[row], entries_of(S), buckets_of(S)
     entry = cache.free
     if entry != 0:
@@ -90,26 +90,26 @@ def insert(S, row, key, size):
 
 
 @kernel(void, STATE, i8, i8)
-def drop(S, row, entry):
-    """Forget an answer."""
-    unlink(S.cache[row], entries_of(S), entry)
-    erase(S, row, entry)
+def drop_entry(S, row, entry):
+    """Remove an entry from the cache."""
+    unlink_entry(S.cache[row], entries_of(S), entry)
+    erase_entry(S, row, entry)
 
 
 @kernel(void, STATE, i8, u8, f8)
-def keep(S, row, key, size):
-    """Keep the answer about a key that the cache does not have. An answer larger than the cache is not kept."""
+def store_entry(S, row, key, size):
+    """Cache the response for a new key, evicting entries as needed. A response larger than the cache is not stored."""
     cache = S.cache[row]
     if size > cache.limit:
         return
     while cache.held + size > cache.limit:
-        drop(S, row, invoke(cache.evict, address_of(S), row, _ZERO, NONE, 0.0, NONE))
-    link(cache, entries_of(S), insert(S, row, key, size))
+        drop_entry(S, row, invoke(cache.evict, address_of(S), row, _ZERO, NONE, 0.0, NONE))
+    link_entry(cache, entries_of(S), insert_entry(S, row, key, size))
 
 
 @kernel(void, STATE, i8)
-def empty_caches(S, host):
-    """The process of an instance has died, and its caches with it."""
+def clear_caches(S, host):
+    """Clear the caches of an instance whose process has crashed."""
     for row in range(S.caches):
         cache = S.cache[row]
         if cache.client == host:
@@ -123,7 +123,7 @@ def empty_caches(S, host):
 
 @kernel(i8, STATE, i8)
 def cache_of(S, call_row):
-    """The cache of a call's client."""
+    """Return the cache row of a call's client."""
     call = S.call[call_row]
     row = S.edge[call.edge].cache
     return row if call.client == NONE else row + call.client - S.service[S.instance[call.client].service].first_instance
@@ -135,18 +135,18 @@ def leader_bucket(S, row, key):
 
 
 @kernel(i8, STATE, i8)
-def ask_cache(S, call_row):
-    """A call starts. Is it answered (ANSWERED), does it wait for another one (WAITS), or must it go (LEADS)?"""
+def look_up_cache(S, call_row):
+    """Look up a starting call in its cache. Return ANSWERED (hit), WAITS (coalesced) or LEADS (it must be sent)."""
     call, flight, row = S.call[call_row], S.flight[call_row], cache_of(S, call_row)
     key = key_of(S, call.source, call.index)
-    entry = find(S, row, key)
+    entry = find_entry(S, row, key)
     if entry != 0:
         if entries_of(S)[entry].expires > S.now:
             if S.cache[row].on_hit:
                 invoke(S.cache[row].on_hit, address_of(S), row, _ZERO, entry, 0.0, NONE)
             S.edge[call.edge].hits += call.measured
             return ANSWERED
-        drop(S, row, entry)
+        drop_entry(S, row, entry)
     bucket = leader_bucket(S, row, key)
     leader = S.leader[bucket]
     while leader != NONE and (S.flight[leader].key != key or S.flight[leader].cache != row):
@@ -168,8 +168,9 @@ def ask_cache(S, call_row):
 
 
 @kernel(void, STATE, i8, i8)
-def leave(S, call_row, outcome):
-    """A call ends. Those that wait for it get its outcome, each by an event of its own; a good answer is kept."""
+def finish_cached_call(S, call_row, outcome):
+    """Pass a finished call's outcome to the calls coalesced with it, one event each, and cache a successful
+    response."""
     flight = S.flight[call_row]
     role = flight.role
     flight.role = ALONE
@@ -179,12 +180,12 @@ def leave(S, call_row, outcome):
     if role != LEADS:
         return
     bucket = leader_bucket(S, flight.cache, flight.key)
-    S.leader[bucket] = without(S.leader[bucket], S.flight, call_row)
+    S.leader[bucket] = remove_from_chain(S.leader[bucket], S.flight, call_row)
     if outcome == OK:
         call, size = S.call[call_row], 1.0
         if S.cache[flight.cache].weighs:
             size = size_of(S, call.source, call.index, S.edge[call.edge].response_bytes)
-        keep(S, flight.cache, flight.key, size)
+        store_entry(S, flight.cache, flight.key, size)
     waiting = flight.after
     while waiting != call_row:
         S.flight[waiting].role, S.flight[waiting].outcome = ANSWERED, outcome

@@ -31,8 +31,8 @@ def reset_channel(S, row):
 
 
 @kernel(void, STATE, i8)
-def renew_view(S, row):
-    """A channel's client knows other instances than before."""
+def notify_view_change(S, row):
+    """Notify a channel's balancing policy that the client's list of servers has changed."""
     channel = S.channel[row]
     hook = S.policy[channel.policy].on_view_change
     if hook and channel.client != 0:
@@ -40,13 +40,13 @@ def renew_view(S, row):
 
 
 @kernel(i8, STATE, i8, u8, inline=True)
-def pick(S, call_row, attempt_key):
-    """The endpoint (ordinal in its service) that the caller's balancer picks; -1: none, or its view is empty."""
+def pick_server(S, call_row, attempt_key):
+    """Return the server that the caller's balancer picks, as an ordinal in its service, or -1 if there is none."""
     call = S.call[call_row]
     channel = S.channel[call.channel]
     whole = left = channel.listing
     if S.edge[call.edge].hooks & filters.HIDES:
-        left = filters.cut_view(S, call_row, whole, derive(attempt_key, CANDIDATES))
+        left = filters.filter_candidates(S, call_row, whole, derive(attempt_key, CANDIDATES))
     known = S.listing[left]
     if channel.client == 0 and known.count > 0:
         reset_channel(S, call.channel)
@@ -57,7 +57,7 @@ def pick(S, call_row, attempt_key):
     seed = derive(attempt_key, BALANCE)
     picked = invoke(S.policy[channel.policy].pick, address_of(S), call.channel, seed, call_row, 0.0, NONE)
     if call.first_attempt != NONE or (call.attempt > 0 and S.edge[call.edge].hooks & filters.AVOIDS):
-        others = filters.leave_others(S, call_row, left, picked)
+        others = filters.exclude_avoided_servers(S, call_row, left, picked)
         if others == 0 and filters.has_tried(S, call_row, picked, filters.ONCE):
             picked = NONE
         elif others == 1:
@@ -76,12 +76,12 @@ def pick(S, call_row, attempt_key):
 
 
 @kernel(void, STATE, i8, i8, inline=True)
-def tell(S, row, outcome):
-    """Tell an attempt's client, that is its balancer and its filters, how the attempt ended."""
+def notify_response(S, row, outcome):
+    """Report an attempt's outcome to its client's balancer and filters."""
     task = S.task[row]
     channel = S.call[task.call].channel
     hook = S.policy[S.channel[channel].policy].on_response
     if hook:
         invoke(hook, address_of(S), channel, np.uint64(row), filters.endpoint_of(S, row), task.sent, outcome)
     if S.edge[task.edge].hooks & filters.FOLLOWS:
-        filters.tell_of_outcome(S, row, outcome)
+        filters.notify_outcome(S, row, outcome)

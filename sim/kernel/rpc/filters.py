@@ -1,7 +1,7 @@
-"""What stands between a caller and the wire: the kernel's side of filters (`sim.model.filters`).
+"""The kernel's side of client filters (`sim.model.filters`), which run between a caller and the network.
 
-An edge lists its filters, outermost first. Each client of the edge has a cell for each of them, with the filter's
-records. An edge without filters of a kind pays for one comparison.
+An edge lists its filters, outermost first. Each client of the edge has one *cell* per filter, which holds the filter's
+state. An edge without filters of some kind pays only one comparison for that kind.
 """
 
 from __future__ import annotations
@@ -16,36 +16,38 @@ from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import CAPACITY, STATE
 
 ADMITS, HIDES, REPEATS, FOLLOWS, HEDGES, COPIES, TIES, PLACES = 1, 2, 4, 8, 16, 32, 64, 128
-"""Bits of an edge, by the hooks of its filters: `admit`; `candidates`; `next_attempt`; `on_send` or `on_response`;
-`next_attempt` of a filter that `hedges`; `may_copy`; any of a filter that `ties` its copies; `admit_to`."""
+"""Flags in `edge.hooks` for the hooks that its filters define, in order: `admit`; `candidates`; `next_attempt`;
+`on_send` or `on_response`; `next_attempt` of a filter that `hedges`; `may_copy`; any hook of a filter that `ties` its
+copies; `admit_to`."""
 ANOTHER, UNTRIED, ONCE = 256, 512, 1024
-"""Bits of an edge whose retries avoid the server that has just failed; all that the call has tried; or go to no server
-a second time."""
+"""Flags in `edge.hooks` for retries: avoid the server that just failed; avoid all servers tried; never try a server
+twice."""
 AVOIDS = ANOTHER | UNTRIED | ONCE
 STICKS, KEYED = 2048, 4096
-"""Bits of an edge whose calls may belong to one server: by their session (the stage `stick`); by their key, for which
-the balancer chooses it."""
+"""Flags in `edge.hooks` for calls pinned to one server: by session (the `stick` stage), or by the hash of their key."""
 NO_OTHER, CANCEL_OTHERS, AS_PLANNED = -1.0, -2.0, -3.0
-"""What `next_attempt` returns instead of seconds."""
+"""Special values that `next_attempt` returns instead of a delay in seconds."""
 ZERO = np.uint64(0)
 SCRATCH = CAPACITY["listing"] - 1
-"""The row in `listing` for a view that filters have cut."""
+"""Row of the `listing` table that holds a server list narrowed by filters."""
 SCRATCH_START = CAPACITY["member"] - CAPACITY["instance"]
-"""Where its members stand."""
+"""Index in the `member` table at which the narrowed server list starts."""
 PEERS_START = SCRATCH_START - CAPACITY["instance"]
-"""Where those stand that are listed on a call's side of a roll-out. The members of all other lists end here."""
+"""Index in the `member` table of the servers on a call's side of a canary split. All ordinary lists end before it."""
 
 
 @kernel(i8, STATE, i8)
 def cells_of(S, call_row):
-    """The first cell of a call's client."""
+    """Return the first filter cell of a call's client."""
     call = S.call[call_row]
     return S.source[call.source].cells if call.client == NONE else S.instance[call.client].cells
 
 
-def _asking(name):
-    """A function that asks this hook of a call's filters whether the next attempt may leave, until one says no. It
-    returns 0: yes. Above: seconds after which to ask again. Below: -1 - outcome."""
+def _make_admission_check(name):
+    """Return a function that calls the hook `name` of a call's filters until one of them blocks the next attempt.
+
+    That function returns 0 to send, a positive delay in seconds to try again later, or -1 - outcome to fail.
+    """
 
     @kernel(f8, STATE, i8, u8, i8)
     def ask(S, call_row, key, endpoint):
@@ -62,12 +64,12 @@ def _asking(name):
     return ask
 
 
-ask_to_send, ask_to_go = _asking("admit"), _asking("admit_to")
+check_admit, check_admit_to = _make_admission_check("admit"), _make_admission_check("admit_to")
 
 
 @kernel(f8, STATE, i8, i8)
-def ask_for_another(S, call_row, outcome):
-    """Seconds until another attempt leaves; or NO_OTHER; or CANCEL_OTHERS."""
+def next_attempt_delay(S, call_row, outcome):
+    """Return the seconds until a call's next attempt, or NO_OTHER, or CANCEL_OTHERS."""
     edge, cells = S.edge[S.call[call_row].edge], cells_of(S, call_row)
     key = derive(S.call[call_row].fresh, np.uint64(S.call[call_row].attempt - 1))
     wait = NO_OTHER
@@ -80,8 +82,8 @@ def ask_for_another(S, call_row, outcome):
 
 
 @kernel(f8, STATE, i8)
-def ask_to_copy(S, call_row):
-    """0: the copy that is due may leave. Above: seconds until it leaves. Below: the call does without it."""
+def hedge_delay(S, call_row):
+    """Return 0 if the due hedged copy may be sent, a positive delay in seconds, or a negative value to skip it."""
     edge, cells = S.edge[S.call[call_row].edge], cells_of(S, call_row)
     key = derive(S.call[call_row].fresh, np.uint64(S.call[call_row].attempt))
     longest = 0.0
@@ -98,12 +100,12 @@ def ask_to_copy(S, call_row):
 
 @kernel(i8, STATE, i8, inline=True)
 def endpoint_of(S, row):
-    """The instance that an attempt was sent to, by ordinal in its service."""
+    """Return the instance that an attempt was sent to, as an ordinal in its service."""
     return S.task[row].picked
 
 
-def _telling(name):
-    """A function that calls this hook of all filters of an attempt."""
+def _make_notifier(name):
+    """Return a function that calls the hook `name` of all filters of an attempt."""
 
     @kernel(void, STATE, i8, i8)
     def tell(S, row, outcome):
@@ -116,15 +118,15 @@ def _telling(name):
     return tell
 
 
-tell_of_sending, tell_of_outcome = _telling("on_send"), _telling("on_response")
+notify_send, notify_outcome = _make_notifier("on_send"), _make_notifier("on_response")
 
 
 @kernel(i8, STATE, i8, i8, i8)
 def choose_version(S, call_row, listing_row, start):
-    """Write only the canaries of a list to the members from `start` on, or only the others; returns their number.
+    """Copy either the canaries or the other servers of a list to `member[start:]`, and return their number.
 
-    All attempts of a call go to the same side, as with Envoy's weighted clusters. A higher share moves only calls that
-    went to the others.
+    All attempts of a call go to the same side, as with Envoy's weighted clusters. Raising the canary share never moves
+    a call away from the canaries.
     """
     call, known = S.call[call_row], S.listing[listing_row]
     service, labels = S.service[S.edge[call.edge].service], 0
@@ -132,8 +134,8 @@ def choose_version(S, call_row, listing_row, start):
         labels = S.source[call.source].labels
     to_canary = (labels & service.canary_labels) != 0 or uniform(call.kept, VERSION_WORD) < service.canary_share
     count = 0
-    for place in range(known.start, known.start + known.count):
-        member = S.member[place]
+    for index in range(known.start, known.start + known.count):
+        member = S.member[index]
         if (service.first_new <= member < service.canary_end) == to_canary:
             S.member[start + count] = member
             count += 1
@@ -141,30 +143,30 @@ def choose_version(S, call_row, listing_row, start):
 
 
 @kernel(u8, i8)
-def bit_of(endpoint):
-    """The bit of a server in a call's `tried`."""
+def server_bit(endpoint):
+    """Return a server's bit in the mask `call.tried`."""
     return np.uint64(1) << np.uint64(endpoint & 63)
 
 
 @kernel(void, STATE, i8, i8)
 def remember_tried(S, call_row, endpoint):
-    """The call's retries avoid this server from now on."""
+    """Mark a server as tried, so that the call's retries avoid it."""
     call = S.call[call_row]
     if call.attempt == 1 or S.edge[call.edge].hooks & ANOTHER:
         call.tried = ZERO
-    call.tried |= bit_of(endpoint)
+    call.tried |= server_bit(endpoint)
 
 
 @kernel(b1, STATE, i8, i8, i8)
 def has_tried(S, call_row, endpoint, rules):
-    """Has a call tried this server, on an edge with one of these rules (bits of AVOIDS)?"""
+    """Return whether a call has tried this server and its edge has one of the `rules` (bits of AVOIDS)."""
     call = S.call[call_row]
-    return bool(S.edge[call.edge].hooks & rules and call.attempt > 0 and call.tried & bit_of(endpoint))
+    return bool(S.edge[call.edge].hooks & rules and call.attempt > 0 and call.tried & server_bit(endpoint))
 
 
 @kernel(b1, STATE, i8, i8)
-def avoids(S, call_row, endpoint):
-    """Shall the next attempt go to another server, because this one has failed, or is being asked already?"""
+def should_avoid(S, call_row, endpoint):
+    """Return whether the next attempt should avoid a server that has failed or already has an attempt of this call."""
     if has_tried(S, call_row, endpoint, AVOIDS):
         return True
     row = S.call[call_row].first_attempt
@@ -174,20 +176,20 @@ def avoids(S, call_row, endpoint):
 
 
 @kernel(i8, STATE, i8, i8, i8)
-def leave_others(S, call_row, listing_row, picked):
-    """If a call avoids the picked server, leave only those in the cut view that it does not avoid; returns their
-    number, or 0 where it may go to the picked one.
+def exclude_avoided_servers(S, call_row, listing_row, picked):
+    """If a call should avoid the picked server, write the acceptable servers to SCRATCH and return their number.
 
-    A copy is for another server (Dean & Barroso, "The Tail at Scale", 2013; gRFC A6, "Hedging Policy").
+    Return 0 if the picked server is acceptable. A hedged copy must go to another server (Dean & Barroso, "The Tail at
+    Scale", 2013; gRFC A6, "Hedging Policy").
     """
-    if not avoids(S, call_row, picked):
+    if not should_avoid(S, call_row, picked):
         return 0
     known, left, count = S.listing[listing_row], S.listing[SCRATCH], 0
     start, end = known.start, known.start + known.count
     left.start = SCRATCH_START
-    for place in range(start, end):
-        member = S.member[place]
-        if not avoids(S, call_row, member):
+    for index in range(start, end):
+        member = S.member[index]
+        if not should_avoid(S, call_row, member):
             S.member[SCRATCH_START + count] = member
             count += 1
     left.count = count
@@ -195,15 +197,15 @@ def leave_others(S, call_row, listing_row, picked):
 
 
 @kernel(i8, STATE, i8, i8, u8)
-def cut_view(S, call_row, listing_row, seed):
-    """The row of what a roll-out and the filters leave of a view."""
+def filter_candidates(S, call_row, listing_row, seed):
+    """Narrow a server list by the canary split and the call's filters, and return the listing row of the result."""
     edge, cells = S.edge[S.call[call_row].edge], cells_of(S, call_row)
     known, left = S.listing[listing_row], S.listing[SCRATCH]
     left.start, left.count, left.mark = SCRATCH_START, known.count, ZERO
     members = S.member  # read once, so that the loop copies several at a time
     whole, room = members[known.start : known.start + known.count], members[SCRATCH_START:]
-    for place in range(len(whole)):
-        room[place] = whole[place]
+    for index in range(len(whole)):
+        room[index] = whole[index]
     if S.service[edge.service].first_new < S.service[edge.service].canary_end:
         left.count = choose_version(S, call_row, SCRATCH, SCRATCH_START)
     for number in range(edge.filters, edge.filters + edge.filter_count):
@@ -215,7 +217,7 @@ def cut_view(S, call_row, listing_row, seed):
 
 @kernel(void, STATE, i8)
 def reset_cell(S, row):
-    """Give a cell its initial records; its client restarts."""
+    """Restore a filter cell's initial state when its client restarts."""
     cell = S.cell[row]
     for word in range(cell.words):
         S.arena[cell.client + word] = S.arena[cell.template + word]

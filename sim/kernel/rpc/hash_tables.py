@@ -1,8 +1,7 @@
-"""Lookup tables of balancing policies that hash: which server gets a key.
+"""Lookup tables that map keys to servers, for hash-based balancing policies.
 
-A policy fills a table from the servers that a client knows. Clients with the same policy that know the same servers
-share it. There is room for a number of tables; where more are in use, the latest take the place of others and are
-filled again when they are needed.
+A policy fills a table from a client's server list. Clients with the same policy and servers share a table. Tables are
+kept in a fixed-size set-associative cache; an evicted table is filled again when it is needed.
 """
 
 from __future__ import annotations
@@ -15,61 +14,60 @@ from sim.core.compiled.jit import i8, kernel, u8
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE
 
-WAYS = 8
-"""Places where a table may stand."""
+ASSOCIATIVITY = 8
+"""Associativity of the table cache: the number of slots in which a table may be stored."""
 _ZERO, _ONE = np.uint64(0), np.uint64(1)
 
 
 @kernel()
-def lookups_of(S):
-    """All tables, int64, `S.lookup_words` after `S.lookup_words`. The first word of each says what it is made of."""
+def lookup_tables(S):
+    """Return all tables as one int64 array, `S.lookup_words` words each. A table's first word identifies its inputs."""
     return integers_at(S.lookups_address, S.lookups_length)
 
 
 @kernel()
-def servers_in(S, channel_row, start):
-    """The end of a table: the servers that it is filled from, in their order."""
+def table_servers(S, channel_row, start):
+    """Return the last words of a table, which list the servers that it was filled from, in order."""
     count = S.listing[S.channel[channel_row].listing].count
     end = start + S.lookup_words
-    return lookups_of(S)[end - count : end]
+    return lookup_tables(S)[end - count : end]
 
 
 @kernel()
-def sort(values):
+def shell_sort(values):
     """Sort an array in place (Shell's method)."""
     gap = len(values)
     while gap > 1:
         gap = max(5 * gap // 11, 1)
         for start in range(gap, len(values)):
-            value, place = values[start], start
-            while place >= gap and values[place - gap] > value:
-                values[place] = values[place - gap]
-                place -= gap
-            values[place] = value
+            value, index = values[start], start
+            while index >= gap and values[index - gap] > value:
+                values[index] = values[index - gap]
+                index -= gap
+            values[index] = value
 
 
 @kernel(u8, STATE, i8)
-def mark_of(S, listing):
-    """A number for the servers of a list, in whatever order they stand."""
+def server_set_hash(S, listing):
+    """Return an order-independent hash of the servers in a list."""
     known = S.listing[listing]
     if known.mark == _ZERO:
-        for place in range(known.start, known.start + known.count):
-            known.mark += word(_ONE, np.uint64(S.member[place]))
+        for index in range(known.start, known.start + known.count):
+            known.mark += word(_ONE, np.uint64(S.member[index]))
         known.mark |= _ONE
     return known.mark
 
 
 @kernel(i8, STATE, i8)
 def find_table(S, channel_row):
-    """The first word of the table for the servers that a channel's client may choose from, which is filled if it has
-    to be."""
+    """Return the offset of the lookup table for a channel's current servers, filling the table if necessary."""
     channel = S.channel[channel_row]
-    tables, words = lookups_of(S), S.lookup_words
-    mark = np.int64(derive(mark_of(S, channel.listing), np.uint64(channel.template)) >> _ONE) | 1
+    tables, words = lookup_tables(S), S.lookup_words
+    mark = np.int64(derive(server_set_hash(S, channel.listing), np.uint64(channel.template)) >> _ONE) | 1
     count = S.lookups_length // words
     first, free = mark % count, NONE
-    for way in range(min(WAYS, count)):
-        start = (first + way) % count * words
+    for offset in range(min(ASSOCIATIVITY, count)):
+        start = (first + offset) % count * words
         if tables[start] == mark:
             return start
         if free == NONE and tables[start] == 0:
@@ -78,9 +76,9 @@ def find_table(S, channel_row):
     tables[start : start + words] = 0
     tables[start] = mark
     known = S.listing[channel.listing]
-    servers = servers_in(S, channel_row, start)
-    for place in range(known.count):
-        servers[place] = S.member[known.start + place]
-    sort(servers)
+    servers = table_servers(S, channel_row, start)
+    for index in range(known.count):
+        servers[index] = S.member[known.start + index]
+    shell_sort(servers)
     invoke(S.policy[channel.policy].fill, address_of(S), channel_row, S.lookup_key, start, 0.0, NONE)
     return start

@@ -1,7 +1,7 @@
-"""Classes whose functions compiled code calls by address, with records of their own: policies, filters, limits, steps.
+"""Base class and compilation of plugins with hooks: balancing policies, filters, limits and steps.
 
-Built in or a user's, any number of them costs the kernel no compilation. A hook asks for what it needs by the names of
-its parameters.
+The kernel calls hooks by address, so adding a built-in or user-defined class never recompiles it. A hook selects its
+inputs by the names of its parameters.
 """
 
 from __future__ import annotations
@@ -19,33 +19,32 @@ from sim.core.compiled.keys import LIMIT
 from sim.core.compiled.row_types import row
 from sim.core.errors import PluginError
 from sim.core.plugins import source_of
-from sim.kernel.rpc.client_queues import count_before, count_others, count_out, waited_s
+from sim.kernel.rpc.client_queues import count_in_flight, count_other_waiters, count_queued_ahead, time_queued_s
 from sim.kernel.rpc.filters import PEERS_START, SCRATCH, choose_version, endpoint_of
-from sim.kernel.rpc.hash_tables import find_table, lookups_of, servers_in
+from sim.kernel.rpc.hash_tables import find_table, lookup_tables, table_servers
 from sim.kernel.state.codes import CONNECT_TIMEOUT, ERROR, NONE, OUTCOMES, TIMEOUT
-from sim.kernel.state.hooks import HOOK, entries_of, records, reported_of, state_at
+from sim.kernel.state.hooks import HOOK, entries_of, load_reports_of, records, state_at
 from sim.kernel.state.requests import key_of, labels_of, priority_of
 from sim.kernel.state.tables import ATTEMPTS
 
 WORD_TYPES = ("i8", "f8")
-WHOLE = ("integer", "flag", "outcomes", "failures", "label")
-"""Kinds of parameters that are whole numbers in a record."""
+INTEGER_KINDS = ("integer", "flag", "outcomes", "failures", "label")
+"""Parameter kinds that are stored as integers in a record."""
 RETURNS: dict[Any, str] = {float: "return np.float64({}).view(np.int64)", int: "return {}", None: "{}\n    return 0"}
 
 
 class Hook(NamedTuple):
-    """What a hook returns, and the parameters that it may have."""
+    """Signature of a hook: its return type, and the parameter names that it may use."""
 
     returns: Any
     offers: tuple[str, ...]
 
 
-CARRIED = ("key", "priority", "labels", "deadline")
-"""What a hook may ask for of the request that it is about: what it is about (traffic's `key:`); how important it is;
-its labels, of which a parameter of kind `label` is one: `labels & client.mine`; the simulated time at which its caller
-gives up, or inf."""
+REQUEST_ARGUMENTS = ("key", "priority", "labels", "deadline")
+"""Hook parameters that describe the current request: its key (`key:` in traffic); its priority; its label bits, to be
+tested against a parameter of kind `label` as in `labels & client.mine`; and its deadline in simulated time, or inf."""
 
-FOUND = {
+COMMON_ARGUMENTS = {
     "client": "records(S, S.cell[place].client, 1, client_type)[0]",
     "now": "S.now",
     "seed": "seed",
@@ -54,19 +53,20 @@ FOUND = {
     "labels": "labels_of(S, {request}.source)",
     "deadline": "{request}.due",
 }
-"""What most kinds of hooks may ask for, and the expression that finds it, of the state S and the arguments of HOOK."""
+"""Parameters available to most hooks, each with the expression that computes it from the state S and HOOK's
+arguments."""
 
 
 @kernel()
 def view_of(S, listing):
-    """The endpoints of a list that a client knows."""
+    """Return the servers in a client's list, as ordinals in their service."""
     known = S.listing[listing]
     return S.member[known.start : known.start + known.count]
 
 
 @kernel()
 def peers_of(S, row):
-    """The listed endpoints that a call may go to: the canaries or the others, where its service has canaries."""
+    """Return the registered servers that a call may use: only its side of the split, if the service has canaries."""
     listing, service = S.channel[S.call[row].channel].listed, S.service[S.edge[S.call[row].edge].service]
     if service.first_new == service.canary_end:
         return view_of(S, listing)
@@ -74,14 +74,14 @@ def peers_of(S, row):
 
 
 @kernel()
-def room_of(S, service):
-    """Where filters write the endpoints that they leave of a view: room for all of the service."""
+def candidate_buffer(S, service):
+    """Return the buffer to which filters write the servers that they keep. It can hold all instances of the service."""
     start = S.listing[SCRATCH].start
     return S.member[start : start + S.service[service].instance_count]
 
 
 @kernel()
-def part_of(array, start, count):
+def array_slice(array, start, count):
     return array[start : start + count]
 
 
@@ -91,29 +91,29 @@ def instances_of(S, service):
 
 
 @kernel()
-def caller_of(S, row):
-    """A number for who sent an attempt: an instance, or clients of a source who know the same."""
+def caller_id(S, row):
+    """Return an ID for the sender of an attempt: its instance, or the client group of its traffic source."""
     task = S.task[row]
     return ATTEMPTS + task.source if task.client_instance == NONE else task.client_instance
 
 
 @kernel()
-def number_of(S, client):
-    """Which instance of its service a client is: 0 for the first one, and for clients of traffic."""
+def client_ordinal(S, client):
+    """Return a client's ordinal in its service; 0 for the clients of a traffic source."""
     return 0 if client == NONE else client - S.service[S.instance[client].service].first_instance
 
 
 @kernel()
 def outcome_of(failure):
-    """How an attempt ended, for those who do not ask why it timed out."""
+    """Return an attempt's outcome, with a connect timeout reported as an ordinary timeout."""
     return TIMEOUT if failure == CONNECT_TIMEOUT else failure
 
 
 FUNCTIONS = (
-    caller_of,
-    count_before,
-    count_others,
-    count_out,
+    caller_id,
+    count_queued_ahead,
+    count_other_waiters,
+    count_in_flight,
     derive,
     endpoint_of,
     entries_of,
@@ -121,62 +121,62 @@ FUNCTIONS = (
     instances_of,
     key_of,
     labels_of,
-    lookups_of,
-    number_of,
+    lookup_tables,
+    client_ordinal,
     outcome_of,
-    part_of,
+    array_slice,
     peers_of,
     priority_of,
     records,
-    reported_of,
-    room_of,
-    servers_in,
+    load_reports_of,
+    candidate_buffer,
+    table_servers,
     view_of,
-    waited_s,
+    time_queued_s,
 )
 NAMES: dict[str, Any] = {function.__name__: function for function in FUNCTIONS}
 NAMES |= {"ERROR": ERROR, "LIMIT": LIMIT, "SCRATCH": SCRATCH, "state_at": state_at, "np": np, "__name__": __name__}
-"""What such expressions may use."""
+"""Global names available to the expressions that compute hook arguments."""
 
 
 class Hooked:
-    """Base of such classes. Their hooks are compiled: plain Python over numbers and records, modified in place."""
+    """Base class of plugins with compiled hooks: plain Python functions over numbers and mutable records."""
 
     noun: ClassVar[str]
-    """What errors call such a class."""
+    """Name of this kind of plugin in error messages."""
     hooks: ClassVar[Mapping[str, Hook]] = {}
-    found: ClassVar[Mapping[str, str]] = FOUND
-    """As FOUND, for all that its hooks offer; `HOOK.NAME` for what a hook finds elsewhere."""
+    found: ClassVar[Mapping[str, str]] = COMMON_ARGUMENTS
+    """Expression for each hook parameter, as in COMMON_ARGUMENTS. A key `HOOK.NAME` overrides it for one hook."""
     request: ClassVar[str] = ""
-    """The expression that finds a call or a task of the request that a hook is about."""
+    """Expression for the call or task row of the request that a hook is called for."""
 
     name: ClassVar[str]
     also: ClassVar[tuple[str, ...]] = ()
-    """What other systems call it; subclasses have names of their own."""
+    """Names that other systems use for this plugin. Subclasses do not inherit them."""
     parameters: ClassVar[dict[str, Any]] = {}
-    """Human parameters by name (`sim.core.parameters.Parameter`). Each is a field of the client's record; a
-    list only where `client_state` has it as an array, or `server_state` has a field for each endpoint."""
+    """Scenario parameters by name (`sim.core.parameters.Parameter`). Each becomes a field of the client record. A list
+    is allowed only if `client_state` declares it as an array, or `server_state` declares it as a per-server field."""
     one_of: ClassVar[tuple[str, ...]] = ()
-    """Parameters of which a scenario gives exactly one."""
+    """Mutually exclusive parameters, of which a scenario must give exactly one."""
     rising: ClassVar[tuple[str, ...]] = ()
-    """Parameters in this order: each must be at most as large as the next one."""
+    """Parameters whose values must be non-decreasing in this order."""
 
     @classmethod
     def contradiction(cls, given: Mapping[str, Any]) -> str:
-        """What is wrong with these parameters together, and what to write; empty if nothing is."""
+        """Return an error message with a fix if the parameters contradict each other, or an empty string."""
         return ""
 
     client_state: ClassVar[dict[str, str]] = {}
-    """The other fields of the client's record, "i8" or "f8", or "100i8" for an array; they start at 0."""
+    """Additional fields of the client record: "i8", "f8", or an array such as "100i8". They start at 0."""
     server_state: ClassVar[dict[str, str]] = {}
-    """Fields of a record for every endpoint of the service."""
+    """Fields of the record that a client keeps for each server."""
 
     @classmethod
     def client_fields(cls) -> dict[str, str]:
-        """All fields of the client's record, its parameters last."""
+        """Return all fields of the client record, with the parameters last."""
         own = cls.client_state
         others = {name: rule.kind for name, rule in cls.parameters.items() if name not in own and not rule.is_list}
-        return own | {name: "i8" if kind in WHOLE else "f8" for name, kind in others.items()}
+        return own | {name: "i8" if kind in INTEGER_KINDS else "f8" for name, kind in others.items()}
 
     @classmethod
     def client_type(cls) -> np.dtype[Any]:
@@ -188,7 +188,7 @@ class Hooked:
 
     @classmethod
     def image(cls, params: Mapping[str, Any], server_count: int) -> np.ndarray:
-        """The initial client record and server records, as int64 words."""
+        """Return the initial client record and server records, as int64 words."""
         client = np.zeros(1, cls.client_type())
         servers = np.zeros(server_count, cls.server_type())
         fields = cls.client_fields()
@@ -198,12 +198,12 @@ class Hooked:
             elif client[name].ndim > 1:
                 client[name][0, : len(value)] = value
             else:
-                client[name] = bits_of(value) if isinstance(value, tuple) else value
+                client[name] = outcome_mask(value) if isinstance(value, tuple) else value
         return np.concatenate([client.view(np.int64), servers.view(np.int64)])
 
 
-def bits_of(outcomes: tuple[str, ...]) -> int:
-    """A bit for each outcome, by its code. A connection that is not open in time is a timeout too."""
+def outcome_mask(outcomes: tuple[str, ...]) -> int:
+    """Return a bit mask of outcome codes. `timeout` includes connect timeouts."""
     codes = {CONNECT_TIMEOUT if outcome == "connect_timeout" else OUTCOMES.index(outcome) for outcome in outcomes}
     return sum(1 << code for code in codes | ({CONNECT_TIMEOUT} if TIMEOUT in codes else set()))
 
@@ -215,8 +215,8 @@ def _record_type(fields: dict[str, str]) -> np.dtype[Any]:
 Kind = TypeVar("Kind", bound=type[Hooked])
 
 
-def enter(kind: Kind, into: dict[str, Kind]) -> Kind:
-    """Make a class known by its name. Raises PluginError where the class is not usable."""
+def register_hooked(kind: Kind, into: dict[str, Kind]) -> Kind:
+    """Validate a class and register it in `into` under its name. Raise PluginError if it is invalid."""
     where = f"{kind.noun} {kind.__name__}"
     if not getattr(kind, "name", "").partition("@")[0].isidentifier():
         raise PluginError(f"{where}: needs `name`, an identifier by which scenarios call it; write e.g. name = 'mine'")
@@ -238,25 +238,24 @@ def enter(kind: Kind, into: dict[str, Kind]) -> Kind:
     return kind
 
 
-_known: dict[type[Hooked], dict[str, int]] = {}
+_address_cache: dict[type[Hooked], dict[str, int]] = {}
 
 
 def addresses(kind: type[Hooked]) -> dict[str, int]:
-    """The address of each hook, 0 where there is none; compiled on first use. Raises PluginError where one does not
-    compile."""
-    if kind not in _known:
+    """Return the address of each hook (0 if undefined), compiling on first use. Raise PluginError if that fails."""
+    if kind not in _address_cache:
         unit = Unit(re.sub(r"\W", "-", f"{kind.noun}-{kind.name}"), source_of(kind))
         own = [hook for hook in kind.hooks if getattr(kind, hook, None) is not None]
-        entries = {hook: unit.entry(*HOOK)(_bind(kind, hook)) for hook in own}
+        entries = {hook: unit.entry(*HOOK)(_make_adapter(kind, hook)) for hook in own}
         try:
-            _known[kind] = {hook: unit.address(entries[hook]) if hook in entries else 0 for hook in kind.hooks}
-        except Exception as error:  # Numba lets its inner errors through, a KeyError for a field for one
-            raise PluginError(f"{kind.noun} {kind.name}: {_reason(error)}") from error
-    return _known[kind]
+            _address_cache[kind] = {hook: unit.address(entries[hook]) if hook in entries else 0 for hook in kind.hooks}
+        except Exception as error:  # Numba leaks internal errors, such as KeyError for an unknown field
+            raise PluginError(f"{kind.noun} {kind.name}: {_explain_compile_error(error)}") from error
+    return _address_cache[kind]
 
 
-def _bind(kind: type[Hooked], hook: str) -> Any:
-    """A function of the signature HOOK that calls a hook with what it asks for.
+def _make_adapter(kind: type[Hooked], hook: str) -> Any:
+    """Return a function with the signature HOOK that calls a hook with the arguments it names.
 
     The adapter is generated from text because Numba needs the number and the types of a call's arguments at compile
     time, and each hook chooses its own. A single adapter would have to compute every argument on every call. The text
@@ -271,11 +270,11 @@ def _bind(kind: type[Hooked], hook: str) -> Any:
     return names[hook]
 
 
-def _reason(error: Exception) -> str:
-    """One sentence about why a hook does not compile."""
+def _explain_compile_error(error: Exception) -> str:
+    """Return one sentence that explains why a hook does not compile."""
     for cause in (error, error.__cause__, error.__context__):
         if isinstance(cause, KeyError):
             return f"a hook uses the undeclared field {cause.args[0]!r}; declare it in client_state or server_state"
     lines = [line.strip() for line in str(error).splitlines() if line.strip()]
-    told = next((line for line in lines[1:] if not line.startswith(("File ", ">>>", "During"))), "".join(lines[:1]))
-    return f"a hook does not compile: {told[:200]}; hooks are Numba code, and make no arrays"
+    detail = next((line for line in lines[1:] if not line.startswith(("File ", ">>>", "During"))), "".join(lines[:1]))
+    return f"a hook does not compile: {detail[:200]}; hooks are Numba code and cannot allocate arrays"

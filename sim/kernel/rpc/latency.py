@@ -1,5 +1,7 @@
-"""One-way latencies, where the network is nothing else. A message's latency is a pure function of its key, so a cancel
-message can ask again."""
+"""One-way latencies of a latency-only network.
+
+A message's latency is a pure function of its random key, so a cancel message can reuse the latency of its request.
+"""
 
 from __future__ import annotations
 
@@ -13,42 +15,42 @@ from sim.kernel.state.tables import NODES, STATE
 
 
 @kernel(i8, STATE, i8)
-def site_of(S, place):
-    """Where a node or a source stands; -1: a source at the door."""
-    if place < NODES:
-        return S.node[place].zone
-    return S.source[place - NODES].zone
+def site_of(S, location):
+    """Return the site of a node or a source, or -1 for a source with no network between it and the system."""
+    if location < NODES:
+        return S.node[location].zone
+    return S.source[location - NODES].zone
 
 
 @kernel(f8, STATE, i8, i8, b1, u8, i8, inline=True)
-def plain_latency(S, sender_zone, receiver_zone, is_near, key, index):
-    """Seconds from one zone to another, or within one node (`is_near`)."""
-    law = S.same_node if is_near else NONE
-    if law == NONE:
-        law = S.latency[sender_zone * S.zones + receiver_zone]
-    return 0.0 if law == NONE else sample(S.distribution[law], data_of(S), key, index)
+def plain_latency(S, sender_zone, receiver_zone, same_node, key, index):
+    """Return a latency sample between two zones, or within one node if `same_node`, in seconds."""
+    distribution = S.same_node if same_node else NONE
+    if distribution == NONE:
+        distribution = S.latency[sender_zone * S.zones + receiver_zone]
+    return 0.0 if distribution == NONE else sample(S.distribution[distribution], data_of(S), key, index)
 
 
 @kernel(f8, STATE, i8, i8, inline=True)
 def attempt_latency(S, row, back):
-    """Seconds that an attempt's request message (back 0) or response message (back 1) takes."""
+    """Return the latency of an attempt's request (`back` is 0) or response (`back` is 1), in seconds."""
     task = S.task[row]
-    server, client, is_near = S.instance[task.instance], task.client_instance, False
+    server, client, same_node = S.instance[task.instance], task.client_instance, False
     if client == NONE:
         client_zone = S.source[task.source].zone
         if client_zone == NONE:
             return 0.0
     else:
         client_zone = S.instance[client].zone
-        is_near = S.instance[client].node == server.node
+        same_node = S.instance[client].node == server.node
     key = derive(task.fresh, NETWORK_BACK if back else NETWORK_OUT)
     if back:
-        return plain_latency(S, server.zone, client_zone, is_near, key, task.index)
-    return plain_latency(S, client_zone, server.zone, is_near, key, task.index)
+        return plain_latency(S, server.zone, client_zone, same_node, key, task.index)
+    return plain_latency(S, client_zone, server.zone, same_node, key, task.index)
 
 
 @kernel(f8, STATE, i8, i8, u8)
 def instance_latency(S, sender, receiver, key):
-    """Seconds that a message from one instance to another takes."""
+    """Return the latency of a message between two instances, in seconds."""
     one, other = S.instance[sender], S.instance[receiver]
     return plain_latency(S, one.zone, other.zone, one.node == other.node, key, 0)

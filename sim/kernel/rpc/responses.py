@@ -7,14 +7,14 @@ from sim.kernel.rpc.latency import attempt_latency
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
-from sim.kernel.state.hooks import ask
+from sim.kernel.state.hooks import call_unit
 from sim.kernel.state.rows import free_task
 from sim.kernel.state.tables import STATE
 
 
 @kernel(void, STATE, i8, i8)
-def answer(S, row, outcome):
-    """Send the response of a task that has left its instance; nobody is told where nobody waits."""
+def respond(S, row, outcome):
+    """Send the response of a task that has left its instance, or free the task if the caller no longer waits."""
     task = S.task[row]
     if task.call == NONE:
         free_task(S, row)
@@ -24,14 +24,14 @@ def answer(S, row, outcome):
     if S.edge[task.edge].way != codes.BY_NETWORK:
         schedule(S, S.now, DATA, codes.REPLY, row, task.generation)
     elif S.wire:
-        ask(S, S.wire, codes.SEND_RESPONSE, row, outcome)
+        call_unit(S, S.wire, codes.SEND_RESPONSE, row, outcome)
     else:
         schedule(S, S.now + attempt_latency(S, row, 1), DATA, codes.REPLY, row, task.generation)
 
 
 @kernel(void, STATE, i8)
-def fall_silent(S, row):
-    """Nothing will ever be answered; the row stays for as long as the caller waits."""
+def drop_response(S, row):
+    """Mark a task as never responding. Its row is kept until the caller stops waiting."""
     if S.task[row].call == NONE:
         free_task(S, row)
     else:

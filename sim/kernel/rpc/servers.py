@@ -4,86 +4,88 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.resources.processors import (
-    change_running,
+    adjust_running_bursts,
+    dequeue_task,
     leave_processor,
-    settle,
-    unqueue,
+    update_accounting,
 )
 from sim.kernel.rpc import tied_requests
 from sim.kernel.rpc.admission import (  # noqa: F401 (re-exported)
     NO_SLO,
     admit,
-    ask_limit,
-    ask_limits,
-    begin,
-    choose_next,
-    deliver,
-    depart,
-    has_room,
-    interrupt,
-    least_important,
-    leave,
-    let_in,
-    line_up,
+    admit_delayed,
+    assign_worker,
+    call_limit_hook,
+    call_limit_hooks,
+    count_unserved,
+    deliver_request,
+    dequeue_next_request,
+    enqueue_by_rank,
+    finish_handler,
+    has_capacity,
+    lowest_ranked_running,
     passes_limits,
+    preempt_lower_rank,
     rank_of,
     release_worker,
-    seat,
-    take,
-    turn_away,
+    remove_from_instance,
+    run_or_enqueue,
+    start_handler,
 )
-from sim.kernel.rpc.caches import empty_caches
-from sim.kernel.rpc.call_completion import drop_call, drop_copies, resume
+from sim.kernel.rpc.caches import clear_caches
+from sim.kernel.rpc.call_completion import cancel_call, cancel_mirrored_calls, resume_task
 from sim.kernel.rpc.channels import reset_channel
 from sim.kernel.rpc.filters import reset_cell
-from sim.kernel.rpc.responses import answer, fall_silent
+from sim.kernel.rpc.responses import drop_response, respond
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
-from sim.kernel.state.hooks import ask
-from sim.kernel.state.rows import free_task, move_out, tell_control
+from sim.kernel.state.hooks import call_unit
+from sim.kernel.state.rows import detach_from_instance, free_task, signal_control
 from sim.kernel.state.tables import STATE
 
 
 @kernel(void, STATE, i8, i8, i8)
-def signal(S, kind, row, outcome):
-    """Tell the control plane about a behaviour's task (`row`: the branch, for SIGNAL_DONE). A branch may be in a
-    behaviour of its own, as with a `guard` among the steps of a `lock`."""
+def signal_behaviour(S, kind, row, outcome):
+    """Send the control plane a signal about a behaviour's task. For SIGNAL_DONE, `row` is the branch.
+
+    A branch may run a behaviour of its own, such as a `guard` among the steps of a `lock`.
+    """
     operation = S.task[row].operation if kind == codes.SIGNAL_DONE else NONE
     task = row if operation == NONE else S.task[row].parent
-    tell_control(S, kind, task, S.task[task].generation, operation, outcome)
+    signal_control(S, kind, task, S.task[task].generation, operation, outcome)
 
 
 # Cancellation -------------------------------------------------------------------------------------------------------
 
 
 @kernel(void, STATE, i8)
-def stop(S, row):
-    """Cancel what a task does at the moment, here and (by message) at its callee."""
+def cancel_current_step(S, row):
+    """Cancel a task's current step, locally and, by a cancel message, at its callee."""
     task = S.task[row]
     if task.state == codes.ON_CPU:
         leave_processor(S, row)
     elif task.state in (codes.CPU_WAIT, codes.QUEUED, codes.INTERRUPTED):
-        settle(S, task.instance)
-        unqueue(S, task.instance, row)
+        update_accounting(S, task.instance)
+        dequeue_task(S, task.instance, row)
     elif task.state == codes.HELD_BACK:
-        settle(S, task.instance)
+        update_accounting(S, task.instance)
         S.instance[task.instance].held_back -= 1
     elif task.state == codes.IN_CALL:
-        drop_call(S, task.awaits, 1)
+        cancel_call(S, task.awaits, 1)
     elif task.state == codes.IN_BEHAVIOUR:
-        signal(S, codes.SIGNAL_GONE, row, codes.CANCELLED)
-    elif task.state == codes.AT_PIPE:
-        ask(S, S.pipes, codes.WITHDRAW, row, 0)
+        signal_behaviour(S, codes.SIGNAL_GONE, row, codes.CANCELLED)
+    elif task.state == codes.AT_CHANNEL:
+        call_unit(S, S.pipes, codes.WITHDRAW, row, 0)
 
 
 @kernel(void, STATE, i8)
 def cancel_branches(S, row):
-    """Cancel a task's branches, and theirs. The worklist is their sibling lists, strung together."""
+    """Cancel a task's branches recursively, using their concatenated sibling lists as the worklist."""
     branch = S.task[row].first_branch
     S.task[row].first_branch = NONE
     while branch != NONE:
-        stop(S, branch)
-        move_out(S, branch)
+        cancel_current_step(S, branch)
+        detach_from_instance(S, branch)
         rest = S.task[branch].sibling_next
         inner = S.task[branch].first_branch
         if inner != NONE:
@@ -97,26 +99,27 @@ def cancel_branches(S, row):
 
 
 @kernel(void, STATE, i8, inline=True)
-def cancel(S, row):
-    """A cancel message reaches the instance: its task, if it still runs there, goes without an answer.
+def handle_cancel(S, row):
+    """Handle a cancel message at an instance: end its task without a response, if it is still running.
 
-    If the caller still waits, a tied copy has begun elsewhere. Then the task goes only if it has not begun yet.
+    If the caller is still waiting, a tied copy has started elsewhere. The task is then cancelled only if it has not
+    started.
     """
     task = S.task[row]
     if task.call != NONE:
         if task.state == codes.QUEUED:
-            settle(S, task.instance)
-            unqueue(S, task.instance, row)
-            leave(S, row, codes.CANCELLED)
-            answer(S, row, codes.CANCELLED)
+            update_accounting(S, task.instance)
+            dequeue_task(S, task.instance, row)
+            remove_from_instance(S, row, codes.CANCELLED)
+            respond(S, row, codes.CANCELLED)
         else:
-            tied_requests.hear(S, row)
+            tied_requests.receive_tied_cancel(S, row)
         return
     if task.state == codes.FLYING or task.state == codes.REPLYING or task.state == codes.SILENT:
         return
     cancel_branches(S, row)
-    stop(S, row)
-    depart(S, row, codes.CANCELLED)
+    cancel_current_step(S, row)
+    finish_handler(S, row, codes.CANCELLED)
     free_task(S, row)
 
 
@@ -125,7 +128,7 @@ def cancel(S, row):
 
 @kernel(void, STATE, i8)
 def detach_branches(S, row):
-    """Let a task's branches run on by themselves."""
+    """Detach a task's branches so that they continue independently."""
     branch = S.task[row].first_branch
     while branch != NONE:
         S.task[branch].parent = NONE
@@ -146,13 +149,16 @@ def unlink_branch(S, row):
 
 @kernel(void, STATE, i8, i8)
 def end_branch(S, row, succeeded):
-    """A branch has run its steps: the join may be decided. Of an operation, the control plane hears what became of its
-    last step, or of the whole, if it is a body of steps. Work out of a channel has no parent, but a worker."""
+    """Finish a branch, and resume its parent if the join is now decided.
+
+    For a behaviour's operation, signal the outcome of its last step, or of the whole body, to the control plane. A Go
+    channel work item has no parent and releases its worker instead.
+    """
     if S.task[row].holds_worker:
-        ask(S, S.pipes, codes.WORK_DONE, row, succeeded)
+        call_unit(S, S.pipes, codes.WORK_DONE, row, succeeded)
         return
     parent, operation = S.task[row].parent, S.task[row].operation
-    move_out(S, row)
+    detach_from_instance(S, row)
     if parent != NONE:
         unlink_branch(S, row)
         if operation != NONE:
@@ -160,7 +166,7 @@ def end_branch(S, row, succeeded):
                 S.task[row].result = OK
             elif not succeeded and S.task[row].result == OK:
                 S.task[row].result = codes.ERROR
-            signal(S, codes.SIGNAL_DONE, row, S.task[row].result)
+            signal_behaviour(S, codes.SIGNAL_DONE, row, S.task[row].result)
     free_task(S, row)
     if parent == NONE or operation != NONE:
         return
@@ -173,49 +179,50 @@ def end_branch(S, row, succeeded):
             cancel_branches(S, parent)
         else:
             detach_branches(S, parent)
-        resume(S, parent, decided)
+        resume_task(S, parent, decided)
 
 
 @kernel(void, STATE, i8, i8)
 def end_task(S, row, succeeded):
-    """A task falls off its program's end."""
+    """Finish a task that has reached the end of its program."""
     if S.task[row].edge == NONE:
         end_branch(S, row, succeeded)
         return
     detach_branches(S, row)
     outcome = OK if succeeded else codes.ERROR
-    depart(S, row, outcome)
-    answer(S, row, outcome)
+    finish_handler(S, row, outcome)
+    respond(S, row, outcome)
 
 
 # Crash --------------------------------------------------------------------------------------------------------------
 
 
 @kernel(void, STATE, i8, i8, inline=True)
-def kill(S, row, silent):
-    """A task dies with its instance."""
+def kill_task(S, row, silent):
+    """Kill a task whose instance has crashed."""
     task = S.task[row]
     if task.state == codes.IN_CALL:
-        drop_call(S, task.awaits, 0)
+        cancel_call(S, task.awaits, 0)
     elif task.state == codes.IN_BEHAVIOUR:
-        signal(S, codes.SIGNAL_GONE, row, codes.KILLED)
+        signal_behaviour(S, codes.SIGNAL_GONE, row, codes.KILLED)
     if task.edge == NONE:
         free_task(S, row)
         return
-    turn_away(S, row, codes.KILLED)
+    count_unserved(S, row, codes.KILLED)
     task.generation += 1
     task.first_branch = NONE
     task.holds_worker = 0
     if silent:
-        fall_silent(S, row)
+        drop_response(S, row)
     else:
-        answer(S, row, codes.RESET)
+        respond(S, row, codes.RESET)
 
 
 @kernel(void, STATE, i8, i8)
 def crash_instance(S, host, silent):
-    """Everything at an instance ends, in order of admission; silent: its host is dead too, and nobody is told."""
-    settle(S, host)
+    """Kill all tasks of an instance, in order of admission. If `silent`, its host is down too and callers get no
+    reset."""
+    update_accounting(S, host)
     instance = S.instance[host]
     if silent:
         instance.silent_deaths += 1
@@ -224,7 +231,7 @@ def crash_instance(S, host, silent):
     row = instance.first_resident
     while row != NONE:
         following = S.task[row].resident_next
-        kill(S, row, silent)
+        kill_task(S, row, silent)
         row = following
     instance.closed = 0
     instance.first_resident = NONE
@@ -239,17 +246,17 @@ def crash_instance(S, host, silent):
     instance.busy_workers = 0
     instance.in_system = 0
     instance.memory_filled = 0.0
-    change_running(S, host, -instance.running)
+    adjust_running_bursts(S, host, -instance.running)
     if instance.service == NONE:
         return
     for channel in range(instance.channels, instance.channels + S.service[instance.service].channel_count):
         if S.channel[channel].active > 0:
-            drop_copies(S, host)
+            cancel_mirrored_calls(S, host)
         if S.channel[channel].client != 0:
             reset_channel(S, channel)
     for cell in range(instance.cells, instance.cells + S.service[instance.service].cell_count):
         reset_cell(S, cell)
-    empty_caches(S, host)
-    ask(S, S.wire, codes.DIED, host, silent)
+    clear_caches(S, host)
+    call_unit(S, S.wire, codes.DIED, host, silent)
     if S.service[instance.service].pipe_count:
-        ask(S, S.pipes, codes.EMPTY_PIPES, host, 0)
+        call_unit(S, S.pipes, codes.CLEAR_CHANNELS, host, 0)

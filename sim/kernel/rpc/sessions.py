@@ -1,33 +1,32 @@
-"""Which server a session went to last: caches whose entries hold a server in place of an answer."""
+"""Session affinity tables: caches that map a session key to the server that it last used."""
 
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, u8, void
-from sim.kernel.rpc.caches import drop, find, keep, link, unlink
+from sim.kernel.rpc.caches import drop_entry, find_entry, link_entry, store_entry, unlink_entry
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import entries_of
 from sim.kernel.state.tables import STATE
 
 
 @kernel(i8, STATE, i8, u8)
-def recall(S, table, key):
-    """The server of a key; -1: there is none. The time of its entry begins anew."""
-    entry, entries = find(S, table, key), entries_of(S)
+def look_up_session(S, table, key):
+    """Return the server for a session key and renew its TTL, or return -1 if there is none."""
+    entry, entries = find_entry(S, table, key), entries_of(S)
     if entry == 0:
         return NONE
     if entries[entry].expires <= S.now:
-        drop(S, table, entry)
+        drop_entry(S, table, entry)
         return NONE
     entries[entry].expires = S.now + S.cache[table].ttl
-    unlink(S.cache[table], entries, entry)
-    link(S.cache[table], entries, entry)
+    unlink_entry(S.cache[table], entries, entry)
+    link_entry(S.cache[table], entries, entry)
     return entries[entry].visited
 
 
 @kernel(void, STATE, i8, u8, i8)
-def remember(S, table, key, server):
-    """From now on this is the server of a key. A full table forgets the key that it has not seen for the longest
-    time."""
-    if recall(S, table, key) == NONE:
-        keep(S, table, key, 1.0)
-    entries_of(S)[find(S, table, key)].visited = server
+def store_session(S, table, key, server):
+    """Assign a session key to a server. A full table evicts the least recently used key."""
+    if look_up_session(S, table, key) == NONE:
+        store_entry(S, table, key, 1.0)
+    entries_of(S)[find_entry(S, table, key)].visited = server

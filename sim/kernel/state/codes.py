@@ -18,66 +18,79 @@ OUTCOMES = (
     "killed",
     "lost",
 )
-"""Names by code. `killed` (died in a crash) and `lost` (met a dead host) are seen by the server's accounts only."""
+"""Outcome names by code. Only server-side metrics count `killed` (died in a crash) and `lost` (reached a dead host)."""
 
 UNDER_WAY, CONNECT_TIMEOUT = range(len(OUTCOMES), len(OUTCOMES) + 2)
-"""What those who decide about another attempt hear instead of an outcome: the attempt has just left; the connection
-that it waited for was not open in time, so no server has seen it. Everybody else is told `timeout` then."""
+"""Pseudo-outcomes for retry and hedging hooks: the attempt has just been sent; its connection did not open in time, so
+no server has seen it. All other code sees the latter as `timeout`."""
 
 ALL, COHORT = range(2)
-"""Whom a counter counts."""
+"""Counter columns: all requests, or only the cohort, that is, those that start in the measured interval."""
 
 FREE, FLYING, QUEUED, READY, ON_CPU, CPU_WAIT, IN_IO, IN_CALL, IN_JOIN, IN_BEHAVIOUR, REPLYING, SILENT, DIALLING = (
     range(13)
 )
-AT_PIPE, IN_WORK, HELD_BACK, INTERRUPTED, REPORTING = range(13, 18)
-"""States of a task row: unused; its request is on the wire; waits for a worker; about to run its next step; burst runs;
-burst waits for the event loop; waits for time, or for its errand; for a call; for its branches; for the user's
-generator; its answer is on the wire; nothing will ever be answered (lost or killed on a dead host), the caller has not
-given up yet; its request waits for a connection; it is work in a channel, or waits to send some; it waits for the reply
-of its work; a limit lets it wait before it is taken; its burst was interrupted, and it waits for a worker again; it is
-no request, but a message about a server's load."""
+AT_CHANNEL, IN_WORK, HELD_BACK, INTERRUPTED, REPORTING = range(13, 18)
+"""States of a task row.
+
+- FREE: the row is unused.
+- FLYING, REPLYING: its request, or its response, is in flight.
+- QUEUED: it waits for a worker.
+- READY: it is about to run its next step.
+- ON_CPU, CPU_WAIT: its burst is running, or waits for the CPU.
+- IN_IO: it waits for a delay or an I/O job.
+- IN_CALL, IN_JOIN, IN_BEHAVIOUR: it waits for a call, its branches, or a behaviour's generator.
+- SILENT: it will never respond (lost, or killed with its host), and the caller is still waiting.
+- DIALLING: its request waits for a connection.
+- AT_CHANNEL: it is a work item in a Go channel, or a blocked sender.
+- IN_WORK: it waits for the reply to its work item.
+- HELD_BACK: a limit delays its admission.
+- INTERRUPTED: it was preempted and waits for a worker again.
+- REPORTING: it is a load report or probe, not a request.
+"""
 
 THREADS, EVENT_LOOP, GOROUTINES = range(3)
 
 TAKE, REFUSE, TAKE_NEWEST, DROP_OLDEST = range(4)
-"""Answers of a server's limit: about a request that arrives, and about those that wait for a free worker."""
+"""Decisions of a server's limit: admit or reject an arrival; serve the newest or drop the oldest queued request."""
 
 ON_ARRIVAL, DELAY, RANK, NEXT, ON_START, ON_DONE = range(6)
 """The hooks of a server's limit, in the order in which `sim.model.limits.limit.Limit` lists them."""
 
 IDEAL, UDP, TCP = range(3)
-"""Transports."""
+"""Kinds of transport."""
 
-REQUEST, RESPONSE, CANCELLATION, RESETTING, GOAWAY, PING, PONG, PROBE, PROBED, SYN, SYN_ACK, LOOKUP, LETTER = range(13)
-"""What a packet is (part of): a task's messages; a reset; a server's word that a connection ends; a ping of HTTP/2 and
-its answer; a keep-alive probe and its answer; the two ways of a handshake, and the question for the server's address
-that goes before it; a note between members of a group."""
+REQUEST, RESPONSE, CANCELLATION, RESETTING, GOAWAY, PING, PONG, PROBE, PROBED, SYN, SYN_ACK, LOOKUP, PEER_PACKET = (
+    range(13)
+)
+"""Packet kinds: a task's request, response or cancel message; a TCP reset; GOAWAY; an HTTP/2 ping and its reply; a
+keep-alive probe and its reply; both halves of a handshake; a DNS lookup; a message between members of a replica
+group."""
 
 CLOSED_IDLE, TOO_MANY, NO_SESSION, DEAD_END, GIVEN_UP, NO_ADDRESS, SLOW_LOOKUP = range(7)
 CAUSES = {
-    "closed_idle": "reset",  # the server had just closed the connection, since it was idle
-    "too_many": "refused",  # the server had all the connections that it takes
+    "closed_idle": "reset",  # the server had just closed the idle connection
+    "too_many": "refused",  # the server had reached its connection limit
     "no_session": "timeout",  # the server's pooler had no session free
-    "dead_end": "timeout",  # the connection is shared, and led to a host that has died
-    "given_up": "reset",  # by a ping, or by the user timeout
-    "no_address": "unavailable",  # the lookup of the name failed
-    "slow_lookup": "timeout",  # a lookup waited for an answer that was lost
+    "dead_end": "timeout",  # a multiplexed connection led to a dead host
+    "given_up": "reset",  # closed by a ping timeout or the TCP user timeout
+    "no_address": "unavailable",  # the DNS lookup failed
+    "slow_lookup": "timeout",  # a DNS lookup waited for a lost response
 }
-"""Why connections make attempts fail, in the order of the codes; each with the outcome that the caller sees."""
+"""Connection-level causes of failed attempts, in code order, each with the outcome that the caller sees."""
 
 GONE = -2
-"""In place of an attempt's connection: it had one."""
+"""Value of `task.connection` for an attempt whose connection has been lost."""
 
 MIRRORED = -(2**31)
-"""The ticket of a mirrored call: nobody waits for its answer."""
+"""Ticket of a mirrored call, whose response nothing waits for."""
 
 CLOSED, OPENING, OPEN, CLOSING = range(4)
-"""States of a connection: unused row; shakes hands; may be used; its client has left it, packets are still about."""
+"""Connection states: unused row; handshake in progress; usable; closed by the client, with packets still in flight."""
 
 DATA, LATE = 0, 1
-"""Classes of equal-time events in the kernel: deliveries and the rest, then timeouts. (Control comes first by itself:
-the kernel stops before the control plane's time.)"""
+"""Priority classes of simultaneous events: ordinary events first, then timeouts. Control plane events precede both,
+because the kernel stops before their time."""
 
 # Kinds of events
 ARRIVE = 0  # a source's next request
@@ -88,93 +101,121 @@ STEP = 4  # a task runs on
 RETRY = 5  # a call starts its next attempt
 EXPIRE = 6  # the first timeout of a list is due
 CANCEL = 7  # a cancel message reaches its instance
-OVERDUE = 8  # an attempt's timeout was due while its caller was paused, and strikes now
+OVERDUE = 8  # an attempt's timeout expired while its caller was paused, and fires now
 SEVERED = 9  # an attempt's connection is gone
-HOP = 10  # of the wire (`sim.kernel.transport.entry`), to KEEP_ALIVE: a packet reaches the end of a link
+HOP = 10  # transport events, up to KEEP_ALIVE: a packet reaches the end of a link
 ACKED = 11  # a packet's acknowledgement reaches its sender
 RESEND = 12  # a lost packet is sent again
-GIVE_UP = 13  # a dial has taken too long, or a time in the life of an open connection may be over
-KEEP_ALIVE = 14  # a connection has been silent: does its other end live?
-NOTE = 15  # of groups (`sim.kernel.replication.log`), to HANG: a note reaches its member
-TURN = 16  # a member's loop turns
+GIVE_UP = 13  # a connect timeout, or a lifetime timer of an open connection
+KEEP_ALIVE = 14  # a connection has been idle long enough for a keep-alive probe
+PEER_MESSAGE = 15  # replication events, up to HANG: a peer message reaches its receiver
+MEMBER_LOOP = 16  # a member's loop runs an iteration
 TICK = 17  # a leader's heartbeat is due
-SWEEP = 18  # requests may have waited for too long
-HANG = 19  # a flush may have lasted for too long
-LAPSED = 20  # of queues (`sim.kernel.messaging.queues`): a broker notices that a consumer is gone
+SWEEP = 18  # pending requests may have timed out
+HANG = 19  # a flush may have stalled
+LAPSED = 20  # message queue events, up to ALARM: a broker notices that a consumer is gone
 SUBSCRIBED = 21  # a consumer is connected
 SIGNED_OFF = 22  # a consumer wants no more messages
-SILENCED = 23  # nothing has come from a living consumer for too long
+SILENCED = 23  # a live consumer has been unreachable for too long
 ALARM = 24  # a broker's own event (`sim.kernel.messaging.queues.set_alarm`)
-QUESTIONED = 25  # of reports (`sim.kernel.transport.load_reports`): a client's probe reaches a server
-TOLD = 26  # a client hears from a server about its load
+LOAD_PROBE = 25  # load report events: a client's probe reaches a server
+LOAD_REPORT = 26  # a load report reaches a client
 
-SEND_REQUEST, SEND_RESPONSE, SEND_CANCEL, LET_GO, TRANSMITTED, SEND_NOTE, FIND_CONNECTED, CUT_OFF = range(32, 40)
-"""What else the wire is asked for: to carry a message; to let an attempt's connection go; a link has sent a packet; to
-carry a note; to find the server to which a call's client has a connection; to close an attempt's connection."""
+(
+    SEND_REQUEST,
+    SEND_RESPONSE,
+    SEND_CANCEL,
+    RELEASE_CONNECTION,
+    TRANSMITTED,
+    SEND_PEER_MESSAGE,
+    FIND_CONNECTED,
+    CUT_OFF,
+) = range(32, 40)
+"""Transport operations: send a request, response or cancel message; release an attempt's connection; a link has
+transmitted a packet; send a peer message; find a server to which a client is connected; close an attempt's
+connection."""
 STOPPING, DIED = range(40, 42)
-"""What the wire is told of an instance: it is to stop; it has died."""
+"""Notifications to the transport about an instance: it is shutting down; it has crashed."""
 
 PROPOSE, READ_INDEX, FLUSHED, LEAD, FOLLOW, REQUIRE, COMMAND, READ, HAND_OVER = range(32, 41)
-"""What else a group is asked for: to have a task's write committed; to let a task read what is committed; a member's
-flush is done; a member has been elected, or has learnt who leads; so many standbys must confirm its commits; to have a
-command of the control plane committed, to let it read; a leader hands over, or does not any more."""
+"""Replica group operations: commit a task's write; serve a task's linearizable read; a flush is done; become leader;
+become follower; set the number of standbys that must confirm a commit; commit a control plane command; serve a control
+plane read; start or stop a leadership transfer."""
 
-PUBLISH, ACKNOWLEDGE, REQUESTED, ANSWERED, WRITTEN, LOOK, ADD_UP, SEND_OFF, SIGN_OFF, WATCH, DISPATCH = range(32, 43)
-"""What else queues are asked for: to take a task's message; to hear how a delivery ended; that a request begins, that
-it has its outcome; that a broker's write is done; to see who lives; to bring the ages of their messages up to date; to
-send a message for a task that does not wait; to let an instance that is about to end tell its brokers. And
-brokers besides: to see whether a consumer lives; to deliver what waits in a queue."""
+(
+    PUBLISH,
+    ACKNOWLEDGE,
+    REQUESTED,
+    ANSWERED,
+    WRITTEN,
+    CHECK_LIVENESS,
+    UPDATE_AGES,
+    PUBLISH_ASYNC,
+    SIGN_OFF,
+    WATCH,
+    DISPATCH,
+) = range(32, 43)
+"""Message queue operations: publish a task's message; a delivery has ended; a request has started; a request has its
+outcome; a broker's write is done; check liveness; update message ages; publish without waiting; an instance is
+stopping. The last two go to brokers only: check one consumer; deliver a queue's waiting messages."""
 HANDLED, SHUT_DOWN = range(43, 45)
-"""And: to hear how a delivery within a process ended; that one of their own instances is about to end."""
+"""Further broker operations: an in-process delivery has ended; one of the broker's instances is stopping."""
 
 BY_NETWORK, IN_PROCESS, BY_LIBRARY = range(3)
-"""How an edge's attempts travel: as messages; not at all, since caller and handler are one process; as a broker's rules
-say, which stand for its client library."""
+"""Routes of an edge's attempts: over the network; within one process; or through the broker's rules, which model its
+client library."""
 
-SEATED, TAKEN_UP, LEFT, SENT, LIVES = range(32, 37)
-"""What else reports are asked for: to note that an instance lets a task run or wait for a worker, that a worker takes
-it out of the queue, and that it leaves; to send the probes after an attempt; to see which instances have started."""
+ADMITTED, DEQUEUED, LEFT, SENT, DETECT_STARTS = range(32, 37)
+"""Load report operations: a task was admitted; a worker dequeued it; it left; an attempt was sent, so probes may
+follow; detect instances that have started."""
 
-SEND, WITHDRAW, WORK_DONE, EMPTY_PIPES = range(4)
-"""What the pipes are asked for: a task has reached a `send`; a task that waits to send is gone; a worker has done its
-work; an instance has died."""
+SEND, WITHDRAW, WORK_DONE, CLEAR_CHANNELS = range(4)
+"""Go channel operations: a task reached a `send`; a blocked sender was cancelled; a work item is done; an instance
+crashed."""
 
 IDLE, RUNS_FLUSH, DONE_FLUSH = range(3)
 ASKED, CONFIRMED, POSTPONED = range(1, 4)
-"""A member's flush: none, runs, done. Its round of reads: none (IDLE), asks the leader, knows what it has to wait for;
-at the leader: asked for, or not yet since nothing of its term is committed."""
+"""States of a member's flush (none, running, done) and of its read batch (IDLE, read index requested, read index
+known). POSTPONED is the leader's state for a read index request while no entry of its term is committed."""
 
 TAKEN, REJECTED = 1, 2
-"""Answers to entries."""
+"""A follower's responses to appended entries."""
 
-UNTIMED, TIMED, STRUCK, BOUND = range(4)
-"""An attempt has no timeout (any more); stands in a timer list; its timeout waits for the end of its caller's pause; it
-ends with its call's deadline, which comes before its timeout."""
+UNTIMED, TIMED, EXPIRED_IN_PAUSE, BOUND = range(4)
+"""Timeout states of an attempt: no timer; in a timer list; expired while its caller is paused; bound to its call's
+deadline, which comes before its timeout."""
 
 DUE, DONE, OUTBOX, SPOOL, FULL, SLICE, LIMIT, BROKEN, RECALLED = range(9)
-"""Why the kernel returned: the time asked for is reached; every cohort request has ended; signals for the control
-plane; the record buffer is full; a table is nearly full; the event budget is used up; too many requests in flight; a
-policy picked an endpoint that does not exist; Python called it back."""
+"""Reasons why the kernel returned: the target time is reached; all cohort requests have ended; signals wait for the
+control plane; the record buffer is full; a table is nearly full; the event budget is used up; too many requests are in
+flight; a policy picked a nonexistent server; Python interrupted it."""
 
 SIGNAL_START, SIGNAL_DONE, SIGNAL_GONE, SIGNAL_FULL, SIGNAL_ENDED = range(5)
 SIGNAL_COMMAND, SIGNAL_APPLIED, SIGNAL_ANSWERED, SIGNAL_TERM, SIGNAL_HANGS, SIGNAL_CAUGHT_UP = range(5, 11)
 SIGNAL_NEWS = 11
-"""Signals: a behaviour's task starts; an operation that it asked for ended; the task died; memory is full (of an
-instance, not of a task: the one that has to die for it); what the control plane began (a probe, a write to a disk) has
-ended. Of groups: what became of a command (its entry's epoch and index; epoch -1: it is lost); a member has applied all
-up to an entry; a command or a read has ended there; it has heard of a newer term; its flush lasts for too long, or is
-done (0); a follower has all that a leader has which hands over. Of a broker: a line for the journal."""
+"""Signals from the kernel to the control plane.
 
-FAILED_PC, OK_PC, ERRAND_PC, PACKET_PC, REPORT_PC, LOG_PC, QUEUE_PC = range(7)
-"""Program rows that end a handler (or a branch) with error and with ok; that end an errand; that hand on a packet which
-its link has sent; that tell the control plane of its own errand's end; that end a flush of a member of a group; that
-end one of a broker."""
+- START, DONE, GONE: a behaviour's task starts; one of its operations has ended; the task has died.
+- FULL: memory is exhausted; the signal names the instance to kill.
+- ENDED: a control plane operation, such as a probe or a disk write, has ended.
+- COMMAND: a command was appended (with its epoch and index) or lost (epoch -1).
+- APPLIED: a member has applied all entries up to an index.
+- ANSWERED: a command or read has ended at a member.
+- TERM: a member has seen a newer term.
+- HANGS: a member's flush has stalled (1) or finished (0).
+- CAUGHT_UP: a follower has all entries of a leader that is transferring leadership.
+- NEWS: a broker has an entry for the journal.
+"""
+
+FAILED_PC, OK_PC, IO_JOB_PC, PACKET_PC, REPORT_PC, LOG_PC, QUEUE_PC = range(7)
+"""Fixed program rows: end a handler or branch with an error, or with success; end the I/O job of a task, of a packet on
+a link, of the control plane, of a replica's flush, or of a broker."""
 
 BODY = 2
-"""What the end row of a body of steps that the control plane had run says instead of 1, well."""
+"""Success value, instead of 1, of the row that ends a body of steps run for the control plane."""
 
 LOOP_DEPTH = 4
-"""Nested `repeat`s that a task row can count."""
+"""Maximum nesting depth of `repeat` steps."""
 
 PENDING = 16
-"""Histogram counts that wait for their bin to reach the cache."""
+"""Number of histogram increments that are deferred while their bins are prefetched."""

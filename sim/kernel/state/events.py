@@ -22,8 +22,8 @@ CLASS_SHIFT, SEQUENCE_SHIFT = 61, 5
 
 
 @kernel(b1, i8, i8, i8, i8, inline=True)
-def before(bits_a, order_a, bits_b, order_b):
-    """Does event a come before event b? Without a branch: which of two children is earlier cannot be predicted."""
+def is_earlier(bits_a, order_a, bits_b, order_b):
+    """Return whether event a precedes event b. It is branch-free, because the result is unpredictable."""
     return (bits_a < bits_b) | ((bits_a == bits_b) & (order_a < order_b))
 
 
@@ -34,31 +34,31 @@ def order_word(late, sequence, kind):
 
 @kernel(i8, STATE, i8, i8, inline=True)
 def next_order(S, late, kind):
-    """The order word of an event created now."""
+    """Return the tie-breaking order word for a new event."""
     S.sequence += 1
     return order_word(late, S.sequence, kind)
 
 
 @kernel()
 def earliest_child(heap, first, length):
-    """Where the earliest of an entry's children stands. They begin at `first`, and are four but at the heap's end."""
+    """Return the index of the earliest of the up to four children that start at `first`."""
     if first + 4 <= length:
         a, b, c, d = heap[first], heap[first + 1], heap[first + 2], heap[first + 3]
-        left = first + before(b.bits, b.order, a.bits, a.order)
-        right = first + 2 + before(d.bits, d.order, c.bits, c.order)
+        left = first + is_earlier(b.bits, b.order, a.bits, a.order)
+        right = first + 2 + is_earlier(d.bits, d.order, c.bits, c.order)
         a, c = heap[left], heap[right]
-        earliest = right if before(c.bits, c.order, a.bits, a.order) else left
+        earliest = right if is_earlier(c.bits, c.order, a.bits, a.order) else left
     else:
         earliest = first
         for other in range(first + 1, length):
             a, b = heap[earliest], heap[other]
-            if before(b.bits, b.order, a.bits, a.order):
+            if is_earlier(b.bits, b.order, a.bits, a.order):
                 earliest = other
     return earliest
 
 
 @kernel()
-def fill(event, bits, order, slot, generation):
+def set_event(event, bits, order, slot, generation):
     event.bits = bits
     event.order = order
     event.slot = slot
@@ -66,17 +66,17 @@ def fill(event, bits, order, slot, generation):
 
 
 @kernel(void, STATE, i8, i8, i8, i8, i8)
-def rise(S, hole, bits, order, slot, generation):
-    """Put an event where it belongs, at a hole or above it."""
+def sift_up(S, hole, bits, order, slot, generation):
+    """Insert an event at a hole in the heap, moving it up as far as needed."""
     heap = S.heap
     while hole > 0:
         parent = (hole - 1) >> 2
         above = heap[parent]
-        if before(above.bits, above.order, bits, order):
+        if is_earlier(above.bits, above.order, bits, order):
             break
-        fill(heap[hole], above.bits, above.order, above.slot, above.generation)
+        set_event(heap[hole], above.bits, above.order, above.slot, above.generation)
         hole = parent
-    fill(heap[hole], bits, order, slot, generation)
+    set_event(heap[hole], bits, order, slot, generation)
 
 
 @kernel(void, STATE)
@@ -94,32 +94,32 @@ def pop_heap(S):
     while 4 * hole + 1 < length:
         below = earliest_child(heap, 4 * hole + 1, length)
         event = heap[below]
-        fill(heap[hole], event.bits, event.order, event.slot, event.generation)
+        set_event(heap[hole], event.bits, event.order, event.slot, event.generation)
         hole = below
-    rise(S, hole, last.bits, last.order, last.slot, last.generation)
+    sift_up(S, hole, last.bits, last.order, last.slot, last.generation)
 
 
 @kernel(void, STATE, f8, i8, i8, i8, i8, inline=True)
 def schedule(S, time, late, kind, slot, generation):
-    """Create an event."""
+    """Schedule an event at `time`, in seconds."""
     order, bits = next_order(S, late, kind), np.float64(time).view(np.int64)
     if time == S.now and late == 0:
-        fill(S.ready[(S.ready_head + S.ready_length) & READY_MASK], bits, order, slot, generation)
+        set_event(S.ready[(S.ready_head + S.ready_length) & READY_MASK], bits, order, slot, generation)
         S.ready_length += 1
     else:
         S.heap_length += 1
-        rise(S, S.heap_length - 1, bits, order, slot, generation)
+        sift_up(S, S.heap_length - 1, bits, order, slot, generation)
 
 
 @kernel(void, STATE, f8, i8, i8)
 def schedule_in_order(S, time, order, slot):
-    """Create an event with an order word that was drawn earlier."""
+    """Schedule an event with an order word that was assigned earlier."""
     S.heap_length += 1
-    rise(S, S.heap_length - 1, np.float64(time).view(np.int64), order, slot, 0)
+    sift_up(S, S.heap_length - 1, np.float64(time).view(np.int64), order, slot, 0)
 
 
 @kernel(void, STATE, i8, inline=True)
 def wake(S, task):
-    """Let a task run on, at once."""
+    """Schedule a task to run its next step now."""
     S.task[task].state = READY
     schedule(S, S.now, DATA, STEP, task, S.task[task].generation)

@@ -1,6 +1,6 @@
-"""Lists that run through the rows of a table. A record has the ends of a list, the rows have its links.
+"""Intrusive linked lists over table rows: one record holds a list's ends, and the rows hold its links.
 
-The functions are made for the names of these fields, and are pasted into those that call them.
+Each factory specializes its functions for the given field names. They are inlined into their callers.
 """
 
 from __future__ import annotations
@@ -11,8 +11,8 @@ from sim.core.compiled.jit import kernel
 from sim.kernel.state.codes import NONE
 
 
-def first_in_first_out(head: str, tail: str, following: str) -> Any:
-    """Functions (ends, table, row) → None to append a row, and (ends, table) → row to take the first. There is one."""
+def fifo_list(head: str, tail: str, following: str) -> Any:
+    """Return the functions `append(ends, table, row)` and `take_first(ends, table)`, which needs a non-empty list."""
 
     @kernel()
     def append(ends, table, row):
@@ -32,8 +32,8 @@ def first_in_first_out(head: str, tail: str, following: str) -> Any:
     return append, take_first
 
 
-def linked(head: str, tail: str, following: str, previous: str, none: int = NONE) -> Any:
-    """Functions (ends, table, row) → None to append a row, and to remove one from wherever it stands."""
+def doubly_linked_list(head: str, tail: str, following: str, previous: str, none: int = NONE) -> Any:
+    """Return the functions `append(ends, table, row)` and `remove(ends, table, row)` for a doubly linked list."""
 
     @kernel()
     def append(ends, table, row):
@@ -62,11 +62,11 @@ def linked(head: str, tail: str, following: str, previous: str, none: int = NONE
     return append, remove
 
 
-def chain(following: str) -> Any:
-    """A function (first, table, row) → first that takes a row out of a list of which only the first row is known."""
+def singly_linked_list(following: str) -> Any:
+    """Return a function `remove(first, table, row)` that unlinks a row and returns the list's new first row."""
 
     @kernel()
-    def without(first, table, row):
+    def remove(first, table, row):
         if first == row:
             return table[row][following]
         before = first
@@ -75,4 +75,4 @@ def chain(following: str) -> Any:
         table[before][following] = table[row][following]
         return first
 
-    return without
+    return remove

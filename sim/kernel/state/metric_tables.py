@@ -8,10 +8,10 @@ from sim.kernel.state.request_tables import (
 )
 
 STAT = row(
-    ("offered", "i8", (2,)),  # all, and of the cohort; so everywhere here
+    ("offered", "i8", (2,)),  # each pair holds all requests, then the cohort
     ("good", "i8", (2,)),
-    ("flow_total", "f8"),  # s, all ok latencies
-    ("shift", "f8"),  # first ok latency of the cohort: sums are of differences to it (no cancellation)
+    ("flow_total", "f8"),  # s, sum of all successful latencies
+    ("shift", "f8"),  # first successful cohort latency; subtracted from the sums for numerical stability
     ("total", "f8"),  # s, cohort, ok
     ("square_total", "f8"),  # s²
     ("outcome", "i8", (OUTCOME_COUNT, 2)),
@@ -35,34 +35,34 @@ RECORD = row(
 )
 
 REPORT = row(
-    ("known", "i4"),  # 1: a server said this; 0: it said nothing, and all else is 0
+    ("known", "i4"),  # 1: a server sent this report; 0: no report, and all other fields are 0
     ("present", "i4"),  # requests at the server
-    ("waiting", "i4"),  # those of them that wait for a worker, or for the event loop
+    ("waiting", "i4"),  # requests that wait for a worker or the event loop
     ("utilization", "f8"),  # busy cores ÷ cores that it may use, over the last window
     ("rate", "f8"),  # requests per second that it answered in that window
-    ("errors", "f8"),  # those of them that failed
+    ("errors", "f8"),  # failed requests per second in that window
     ("service_s", "f8"),  # s, moving average of how long requests take once they are served
-    ("latency_s", "f8"),  # s, median of recent requests that found about as many others there as there are now; of
-    # answers to probes only, else 0
-    ("found", "i4"),  # of a task: requests at its server when it came
+    ("latency_s", "f8"),  # s, median latency of recent requests at a similar concurrency; set in
+    # probe responses only, otherwise 0
+    ("found", "i4"),  # requests already at the server when this task arrived
     ("begun", "f8"),  # s, when a worker took it out of the queue
 )
-"""What a server says about itself. The row is that of the task whose answer, or of the message, that carries it."""
+"""A server's load report, indexed by the task row of the response or message that carries it."""
 
 RANGES, RECENT = 8, 15
-"""Of a server's recent latencies: so many for each range of the number of requests that were there before."""
+"""Number of concurrency ranges, and number of recent latencies that a server keeps for each range."""
 
-VITALS = row(
-    ("deaths", "i4"),  # of the process, when all this began; -1: it has never run
+LOAD_STATS = row(
+    ("deaths", "i4"),  # crash count of the process when measuring began; -1: it has never run
     ("since", "f8"),  # s, start of the present window
     ("busy", "f8"),  # core-s that it had used by then
     ("answered", "i8"),  # requests since then
     ("failed", "i8"),
-    ("utilization", "f8"),  # of the last window, as in REPORT; so the next three
+    ("utilization", "f8"),  # this and the next three fields are as in REPORT
     ("rate", "f8"),
     ("errors", "f8"),
     ("service_s", "f8"),
     ("count", "i8", (RANGES,)),  # latencies of each range so far
     ("latency_s", "f8", (RANGES * RECENT,)),
 )
-"""What an instance knows about itself; its row is the instance's."""
+"""An instance's own load measurements, indexed by instance row."""

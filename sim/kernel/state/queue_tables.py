@@ -1,4 +1,4 @@
-"""Rows of the tables that only queues of messages use: brokers, their queues and consumers, messages, origins."""
+"""Row types for message queues: brokers, queues, consumers, messages, and origins (the requests that caused them)."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from sim.core.compiled.row_types import row
 
 BROKER = row(
     ("instance", "i4"),
-    ("own", "i4"),  # word of the arena at which the record begins that its kind keeps
-    ("rules", "u8"),  # address of the function that is asked as `sim.kernel.messaging.queues` says
+    ("own", "i4"),  # arena offset of the broker-specific record
+    ("rules", "u8"),  # address of the broker's rules (see `sim.kernel.messaging.queues`)
 )
 
 QUEUE = row(
     ("broker", "i4"),
     ("place", "i4"),  # instance row that counts its messages
-    ("stat", "i4"),  # stat row that counts what becomes of them
+    ("stat", "i4"),  # stat row for its messages' outcomes
     ("returned_head", "i4"),  # messages that are delivered first, linked by `next`
     ("returned_tail", "i4"),
     ("ready_head", "i4"),
@@ -22,10 +22,10 @@ QUEUE = row(
     ("idle_tail", "i4"),
     ("limit", "i4"),  # failed deliveries after which a message is not put back; -1: none
     ("dead_letters", "i4"),  # queue row; -1: they are dropped
-    ("aged", "f8"),  # s, when the age of its oldest message was last added up
+    ("aged", "f8"),  # s, when the age of its oldest message was last integrated
     ("deliveries", "i8"),
     ("redeliveries", "i8"),
-    ("doubled", "i8"),  # times that a handler did again what one had done
+    ("doubled", "i8"),  # number of messages handled more than once
 )
 
 CONSUMER = row(
@@ -36,15 +36,15 @@ CONSUMER = row(
     ("prefetch", "i4"),  # messages that it may have at once
     ("puts_back", "i4"),  # 1: a message whose handler fails goes back into the queue
     ("room", "i4"),
-    ("up", "i4"),  # its process lives
+    ("up", "i4"),  # 1: its process is up
     ("subscribed", "i4"),
-    ("epoch", "i4"),  # counts its connections, made and lost: what belongs to an earlier one is stale
+    ("epoch", "i4"),  # incremented on connect and disconnect, which makes earlier events stale
     ("dialling", "i4"),  # 1: it is about to be connected
-    ("dials", "i4"),  # so far; each makes the one before stale
-    ("listed", "i4"),  # 1: stands among the idle
+    ("dials", "i4"),  # connection attempts so far; each makes the previous one stale
+    ("listed", "i4"),  # 1: it is in the idle list
     ("silent", "i4"),  # 1: it lives, but nothing passes between it and its broker
-    ("silences", "i4"),  # times that this has begun or ended so far
-    ("lapsed", "i4"),  # 1: this lasted too long, so it has to connect anew
+    ("silences", "i4"),  # number of changes of `silent` so far
+    ("lapsed", "i4"),  # 1: it was unreachable for too long and must reconnect
     ("next", "i4"),
     ("first", "i4"),  # messages that it has, in the order of delivery
     ("last", "i4"),
@@ -52,11 +52,11 @@ CONSUMER = row(
 
 MESSAGE = row(
     ("next", "i4"),  # free list; its queue
-    ("log_next", "i4"),  # what is written together
+    ("log_next", "i4"),  # next message in the same disk write
     ("after", "i4"),  # messages that a consumer has
     ("before", "i4"),
     ("queue", "i4"),
-    ("command", "i4"),  # what its broker is about to do with it, in the broker's own codes; 0: nothing
+    ("command", "i4"),  # the broker's pending action on it, in broker-specific codes; 0: none
     ("present", "i4"),  # 1: in its queue or at a consumer; 0: not yet, or no more
     ("consumer", "i4"),  # that has it; -1
     ("epoch", "i4"),  # of that consumer's subscription
@@ -64,12 +64,12 @@ MESSAGE = row(
     ("calls", "i4"),  # deliveries that have not ended yet
     ("deliveries", "i4"),
     ("failures", "i4"),
-    ("handled", "i4"),  # times that a handler ended well
+    ("handled", "i4"),  # number of times that a handler succeeded
     ("task", "i4"),  # the publisher's request at the broker, which waits for the confirmation
     ("task_generation", "i4"),
-    ("origin", "i4"),  # -1: nobody's, or its request is over
+    ("origin", "i4"),  # -1: it has no request, or its request is complete
     ("settled", "i4"),  # 1: it was handled, lost or given up, so its request no longer waits for it
-    ("kin", "i4"),  # messages of one origin
+    ("kin", "i4"),  # next message of the same origin
     ("source", "i4"),
     ("measured", "i4"),
     ("depth", "i4"),
@@ -84,10 +84,10 @@ ORIGIN = row(
     ("next", "i4"),  # free list; its bucket
     ("source", "i4"),
     ("index", "i8"),
-    ("open", "i4"),  # the request itself, until it is answered, and its messages
-    ("failed", "i4"),  # the outcome that says why it will never be done; codes.OK: it may be
+    ("open", "i4"),  # number of unfinished parts: the request itself, and its messages
+    ("failed", "i4"),  # outcome that prevents its completion; codes.OK: none so far
     ("measured", "i4"),
     ("messages", "i4"),  # first of them, linked by `kin`
     ("started", "f8"),  # s
 )
-"""A request, until all that it caused is done."""
+"""A request, tracked until all asynchronous work that it caused is done."""

@@ -12,12 +12,12 @@ TASK = row(
     ("generation", "i4"),  # counts the uses of this row: events of an earlier use are stale
     ("state", "i4"),  # codes.FREE …
     ("call", "i4"),  # call whose attempt this is; -1: nobody waits (abandoned), or a branch
-    ("edge", "i4"),  # edge of the attempt, kept after abandonment; -1 for a branch and for an errand
+    ("edge", "i4"),  # edge of the attempt, kept after abandonment; -1 for a branch or an I/O job
     ("instance", "i4"),  # where it runs
-    ("client_instance", "i4"),  # who sent it; -1: a source
+    ("client_instance", "i4"),  # sending instance; -1: a source
     ("stat", "i4"),  # server-side stat row (instance × endpoint)
     ("pc", "i4"),  # program row of the step that it runs or waits in
-    ("awaits", "i4"),  # call that it waits for; a sender that waits and its work name each other
+    ("awaits", "i4"),  # call that it waits for; a blocked sender and its work item point at each other
     ("next", "i4"),  # free list; worker queue; loop queue; siblings in the pairing heap; cancel worklist
     ("previous", "i4"),  # the same, backwards (pairing heap: parent of a first child)
     ("child", "i4"),  # pairing heap: first child
@@ -30,21 +30,21 @@ TASK = row(
     ("sibling_previous", "i4"),
     ("resident_next", "i4"),  # tasks and branches at the instance, in order of admission
     ("resident_previous", "i4"),
-    ("join_open", "i4"),  # branches of the parallel that it waits in, still running; work whose reply it waits for
+    ("join_open", "i4"),  # running branches of its parallel step, or work items whose reply it awaits
     ("join_needed", "i4"),  # successes still needed; work that failed
-    ("holds_worker", "i4"),  # of the instance's threads: 1; work in a pipe, or out of it: the pipe's row and one
+    ("holds_worker", "i4"),  # 1: holds one of the instance's threads; Go channel work item: channel row + 1
     ("depth", "i4"),  # 1 for a request's first task
     ("measured", "i4"),  # 1: belongs to the cohort
     ("result", "i4"),  # outcome that travels in its response
     ("operation", "i4"),  # behaviours: number of the operation that this branch carries out
-    ("carries", "i4"),  # errands: the task whose errand it is; a link's: the packet; a log's: the replica; work: the
+    ("carries", "i4"),  # I/O job: the task, packet or replica that waits for it; work item: the
     # task that waits for its reply; -1
-    ("carries_generation", "i4"),  # its generation when the errand set out
+    ("carries_generation", "i4"),  # generation of that row when the I/O job started
     ("source", "i4"),  # class of the request
     ("picked", "i4"),  # an attempt's server as its client counts it, by ordinal; a connection may lead it elsewhere
-    ("turn", "i4", (LOOP_DEPTH,)),  # turns left of the nested repeats
+    ("turn", "i4", (LOOP_DEPTH,)),  # remaining iterations of the nested repeats
     ("index", "i8"),  # the request's number in its source
-    ("visit", "u8"),  # loop turns taken so far
+    ("visit", "u8"),  # random key component for the loop iterations so far
     ("fresh", "u8"),  # draw key, new for each attempt
     ("kept", "u8"),  # draw key, equal in all attempts
     ("burst_order", "i8"),  # ties in the pairing heap
@@ -57,14 +57,14 @@ TASK = row(
     ("connection", "i4"),  # that an attempt is bound to; -1
     ("stream_next", "i4"),  # attempts bound to one connection
     ("stream_previous", "i4"),
-    ("recalled", "i4"),  # its cancel message came before its request did
-    ("tied", "i4"),  # `sim.kernel.rpc.tied_requests.UNTOLD` …, of attempts whose edge ties them
-    ("found", "i4"),  # 1: the shared cache that it asked last had the answer
+    ("recalled", "i4"),  # 1: its cancel message arrived before its request
+    ("tied", "i4"),  # state of a tied copy: `sim.kernel.rpc.tied_requests.UNNOTIFIED` …
+    ("found", "i4"),  # 1: its last lookup in a shared cache was a hit
 )
 
 CALL = row(
-    ("generation", "i4"),  # counts the plans for a next attempt, in all uses of this row: older RETRY events are stale
-    ("task", "i4"),  # who waits; -1: the source, or the control plane
+    ("generation", "i4"),  # incremented when the next attempt is rescheduled, which makes older RETRY events stale
+    ("task", "i4"),  # waiting task; -1: the source, or the control plane
     ("client", "i4"),  # instance that sends it; -1: a source
     ("ticket", "i4"),  # number by which the control plane waits for it; -1
     ("first_attempt", "i4"),  # task row of the oldest attempt that it waits for, linked by sibling_next; -1
@@ -73,13 +73,13 @@ CALL = row(
     ("endpoint", "i4"),  # instance asked last, or that answered, by ordinal in the service
     ("attempt", "i4"),  # attempts started
     ("source", "i4"),
-    ("user", "i4"),  # closed traffic: whose request; -1
+    ("user", "i4"),  # closed-loop traffic: the user who sent it; -1
     ("measured", "i4"),
     ("depth", "i4"),  # of the tasks that it makes
     ("next", "i4"),  # free list
     ("retrying", "i2"),  # 1: its next attempt is planned, or under way
     ("copies", "i2"),  # 1: its next attempt is a copy, if its filters allow that when it is due
-    ("held", "i4"),  # times that its next attempt has looked in vain for the service's first instance
+    ("held", "i4"),  # number of polls for the service's first instance so far
     ("index", "i8"),
     ("fresh", "u8"),
     ("kept", "u8"),
@@ -116,12 +116,12 @@ EDGE = row(
     ("entry", "i4"),  # program row of that endpoint
     ("new_entry", "i4"),  # the same in the new version
     ("channel", "i4"),  # ordinal among the client's channels
-    ("timer", "i4"),  # timer list, of clients whose clock drifts so many further; -1: no timeout
+    ("timer", "i4"),  # timer list, to which the client's drift number is added; -1: no timeout
     ("stat", "i4"),
     ("other_bins", "i4"),  # histogram row for ok requests outside the cohort (roots only); -1
     ("filters", "i4"),  # first row in filter, outermost first
     ("filter_count", "i4"),
-    ("line", "i4"),  # ordinal among the client's cells of that which has the line of its waiting calls; -1: none wait
+    ("line", "i4"),  # ordinal of the client's cell that holds the client-side queue; -1: calls are not queued
     ("hooks", "i4"),  # kinds of hooks that its filters have: bits of `sim.kernel.rpc.filters`
     ("cache", "i4"),  # first row of its clients' caches, one for each instance of the caller; -1: none
     ("mirror", "i4"),  # edge along which copies of its calls go; -1: none do
@@ -129,9 +129,9 @@ EDGE = row(
     ("by_connection", "i4"),  # 1: a server is picked for each connection, not for each attempt
     ("way", "i4"),  # codes.BY_NETWORK …
     ("recalls", "i4"),  # 1: a cancel message follows an attempt that has timed out
-    ("about", "i4"),  # calls to a shared cache: the edge whose answers they ask for or keep; -1: none
-    ("asks", "i4"),  # 1: they ask
-    ("ttl", "f8"),  # s; for how long they keep one
+    ("about", "i4"),  # calls to a shared cache: the edge whose responses they read or write; -1: none
+    ("asks", "i4"),  # 1: these calls read the cache
+    ("ttl", "f8"),  # s, TTL of the entries that they write
     ("request_bytes", "f8"),
     ("response_bytes", "f8"),
     ("timeout", "f8"),  # s
@@ -140,14 +140,14 @@ EDGE = row(
     ("started", "i8"),  # attempts
     ("attempt", "i8", (OUTCOME_COUNT,)),  # attempts ended, by outcome
     ("hits", "i8"),  # calls of the cohort that the client's cache answered
-    ("joined", "i8"),  # and those that waited for another call's answer
+    ("joined", "i8"),  # calls of the cohort that were coalesced with another call
     ("cause", "i8", (len(CAUSES),)),  # attempts that failed because of their connection, by `codes.CAUSES`
 )
 
 TIMER = row(("head", "i4"), ("tail", "i4"), ("armed", "i4"))
 
 SOURCE = row(
-    ("zone", "i4"),  # -1: at the door
+    ("zone", "i4"),  # -1: no network between the source and the system
     ("channels", "i4"),
     ("cells", "i4"),
     ("targets", "i4"),  # first row in branch (pc = edge)
@@ -156,20 +156,20 @@ SOURCE = row(
     ("users", "i4"),  # closed: number of users; 0: open
     ("first_user", "i4"),
     ("key", "u8"),
-    ("key_start", "i8"),  # of what its requests are about: first number in the data
+    ("key_start", "i8"),  # offset of its key distribution in the data
     ("key_count", "i8"),  # 0: each request has a key of its own; -1: as recorded, one a request; else the ranges
-    ("key_stay", "i8"),  # requests after which all keys move on; 0: never
-    ("key_step", "i8"),  # by so many
-    ("key_space", "i8"),  # of so many, round and round
-    ("sizes", "i8"),  # of the answers that its requests ask for: first number in the data; -1: as the endpoint says
-    ("priority_start", "i8"),  # of its requests' priorities: first number in the data
+    ("key_stay", "i8"),  # number of requests after which all keys shift; 0: never
+    ("key_step", "i8"),  # size of that shift
+    ("key_space", "i8"),  # modulus of shifted keys
+    ("sizes", "i8"),  # offset of recorded response sizes in the data; -1: use the endpoint's size
+    ("priority_start", "i8"),  # offset of its priority distribution in the data
     ("priority_count", "i8"),  # 0: all have priority 0
     ("labels", "i8"),  # a bit for each
     ("issued", "i8"),  # requests so far
     ("done", "i4"),  # stat row that counts its requests once all that they caused is done
-    ("crowds", "i4"),  # groups of its clients who know the same; each has a row, the first this one
-    ("other_crowds", "i4"),  # row of the second
-    ("crowd_start", "i8"),  # of the shares of clients up to each crowd: first number in the data
+    ("crowds", "i4"),  # number of client groups, which share server lists; each has a row, starting with this
+    ("other_crowds", "i4"),  # row of the second client group
+    ("crowd_start", "i8"),  # offset of the client groups' cumulative shares in the data
     ("arrival", ARRIVAL),
 )
 

@@ -1,7 +1,6 @@
-"""What requests carry: a class and a number, from which all else follows.
+"""Request attributes (key, size, priority, labels), computed on demand from a request's source and index.
 
-Every call, task and branch that a request sets off has both. So a key, a priority and labels cost nothing until
-somebody asks for them.
+Every call, task and branch of a request carries these two numbers, so unused attributes cost nothing.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from sim.kernel.state.tables import STATE
 
 @kernel(u8, STATE, i8, i8)
 def key_of(S, source_row, index):
-    """What a request is about. Without a `key:`, each request has a key of its own."""
+    """Return a request's key. If its traffic has no `key:`, every request has a unique key."""
     if source_row == NONE:
         return np.uint64(index)
     source, data = S.source[source_row], data_of(S)
@@ -38,8 +37,8 @@ def key_of(S, source_row, index):
             high = middle
     at = source.key_start + 3 * low
     before = data[at - 3] if low > 0 else 0.0
-    place = math.floor((share - before) / (data[at] - before) * data[at + 2])
-    key = int(data[at + 1] + min(place, data[at + 2] - 1.0))
+    offset = math.floor((share - before) / (data[at] - before) * data[at + 2])
+    key = int(data[at + 1] + min(offset, data[at + 2] - 1.0))
     if source.key_stay > 0:
         key = (key + index // source.key_stay * source.key_step) % source.key_space
     return np.uint64(key)
@@ -47,7 +46,7 @@ def key_of(S, source_row, index):
 
 @kernel(f8, STATE, i8, i8, f8)
 def size_of(S, source_row, index, usual):
-    """Bytes of the answer that a request asks for: as recorded, or the endpoint's usual ones."""
+    """Return the size of a request's response in bytes: the recorded size, or else `usual`."""
     if source_row == NONE or S.source[source_row].sizes == NONE:
         return usual
     return max(data_of(S)[S.source[source_row].sizes + index], 1.0)
@@ -55,7 +54,7 @@ def size_of(S, source_row, index, usual):
 
 @kernel(i8, STATE, i8, i8)
 def priority_of(S, source_row, index):
-    """How important a request is: higher is more."""
+    """Return a request's priority; higher is more important."""
     if source_row == NONE or S.source[source_row].priority_count == 0:
         return 0
     source, data = S.source[source_row], data_of(S)
@@ -67,5 +66,5 @@ def priority_of(S, source_row, index):
 
 @kernel(i8, STATE, i8)
 def labels_of(S, source_row):
-    """A bit for each label of a request."""
+    """Return the bit mask of a source's request labels."""
     return 0 if source_row == NONE else S.source[source_row].labels

@@ -1,5 +1,4 @@
-"""Task and call rows: taken from a free list, returned to it with a new generation; who is present at an instance; what
-the control plane is told."""
+"""Allocation of task and call rows, the list of tasks at each instance, and signals to the control plane."""
 
 from __future__ import annotations
 
@@ -8,17 +7,19 @@ from sim.core.compiled.jit import i8, kernel, void
 from sim.core.compiled.keys import BRANCH
 from sim.kernel.state.codes import DATA, FREE, GONE, NONE, SEVERED, SIGNAL_ENDED, UNTIMED
 from sim.kernel.state.events import schedule
-from sim.kernel.state.hooks import ask
-from sim.kernel.state.lists import linked
+from sim.kernel.state.hooks import call_unit
+from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import PART
 
-add_resident, remove_resident = linked("first_resident", "last_resident", "resident_next", "resident_previous")
+add_resident, remove_resident = doubly_linked_list(
+    "first_resident", "last_resident", "resident_next", "resident_previous"
+)
 
 
 @kernel()
-def take(rows, table):
-    """A row of a table: one that was given back, or the next that was never used."""
+def allocate_row(rows, table):
+    """Return a row of a table, reusing a freed row if there is one."""
     row = rows.free
     if row >= 0:
         rows.free = table[row].next
@@ -30,7 +31,7 @@ def take(rows, table):
 
 
 @kernel()
-def give_back(rows, table, row):
+def free_row(rows, table, row):
     table[row].next = rows.free
     rows.free = row
     rows.used -= 1
@@ -38,8 +39,8 @@ def give_back(rows, table, row):
 
 @kernel(i8, STATE, inline=True)
 def new_task(S):
-    """A task row with no links; the caller fills in the rest."""
-    row = take(S.tasks, S.task)
+    """Allocate a task row with no links. The caller fills in the other fields."""
+    row = allocate_row(S.tasks, S.task)
     task = S.task[row]
     task.call = NONE
     task.awaits = NONE
@@ -59,12 +60,12 @@ def new_task(S):
 def free_task(S, row):
     S.task[row].generation += 1
     S.task[row].state = FREE
-    give_back(S.tasks, S.task, row)
+    free_row(S.tasks, S.task, row)
 
 
 @kernel(void, STATE, i8)
-def sever_later(S, row):
-    """An attempt's connection is gone. Its caller learns it at once, or when it goes on."""
+def schedule_disconnect(S, row):
+    """Mark an attempt's connection as lost. Its caller is notified now, or when it resumes from a pause."""
     S.task[row].connection = GONE
     if S.task[row].call != NONE:
         schedule(S, S.now, DATA, SEVERED, row, 0)
@@ -72,9 +73,8 @@ def sever_later(S, row):
 
 @kernel(i8, STATE, i8, i8, i8, inline=True)
 def new_call(S, client, source, edge):
-    """A call row of an instance, or of a source (`client` is -1), for which nobody waits yet; the caller fills in the
-    rest."""
-    row = take(S.calls, S.call)
+    """Allocate a call row for an instance, or for a source if `client` is -1. The caller fills in the other fields."""
+    row = allocate_row(S.calls, S.call)
     call = S.call[row]
     call.task = NONE
     call.ticket = NONE
@@ -91,7 +91,7 @@ def new_call(S, client, source, edge):
 
 @kernel(void, STATE, i8, i8, inline=True)
 def count_retry(S, row, retrying):
-    """A call has a retry that is planned or under way (1), or none any more (0)."""
+    """Set whether a call has a scheduled or running retry (1 or 0), and update its channel's retry count."""
     call = S.call[row]
     if call.retrying != retrying:
         S.channel[call.channel].retrying += retrying - call.retrying
@@ -103,52 +103,52 @@ def free_call(S, row):
     count_retry(S, row, 0)
     S.call[row].ticket = NONE
     S.call[row].generation += 1
-    give_back(S.calls, S.call, row)
+    free_row(S.calls, S.call, row)
 
 
 @kernel(void, STATE, i8, inline=True)
-def move_in(S, row):
-    """A task or branch becomes present at its instance."""
+def attach_to_instance(S, row):
+    """Add a task or branch to its instance's list of resident tasks."""
     add_resident(S.instance[S.task[row].instance], S.task, row)
 
 
 @kernel(void, STATE, i8, inline=True)
-def move_out(S, row):
+def detach_from_instance(S, row):
     remove_resident(S.instance[S.task[row].instance], S.task, row)
 
 
 @kernel(i8, STATE, i8)
-def new_part(S, origin):
-    """A task row at the same instance, for the same request."""
+def new_subtask(S, origin):
+    """Allocate a task row on the same instance and for the same request as `origin`."""
     row = new_task(S)
-    task, of = S.task[row], S.task[origin]
+    task, owner = S.task[row], S.task[origin]
     task.edge = NONE
-    task.instance = of.instance
-    task.client_instance = of.client_instance
-    task.depth = of.depth
-    task.measured = of.measured
-    task.source = of.source
-    task.index = of.index
-    task.due = of.due
-    task.fresh = of.fresh
-    task.kept = of.kept
-    ask(S, S.tracer, PART, row, origin)
-    move_in(S, row)
+    task.instance = owner.instance
+    task.client_instance = owner.client_instance
+    task.depth = owner.depth
+    task.measured = owner.measured
+    task.source = owner.source
+    task.index = owner.index
+    task.due = owner.due
+    task.fresh = owner.fresh
+    task.kept = owner.kept
+    call_unit(S, S.tracer, PART, row, origin)
+    attach_to_instance(S, row)
     return row
 
 
 @kernel(i8, STATE, i8)
 def new_branch(S, parent):
-    """A task row that runs beside `parent`, as a part of it."""
-    row = new_part(S, parent)
-    task, of = S.task[row], S.task[parent]
-    task.visit = derive(of.visit, BRANCH)
+    """Allocate a task row for a concurrent branch of `parent`."""
+    row = new_subtask(S, parent)
+    task, owner = S.task[row], S.task[parent]
+    task.visit = derive(owner.visit, BRANCH)
     task.parent = parent
     task.sibling_previous = NONE
-    task.sibling_next = of.first_branch
-    if of.first_branch != NONE:
-        S.task[of.first_branch].sibling_previous = row
-    of.first_branch = row
+    task.sibling_next = owner.first_branch
+    if owner.first_branch != NONE:
+        S.task[owner.first_branch].sibling_previous = row
+    owner.first_branch = row
     return row
 
 
@@ -159,14 +159,14 @@ def is_up(S, host):
 
 
 @kernel(i8, STATE, i8)
-def deaths_of(S, host):
-    """How often a process has died so far, by itself or with its host; sources (-1) do not."""
+def crash_count(S, host):
+    """Return how often a process has crashed, alone or with its host; 0 for a source (-1)."""
     return 0 if host == NONE else S.instance[host].deaths + S.instance[host].silent_deaths
 
 
 @kernel(void, STATE, i8, i8, i8, i8, i8)
-def note_for_control(S, kind, task, generation, operation, outcome):
-    """Write a signal that the control plane need not read before the next one."""
+def queue_signal(S, kind, task, generation, operation, outcome):
+    """Queue a signal for the control plane without interrupting the kernel."""
     entry = S.outbox[S.outbox_length]
     S.outbox_length += 1
     entry.kind = kind
@@ -177,13 +177,13 @@ def note_for_control(S, kind, task, generation, operation, outcome):
 
 
 @kernel(void, STATE, i8, i8, i8, i8, i8)
-def tell_control(S, kind, task, generation, operation, outcome):
-    """Write a signal for the control plane, and return to it before the next event."""
-    note_for_control(S, kind, task, generation, operation, outcome)
+def signal_control(S, kind, task, generation, operation, outcome):
+    """Queue a signal, and make the kernel return to the control plane before the next event."""
+    queue_signal(S, kind, task, generation, operation, outcome)
     S.unchecked = 0
 
 
 @kernel(void, STATE, i8, i8)
 def report(S, operation, outcome):
-    """Tell the control plane that what it began under a number has ended."""
-    tell_control(S, SIGNAL_ENDED, NONE, 0, operation, outcome)
+    """Signal to the control plane that its operation number `operation` has ended."""
+    signal_control(S, SIGNAL_ENDED, NONE, 0, operation, outcome)

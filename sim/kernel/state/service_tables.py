@@ -5,7 +5,7 @@ from __future__ import annotations
 from sim.core.compiled.row_types import row
 
 INSTANCE = row(
-    ("service", "i4"),  # -1: no process of the model, but a disk, or a neighbour that only asks for cores
+    ("service", "i4"),  # -1: not a process of the model, but a disk or a noisy neighbour
     ("node", "i4"),
     ("node_next", "i4"),  # next instance on the node
     ("model", "i4"),  # codes.THREADS …
@@ -16,7 +16,7 @@ INSTANCE = row(
     ("zone", "i4"),
     ("channels", "i4"),  # first channel row as a client
     ("cells", "i4"),  # first cell row as a client
-    ("limit", "i4"),  # ordinal among its cells of that for its first limit; -1: it has none
+    ("limit", "i4"),  # ordinal of the cell of its first limit; -1: it has none
     ("ranked", "i4"),  # 1: its queue is a pairing heap by rank, whose root is the head; 2: those of higher rank
     # interrupt others
     ("stats", "i4"),  # stat row of its service's first endpoint
@@ -31,7 +31,7 @@ INSTANCE = row(
     ("queue_length", "i4"),
     ("loop_head", "i4"),  # bursts that wait for an event loop whose queue holds requests
     ("loop_tail", "i4"),
-    ("held_back", "i4"),  # requests that a limit lets wait before it takes them, and these bursts
+    ("held_back", "i4"),  # requests delayed by a limit, plus the bursts in that list
     ("busy_workers", "i4"),
     ("in_system", "i4"),  # tasks present
     ("weighed", "i4"),  # 1: its memory or its node's is limited
@@ -44,28 +44,28 @@ INSTANCE = row(
     ("queue_area", "f8"),  # task-s
     ("busy_area", "f8"),  # core-s given
     ("own_cores", "f8"),  # what it may use in the long run
-    ("weight", "f8"),  # on a node that is full
+    ("weight", "f8"),  # CPU weight when the node is saturated
     ("speed", "f8"),  # core-s per s of a core that it has: its node's speed times its own
     ("own_speed", "f8"),
     ("cold_speed", "f8"),  # upper bound of its own speed while `cold_requests` is above 0
     ("cold_requests", "i8"),  # requests that it still has to serve until it is warm
-    ("pace", "f8"),  # 1; less while a fault slows the process in all that it does
-    ("slowdown", "i8"),  # place in the data of how many times as long work takes with 0, 1, 2 … tasks present
-    ("slowest", "i4"),  # tasks from which on that stays as it is; 0: there is no slowdown
+    ("pace", "f8"),  # 1, or less while a fault slows the whole process
+    ("slowdown", "i8"),  # offset in the data of the slowdown factors for 0, 1, 2 … tasks present
+    ("slowest", "i4"),  # number of tasks above which the slowdown is constant; 0: no slowdown
     ("drift", "i4"),  # number of its clock's drift among the model's; 0: none
     ("stretch", "f8"),  # s that a second of its clock takes
     ("memory_limit", "f8"),  # bytes; inf
     ("memory_base", "f8"),  # bytes of the process when it has nothing to do
     ("memory_task", "f8"),  # bytes that each task present holds
-    ("memory_filled", "f8"),  # bytes that something else in the process holds
+    ("memory_filled", "f8"),  # bytes of additional memory in use in the process
     ("paused", "i4"),  # pauses in force on the process
-    ("deaths", "i4"),  # of the process while its host lived, so far
-    ("silent_deaths", "i4"),  # with its host
-    ("pipes", "i4"),  # first pipe row
-    ("connections", "i4"),  # of all clients to it, with those that are being dialled
+    ("deaths", "i4"),  # crashes of the process alone, so far
+    ("silent_deaths", "i4"),  # crashes together with its host
+    ("pipes", "i4"),  # first row in go_channel
+    ("connections", "i4"),  # connections from all clients, including those being opened
 )
 
-TURNS = row(
+SCHEDULER = row(
     ("slice", "f8"),  # s that a burst runs at one time; 0: to its end
     ("tick", "f8"),  # s between the timer ticks at which slices end; 0: they end exactly
     ("tick_phase", "f8"),  # share of a tick by which the last slice was longer
@@ -74,14 +74,14 @@ TURNS = row(
     ("period", "f8"),  # s
     ("period_end", "f8"),  # s, of the period of `charged`
     ("used", "f8"),  # core-s of that period
-    ("charged", "f8"),  # s, up to when they are counted
-    ("share", "f8"),  # cores that it has had since
+    ("charged", "f8"),  # s, time up to which `used` is counted
+    ("share", "f8"),  # cores in use since then
     ("free_at", "f8"),  # s, the end of the period in which the quota is used up, or will be
     ("throttled_area", "f8"),  # s, up to `free_at`
     ("throttled", "i4"),
-    ("is_due", "i4"),  # 1: its entry in `armed` is not the end of a burst, but of its quota or of its throttling
+    ("is_due", "i4"),  # 1: its entry in `armed` marks the end of its quota or throttling, not of a burst
 )
-"""Of an instance that is `scheduled`."""
+"""CPU scheduler state of an instance that has a quota or a time slice."""
 
 NODE = row(
     ("first_instance", "i4"),
@@ -101,7 +101,7 @@ NODE = row(
 )
 
 SERVICE = row(
-    ("unresolved", "i4"),  # faults in force that let nobody find out its address
+    ("unresolved", "i4"),  # active faults that make its DNS name unresolvable
     ("first_instance", "i4"),
     ("instance_count", "i4"),
     ("channel_count", "i4"),  # channels of each of its instances as a client
@@ -111,26 +111,26 @@ SERVICE = row(
     ("canary_end", "i4"),  # ordinal after its last canary; canaries are the first of the new version
     ("canary_labels", "i8"),  # requests with one of these labels go to the canaries
     ("canary_share", "f8"),  # of the other requests that go there too
-    ("cache", "i4"),  # first row of what its instances keep for others, if they are a shared cache
-    ("pipe_count", "i4"),  # of each of its instances
+    ("cache", "i4"),  # shared caches: first row of its instances' caches
+    ("pipe_count", "i4"),  # Go channels per instance
     ("limits", "i4"),  # first row in limit, in the order in which they are asked
     ("limit_count", "i4"),
-    ("hearers", "i4"),  # arena word of the channels that want to hear of its idle instances, each with its client
+    ("hearers", "i4"),  # arena offset of the (channel, client) pairs that subscribe to idle notifications
     ("hearer_count", "i4"),
     ("holds_for", "f8"),  # s that an attempt may wait while its client knows no instance; 0: it ends at once
     ("held_area", "f8"),  # attempt-s of such waits
 )
 
-PIPE = row(  # a channel of Go's (`channels` in a scenario) in one instance
-    ("workers", "i4"),  # instance row by which the workers that range over it are measured
-    ("first", "i4"),  # the first of all pipes over which they range
+GO_CHANNEL = row(  # a Go channel (`channels` in a scenario) in one instance
+    ("workers", "i4"),  # instance row that measures the workers that range over it
+    ("first", "i4"),  # first of the channels that these workers range over
     ("count", "i4"),
-    ("entry", "i4"),  # program row of what they do
+    ("entry", "i4"),  # program row of the workers' steps
     ("buffer", "i4"),
-    ("length", "i4"),  # work in it, that of waiting senders behind the buffer
+    ("length", "i4"),  # work items, including those of blocked senders
     ("head", "i4"),
     ("tail", "i4"),
-    ("parked", "i4"),  # the first that is not in the buffer, and whose sender waits; -1
+    ("parked", "i4"),  # first work item of a blocked sender; -1
 )
 
 CHANNEL = row(
@@ -170,27 +170,27 @@ CELL = row(
     ("server_count", "i4"),
     ("template", "i4"),  # of the initial image of both
     ("words", "i4"),  # of the image
-    ("first", "i4"),  # calls that wait in line for a filter, linked by `place`; -1
+    ("first", "i4"),  # client-side queue of calls, linked through `waiter`; -1
     ("last", "i4"),
-    ("waiting", "i4"),  # how many they are
-    ("out", "i4"),  # attempts under way of all calls that would wait there
+    ("waiting", "i4"),  # length of that queue
+    ("out", "i4"),  # attempts in flight of all calls that share the queue
     ("table", "i4"),  # row of the cache in which a filter of the stage `stick` remembers sessions
 )
 
-PLACE = row(
-    ("before", "i4"),  # call that stands before it; -1
+WAITER = row(
+    ("before", "i4"),  # previous call in the queue; -1
     ("after", "i4"),
     ("server", "i4"),  # the only one that it may go to, by ordinal in its service; -1: any
-    ("since", "f8"),  # s, above 0; 0: it stands in no line
+    ("since", "f8"),  # s, when it was queued (above 0); 0: not queued
 )
-"""A call's place in a line at its client; its row is the call's."""
+"""A call's entry in a client-side queue, indexed by call row."""
 
 CACHE = row(
     ("client", "i4"),  # instance in whose process it is; -1: a source
     ("first", "i4"),  # its first entry and its first bucket
     ("buckets", "i4"),
     ("touched", "i4"),  # entries that were ever used
-    ("free", "i4"),  # the first of those that were given up, linked by `next`; 0: none, so everywhere here
+    ("free", "i4"),  # first free entry, linked by `next`; entry 0 means none in all these fields
     ("newest", "i4"),  # the ends of the list of its entries
     ("oldest", "i4"),
     ("hand", "i4"),  # entry at which the next eviction begins to look; 0: the oldest
@@ -216,15 +216,15 @@ FLIGHT = row(
     ("role", "i4"),  # `sim.kernel.rpc.caches.ALONE` …
     ("cache", "i4"),
     ("key", "u8"),
-    ("next", "i4"),  # call that leads too, for a key of the same bucket; -1
+    ("next", "i4"),  # next leading call in the same hash bucket; -1
     ("before", "i4"),  # ring of a leading call and those that wait for its answer, in their order
     ("after", "i4"),
     ("outcome", "i4"),  # of the call that it waited for
 )
-"""A call of a client with a cache; its row is the call's."""
+"""Coalescing state of a call whose client has a cache, indexed by call row."""
 
 LISTING = row(
     ("start", "i4"),
     ("count", "i4"),
-    ("mark", "u8"),  # a number for these servers (`sim.kernel.rpc.hash_tables`); 0: nobody has asked for it yet
+    ("mark", "u8"),  # hash of these servers (`sim.kernel.rpc.hash_tables`); 0: not computed yet
 )

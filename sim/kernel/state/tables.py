@@ -18,7 +18,7 @@ from sim.core.compiled.row_types import record_type, row
 from sim.core.distributions import DISTRIBUTION
 from sim.kernel.state.codes import PENDING
 from sim.kernel.state.log_tables import EPOCH, GROUP, NOTE, PEER, PROPOSAL, REPLICA
-from sim.kernel.state.metric_tables import RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT, VITALS  # noqa: F401 (re-exported)
+from sim.kernel.state.metric_tables import LOAD_STATS, RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT  # noqa: F401 (re-exported)
 from sim.kernel.state.queue_tables import BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
 from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
     ARMED,
@@ -41,28 +41,28 @@ from sim.kernel.state.service_tables import (  # noqa: F401 (re-exported)
     ENTRY,
     FILTER,
     FLIGHT,
+    GO_CHANNEL,
     INSTANCE,
     LIMIT,
     LISTING,
     NODE,
-    PIPE,
-    PLACE,
     POLICY,
+    SCHEDULER,
     SERVICE,
-    TURNS,
+    WAITER,
 )
-from sim.kernel.state.transport_tables import CONNECTION, DOOR, IMPAIRMENT, LINK, PACKET, POOL, RESOLVER, TRANSPORT
+from sim.kernel.state.transport_tables import CONNECTION, IMPAIRMENT, LINK, LISTENER, PACKET, POOL, RESOLVER, TRANSPORT
 
 ATTEMPTS, TASKS, NODES, SOURCES = 1 << 17, 1 << 20, 1 << 17, 1 << 12
-"""How many instances, tasks, nodes and sources there may be. From number ATTEMPTS on, entries of `armed` are tasks:
-attempts that end with their call's deadline."""
+"""Capacities for instances, tasks, nodes and sources. Entries of `armed` from ATTEMPTS upwards are attempts that end at
+their call's deadline."""
 
 ROWS = row(
     ("length", "i8"),  # rows ever used
     ("used", "i8"),  # now
     ("free", "i8"),  # the first of those that were given back, linked by `next`; -1
 )
-"""Of a table whose rows come and go."""
+"""Allocator state of a table whose rows are reused."""
 
 STATE_FIELDS = (
     ("now", "f8"),  # s
@@ -80,7 +80,7 @@ STATE_FIELDS = (
     ("drifts", "i8"),  # 1: some clock drifts
     ("deadlines", "i8"),  # 1: some calls have one
     ("ties", "i8"),  # 1: some calls send tied copies
-    ("tracer", "u8"),  # address of `sim.kernel.state.traces.take_note`; 0: nothing is traced
+    ("tracer", "u8"),  # address of `sim.kernel.state.traces.handle_trace_event`; 0: nothing is traced
     ("tracing", "u8"),  # address of the record of traced requests (`sim.kernel.state.traces.TRACE`)
     ("same_node", "i8"),  # distribution of a message within a node; -1: as the zones say
     ("zones", "i8"),
@@ -95,12 +95,12 @@ STATE_FIELDS = (
     ("outbox_length", "i8"),
     ("spool_length", "i8"),
     ("arena_used", "i8"),
-    ("wire", "u8"),  # address of `sim.kernel.transport.entry.wire`; 0: messages take their latency and nothing else
+    ("wire", "u8"),  # address of `sim.kernel.transport.entry.handle_transport`; 0: latency-only network
     ("sites", "i8"),
     ("impairments", "i8"),  # rows in use, and below the highest in use
     ("packets", ROWS),
     ("connections", ROWS),
-    ("resolvers", "i8"),  # rows in use, after the first, which is of those who look nothing up
+    ("resolvers", "i8"),  # rows in use after the first, which is for clients that do no lookups
     ("nodes", "i8"),  # of the model
     ("node_rows", "i8"),  # used; beyond the model's: of what no service runs on, such as disks
     ("instances", "i8"),  # of the model, then disks and links: what is measured
@@ -112,14 +112,14 @@ STATE_FIELDS = (
     ("bins_length", "i8"),
     ("pending", "i8", (PENDING,)),  # bins that are still to be counted
     ("pending_next", "i8"),
-    ("unchecked", "i8"),  # events that may pass before the kernel must look around; 0: before the next one
+    ("unchecked", "i8"),  # events left until the kernel checks its stop conditions; 0: before the next one
     ("recalled", "i8"),  # 1: Python wants the kernel to come back before the next event
-    ("goes_on", "i8"),  # 1: it came back for that, and the next `advance` goes on with the last one
+    ("goes_on", "i8"),  # 1: it was interrupted, and the next `advance` continues the previous one
     ("last_event", "i8"),  # number of events at which the present `advance` ends
     ("bad_policy", "i8"),  # row + 1 of a policy that picked an endpoint that does not exist
     ("bad_pick", "i8"),
-    ("pipes", "u8"),  # address of `sim.kernel.messaging.go_channels.pipes`; 0: there are none
-    ("reports", "u8"),  # address of `sim.kernel.transport.load_reports.reports`; 0: no policy asks for any
+    ("pipes", "u8"),  # address of `sim.kernel.messaging.go_channels.handle_go_channels`; 0: there are none
+    ("reports", "u8"),  # address of `sim.kernel.transport.load_reports.handle_load_reports`; 0: no policy asks for any
     ("reported_address", "u8"),  # of hooks.reported_of's
     ("reported_length", "i8"),
     ("vitals_address", "u8"),  # of hooks.vitals_of's
@@ -127,7 +127,7 @@ STATE_FIELDS = (
     ("notes", ROWS),
     ("proposals", ROWS),
     ("epochs", "i8"),
-    ("queues", "u8"),  # address of `sim.kernel.messaging.queues.queues`; 0: there are none
+    ("queues", "u8"),  # address of `sim.kernel.messaging.queues.handle_queues`; 0: there are none
     ("brokers", "i8"),
     ("queue_count", "i8"),
     ("consumers", "i8"),
@@ -138,14 +138,14 @@ STATE_FIELDS = (
     ("entries_length", "i8"),
     ("buckets_address", "u8"),  # of hooks.buckets_of's
     ("buckets_length", "i8"),
-    ("lookups_address", "u8"),  # of lookups.lookups_of's
+    ("lookups_address", "u8"),  # of hash_tables.lookup_tables
     ("lookups_length", "i8"),
     ("lookup_words", "i8"),  # of each of these tables
     ("lookup_key", "u8"),  # from which the hashes of all servers come
     (
         "book",
         "u8",
-    ),  # address of the record of the time series' windows (`sim.kernel.metrics.windows.BOOK`); 0: there is none
+    ),  # address of the record of the time series' windows (`sim.kernel.metrics.windows.TIME_SERIES`); 0: there is none
 )
 
 TABLES: dict[str, tuple[Any, Any]] = {
@@ -153,7 +153,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "call": (CALL, 1 << 20),
     "heap": (EVENT, 1 << 22),
     "ready": (EVENT, 1 << 21),
-    "held": (HELD, 1 << 21),  # events that paused processes have still to see, in order
+    "held": (HELD, 1 << 21),  # events deferred for paused processes, in order
     "armed": (ARMED, ATTEMPTS + TASKS),
     "user": (USER, 1 << 20),
     "step": (STEP, 1 << 16),
@@ -164,7 +164,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "distribution": (DISTRIBUTION, 1 << 16),
     "service": (SERVICE, 1 << 14),
     "instance": (INSTANCE, ATTEMPTS),
-    "turns": (TURNS, ATTEMPTS),
+    "turns": (SCHEDULER, ATTEMPTS),
     "rest": ("f8", TASKS),  # core-s of each task's burst that come after its slice
     "position": ("i4", ATTEMPTS + TASKS),  # of each instance, and attempt, in `armed`; -1: not armed
     "node": (NODE, NODES),
@@ -174,7 +174,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "policy": (POLICY, 1 << 10),
     "filter": (FILTER, 1 << 16),
     "cell": (CELL, 1 << 20),
-    "place": (PLACE, 1 << 20),
+    "place": (WAITER, 1 << 20),
     "limit": (LIMIT, 1 << 14),
     "cache": (CACHE, 1 << 16),
     "flight": (FLIGHT, 1 << 20),
@@ -186,7 +186,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "spool": (RECORD, 1 << 14),
     "link": (LINK, 1 << 18),
     "impairment": (IMPAIRMENT, 1 << 6),
-    "side": ("u1", (1 << 6, NODES + SOURCES)),  # of each place: 1 sends, 2 receives through it
+    "side": ("u1", (1 << 6, NODES + SOURCES)),  # for each impairment and location: 1 affects sending, 2 receiving
     "transport": (TRANSPORT, 1 << 10),
     "pool": (POOL, 1 << 20),
     "packet": (PACKET, 1 << 20),
@@ -202,53 +202,53 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "message": (MESSAGE, 1 << 20),
     "origin": (ORIGIN, 1 << 20),
     "bucket": ("i4", 1 << 20),  # origins by a hash of their source and number: row + 1, 0 for none
-    "pipe": (PIPE, 1 << 17),
-    "door": (DOOR, ATTEMPTS),
+    "pipe": (GO_CHANNEL, 1 << 17),
+    "door": (LISTENER, ATTEMPTS),
     "resolver": (RESOLVER, 1 << 18),
 }
-"""Of each table the kind of its rows, and how many it has."""
+"""Row type and capacity of each table."""
 ANNEXED: dict[str, tuple[Any, Any]] = {
-    "route": ("i4", 1 << 24),  # next link by site × site; -1: at once, -2: no way
+    "route": ("i4", 1 << 24),  # next link by site × site; -1: immediate, -2: no route
     "connection": (CONNECTION, 1 << 20),
 }
-"""NumPy allows a record 2 GiB. These tables are in a second one, right behind the state: `annex(S).connection`."""
+"""Tables in a second record directly after the state, because NumPy limits a record to 2 GiB: `annex(S).connection`."""
 CAPACITY: dict[str, int] = {name: count for name, (_, count) in (TABLES | ANNEXED).items()}
 
-PAGE, SET = 4096, 64
-"""Bytes after which the sets of a processor's first cache come round again, and bytes of a set's line."""
+PAGE, CACHE_LINE = 4096, 64
+"""Period of the set mapping of a processor's L1 cache, and the size of a cache line, in bytes."""
 
 
-def spread_out(scalars: Any, tables: Any, first: int = 1) -> np.dtype[Any]:
-    """The record of the scalars and all tables; each table begins five sets of the cache further than the one before.
+def staggered_layout(scalars: Any, tables: Any, first: int = 1) -> np.dtype[Any]:
+    """Return the record type of the scalars and tables, with each table offset by five more cache sets than the last.
 
-    Lengths are powers of two, so without this the first rows of all tables would share one set, which holds about
-    twelve lines: they pushed each other out.
+    Table sizes are powers of two. Without the offsets, the first rows of all tables would map to one cache set of about
+    twelve lines and evict each other.
     """
     head = np.dtype(list(scalars), align=True)
-    places = {name: place[:2] for name, place in dict(head.fields or {}).items()}
+    fields = {name: field[:2] for name, field in dict(head.fields or {}).items()}
     end = head.itemsize
     for number, (name, (kind, count)) in enumerate(tables.items(), first):
         table = np.dtype((kind, count))
-        start = -(-end // PAGE) * PAGE + 5 * SET * number % PAGE
-        places[name] = (table, start)
+        start = -(-end // PAGE) * PAGE + 5 * CACHE_LINE * number % PAGE
+        fields[name] = (table, start)
         end = start + table.itemsize
-    formats, offsets = (list(column) for column in zip(*places.values(), strict=True))
+    formats, offsets = (list(column) for column in zip(*fields.values(), strict=True))
     size = -(-end // PAGE) * PAGE
-    record = np.dtype({"names": list(places), "formats": formats, "offsets": offsets, "itemsize": size}, align=True)
+    record = np.dtype({"names": list(fields), "formats": formats, "offsets": offsets, "itemsize": size}, align=True)
     return record_type(record)
 
 
-STATE = spread_out(STATE_FIELDS, TABLES)
-ANNEX = spread_out((), ANNEXED, len(TABLES) + 1)
+STATE = staggered_layout(STATE_FIELDS, TABLES)
+ANNEX = staggered_layout((), ANNEXED, len(TABLES) + 1)
 annex = record_behind(STATE, ANNEX)
 
 
-SMALL = 2 << 20
-"""Bytes at the start of each table that get pages of the ordinary size."""
+SMALL_PAGE_BYTES = 2 << 20
+"""Number of bytes at the start of each table that use normal pages instead of huge pages."""
 
 
-def _memory() -> np.ndarray:
-    """Room for a state and its annex, all zeros.
+def _allocate_state() -> np.ndarray:
+    """Allocate zeroed memory for a state and its annex.
 
     Linux zeroes memory page by page as it is first touched, and NumPy asks for pages of 2 MB. A small run touches the
     first rows of forty tables, and would spend most of its time on zeros. A large run needs the 2 MB pages: with small
@@ -262,15 +262,17 @@ def _memory() -> np.ndarray:
     tables = [(field[0], field[1]) for field in (STATE.fields or {}).values()]
     tables += [(field[0], STATE.itemsize + field[1]) for field in (ANNEX.fields or {}).values()]
     for kind, offset in tables:
-        start, end = (-(-place // mmap.PAGESIZE) * mmap.PAGESIZE for place in (offset + SMALL, offset + kind.itemsize))
-        if end - start > SMALL:
+        start, end = (
+            -(-edge // mmap.PAGESIZE) * mmap.PAGESIZE for edge in (offset + SMALL_PAGE_BYTES, offset + kind.itemsize)
+        )
+        if end - start > SMALL_PAGE_BYTES:
             memory.madvise(mmap.MADV_HUGEPAGE, start, end - start)
     return np.frombuffer(memory, STATE, 1)
 
 
 def new_state() -> np.record:
-    """An empty state; pages are taken as they are touched."""
-    state: np.record = _memory()[0]
+    """Return an empty state. Memory pages are allocated on first use."""
+    state: np.record = _allocate_state()[0]
     for table in ("tasks", "calls", "packets", "connections", "notes", "proposals", "messages", "origins"):
         state[table]["free"] = -1
     return state

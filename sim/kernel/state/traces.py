@@ -1,10 +1,8 @@
-"""Notes about traced requests: what happened to which attempt, and when. `sim.engine.observed.traces` makes spans of
-them.
+"""Trace events of sampled requests, which `sim.engine.observed.traces` turns into spans.
 
-A traced request's calls and attempts are numbered as they begin, from 1. The number is their mark; a branch, and a
-message in a queue, have the mark of the attempt that made them. All this stands in a record of its own. The kernel
-knows `take_note` by its address only: a run that traces nothing pays for one comparison wherever there could be
-something to note.
+The calls and attempts of traced requests are numbered from 1 as they start. This number is their *mark*; a branch or a
+queued message inherits the mark of the attempt that created it. Trace state is a separate record. The kernel calls
+`handle_trace_event` by address, so a run without tracing pays one comparison per trace point.
 """
 
 from __future__ import annotations
@@ -16,27 +14,32 @@ from sim.core.compiled.draws import GOLDEN
 from sim.core.compiled.jit import KERNEL, b1, i8, kernel, void
 from sim.core.compiled.row_types import row
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.hooks import HOOK, ask, state_at
+from sim.kernel.state.hooks import HOOK, call_unit, state_at
 from sim.kernel.state.tables import CAPACITY, STATE
 
 CALLED, SENT, UNSENT, STALLED, ARRIVED, WAITS, GOES_ON, ENDED, BACK, OVER = range(10)
-"""What is noted. Of a call: it begins (`mark`: the attempt that makes it, 0 for a request; `what`: its edge, `where`:
-its source); an attempt leaves (`what`: which one, `where`: for which instance), or ends before it could (`where`: its
-outcome); it is over (`what`: its outcome, `where`: how many attempts it had). Of an attempt: its message waits for a
-paused process; arrives; it waits in the instance's queue; goes on; has ended there, and for its caller (`what`: the
-outcome)."""
+"""Kinds of recorded trace events, with the meaning of their fields `what` and `where`.
+
+- CALLED: a call starts (edge, source). Its `mark` is the calling attempt, or 0 for a request.
+- SENT: an attempt is sent (attempt number, instance).
+- UNSENT: an attempt fails before it is sent (attempt number, outcome).
+- STALLED, ARRIVED: an attempt's request waits for a paused process; it arrives.
+- WAITS, GOES_ON: an attempt enters or leaves the instance's queue.
+- ENDED, BACK: an attempt ends at the server, or at its caller (outcome).
+- OVER: a call ends (outcome, number of attempts).
+"""
 
 REQUESTED, DELIVERED, PUBLISHED, PART = range(10, 14)
-"""What else is told: a source makes a request; a queue delivers a message, or gets one from a task; a new task is a
-part of another one's work, or of nobody's (-1)."""
+"""Operations that propagate marks: a source starts a request; a queue delivers a message; a task publishes one; a new
+task belongs to another task, or to none (-1)."""
 
 MOVED = 14
-"""Noted of an attempt too: its connection leads to another instance (`what`) than it left for."""
+"""Trace event: an attempt's connection leads to another instance (`what`) than the one that was picked."""
 
 COPIED = 15
-"""Told of a message that a broker has made of another one."""
+"""Operation that propagates a mark to a broker's copy of a message."""
 
-MOMENT = row(
+TRACE_EVENT = row(
     ("time", "f8"),  # s
     ("index", "i8"),  # of a call: its request's number in its source
     ("kind", "i4"),
@@ -44,18 +47,19 @@ MOMENT = row(
     ("what", "i4"),
     ("where", "i4"),
 )
-MOMENTS = 1 << 22
-NOTED = 1 << 16
-"""Notes at which they must be taken. One event, such as a crash, may note several things of every task there is."""
+MAX_TRACE_EVENTS = 1 << 22
+DRAIN_THRESHOLD = 1 << 16
+"""Number of trace events at which the buffer must be drained. One kernel event, such as a crash, may add several per
+task."""
 
 TRACE = row(
     ("from_s", "f8"),  # requests that begin from then on are traced
     ("to_s", "f8"),  # up to then
-    ("most", "u8"),  # whose number, scrambled, is at most this
+    ("most", "u8"),  # a request is traced if its hashed index is at most this
     ("calls", "i8"),  # marks given so far
     ("attempts", "i8"),
-    ("length", "i8"),  # notes to be taken
-    ("moment", MOMENT, (MOMENTS,)),
+    ("length", "i8"),  # events in the buffer
+    ("moment", TRACE_EVENT, (MAX_TRACE_EVENTS,)),
     ("task", "i4", (CAPACITY["task"],)),  # marks; 0: of no traced request
     ("call", "i4", (CAPACITY["call"],)),
     ("message", "i4", (CAPACITY["message"],)),
@@ -64,11 +68,11 @@ trace_at = record_at(TRACE)
 
 
 @kernel(void, STATE, i8, i8, i8, i8)
-def write(S, kind, mark, what, where):
+def append_event(S, kind, mark, what, where):
     trace = trace_at(S.tracing)
     moment = trace.moment[trace.length]
     trace.length += 1
-    if trace.length >= NOTED:
+    if trace.length >= DRAIN_THRESHOLD:
         S.unchecked = 0
     moment.time = S.now
     moment.kind = kind
@@ -78,47 +82,50 @@ def write(S, kind, mark, what, where):
 
 
 @kernel(void, STATE, i8, i8)
-def open_call(S, call_row, maker):
-    """A call begins, made by the attempt with this mark."""
+def trace_call(S, call_row, maker):
+    """Assign a mark to a new call and record its start. `maker` is the mark of the calling attempt."""
     trace, call = trace_at(S.tracing), S.call[call_row]
     trace.calls += 1
     trace.call[call_row] = trace.calls
     trace.moment[trace.length].index = call.index
-    write(S, CALLED, maker, call.edge, call.source)
+    append_event(S, CALLED, maker, call.edge, call.source)
 
 
 @kernel(void, STATE, i8)
-def choose_request(S, call_row):
-    """A request begins: is it to be traced? Those that are spread evenly, whatever takes turns in the system."""
+def sample_request(S, call_row):
+    """Decide whether to trace a new request. The sample is evenly spread and does not alias with round-robin
+    patterns."""
     trace = trace_at(S.tracing)
     if trace.from_s <= S.now < trace.to_s and np.uint64(S.call[call_row].index) * GOLDEN <= trace.most:
-        open_call(S, call_row, 0)
+        trace_call(S, call_row, 0)
 
 
 @kernel(void, STATE, i8, i8)
-def send_attempt(S, row, call_row):
+def trace_attempt(S, row, call_row):
     trace = trace_at(S.tracing)
     trace.task[row] = 0
     if trace.call[call_row]:
         trace.attempts += 1
         trace.task[row] = trace.attempts
-        write(S, SENT, trace.call[call_row], S.call[call_row].attempt, S.task[row].instance)
+        append_event(S, SENT, trace.call[call_row], S.call[call_row].attempt, S.task[row].instance)
 
 
 @KERNEL.entry(*HOOK)
-def take_note(address, row, key, value, unused, what):
-    """The kernel's one way in. `row` is a task with an outcome, or a call with its outcome, as `value`; of what begins,
-    `value` is the row of its maker."""
+def handle_trace_event(address, row, key, value, unused, what):
+    """Handle a trace event from the kernel.
+
+    `row` is a task, call or message. `value` is its outcome, or, when it starts, the row that created it.
+    """
     S = state_at(address)
     trace = trace_at(S.tracing)
     if what == REQUESTED:
-        choose_request(S, row)
+        sample_request(S, row)
     elif what == CALLED:
         if trace.task[value]:
-            open_call(S, row, trace.task[value])
+            trace_call(S, row, trace.task[value])
     elif what == DELIVERED:
         if trace.message[value]:
-            open_call(S, row, trace.message[value])
+            trace_call(S, row, trace.message[value])
     elif what == PUBLISHED:
         trace.message[row] = trace.task[value]
     elif what == COPIED:
@@ -126,29 +133,29 @@ def take_note(address, row, key, value, unused, what):
     elif what == PART:
         trace.task[row] = trace.task[value] if value != NONE else 0
     elif what == SENT:
-        send_attempt(S, row, value)
+        trace_attempt(S, row, value)
     elif what == UNSENT:
         if trace.call[row]:
-            write(S, UNSENT, trace.call[row], S.call[row].attempt, value)
+            append_event(S, UNSENT, trace.call[row], S.call[row].attempt, value)
     elif what == OVER:
         if trace.call[row]:
-            write(S, OVER, trace.call[row], value, S.call[row].attempt)
+            append_event(S, OVER, trace.call[row], value, S.call[row].attempt)
             trace.call[row] = 0
     elif trace.task[row]:
-        write(S, what, trace.task[row], value, 0)
+        append_event(S, what, trace.task[row], value, 0)
     return 0
 
 
 @kernel(void, STATE, i8, i8, i8, inline=True)
-def note(S, what, row, value):
-    """Of an attempt, or of a call that ends. Nearly all are of no traced request, which is seen without a call."""
+def trace_event(S, what, row, value):
+    """Record an event of an attempt or call if its request is traced. The inline check avoids a call for all others."""
     if S.tracer:
         trace = trace_at(S.tracing)
         if trace.call[row] if what == OVER else trace.task[value if what == CALLED else row]:
-            ask(S, S.tracer, what, row, value)
+            call_unit(S, S.tracer, what, row, value)
 
 
 @kernel(b1, STATE)
-def must_be_taken(S):
-    """Are there so many notes that Python has to take them now?"""
-    return S.tracer != 0 and trace_at(S.tracing).length >= NOTED
+def needs_draining(S):
+    """Return whether the trace buffer is full enough that Python must drain it now."""
+    return S.tracer != 0 and trace_at(S.tracing).length >= DRAIN_THRESHOLD

@@ -1,4 +1,4 @@
-"""Rows of the tables that only the wire uses: links, what is wrong with them, transports, connections, packets."""
+"""Row types for the transport model: links, impairments, transport settings, listeners, connections and packets."""
 
 from __future__ import annotations
 
@@ -42,14 +42,14 @@ TRANSPORT = row(
     ("probe_after", "f8"),  # s of silence
     ("probe_every", "f8"),  # s
     ("least_open", "i4"),  # connections that are opened before they are needed, and kept
-    ("most_requests", "i4"),  # of one connection; 0: no bound. So the four times below
+    ("most_requests", "i4"),  # per connection; 0 means no limit, here and in the four times below
     ("most_age", "f8"),  # s
     ("ping_after", "f8"),  # s without anything to read
     ("ping_for", "f8"),  # s that an answer may take
     ("user_timeout", "f8"),  # s that what was sent may go without an acknowledgement
 )
 
-DOOR = row(  # how an instance takes connections; a bound of 0 is none
+LISTENER = row(  # an instance's connection limits and counts; a limit of 0 means none
     ("most_accepted", "i4"),
     ("most_sessions", "i4"),  # connections that are served; further ones wait for a session
     ("most_requests", "i4"),  # of one connection
@@ -70,7 +70,7 @@ RESOLVER = row(  # how a client looks a service up before it dials
     ("is_cache", "i4"),  # 1: they answer also while the servers of the name are silent
     ("names", "i4"),  # that it asks for, one after the other; only the last exists
     ("tries", "i4"),  # for each
-    ("goes_on", "i4"),  # 1: with the last name, if another one gets no answer
+    ("goes_on", "i4"),  # 1: skip to the last name if another one gets no response
     ("try_for", "f8"),  # s
     ("keep", "f8"),  # s, how long it keeps the address
     ("known_until", "f8"),  # s
@@ -82,7 +82,7 @@ POOL = row(
     ("client_deaths", "i4"),  # of the client, when it was last used
     ("first", "i4"),  # connections that have room, the most recently used first
     ("last", "i4"),
-    ("keeper", "i4"),  # row whose `idle` counts for all that one limit holds for: its own, or the client's first
+    ("keeper", "i4"),  # pool whose `idle` count the idle limit applies to: this one, or the client's first
     ("idle", "i4"),  # connections without a request
     ("open", "i4"),  # connections, those that are being dialled too
     ("dialling", "i4"),
@@ -103,7 +103,7 @@ FLOW = row(
     ("flight", "f8"),  # bytes sent and not acknowledged
     ("cut", "f8"),  # s, when the window was last cut
     ("busy", "f8"),  # s, when something was last sent
-    ("torn", "i4"),  # 1: a part was given up that never arrived; nothing behind it is taken
+    ("torn", "i4"),  # 1: an undelivered packet was abandoned, so later data is discarded
     ("smooth", "f8"),  # s, smoothed round trip; 0: not measured yet
     ("deviation", "f8"),  # s
     ("resend", "f8"),  # s, RTO
@@ -119,7 +119,7 @@ CONNECTION = row(
     ("pool", "i4"),
     ("transport", "i4"),
     ("server", "i4"),  # instance
-    ("client", "i4"),  # place
+    ("client", "i4"),  # location (see `sender` in PACKET)
     ("server_deaths", "i4"),  # of its process and its host when it was dialled
     ("server_silent", "i4"),
     ("streams", "i4"),  # attempts bound to it
@@ -140,10 +140,10 @@ CONNECTION = row(
     ("retired", "i4"),  # 1: it takes no more requests, and closes after its last one
     ("asked", "i4"),  # 1: its server has a request of it that it has not answered
     ("ends", "f8"),  # s, when it is too old for its client; inf
-    ("dismissed", "f8"),  # s, and for its server; inf
-    ("pinged", "f8"),  # s, when the ping left that nothing has been read since; inf
+    ("dismissed", "f8"),  # s, when it is too old for its server; inf
+    ("pinged", "f8"),  # s, when the unanswered ping was sent; inf
     ("read", "f8"),  # s, when the client's process last got something from the server's
-    ("alarm", "f8"),  # s, when these times are looked at next; inf
+    ("alarm", "f8"),  # s, next check of these times; inf
     ("key", "u8"),
     ("idle_since", "f8"),  # s
     ("heard", "f8"),  # s, when the client last got something from the server
@@ -155,13 +155,13 @@ PACKET = row(
     ("what", "i4"),  # codes.REQUEST …
     ("task", "i4"),  # whose message it is (part of)
     ("task_generation", "i4"),
-    ("note", "i4"),  # that it carries, if it is a LETTER
+    ("note", "i4"),  # peer message that a PEER_PACKET carries
     ("transport", "i4"),
     ("connection", "i4"),  # -1
     ("at", "i4"),  # site
     ("goal", "i4"),  # site
-    ("sender", "i4"),  # place: a node's row, or CAPACITY["node"] + a source's
-    ("receiver", "i4"),  # place
+    ("sender", "i4"),  # location: a node's row, or CAPACITY["node"] + a source's row
+    ("receiver", "i4"),  # location
     ("link", "i4"),
     ("cuts", "i4"),  # of the link when it entered
     ("hops", "i4"),
@@ -170,9 +170,9 @@ PACKET = row(
     ("lost", "i4"),  # of these
     ("ends", "i4"),  # 1: the message's last
     ("here", "i4"),  # 1: has arrived completely
-    ("known", "i4"),  # 1: and its sender knows
-    ("delivered", "i4"),  # 1: and it has been its turn
-    ("waits", "i4"),  # 1: for its retransmission timer
+    ("known", "i4"),  # 1: its acknowledgement has reached the sender
+    ("delivered", "i4"),  # 1: it has been delivered in order
+    ("waits", "i4"),  # 1: it waits for its retransmission timer
     ("begun", "i4"),  # 1: what is left of a message of which a part was sent
     ("tries", "i4"),  # sent before
     ("deaths", "i4"),  # responses: of the server with its host, when it was first sent

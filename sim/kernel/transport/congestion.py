@@ -7,14 +7,16 @@ import numpy as np
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state.tables import STATE, annex
 
-LEAST_WINDOW = 2.0
+MIN_WINDOW = 2.0
 
 
 @kernel(void, STATE, i8, i8, f8)
-def measure(S, c, way, round_trip):
-    """A measured round trip: the retransmission timeout follows (RFC 6298, section 2; the lower bound is on what the
-    deviation adds, as in Linux)."""
-    flow, rules = annex(S).connection[c].flow[way], S.transport[annex(S).connection[c].transport]
+def update_rtt(S, c, direction, round_trip):
+    """Update the retransmission timeout from an RTT sample (RFC 6298, section 2).
+
+    As in Linux, the lower bound applies to the variance term.
+    """
+    flow, rules = annex(S).connection[c].flow[direction], S.transport[annex(S).connection[c].transport]
     if flow.smooth == 0.0:
         flow.smooth = round_trip
         flow.deviation = round_trip / 2.0
@@ -26,10 +28,10 @@ def measure(S, c, way, round_trip):
 
 
 @kernel(void, STATE, i8, i8, f8)
-def grow(S, c, way, bytes_):
-    """The window after an acknowledgement: only what fills it makes it grow."""
+def grow_window(S, c, direction, bytes_):
+    """Grow the congestion window after an acknowledgement, but only if the sender is limited by it."""
     connection = annex(S).connection[c]
-    flow, segment = connection.flow[way], S.transport[connection.transport].segment
+    flow, segment = connection.flow[direction], S.transport[connection.transport].segment
     acknowledged = bytes_ / segment
     if flow.window < flow.threshold:
         if 2.0 * flow.flight >= flow.window * segment:
@@ -39,11 +41,12 @@ def grow(S, c, way, bytes_):
 
 
 @kernel(void, STATE, i8, i8, f8)
-def shrink(S, p, way, window):
-    """A loss halves the window (once a round trip); the timer leaves one segment of it."""
+def shrink_window(S, p, direction, window):
+    """Shrink the congestion window after a loss, at most once per round trip: to `window` if positive, otherwise by
+    half."""
     packet = S.packet[p]
-    flow = annex(S).connection[packet.connection].flow[way]
+    flow = annex(S).connection[packet.connection].flow[direction]
     if packet.sent >= flow.cut:
-        flow.threshold = max(flow.window / 2.0, LEAST_WINDOW)
+        flow.threshold = max(flow.window / 2.0, MIN_WINDOW)
         flow.cut = S.now
         flow.window = window if window > 0.0 else flow.threshold

@@ -7,20 +7,27 @@ import numpy as np
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.lists import linked
-from sim.kernel.state.rows import sever_later
+from sim.kernel.state.lists import doubly_linked_list
+from sim.kernel.state.rows import schedule_disconnect
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import listeners, packets
-from sim.kernel.transport.congestion import shrink
-from sim.kernel.transport.streams import BACK, OUT, abandon_packet, empty_backlog, repeat_lost, send_message
+from sim.kernel.transport.congestion import shrink_window
+from sim.kernel.transport.streams import (
+    BACK,
+    OUT,
+    abandon_packet,
+    clear_backlog,
+    retransmit_lost_segments,
+    send_message,
+)
 
-put_first, take_out = linked("last", "first", "previous", "next")
-"""Of a pool's connections with room: the list from its end."""
+put_first, unlink_connection = doubly_linked_list("last", "first", "previous", "next")
+"""List operations for a pool's available connections. The links are reversed, so appending inserts at the front."""
 
 
 @kernel(void, STATE, i8, i8)
-def bind(S, c, row):
-    """Send an attempt's request through a connection that has room."""
+def bind_attempt(S, c, row):
+    """Send an attempt's request over a connection that has a free stream."""
     connection, task = annex(S).connection[c], S.task[row]
     pool_row = connection.pool
     if connection.listed and connection.streams == 0:
@@ -34,13 +41,13 @@ def bind(S, c, row):
     connection.first_stream = row
     connection.streams += 1
     if connection.streams >= S.transport[connection.transport].streams:
-        unlist(S, pool_row, c)
+        mark_unavailable(S, pool_row, c)
     send_message(S, c, row, codes.REQUEST)
 
 
 @kernel(void, STATE, i8, i8)
-def unbind(S, c, row):
-    """An attempt's time with a connection is over."""
+def unbind_attempt(S, c, row):
+    """Remove an attempt from its connection's streams."""
     task, connection = S.task[row], annex(S).connection[c]
     if task.stream_previous == NONE:
         connection.first_stream = task.stream_next
@@ -55,8 +62,8 @@ def unbind(S, c, row):
 
 
 @kernel(void, STATE, i8)
-def enlist(S, c):
-    """A connection has room: it heads its pool's list."""
+def mark_available(S, c):
+    """Put a connection with a free stream at the front of its pool's list."""
     connection = annex(S).connection[c]
     pool = S.pool[connection.pool]
     if connection.listed:
@@ -68,81 +75,81 @@ def enlist(S, c):
 
 
 @kernel(void, STATE, i8, i8)
-def unlist(S, pool_row, c):
-    """Take a connection out of its pool's list of those with room."""
+def mark_unavailable(S, pool_row, c):
+    """Remove a connection from its pool's list of available connections."""
     pool, connection = S.pool[pool_row], annex(S).connection[c]
     if connection.listed == 0:
         return
     connection.listed = 0
     if connection.streams == 0:
         S.pool[pool.keeper].idle -= 1
-    take_out(pool, annex(S).connection, c)
+    unlink_connection(pool, annex(S).connection, c)
 
 
 @kernel(b1, STATE, i8)
 def is_replaced(S, c):
-    """Has a connection given its place in the pool to another, while its last streams end?"""
+    """Return whether a retired connection no longer counts towards its pool's limit while its last streams finish."""
     return annex(S).connection[c].retired > 0 and S.transport[annex(S).connection[c].transport].streams > 1
 
 
 @kernel(void, STATE, i8, i8)
-def blame(S, row, cause):
-    """Count why an attempt fails, if that is known."""
+def count_failure_cause(S, row, cause):
+    """Count the connection-level cause of an attempt's failure, if it is known."""
     if cause != NONE:
         S.edge[S.task[row].edge].cause[cause] += 1
 
 
 @kernel(void, STATE, i8)
-def close(S, c):
-    """The client leaves a connection: no message enters it any more, what is on its way may arrive."""
+def close_connection(S, c):
+    """Close a connection at the client. Nothing more is sent, but packets in flight may still arrive."""
     connection = annex(S).connection[c]
-    unlist(S, connection.pool, c)
+    mark_unavailable(S, connection.pool, c)
     if not is_replaced(S, c):
         S.pool[connection.pool].open -= 1
-    listeners.release(S, c)
+    listeners.release_slot(S, c)
     connection.state = codes.CLOSING
-    empty_backlog(S, c, OUT)
-    empty_backlog(S, c, BACK)
+    clear_backlog(S, c, OUT)
+    clear_backlog(S, c, BACK)
     packets.free_if_done(S, c)
 
 
 @kernel(void, STATE, i8)
-def cut_off(S, c):
-    """A connection is gone, with all attempts that are bound to it: their callers learn it at once."""
+def abort_connection(S, c):
+    """Close a connection and fail all attempts on it. Their callers are notified immediately."""
     connection = annex(S).connection[c]
     if connection.state == codes.CLOSING:
         return
     while connection.first_stream != NONE:
         row = connection.first_stream
-        unbind(S, c, row)
-        blame(S, row, connection.cause)
-        sever_later(S, row)
-    close(S, c)
+        unbind_attempt(S, c, row)
+        count_failure_cause(S, row, connection.cause)
+        schedule_disconnect(S, row)
+    close_connection(S, c)
 
 
 @kernel(void, STATE, i8, i8)
-def time_out_packet(S, p, way):
-    """The retransmission timer of a packet strikes."""
+def time_out_packet(S, p, direction):
+    """Handle the retransmission timeout of a packet: resend it, or abort its connection."""
     packet = S.packet[p]
     c = packet.connection
     connection = annex(S).connection[c]
     rules = S.transport[connection.transport]
-    if connection.state == codes.CLOSING or packets.has_forgotten(S, p):
+    if connection.state == codes.CLOSING or packets.has_sender_crashed(S, p):
         abandon_packet(S, p)
-    elif S.now >= packets.given_up_at(S, p):
+    elif S.now >= packets.user_timeout_at(S, p):
         connection.cause = codes.GIVEN_UP
-        cut_off(S, c)
+        abort_connection(S, c)
         abandon_packet(S, p)
-    elif packet.tries >= rules.tries and packets.given_up_at(S, p) == np.inf:
-        cut_off(S, c)
+    elif packet.tries >= rules.tries and packets.user_timeout_at(S, p) == np.inf:
+        abort_connection(S, c)
         abandon_packet(S, p)
     else:
-        flow = connection.flow[way]
+        flow = connection.flow[direction]
         if packet.sent >= flow.cut:
             flow.resend = min(2.0 * flow.resend, rules.resend_most)
-        shrink(S, p, way, 1.0)
+        shrink_window(S, p, direction, 1.0)
         if packet.here:
             packet.tries += 1
-            packets.launch(S, p)
+            packets.send_packet(S, p)
         else:
-            repeat_lost(S, p, way)
+            retransmit_lost_segments(S, p, direction)

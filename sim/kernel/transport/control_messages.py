@@ -1,7 +1,7 @@
-"""How long the messages of daemons take, and which are lost. The events of their arrival are the control plane's.
+"""Latency and loss of control plane messages between daemons. The control plane schedules their arrival.
 
-Such a message crosses the network as a packet does, with the same latencies, losses and faults. But it waits for no
-other message, and none waits for it. Its fate follows from its sender, its receiver and the time at which it leaves.
+These messages have the same latencies, losses and faults as packets, but they never queue and never delay other
+traffic. The result depends only on the sender, the receiver and the time of sending.
 """
 
 from __future__ import annotations
@@ -13,17 +13,19 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import KERNEL, f8, i8, kernel, u8
 from sim.kernel.state.hooks import state_at
 from sim.kernel.state.tables import STATE
-from sim.kernel.transport.packets import transit
+from sim.kernel.transport.packets import transit_time
 
-MOMENTS = 2.0**36
-"""Moments in a second. Messages that leave at different moments have different draws."""
+TICKS_PER_SECOND = 2.0**36
+"""Clock ticks per second. Messages sent in different ticks get different random draws."""
 
 
 @kernel(f8, STATE, i8, i8, f8, u8, i8)
 def message_time(S, sender, receiver, bytes_, pair, moment):
-    """The time (s) that a message takes from one place to another if it leaves at a moment; -1: it is lost. `pair`: the
-    key of all messages between the two."""
-    return transit(S, sender, receiver, bytes_, derive(pair, np.uint64(moment)), 0)
+    """Return the transit time in seconds of a message sent at tick `moment`, or -1 if it is lost.
+
+    `pair` is the random key of all messages between the two locations.
+    """
+    return transit_time(S, sender, receiver, bytes_, derive(pair, np.uint64(moment)), 0)
 
 
 @KERNEL.entry(f8, u8, i8, i8, f8, u8, i8)
@@ -32,29 +34,31 @@ def time_of_message(address, sender, receiver, bytes_, pair, moment):
 
 
 @KERNEL.entry(i8, u8, u8, i8, u8, i8, f8)
-def first_odd_turn(address, times, turns, legs, count, limit):
-    """The first of some turns of which a message is lost, or which takes longer than `limit` (s); `turns`: none.
+def first_failed_exchange(address, times, exchanges, legs, count, limit):
+    """Return the index of the first exchange that loses a message or exceeds `limit` seconds, or `exchanges` if none
+    does.
 
-    `times`: float64 (turns,), s, when each begins. `legs`: int64 (turns, count, 4), its messages, each of which leaves
-    when the one before arrives: sender, receiver, bytes, key of the pair.
+    `times` is float64 (exchanges,): the start of each exchange in seconds. `legs` is int64 (exchanges, count, 4): the
+    sender, receiver, bytes and pair key of each message, which is sent when the previous one arrives.
     """
-    S, begins, messages = state_at(address), floats_at(times, turns), integers_at(legs, 4 * turns * count)
-    for leg in range(turns * count):
-        turn, row = leg // count, 4 * leg
+    S, begins, messages = state_at(address), floats_at(times, exchanges), integers_at(legs, 4 * exchanges * count)
+    for leg in range(exchanges * count):
+        exchange, row = leg // count, 4 * leg
         if leg % count == 0:
-            now = begins[turn]
+            now = begins[exchange]
         bytes_, pair = float(messages[row + 2]), np.uint64(messages[row + 3])
-        taken = message_time(S, messages[row], messages[row + 1], bytes_, pair, int(now * MOMENTS))
+        taken = message_time(S, messages[row], messages[row + 1], bytes_, pair, int(now * TICKS_PER_SECOND))
         now += taken
-        if taken < 0.0 or now - begins[turn] > limit:
-            return turn
-    return turns
+        if taken < 0.0 or now - begins[exchange] > limit:
+            return exchange
+    return exchanges
 
 
 @KERNEL.entry(f8, u8, u8, i8)
-def longest_time(address, places, count):
-    """The longest time (s) of a message among some places, int64 (count,), while none is random."""
-    S, rows = state_at(address), integers_at(places, count)
+def max_message_time(address, locations, count):
+    """Return the longest transit time in seconds between any two `locations`, int64 (count,), if no latency is
+    random."""
+    S, rows = state_at(address), integers_at(locations, count)
     longest = 0.0
     for one in range(count):
         for other in range(count):

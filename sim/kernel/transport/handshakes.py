@@ -1,7 +1,7 @@
-"""How a connection is opened: the lookup of the server's name, then the handshakes of TCP and TLS.
+"""Connection setup: the DNS lookup, followed by the TCP and TLS handshakes.
 
-A lookup asks for one name after the other, each in a datagram that is sent again when no answer comes in time. Times
-and tries are those of `sim.systems.registries.dns`.
+A lookup queries each candidate name in turn, with a datagram that is resent after a timeout. Timeouts and retry counts
+come from `sim.systems.registries.dns`.
 """
 
 from __future__ import annotations
@@ -17,21 +17,21 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import is_up
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import lifetimes, listeners, packets
-from sim.kernel.transport.congestion import measure
-from sim.kernel.transport.connections import serve, use
-from sim.kernel.transport.dials import LOOKUP_S, dial_failed, end_dial, is_orphan, is_single_use, leave_queue
+from sim.kernel.transport.congestion import update_rtt
+from sim.kernel.transport.connections import serve_waiting_attempts, use_connection
+from sim.kernel.transport.dials import LOOKUP_S, abort_dial, dial_failed, is_orphan, is_single_use, stop_waiting
 from sim.kernel.transport.listeners import DIAL_SALT
 from sim.kernel.transport.streams import BACK, OUT, is_server_gone
 
-LOOKUPS = 2
-"""How often a resolver asks (resolv.conf(5): attempts)."""
-QUESTION_BYTES = 60.0
+LOOKUP_ATTEMPTS = 2
+"""Number of DNS query attempts (resolv.conf(5): attempts)."""
+QUERY_BYTES = 60.0
 NAME_SALT = np.uint64(0x4E414D45 << 32)
 
 
 @kernel(f8, STATE, i8)
-def question_time(S, p):
-    """Seconds until the answer to a lookup's next question is back; -1: none comes."""
+def dns_query_time(S, p):
+    """Return the round-trip time of a lookup's next DNS query in seconds, or -1 if no response arrives."""
     packet = S.packet[p]
     connection = annex(S).connection[packet.connection]
     resolver = S.resolver[S.pool[connection.pool].resolver]
@@ -40,15 +40,16 @@ def question_time(S, p):
     is_hidden = S.service[S.instance[connection.server].service].unresolved > 0 and not resolver.is_cache
     if not is_up(S, asked) or is_paused(S, asked) or (is_hidden and packet.hops == resolver.names - 1):
         return -1.0
-    place = S.instance[asked].node
-    out = packets.transit(S, packet.sender, place, QUESTION_BYTES, derive(key, np.uint64(1)), packet.index)
-    back = packets.transit(S, place, packet.sender, QUESTION_BYTES, derive(key, np.uint64(2)), packet.index)
+    location = S.instance[asked].node
+    out = packets.transit_time(S, packet.sender, location, QUERY_BYTES, derive(key, np.uint64(1)), packet.index)
+    back = packets.transit_time(S, location, packet.sender, QUERY_BYTES, derive(key, np.uint64(2)), packet.index)
     return -1.0 if min(out, back) < 0.0 or out + back > resolver.try_for else out + back
 
 
 @kernel(void, STATE, i8)
-def look_up(S, p):
-    """The next step of a lookup. Its packet's `hops` are the names that are done, its `tries` those for the next."""
+def advance_dns_lookup(S, p):
+    """Run the next step of a DNS lookup. The packet's `hops` counts finished names, and `tries` the current name's
+    queries."""
     packet = S.packet[p]
     c = packet.connection
     connection = annex(S).connection[c]
@@ -61,13 +62,13 @@ def look_up(S, p):
             resolver.known_until, resolver.known_deaths = S.now + resolver.keep, connection.client_deaths
         packet.what, packet.tries, connection.cause = codes.SYN, 0, NONE
         connection.flow[OUT].busy = S.now
-        packets.launch(S, p)
+        packets.send_packet(S, p)
     elif packet.tries == resolver.tries:
         connection.cause = codes.NO_ADDRESS
         dial_failed(S, c, codes.UNAVAILABLE)
         packets.free_packet(S, p)
     else:
-        wait = question_time(S, p)
+        wait = dns_query_time(S, p)
         if wait < 0.0:
             wait, connection.cause = resolver.try_for, codes.SLOW_LOOKUP
             resolver.stalled_until = S.now + wait
@@ -78,10 +79,10 @@ def look_up(S, p):
 
 
 @kernel(void, STATE, i8)
-def opened(S, c):
+def finish_handshake(S, c):
     connection = annex(S).connection[c]
     if is_orphan(S, c):
-        end_dial(S, c)
+        abort_dial(S, c)
         return
     connection.state = codes.OPEN
     connection.heard = S.now
@@ -91,65 +92,65 @@ def opened(S, c):
     if rules.probes > 0:
         schedule(S, S.now + rules.probe_after, DATA, codes.KEEP_ALIVE, c, connection.generation)
     if is_single_use(S, connection.transport):
-        leave_queue(S, connection.pool, connection.dialled_for)
-        use(S, c, connection.dialled_for)
+        stop_waiting(S, connection.pool, connection.dialled_for)
+        use_connection(S, c, connection.dialled_for)
     else:
-        lifetimes.begin(S, c)
-        serve(S, c)
+        lifetimes.start_lifetime_timers(S, c)
+        serve_waiting_attempts(S, c)
 
 
 @kernel(void, STATE, i8)
-def reach_handshake(S, p):
-    """A packet of a handshake comes in: at the server, which answers; at the client, which goes on."""
+def receive_handshake(S, p):
+    """Handle a handshake packet: the server replies, and the client starts the next round or opens the connection."""
     packet = S.packet[p]
     c = packet.connection
     connection = annex(S).connection[c]
-    if packets.is_dead(S, packet.receiver):
-        packets.vanish(S, p)
+    if packets.is_host_down(S, packet.receiver):
+        packets.lose_packet(S, p)
     elif connection.state == codes.CLOSING:
         packets.free_packet(S, p)
     elif packet.what == codes.SYN:
-        listeners.knock(S, p)
+        listeners.accept_connection(S, p)
     elif packet.ends == 0:
         dial_failed(S, c, codes.REFUSED)
         packets.free_packet(S, p)
     else:
         if packet.tries == 0 and packet.known == 0 and connection.rounds == 0:
-            measure(S, c, OUT, S.now - connection.flow[OUT].busy)
-            measure(S, c, BACK, S.now - connection.flow[OUT].busy)
+            update_rtt(S, c, OUT, S.now - connection.flow[OUT].busy)
+            update_rtt(S, c, BACK, S.now - connection.flow[OUT].busy)
         connection.rounds += 1
         if connection.rounds < S.transport[connection.transport].rounds:
             packet.what = codes.SYN
             packet.key = derive(packet.key, DIAL_SALT)
-            packets.turn_round(S, p)
+            packets.send_reply(S, p)
         else:
             packets.free_packet(S, p)
             connection.flow[OUT].busy = S.now
             connection.flow[BACK].busy = S.now
-            opened(S, c)
+            finish_handshake(S, c)
 
 
 @kernel(void, STATE, i8)
 def resend_handshake(S, p):
-    """A packet of a handshake was lost."""
+    """Handle the timer of a handshake or DNS packet: continue, retransmit, or fail the dial."""
     packet = S.packet[p]
     c = packet.connection
     connection = annex(S).connection[c]
     if connection.state == codes.CLOSING:
         packets.free_packet(S, p)
-    elif packet.what != codes.SYN_ACK and packets.is_dead(S, packet.sender):
+    elif packet.what != codes.SYN_ACK and packets.is_host_down(S, packet.sender):
         dial_failed(S, c, codes.CONNECT_TIMEOUT)
         packets.free_packet(S, p)
     elif packet.what == codes.LOOKUP and S.resolver[S.pool[connection.pool].resolver].count > 0:
-        look_up(S, p)
+        advance_dns_lookup(S, p)
     elif packet.what == codes.LOOKUP:
         packet.tries += 1
         if S.service[S.instance[connection.server].service].unresolved == 0:
             packet.what = codes.SYN
             packet.tries = 0
             packet.known = 1
-            packets.launch(S, p)
-        elif packet.tries < LOOKUPS:
+            packets.send_packet(S, p)
+        elif packet.tries < LOOKUP_ATTEMPTS:
             schedule(S, S.now + LOOKUP_S, DATA, codes.RESEND, p, packet.generation)
         else:
             connection.cause = codes.NO_ADDRESS
@@ -162,6 +163,6 @@ def resend_handshake(S, p):
         packet.tries += 1
         if packet.what == codes.SYN_ACK and is_server_gone(S, c):
             packet.what = codes.SYN
-            packets.turn_round(S, p)
+            packets.send_reply(S, p)
         else:
-            packets.launch(S, p)
+            packets.send_packet(S, p)

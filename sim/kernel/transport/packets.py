@@ -1,9 +1,9 @@
-"""Packets: over links, one after the other; what is lost on the way, and what faults do to those who talk.
+"""Packet forwarding over links, with loss and network faults.
 
-A packet is a piece of a message that travels as one: up to a window of segments. On each link it occupies the
-transmitter (where the link has a bandwidth), loses segments, and takes the link's latency. A transmitter is a station
-like any other: an event loop (first come) or goroutines (fair shares) on a node whose speed is the bandwidth in bytes
-per second, and the packet's errand there is a burst of so many bytes.
+A packet is a piece of a message, of up to one window of segments, that travels as a unit. On each link it occupies the
+transmitter (if the link has a bandwidth), may lose segments, and takes the link's latency. A transmitter is modelled as
+an instance, either an event loop (FIFO) or goroutines (fair sharing), on a node whose speed is the bandwidth in bytes
+per second. The packet is an I/O job there whose work is its size in bytes.
 """
 
 from __future__ import annotations
@@ -15,18 +15,18 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.core.distributions import sample
-from sim.kernel.resources.io_jobs import occupy
+from sim.kernel.resources.io_jobs import start_io_job
 from sim.kernel.rpc.latency import plain_latency, site_of
-from sim.kernel.rpc.responses import fall_silent
+from sim.kernel.rpc.responses import drop_response
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import data_of
-from sim.kernel.state.rows import give_back, take
+from sim.kernel.state.rows import allocate_row, free_row
 from sim.kernel.state.tables import NODES, STATE, annex
 
-AT_ONCE, NO_WAY = -1, -2
-"""Instead of a next link."""
+AT_ONCE, NO_ROUTE = -1, -2
+"""Special values in the routing table: immediate delivery, and no route."""
 SENDS, RECEIVES = 1, 2
 HOP_SALT, LOSS_SALT, JITTER_SALT, FAULT_SALT = (np.uint64(n << 48) for n in (1, 2, 3, 4))
 _TRY_SHIFT = np.uint64(16)
@@ -34,8 +34,8 @@ _TRY_SHIFT = np.uint64(16)
 
 @kernel(i8, STATE, i8, i8, i8, i8, u8, i8)
 def new_packet(S, what, transport, sender, receiver, key, index):
-    """A packet of no bytes, in one segment."""
-    p = take(S.packets, S.packet)
+    """Allocate an empty packet of one segment."""
+    p = allocate_row(S.packets, S.packet)
     packet = S.packet[p]
     packet.what = what
     packet.transport = transport
@@ -63,17 +63,17 @@ def new_packet(S, what, transport, sender, receiver, key, index):
 
 @kernel(void, STATE, i8)
 def free_if_done(S, c):
-    """A connection that its client has left ends with its last packet."""
+    """Free a closed connection once it has no packets left."""
     connection = annex(S).connection[c]
     if connection.state == codes.CLOSING and connection.packets == 0:
         connection.generation += 1
         connection.state = codes.CLOSED
-        give_back(S.connections, annex(S).connection, c)
+        free_row(S.connections, annex(S).connection, c)
 
 
 @kernel(void, STATE, i8, i8)
-def attach(S, p, c):
-    """A packet belongs to a connection, which stays for as long as it does."""
+def attach_to_connection(S, p, c):
+    """Attach a packet to a connection, whose row then stays allocated until the packet is freed."""
     S.packet[p].connection = c
     annex(S).connection[c].packets += 1
 
@@ -82,29 +82,29 @@ def attach(S, p, c):
 def free_packet(S, p):
     packet = S.packet[p]
     packet.generation += 1
-    give_back(S.packets, S.packet, p)
+    free_row(S.packets, S.packet, p)
     if packet.connection != NONE:
         annex(S).connection[packet.connection].packets -= 1
         free_if_done(S, packet.connection)
 
 
 @kernel(i8, STATE, i8)
-def client_place(S, row):
-    """Where an attempt's messages leave: its client's node, or a source."""
+def client_location(S, row):
+    """Return the network location of an attempt's client: its node, or its source."""
     task = S.task[row]
     return NODES + task.source if task.client_instance == NONE else S.instance[task.client_instance].node
 
 
 @kernel(b1, STATE, i8)
-def is_dead(S, place):
-    return place < NODES and S.node[place].down > 0
+def is_host_down(S, location):
+    return location < NODES and S.node[location].down > 0
 
 
 @kernel(b1, STATE, i8)
-def has_forgotten(S, p):
-    """Is a packet's sender dead, or up again without a memory of it?"""
+def has_sender_crashed(S, p):
+    """Return whether a packet's sender is down, or has restarted and lost its state."""
     packet = S.packet[p]
-    if is_dead(S, packet.sender):
+    if is_host_down(S, packet.sender):
         return True
     if packet.what != codes.RESPONSE:
         return False
@@ -121,7 +121,10 @@ def count_segments(S, p, transport):
 
 @kernel(u8, STATE, i8)
 def hop_key(S, p):
-    """The key of a packet's present hop; of the first try's first hop its own, which a message has without a wire."""
+    """Return the random key of a packet's current hop.
+
+    The first hop of the first try uses the packet's own key, as a message does in a latency-only network.
+    """
     packet = S.packet[p]
     if packet.hops == 0 and packet.tries == 0:
         return packet.key
@@ -132,8 +135,8 @@ def hop_key(S, p):
 
 
 @kernel(void, STATE, i8, f8, u8)
-def lose(S, p, share, key):
-    """Each segment that is left is lost with a probability, by itself: from one lost one to the next in one draw."""
+def lose_segments(S, p, share, key):
+    """Lose each remaining segment independently with probability `share`, using one geometric draw per loss."""
     packet = S.packet[p]
     if share >= 1.0:
         packet.lost = packet.segments
@@ -149,42 +152,44 @@ def lose(S, p, share, key):
 
 
 @kernel(b1, STATE, i8, i8, i8)
-def is_hit(S, slot, sender, receiver):
-    """Does a fault concern who sends to whom?"""
+def impairment_applies(S, slot, sender, receiver):
+    """Return whether an impairment applies to traffic from `sender` to `receiver`."""
     if S.impairment[slot].used == 0:
         return False
     return (S.side[slot, sender] & SENDS) != 0 and (S.side[slot, receiver] & RECEIVES) != 0
 
 
 @kernel(b1, STATE, i8, i8)
-def is_cut(S, sender, receiver):
-    """Does nothing pass at all?"""
+def is_partitioned(S, sender, receiver):
+    """Return whether an impairment drops all traffic from `sender` to `receiver`."""
     if S.impairments == 0 or sender == receiver or site_of(S, sender) == NONE or site_of(S, receiver) == NONE:
         return False
     slot = 0
-    while slot < S.impairments and not (S.impairment[slot].loss >= 1.0 and is_hit(S, slot, sender, receiver)):
+    while slot < S.impairments and not (
+        S.impairment[slot].loss >= 1.0 and impairment_applies(S, slot, sender, receiver)
+    ):
         slot += 1
     return slot < S.impairments
 
 
 @kernel(b1, STATE, i8)
-def is_down(S, link):
+def is_link_down(S, link):
     return link >= 0 and S.link[link].down > 0
 
 
 @kernel(b1, STATE, i8, i8)
-def has_way(S, sender, receiver):
-    """May a message from one node to another arrive now, by chance or surely?"""
+def is_reachable(S, sender, receiver):
+    """Return whether a message from one node to another has any chance of arriving now."""
     if S.wire == 0 or sender == receiver:
         return True
-    if is_cut(S, sender, receiver):
+    if is_partitioned(S, sender, receiver):
         return False
     at, goal = site_of(S, sender), site_of(S, receiver)
     while True:
         link = annex(S).route[at * S.sites + goal]
         if link == AT_ONCE:
             return True
-        if link == NO_WAY or is_down(S, link):
+        if link == NO_ROUTE or is_link_down(S, link):
             return False
         at = S.link[link].receiver
         if at == goal:
@@ -192,22 +197,22 @@ def has_way(S, sender, receiver):
 
 
 @kernel(f8, STATE, i8, u8)
-def suffer(S, p, key):
-    """What faults between the two ends do to a packet that leaves: loses segments; returns seconds more."""
+def apply_impairments(S, p, key):
+    """Apply the losses of all matching impairments to a departing packet, and return their added latency in seconds."""
     packet, more = S.packet[p], 0.0
     for slot in range(S.impairments):
-        if is_hit(S, slot, packet.sender, packet.receiver):
+        if impairment_applies(S, slot, packet.sender, packet.receiver):
             fault, draws = S.impairment[slot], derive(key, FAULT_SALT + np.uint64(slot))
             if fault.loss > 0.0:
-                lose(S, p, fault.loss, derive(draws, LOSS_SALT))
+                lose_segments(S, p, fault.loss, derive(draws, LOSS_SALT))
             if fault.latency != NONE:
                 more += sample(S.distribution[fault.latency], data_of(S), draws, packet.index)
     return more
 
 
 @kernel(f8, STATE, i8)
-def patience(S, p):
-    """Seconds after which a lost packet is sent again (RFC 6298)."""
+def retransmission_timeout(S, p):
+    """Return the seconds after which a lost packet is retransmitted (RFC 6298)."""
     packet = S.packet[p]
     rules, doubled = S.transport[packet.transport], 2.0 ** min(packet.tries, 30)
     if packet.what == codes.SYN or packet.what == codes.SYN_ACK:
@@ -220,8 +225,9 @@ def patience(S, p):
 
 
 @kernel(f8, STATE, i8)
-def given_up_at(S, p):
-    """When a client ends the connection of a packet that is not acknowledged (tcp(7), TCP_USER_TIMEOUT)."""
+def user_timeout_at(S, p):
+    """Return the time at which a client aborts the connection of an unacknowledged packet (tcp(7),
+    TCP_USER_TIMEOUT)."""
     packet = S.packet[p]
     limit = S.transport[packet.transport].user_timeout
     return packet.since + limit if limit > 0.0 and packet.what == codes.REQUEST else np.inf
@@ -229,41 +235,41 @@ def given_up_at(S, p):
 
 @kernel(void, STATE, i8)
 def drop_message(S, p):
-    """The message that a packet is (a part of) will never arrive, unless it has."""
+    """Mark the message that a packet belongs to as lost, unless it has already been delivered."""
     packet = S.packet[p]
     if packet.task == NONE or packet.delivered or S.task[packet.task].generation != packet.task_generation:
         return
     awaited = codes.FLYING if packet.what == codes.REQUEST else codes.REPLYING
     if S.task[packet.task].state == awaited and packet.what != codes.CANCELLATION:
-        fall_silent(S, packet.task)
+        drop_response(S, packet.task)
 
 
 @kernel(void, STATE, i8)
-def give_up(S, p):
-    """A packet is not sent again."""
+def discard_packet(S, p):
+    """Drop a packet and its message without retransmission."""
     drop_message(S, p)
     free_packet(S, p)
 
 
 @kernel(void, STATE, i8)
-def send_later(S, p):
-    """What is lost is sent again, once its sender has waited for long enough."""
+def schedule_retransmission(S, p):
+    """Schedule a lost packet's retransmission timer."""
     packet = S.packet[p]
     packet.waits = 1
-    due = min(packet.sent + patience(S, p), given_up_at(S, p))
+    due = min(packet.sent + retransmission_timeout(S, p), user_timeout_at(S, p))
     schedule(S, max(S.now, due), DATA, codes.RESEND, p, packet.generation)
 
 
 @kernel(void, STATE, i8)
-def vanish(S, p):
-    """Nothing of a packet arrives."""
+def lose_packet(S, p):
+    """Handle the loss of a whole packet: retransmit it later, or discard it if its kind is unreliable."""
     packet = S.packet[p]
     packet.lost = packet.segments
     kind = S.transport[packet.transport].kind
     if kind == codes.UDP or packet.what in (codes.CANCELLATION, codes.RESETTING, codes.PROBE, codes.PROBED):
-        give_up(S, p)
+        discard_packet(S, p)
     else:
-        send_later(S, p)
+        schedule_retransmission(S, p)
 
 
 # Hops ---------------------------------------------------------------------------------------------------------------
@@ -281,17 +287,16 @@ def link_latency(S, link_row, key, index):
 
 
 @kernel(f8, STATE, i8)
-def cross(S, p):
-    """Seconds that a packet takes from the transmitter of its link (if it needs one) to the link's end. Segments get
-    lost on the way."""
+def traverse_link(S, p):
+    """Apply a link's losses to a transmitted packet, and return its propagation time in seconds."""
     packet = S.packet[p]
     key, time = hop_key(S, p), 0.0
     if packet.hops == 0 and S.impairments > 0:
-        time += suffer(S, p, key)
+        time += apply_impairments(S, p, key)
     if packet.link != NONE:
         link = S.link[packet.link]
         if link.loss > 0.0:
-            lose(S, p, link.loss, derive(key, LOSS_SALT))
+            lose_segments(S, p, link.loss, derive(key, LOSS_SALT))
         time += link_latency(S, packet.link, key, packet.index)
         packet.cuts = link.cuts
     return time
@@ -299,21 +304,21 @@ def cross(S, p):
 
 @kernel(void, STATE, i8)
 def propagate(S, p):
-    """A packet leaves the transmitter of its link (or needed none)."""
+    """Send a packet along its link once the transmitter, if any, has finished with it."""
     packet = S.packet[p]
-    if is_down(S, packet.link):
-        vanish(S, p)
+    if is_link_down(S, packet.link):
+        lose_packet(S, p)
         return
-    time = cross(S, p)
+    time = traverse_link(S, p)
     if packet.lost >= packet.segments:
-        vanish(S, p)
+        lose_packet(S, p)
     else:
         schedule(S, S.now + time, DATA, codes.HOP, p, packet.generation)
 
 
 @kernel(void, STATE, i8)
 def enter_link(S, p):
-    """A packet goes on from where it is."""
+    """Forward a packet from its current site onto the next link of its route."""
     packet = S.packet[p]
     packet.link = NONE
     is_outside = packet.at == NONE or packet.goal == NONE
@@ -322,19 +327,19 @@ def enter_link(S, p):
         schedule(S, S.now + time, DATA, codes.HOP, p, packet.generation)
         return
     link = annex(S).route[packet.at * S.sites + packet.goal]
-    if link == NO_WAY or is_down(S, link):
-        vanish(S, p)
+    if link == NO_ROUTE or is_link_down(S, link):
+        lose_packet(S, p)
         return
     packet.link = link
     if link == AT_ONCE or S.link[link].station == NONE:
         propagate(S, p)
     else:
-        occupy(S, p, packet.generation, S.link[link].station, codes.PACKET_PC, packet.bytes)
+        start_io_job(S, p, packet.generation, S.link[link].station, codes.PACKET_PC, packet.bytes)
 
 
 @kernel(void, STATE, i8)
-def launch(S, p):
-    """Send a packet, from its sender."""
+def send_packet(S, p):
+    """Send a packet from its sender, starting at the first hop."""
     packet = S.packet[p]
     packet.at = site_of(S, packet.sender)
     packet.goal = site_of(S, packet.receiver)
@@ -346,17 +351,17 @@ def launch(S, p):
 
 
 @kernel(void, STATE, i8)
-def turn_round(S, p):
-    """Let a packet's answer travel in its row."""
+def send_reply(S, p):
+    """Send a reply to a packet, reusing its row."""
     packet = S.packet[p]
     packet.sender, packet.receiver = packet.receiver, packet.sender
     packet.tries = 0
-    launch(S, p)
+    send_packet(S, p)
 
 
 @kernel(b1, STATE, i8)
-def comes_in(S, p):
-    """A packet reaches the end of a link. Is it where it is to go? If not, it goes on, or is lost."""
+def arrive_at_hop(S, p):
+    """Handle a packet at the end of a link. Return True at its destination; otherwise forward or lose it."""
     packet = S.packet[p]
     packet.hops += 1
     if packet.link == NONE:
@@ -364,50 +369,52 @@ def comes_in(S, p):
     else:
         link = S.link[packet.link]
         if link.cuts != packet.cuts:
-            vanish(S, p)
+            lose_packet(S, p)
             return False
         packet.at = link.receiver
     if packet.at != packet.goal:
         enter_link(S, p)
         return False
-    if is_cut(S, packet.sender, packet.receiver):
-        vanish(S, p)
+    if is_partitioned(S, packet.sender, packet.receiver):
+        lose_packet(S, p)
         return False
     return True
 
 
 @kernel(f8, STATE, i8, i8, f8, u8, i8)
-def transit(S, sender, receiver, bytes_, key, index):
-    """Seconds that a message takes that leaves now and waits for no other; -1: it, or a part of it, is lost. A packet
-    of the same key has the same fate. A message without bytes, such as an acknowledgement, is never lost by chance."""
+def transit_time(S, sender, receiver, bytes_, key, index):
+    """Return the transit time in seconds of a message that is sent now and never queues, or -1 if any of it is lost.
+
+    A packet with the same key gets the same result. An empty message, such as an acknowledgement, has no random loss.
+    """
     at, goal = site_of(S, sender), site_of(S, receiver)
     if at == NONE or goal == NONE:
         return 0.0
     if S.wire == 0 or sender == receiver:
         return plain_latency(S, at, goal, sender == receiver, key, index)
-    if is_cut(S, sender, receiver):
+    if is_partitioned(S, sender, receiver):
         return -1.0
-    p = new_packet(S, codes.LETTER, 0, sender, receiver, key, index)
+    p = new_packet(S, codes.PEER_PACKET, 0, sender, receiver, key, index)
     packet, time = S.packet[p], 0.0
     packet.segments = math.ceil(bytes_ / S.transport[0].segment)
     while packet.hops == 0 or (at != goal and packet.link != AT_ONCE):
         packet.link = annex(S).route[at * S.sites + goal]
-        if packet.link == NO_WAY or is_down(S, packet.link):
+        if packet.link == NO_ROUTE or is_link_down(S, packet.link):
             packet.lost = 1
             break
-        time += cross(S, p)
+        time += traverse_link(S, p)
         packet.hops += 1
         if packet.link != AT_ONCE:
             link = S.link[packet.link]
             at = link.receiver
             if link.station != NONE:
                 time += bytes_ / S.node[S.instance[link.station].node].speed
-    give_back(S.packets, S.packet, p)
+    free_row(S.packets, S.packet, p)
     return -1.0 if packet.lost > 0 else time
 
 
 @kernel(f8, STATE, i8)
 def acknowledgement_latency(S, p):
-    """Seconds that the acknowledgement of a packet takes, too small for links to notice; -1: none gets back."""
+    """Return the latency of a packet's acknowledgement in seconds, or -1 if it is lost. It uses no bandwidth."""
     packet = S.packet[p]
-    return transit(S, packet.receiver, packet.sender, 0.0, derive(hop_key(S, p), HOP_SALT), packet.index)
+    return transit_time(S, packet.receiver, packet.sender, 0.0, derive(hop_key(S, p), HOP_SALT), packet.index)

@@ -1,10 +1,12 @@
-"""What travels in a connection, each way: windows, order, acknowledgements, retransmission.
+"""TCP data transfer in each direction of a connection: windows, ordering, acknowledgements and retransmission.
 
-A message is cut into packets as the window allows; an acknowledgement lets the next ones out. So a long message goes by
-rounds, one window each round trip: slow start and additive increase (RFC 5681), halved by a loss that three later
-segments tell of, down to one segment by one that only the timer tells of (RFC 6298). What arrives is handed over in
-order: a lost segment holds up what was sent after it. Selective acknowledgements are taken to be perfect, their own
-losses to be covered by later ones, and no timer to strike too early.
+A message is split into packets as the window allows, and each acknowledgement releases more. A long message therefore
+sends one window per round trip, with slow start and additive increase (RFC 5681). Fast retransmit, after three later
+segments, halves the window; a timeout reduces it to one segment (RFC 6298). Data is delivered in order, so a lost
+segment blocks later ones.
+
+The model assumes perfect selective acknowledgements, that later acknowledgements cover lost ones, and no spurious
+timeouts.
 """
 
 from __future__ import annotations
@@ -14,30 +16,31 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.core.compiled.keys import NETWORK_BACK, NETWORK_OUT
-from sim.kernel.rpc.responses import fall_silent
+from sim.kernel.rpc.responses import drop_response
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE, OK
 from sim.kernel.state.events import schedule
-from sim.kernel.state.lists import first_in_first_out
+from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.transport import packets
-from sim.kernel.transport.congestion import LEAST_WINDOW, grow, measure, shrink  # noqa: F401 (re-exported)
+from sim.kernel.transport.congestion import MIN_WINDOW, grow_window, shrink_window, update_rtt  # noqa: F401 (re-exported)
 
 OUT, BACK = 0, 1
-TELLING = 3
-"""Segments behind a lost one that tell of it (RFC 5681, three duplicate acknowledgements)."""
-MOST_SEGMENTS = 8.0
-"""In one packet: as with segmentation offload, a window goes in bursts; acknowledgements come in between."""
+DUPLICATE_ACKS = 3
+"""Number of later segments that trigger a fast retransmit (RFC 5681, three duplicate acknowledgements)."""
+MAX_SEGMENTS = 8.0
+"""Maximum segments per packet. As with segmentation offload, a window is sent in bursts with acknowledgements in
+between."""
 RESET_SALT = np.uint64(0x525354)
-append_sent, take_sent = first_in_first_out("first", "last", "next")
-append_message, take_message = first_in_first_out("backlog_head", "backlog_tail", "next")
+append_sent, take_sent = fifo_list("first", "last", "next")
+append_message, take_message = fifo_list("backlog_head", "backlog_tail", "next")
 
 
 @kernel(i8, STATE, i8, i8)
 def new_message(S, row, what):
-    """A packet that holds the whole of a task's message."""
+    """Allocate a packet that holds a task's whole request or response."""
     task = S.task[row]
-    edge, server, client = S.edge[task.edge], S.instance[task.instance].node, packets.client_place(S, row)
+    edge, server, client = S.edge[task.edge], S.instance[task.instance].node, packets.client_location(S, row)
     transport = S.channel[S.call[task.call].channel].transport
     if what == codes.REQUEST:
         p = packets.new_packet(S, what, transport, client, server, derive(task.fresh, NETWORK_OUT), task.index)
@@ -55,8 +58,7 @@ def new_message(S, row, what):
 
 @kernel(b1, STATE, i8)
 def is_server_gone(S, c):
-    """Has the process at a connection's far end died since it was dialled, alone or with its host? Or has it closed
-    its end?"""
+    """Return whether a connection's server has closed it, or has crashed since it was dialled."""
     connection = annex(S).connection[c]
     if connection.cause == codes.CLOSED_IDLE:
         return True
@@ -65,30 +67,32 @@ def is_server_gone(S, c):
 
 
 @kernel(b1, STATE, i8)
-def is_torn(S, p):
-    """Was something before a packet given up?"""
+def follows_abandoned_packet(S, p):
+    """Return whether an earlier packet in the same direction of the connection was abandoned."""
     packet = S.packet[p]
     return annex(S).connection[packet.connection].flow[OUT if packet.what == codes.REQUEST else BACK].torn > 0
 
 
 @kernel(void, STATE, i8)
-def hand_over(S, p):
-    """A message is complete. Nobody takes one if a part of it, or what was sent before it, was given up, or if it
-    waited for a process that is dead by now."""
+def deliver_message(S, p):
+    """Deliver a complete message to its receiver.
+
+    It is dropped if part of it or earlier data was abandoned, or if the receiving process has crashed in the meantime.
+    """
     packet = S.packet[p]
     if packet.task == NONE or S.task[packet.task].generation != packet.task_generation:
         return
     state = S.task[packet.task].state
     if packet.what == codes.REQUEST and state == codes.FLYING:
-        if packet.connection != NONE and (is_torn(S, p) or is_server_gone(S, packet.connection)):
-            fall_silent(S, packet.task)
+        if packet.connection != NONE and (follows_abandoned_packet(S, p) or is_server_gone(S, packet.connection)):
+            drop_response(S, packet.task)
             return
         schedule(S, S.now, DATA, codes.DELIVER, packet.task, packet.task_generation)
         if S.task[packet.task].recalled:
             schedule(S, S.now, DATA, codes.CANCEL, packet.task, packet.task_generation)
     elif packet.what == codes.RESPONSE and state == codes.REPLYING:
-        if packet.connection != NONE and is_torn(S, p):
-            fall_silent(S, packet.task)
+        if packet.connection != NONE and follows_abandoned_packet(S, p):
+            drop_response(S, packet.task)
             return
         schedule(S, S.now, DATA, codes.REPLY, packet.task, packet.task_generation)
 
@@ -97,8 +101,8 @@ def hand_over(S, p):
 
 
 @kernel(i8, STATE, i8, f8)
-def split(S, p, taken):
-    """The first `taken` bytes of a message as a packet of their own."""
+def split_packet(S, p, taken):
+    """Split off the first `taken` bytes of a message and return them as a new packet."""
     whole = S.packet[p]
     first = packets.new_packet(S, whole.what, whole.transport, whole.sender, whole.receiver, whole.key, whole.index)
     packet = S.packet[first]
@@ -110,109 +114,109 @@ def split(S, p, taken):
     whole.key = derive(whole.key, np.uint64(1))
     whole.bytes -= taken
     whole.begun = 1
-    packets.attach(S, first, whole.connection)
+    packets.attach_to_connection(S, first, whole.connection)
     packets.count_segments(S, first, packet.transport)
     packets.count_segments(S, p, packet.transport)
     return first
 
 
 @kernel(void, STATE, i8, i8)
-def drop_backlog_head(S, c, way):
-    """A message of which nothing has been sent, or not all, goes no further."""
-    p = take_message(annex(S).connection[c].flow[way], S.packet)
+def drop_backlog_head(S, c, direction):
+    """Drop the first message of a send backlog, which is unsent or partly sent."""
+    p = take_message(annex(S).connection[c].flow[direction], S.packet)
     packets.drop_message(S, p)
     packets.free_packet(S, p)
 
 
 @kernel(void, STATE, i8, i8)
-def empty_backlog(S, c, way):
-    """What has not been sent is not sent any more."""
-    while annex(S).connection[c].flow[way].backlog_head != NONE:
-        drop_backlog_head(S, c, way)
+def clear_backlog(S, c, direction):
+    """Drop all unsent messages in one direction of a connection."""
+    while annex(S).connection[c].flow[direction].backlog_head != NONE:
+        drop_backlog_head(S, c, direction)
 
 
 @kernel(void, STATE, i8, i8)
-def pump(S, c, way):
-    """Send what the window allows."""
+def send_backlog(S, c, direction):
+    """Send as much of the backlog as the congestion and receive windows allow."""
     connection = annex(S).connection[c]
-    flow, rules = connection.flow[way], S.transport[connection.transport]
+    flow, rules = connection.flow[direction], S.transport[connection.transport]
     while flow.backlog_head != NONE:
         p = flow.backlog_head
         packet = S.packet[p]
-        if packets.has_forgotten(S, p):
-            drop_backlog_head(S, c, way)
+        if packets.has_sender_crashed(S, p):
+            drop_backlog_head(S, c, direction)
             continue
         room = min(np.floor(flow.window) * rules.segment, rules.window) - flow.flight
         if packet.begun == 0 and S.task[packet.task].call == NONE:
-            drop_backlog_head(S, c, way)
+            drop_backlog_head(S, c, direction)
             continue
-        piece = min(room, MOST_SEGMENTS * rules.segment)
+        piece = min(room, MAX_SEGMENTS * rules.segment)
         if piece < packet.bytes:
             if room < rules.segment:
                 return
-            p = split(S, p, piece)
+            p = split_packet(S, p, piece)
         else:
             take_message(flow, S.packet)
         append_sent(flow, S.packet, p)
         flow.flight += S.packet[p].bytes
         flow.busy = S.now
         S.packet[p].since = S.now
-        packets.launch(S, p)
+        packets.send_packet(S, p)
 
 
 @kernel(void, STATE, i8, i8, i8)
 def send_message(S, c, row, what):
     """Send a task's message through a connection."""
     p = new_message(S, row, what)
-    packets.attach(S, p, c)
-    way = OUT if what == codes.REQUEST else BACK
+    packets.attach_to_connection(S, p, c)
+    direction = OUT if what == codes.REQUEST else BACK
     connection = annex(S).connection[c]
-    flow = connection.flow[way]
-    if way == BACK:
+    flow = connection.flow[direction]
+    if direction == BACK:
         connection.asked = 0
     if flow.flight <= 0.0 and S.now - flow.busy > flow.resend:
         flow.window = min(flow.window, S.transport[connection.transport].initial)
     append_message(flow, S.packet, p)
-    pump(S, c, way)
+    send_backlog(S, c, direction)
 
 
 # Arrival ------------------------------------------------------------------------------------------------------------
 
 
 @kernel(void, STATE, i8, i8)
-def deliver_in_order(S, c, way):
-    flow = annex(S).connection[c].flow[way]
+def deliver_in_order(S, c, direction):
+    flow = annex(S).connection[c].flow[direction]
     while flow.first != NONE and S.packet[flow.first].here:
         p = take_sent(flow, S.packet)
         packet = S.packet[p]
         packet.delivered = 1
         if packet.ends:
-            hand_over(S, p)
+            deliver_message(S, p)
         if packet.known:
             packets.free_packet(S, p)
 
 
 @kernel(i8, STATE, i8)
-def told_behind(S, p):
-    """Segments that have arrived of a packet and of those sent after it."""
+def count_later_segments(S, p):
+    """Return the number of segments received of a packet and later packets, stopping at DUPLICATE_ACKS."""
     packet = S.packet[p]
-    told = packet.segments - packet.lost
+    arrived = packet.segments - packet.lost
     later = packet.next
-    while later != NONE and told < TELLING:
+    while later != NONE and arrived < DUPLICATE_ACKS:
         if S.packet[later].here:
-            told += S.packet[later].segments
+            arrived += S.packet[later].segments
         later = S.packet[later].next
-    return told
+    return arrived
 
 
 @kernel(void, STATE, i8, i8, f8)
-def tell_of_earlier(S, c, p, back):
-    """What arrives tells of what was lost before it."""
-    way = OUT if S.packet[p].what == codes.REQUEST else BACK
-    q = annex(S).connection[c].flow[way].first
+def trigger_fast_retransmit(S, c, p, back):
+    """Trigger a fast retransmit of earlier lost packets, which the arrival of packet `p` reveals."""
+    direction = OUT if S.packet[p].what == codes.REQUEST else BACK
+    q = annex(S).connection[c].flow[direction].first
     while q != NONE and q != p:
         earlier = S.packet[q]
-        if earlier.waits and told_behind(S, q) >= TELLING:
+        if earlier.waits and count_later_segments(S, q) >= DUPLICATE_ACKS:
             earlier.waits = 0
             earlier.generation += 1
             schedule(S, S.now + back, DATA, codes.ACKED, q, earlier.generation)
@@ -221,43 +225,42 @@ def tell_of_earlier(S, c, p, back):
 
 @kernel(void, STATE, i8)
 def abandon_packet(S, p):
-    """A packet is not sent again; what came behind it is thrown away with it."""
+    """Stop retransmitting a packet. If it never arrived, all later data in its direction is discarded too."""
     packet = S.packet[p]
-    c, way = packet.connection, OUT if packet.what == codes.REQUEST else BACK
+    c, direction = packet.connection, OUT if packet.what == codes.REQUEST else BACK
     packets.drop_message(S, p)
     packet.known = 1
     if packet.delivered:
         packets.free_packet(S, p)
     else:
         if packet.here == 0:
-            annex(S).connection[c].flow[way].torn = 1
-            empty_backlog(S, c, way)
+            annex(S).connection[c].flow[direction].torn = 1
+            clear_backlog(S, c, direction)
         packet.here = 1
-        deliver_in_order(S, c, way)
+        deliver_in_order(S, c, direction)
 
 
 @kernel(void, STATE, i8)
-def refuse_segment(S, p):
-    """A host gets a segment of a connection that it does not know (any more): a reset goes back. Should that be lost,
-    the segment is sent again."""
+def reset_unknown_connection(S, p):
+    """Answer a segment for an unknown connection with a reset. If the reset is lost, the segment is retransmitted."""
     packet = S.packet[p]
     sender, receiver, key = packet.receiver, packet.sender, derive(packet.key, RESET_SALT)
     reset = packets.new_packet(S, codes.RESETTING, packet.transport, sender, receiver, key, packet.index)
-    packets.attach(S, reset, packet.connection)
-    packets.vanish(S, p)
-    packets.launch(S, reset)
+    packets.attach_to_connection(S, reset, packet.connection)
+    packets.lose_packet(S, p)
+    packets.send_packet(S, reset)
 
 
 @kernel(void, STATE, i8)
-def reach_stream(S, p):
-    """What is left of a packet of a message comes in at its receiver."""
+def receive_data_packet(S, p):
+    """Handle the segments of a data packet that reach its receiver, and schedule the acknowledgement."""
     packet = S.packet[p]
-    if packets.is_dead(S, packet.receiver):
-        packets.vanish(S, p)
+    if packets.is_host_down(S, packet.receiver):
+        packets.lose_packet(S, p)
         return
     c = packet.connection
     if packet.what == codes.REQUEST and is_server_gone(S, c):
-        refuse_segment(S, p)
+        reset_unknown_connection(S, p)
         return
     back = packets.acknowledgement_latency(S, p)
     if packet.what == codes.RESPONSE:
@@ -268,50 +271,50 @@ def reach_stream(S, p):
     if packet.lost == 0 and packet.here == 0:
         packet.here = 1
         if back < 0.0:
-            packets.send_later(S, p)
+            packets.schedule_retransmission(S, p)
         else:
-            tell_of_earlier(S, c, p, back)
+            trigger_fast_retransmit(S, c, p, back)
             schedule(S, S.now + back, DATA, codes.ACKED, p, packet.generation)
         deliver_in_order(S, c, OUT if packet.what == codes.REQUEST else BACK)
-    elif back >= 0.0 and (packet.here or told_behind(S, p) >= TELLING):
+    elif back >= 0.0 and (packet.here or count_later_segments(S, p) >= DUPLICATE_ACKS):
         schedule(S, S.now + back, DATA, codes.ACKED, p, packet.generation)
     else:
-        packets.send_later(S, p)
+        packets.schedule_retransmission(S, p)
 
 
 @kernel(void, STATE, i8, i8)
-def repeat_lost(S, p, way):
-    """Send the lost segments of a packet again; the others have left the network."""
+def retransmit_lost_segments(S, p, direction):
+    """Retransmit a packet's lost segments, and remove the others from the bytes in flight."""
     packet = S.packet[p]
     connection = annex(S).connection[packet.connection]
     left = np.ceil(packet.bytes * packet.lost / packet.segments)
-    connection.flow[way].flight -= packet.bytes - left
+    connection.flow[direction].flight -= packet.bytes - left
     packet.bytes = left
     packet.segments = packet.lost
     packet.tries += 1
-    packets.launch(S, p)
+    packets.send_packet(S, p)
 
 
 @kernel(void, STATE, i8)
-def acknowledge(S, p):
-    """An acknowledgement reaches the sender of a packet."""
+def receive_ack(S, p):
+    """Handle a packet's acknowledgement at its sender: update the window, and retransmit any lost segments."""
     packet = S.packet[p]
-    c, way = packet.connection, OUT if packet.what == codes.REQUEST else BACK
-    flow = annex(S).connection[c].flow[way]
-    if way == OUT:
+    c, direction = packet.connection, OUT if packet.what == codes.REQUEST else BACK
+    flow = annex(S).connection[c].flow[direction]
+    if direction == OUT:
         annex(S).connection[c].heard = S.now
     if packet.here:
-        grow(S, c, way, packet.bytes)
+        grow_window(S, c, direction, packet.bytes)
         flow.flight -= packet.bytes
         if packet.tries == 0:
-            measure(S, c, way, S.now - packet.sent)
+            update_rtt(S, c, direction, S.now - packet.sent)
         packet.known = 1
         if packet.delivered:
             packets.free_packet(S, p)
-        pump(S, c, way)
-    elif packets.has_forgotten(S, p):
+        send_backlog(S, c, direction)
+    elif packets.has_sender_crashed(S, p):
         abandon_packet(S, p)
     else:
-        shrink(S, p, way, 0.0)
-        repeat_lost(S, p, way)
-        pump(S, c, way)
+        shrink_window(S, p, direction, 0.0)
+        retransmit_lost_segments(S, p, direction)
+        send_backlog(S, c, direction)

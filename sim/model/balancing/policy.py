@@ -7,7 +7,7 @@ from inspect import signature
 from typing import Any, ClassVar
 
 from sim.core.errors import PluginError
-from sim.kernel.rpc.hooked import CARRIED, FOUND, Hook, Hooked, enter
+from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, REQUEST_ARGUMENTS, Hook, Hooked, register_hooked
 
 POLICIES: dict[str, type[Policy]] = {}
 NOBODY = -1
@@ -21,7 +21,8 @@ class Policy(Hooked):
 
     - `pick(client, view, servers, now, seed) -> int`: the endpoint to send to, one of `view` (asked where there is a
       choice), or `NOBODY`. It may also ask for what the request carries: `key`, `priority`, `labels`, `deadline`
-      (`sim.kernel.rpc.hooked.CARRIED`); and for `client_number`: 0, 1 … for the instances of a calling service;
+      (`sim.kernel.rpc.hooked.REQUEST_ARGUMENTS`); and for `client_number`: 0, 1 … for the instances of a calling
+      service;
     - `on_send(client, servers, now, endpoint)`: an attempt leaves for it;
     - `on_response(client, servers, now, started, endpoint, outcome, report)`: the client learns how the attempt that
       it sent at `started` ended: the answer, a refusal or reset, its own timeout or cancellation (`outcome` is a code
@@ -46,7 +47,7 @@ class Policy(Hooked):
 
     noun = "policy"
     hooks = {
-        "pick": Hook(int, ("client", "view", "servers", "now", *CARRIED, "client_number", "table", "seed")),
+        "pick": Hook(int, ("client", "view", "servers", "now", *REQUEST_ARGUMENTS, "client_number", "table", "seed")),
         "on_send": Hook(None, ("client", "servers", "now", "endpoint")),
         "on_response": Hook(None, ("client", "servers", "now", "started", "endpoint", "outcome", "report")),
         "on_view_change": Hook(None, ("client", "view", "servers", "now")),
@@ -56,7 +57,7 @@ class Policy(Hooked):
         "fill": Hook(None, ("client", "view", "servers", "table", "seed")),
     }
     request = "S.call[place]"
-    found = FOUND | {
+    found = COMMON_ARGUMENTS | {
         "client_number": "number_of(S, S.call[place].client)",
         "client": "records(S, S.channel[row].client, 1, client_type)[0]",
         "servers": "records(S, S.channel[row].servers, S.service[S.channel[row].service].instance_count, server_type)",
@@ -118,4 +119,4 @@ def register(policy: type[Policy]) -> type[Policy]:
         raise PluginError(f"policy {policy.__name__}: needs the hook `pick(view, …)`; see sim.model.balancing.Policy")
     if policy.perfect_knowledge:
         policy.hooks = Policy.hooks | {"pick": Hook(int, (*Policy.hooks["pick"].offers, "world"))}
-    return enter(policy, POLICIES)
+    return register_hooked(policy, POLICIES)

@@ -11,7 +11,7 @@ import numpy as np
 from sim.core.compiled.draws import derive, word
 from sim.core.compiled.jit import i8, kernel, u8
 from sim.core.parameters import Parameter
-from sim.kernel.rpc.hash_tables import sort
+from sim.kernel.rpc.hash_tables import shell_sort
 from sim.model.balancing.hashing import HashPolicy, first_with_room
 from sim.model.balancing.policy import register
 
@@ -80,7 +80,7 @@ class RingHash(HashPolicy):
                 count += 1
         table[0] = count
         table[1:2].view(np.float64)[0] = total
-        sort(table[2 : 2 + count])
+        shell_sort(table[2 : 2 + count])
 
     def pick(client, view, servers, key, table):
         wanted, low, high = place_of(key, _ZERO), 2, 2 + table[0]

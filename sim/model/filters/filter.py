@@ -9,7 +9,7 @@ from typing import Any, ClassVar, NamedTuple
 from sim.core.compiled.jit import f8, i8, kernel
 from sim.core.units import format_duration
 from sim.kernel.rpc.filters import AS_PLANNED, CANCEL_OTHERS, NO_OTHER
-from sim.kernel.rpc.hooked import CARRIED, FOUND, Hook, Hooked, enter
+from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, REQUEST_ARGUMENTS, Hook, Hooked, register_hooked
 from sim.kernel.state.codes import UNDER_WAY
 from sim.model import CallPolicy
 
@@ -103,7 +103,7 @@ class Filter(Hooked):
     it reads and changes by name. Times are in seconds. `now` is the simulated time, `uniform(seed, k)`, k = 0, 1 …, are
     the attempt's own draws, `outcome` is a code of `sim.kernel.state.codes` (0: ok). `admit`, `candidates` and
     `next_attempt` may also ask for what the request carries: `key`, `priority`, `labels`, `deadline`
-    (`sim.kernel.rpc.hooked.CARRIED`).
+    (`sim.kernel.rpc.hooked.REQUEST_ARGUMENTS`).
 
     - `admit(client, servers, now, view, seed) -> float`: may an attempt leave? `SEND`; `refuse(SHED)`, or another
       outcome; `ANSWER` with ok, as a cache does; or ask again after so many seconds, with the same `seed`. Count what
@@ -146,18 +146,22 @@ class Filter(Hooked):
 
     noun = "filter"
     hooks = {
-        "admit": Hook(float, ("client", "servers", "now", "view", *CARRIED, *LINE, "client_number", "seed")),
-        "candidates": Hook(int, ("client", "servers", "now", *KNOWN, *CARRIED, "client_number", *TABLE, "seed")),
-        "admit_to": Hook(float, ("client", "servers", "now", "endpoint", *CARRIED, *LINE, "seed")),
-        "next_attempt": Hook(float, ("client", "now", *CARRIED, "outcome", "failure", "wait_s", *COUNTS, "seed")),
-        "may_copy": Hook(float, ("client", "now", *CARRIED, *COUNTS, "seed")),
+        "admit": Hook(float, ("client", "servers", "now", "view", *REQUEST_ARGUMENTS, *LINE, "client_number", "seed")),
+        "candidates": Hook(
+            int, ("client", "servers", "now", *KNOWN, *REQUEST_ARGUMENTS, "client_number", *TABLE, "seed")
+        ),
+        "admit_to": Hook(float, ("client", "servers", "now", "endpoint", *REQUEST_ARGUMENTS, *LINE, "seed")),
+        "next_attempt": Hook(
+            float, ("client", "now", *REQUEST_ARGUMENTS, "outcome", "failure", "wait_s", *COUNTS, "seed")
+        ),
+        "may_copy": Hook(float, ("client", "now", *REQUEST_ARGUMENTS, *COUNTS, "seed")),
         "on_send": Hook(None, ("client", "servers", "now", "endpoint", "attempt")),
         "on_response": Hook(
             None, ("client", "servers", "now", "started", "endpoint", "outcome", "key", *TABLE, "seed")
         ),
     }
     request = "S.call[row]"
-    found = FOUND | {
+    found = COMMON_ARGUMENTS | {
         "servers": "records(S, S.cell[place].servers, S.cell[place].server_count, server_type)",
         "view": "view_of(S, SCRATCH)",
         "admit.view": "view_of(S, S.channel[S.call[row].channel].listing)",
@@ -228,4 +232,4 @@ class Filter(Hooked):
 
 def register(kind: type[Filter]) -> type[Filter]:
     """Make a filter known by its name. Raises PluginError where the class is not a usable filter."""
-    return enter(kind, FILTERS[kind.stage])
+    return register_hooked(kind, FILTERS[kind.stage])

@@ -4,7 +4,7 @@ browser remembers the server, so all clients send a session to the same one."""
 from __future__ import annotations
 
 from sim.core.distributions import Parameter
-from sim.kernel.rpc.sessions import recall, remember
+from sim.kernel.rpc.sessions import look_up_session, store_session
 from sim.kernel.state.codes import ERROR, OK, SHED
 from sim.model.filters.filter import Filter, register
 
@@ -29,7 +29,7 @@ class Sticky(Filter):
     is_shared = True
 
     def candidates(state, table, view, room, key):
-        server = recall(state, table, key)
+        server = look_up_session(state, table, key)
         for endpoint in view:
             if endpoint == server:
                 room[0] = endpoint
@@ -38,7 +38,7 @@ class Sticky(Filter):
 
     def on_response(state, table, key, endpoint, outcome):
         if outcome in (OK, ERROR, SHED):
-            remember(state, table, key, endpoint)
+            store_session(state, table, key, endpoint)
 
 
 @register

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any, ClassVar
 
 from sim.core.errors import PluginError
-from sim.kernel.rpc.hooked import CARRIED, FOUND, Hook, Hooked, enter
+from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, REQUEST_ARGUMENTS, Hook, Hooked, register_hooked
 from sim.kernel.state.codes import DROP_OLDEST, QUEUED, REFUSE, TAKE, TAKE_NEWEST
 from sim.model import Use
 from sim.model.machines import Concurrency
@@ -15,7 +15,7 @@ __all__ = ["DROP_OLDEST", "LIMITS", "REFUSE", "TAKE", "TAKE_NEWEST", "Limit", "r
 
 LIMITS: dict[str, type[Limit]] = {}
 
-ABOUT = "client", "now", *CARRIED, "caller", "present", "waiting"
+ABOUT = "client", "now", *REQUEST_ARGUMENTS, "caller", "present", "waiting"
 """What every hook may ask for."""
 
 
@@ -54,7 +54,7 @@ class Limit(Hooked):
         "on_done": Hook(None, (*ABOUT, "seed", "sojourn_s", "outcome", "rank")),
     }
     request = "S.task[row]"
-    found = FOUND | {
+    found = COMMON_ARGUMENTS | {
         "seed": "derive(S.task[row].fresh, LIMIT + np.uint64(place - S.instance[S.task[row].instance].cells))",
         "caller": "caller_of(S, row)",
         "present": "S.instance[S.task[row].instance].in_system",
@@ -108,4 +108,4 @@ def register(kind: type[Limit]) -> type[Limit]:
     """Make a limit known by its name. Raises PluginError where the class is not a usable limit."""
     if kind.rank and kind.next:
         raise PluginError(f"limit {kind.__name__}: has both rank and next, which both choose; remove one of them")
-    return enter(kind, LIMITS)
+    return register_hooked(kind, LIMITS)

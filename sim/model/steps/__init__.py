@@ -6,7 +6,7 @@ A new kind is one file, one entry of KINDS and one line of `run_task`, the kerne
 from __future__ import annotations
 
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.resources.io_jobs import come_back
+from sim.kernel.resources.io_jobs import finish_io_job
 from sim.kernel.rpc.servers import end_task
 from sim.kernel.state.tables import STATE
 from sim.model.forms import STEP_FORMS
@@ -87,7 +87,7 @@ def run_task(S, row):
             disk.enter(S, row)
             return
         if kind == ERRAND_CODE:
-            come_back(S, row)
+            finish_io_job(S, row)
             return
         if kind == replicate.CODE:
             replicate.enter(S, row)

@@ -8,7 +8,7 @@ from pydantic import Field
 
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.words import listed
-from sim.kernel.rpc.servers import signal
+from sim.kernel.rpc.servers import signal_behaviour
 from sim.kernel.state.codes import IN_BEHAVIOUR, OK, SIGNAL_START
 from sim.kernel.state.tables import STATE
 from sim.model.forms import StepForm, StepScope, inside
@@ -70,4 +70,4 @@ def lower(step: Behaviour, program: Program, path: str, level: int) -> None:
 @kernel(void, STATE, i8, inline=True)
 def enter(S, row):
     S.task[row].state = IN_BEHAVIOUR
-    signal(S, SIGNAL_START, row, OK)
+    signal_behaviour(S, SIGNAL_START, row, OK)

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from pydantic import Field
 
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.rpc.calls import call_of_step, start_call
+from sim.kernel.rpc.calls import new_call_for_step, start_call
 from sim.kernel.state.codes import IN_CALL
 from sim.kernel.state.tables import STATE
 from sim.model import CallPolicy
@@ -92,7 +92,7 @@ def lower(step: Call, program: Program, path: str, level: int) -> None:
 @kernel(void, STATE, i8, inline=True)
 def enter(S, row):
     task = S.task[row]
-    call_row = call_of_step(S, row)
+    call_row = new_call_for_step(S, row)
     S.call[call_row].task = row
     task.awaits = call_row
     task.state = IN_CALL

@@ -10,7 +10,7 @@ from pydantic import Field
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.distributions import Distribution
 from sim.kernel.resources.processors import start_burst
-from sim.kernel.rpc.admission import interrupt
+from sim.kernel.rpc.admission import preempt_lower_rank
 from sim.kernel.state.tables import STATE
 from sim.model.forms import DistributionField, StepForm, StepScope
 from sim.model.forms.fields import Draw
@@ -56,4 +56,4 @@ def enter(S, row):
     S.task[row].pc += 1
     start_burst(S, row, work)
     if S.instance[S.task[row].instance].ranked > 1:
-        interrupt(S, S.task[row].instance)
+        preempt_lower_rank(S, S.task[row].instance)

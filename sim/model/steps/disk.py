@@ -17,8 +17,8 @@ from pydantic import Field
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.distributions import Parameter
 from sim.core.parameters import words
-from sim.kernel.resources.io_jobs import disk_time, occupy
-from sim.kernel.state.codes import ERRAND_PC, IN_IO
+from sim.kernel.resources.io_jobs import disk_time, start_io_job
+from sim.kernel.state.codes import IN_IO, IO_JOB_PC
 from sim.kernel.state.tables import STATE
 from sim.model.forms import Form, StepForm, StepScope
 from sim.model.forms.base import Mistake
@@ -89,4 +89,4 @@ def enter(S, row):
     work = disk_time(S, node, step.x, step.b, draw_key(S, row), task.index)
     task.pc += 1
     task.state = IN_IO
-    occupy(S, row, S.task[row].generation, S.node[node].disk, ERRAND_PC, work)
+    start_io_job(S, row, S.task[row].generation, S.node[node].disk, IO_JOB_PC, work)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.codes import IN_IO, PUBLISH
-from sim.kernel.state.hooks import ask
+from sim.kernel.state.hooks import call_unit
 from sim.kernel.state.tables import STATE
 from sim.model.steps.call import Call, attempts
 from sim.model.steps.program import Program
@@ -47,4 +47,4 @@ def lower(step: Enqueue, program: Program, path: str, level: int) -> None:
 @kernel(void, STATE, i8, inline=True)
 def enter(S, row):
     S.task[row].state = IN_IO
-    ask(S, S.queues, PUBLISH, row, 0)
+    call_unit(S, S.queues, PUBLISH, row, 0)

@@ -31,11 +31,11 @@ class HookedStep(hooked.Hooked):
     `enter(client, now, key, priority, labels, deadline, seed) -> float`, with those that it needs: seconds until the
     handler goes on; negative: the step fails. `client` is a record of the instance (`client_state`), new in each
     replication and after each crash. `uniform(seed, k)`, k = 0, 1 …, are the step's own draws, the others what the
-    request carries (`sim.kernel.rpc.hooked.CARRIED`).
+    request carries (`sim.kernel.rpc.hooked.REQUEST_ARGUMENTS`).
     """
 
     noun = "step"
-    hooks = {"enter": hooked.Hook(float, ("client", "now", *hooked.CARRIED, "seed"))}
+    hooks = {"enter": hooked.Hook(float, ("client", "now", *hooked.REQUEST_ARGUMENTS, "seed"))}
     request = "S.task[row]"
     record: ClassVar[str] = ""
     """Steps of one service that name the same here share one record, that of the first. Their fields are the same."""
@@ -53,7 +53,7 @@ class HookedForm(StepForm):
 
 def register(kind: type[HookedStep]) -> type[HookedStep]:
     """Make a step known: from now on `{name: {parameters}}` may stand in a list of steps."""
-    hooked.enter(kind, STEPS)
+    hooked.register_hooked(kind, STEPS)
 
     def read(value: Any, info: ValidationInfo) -> dict[str, Any]:
         return read_use(STEPS, "step", {kind.name: value}, info)[1]

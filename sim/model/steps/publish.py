@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from pydantic import Field
 
 from sim.core.compiled.jit import b1, i8, kernel
-from sim.kernel.state.codes import BY_LIBRARY, IN_IO, READY, SEND_OFF
-from sim.kernel.state.hooks import ask
+from sim.kernel.state.codes import BY_LIBRARY, IN_IO, PUBLISH_ASYNC, READY
+from sim.kernel.state.hooks import call_unit
 from sim.kernel.state.tables import STATE
 from sim.model import CallPolicy
 from sim.model.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
@@ -86,6 +86,6 @@ def enter(S, row):
     by_library = S.edge[edge].way == BY_LIBRARY
     if by_library:
         b, S.task[row].state = broker_of(S, edge), READY
-        ask(S, S.broker[b].rules, SEND_OFF, row, 1 + b)
-    ask(S, S.queues, SEND_OFF, row, 0)
+        call_unit(S, S.broker[b].rules, PUBLISH_ASYNC, row, 1 + b)
+    call_unit(S, S.queues, PUBLISH_ASYNC, row, 0)
     return by_library and S.task[row].state == IN_IO

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.codes import IN_IO, PROPOSE, READ_INDEX
-from sim.kernel.state.hooks import ask_log
+from sim.kernel.state.hooks import call_group
 from sim.kernel.state.tables import STATE
 from sim.model.steps.program import Program
 from sim.model.steps.step import Demand, Step
@@ -42,4 +42,4 @@ def lower(step: Replicate, program: Program, path: str, level: int) -> None:
 def enter(S, row):
     task = S.task[row]
     task.state = IN_IO
-    ask_log(S, READ_INDEX if S.step[task.pc].b else PROPOSE, row, 0)
+    call_group(S, READ_INDEX if S.step[task.pc].b else PROPOSE, row, 0)

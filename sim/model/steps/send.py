@@ -13,9 +13,9 @@ from typing import Any
 from pydantic import Field
 
 from sim.core.compiled.jit import i8, kernel, void
-from sim.kernel.messaging.go_channels import RUN_DOWN
+from sim.kernel.messaging.go_channels import SELECT_TIMER
 from sim.kernel.state.codes import SEND
-from sim.kernel.state.hooks import ask
+from sim.kernel.state.hooks import call_unit
 from sim.kernel.state.tables import STATE
 from sim.model.forms import StepForm, StepScope, inside
 from sim.model.forms.fields import Flag, Identifier
@@ -124,7 +124,7 @@ def lower(step: Send, program: Program, path: str, level: int) -> None:
     row = program.emit(CODE, path, a=first, b=step.reply, c=len(step.cases), x=patience_s)
 
     def other() -> None:
-        program.rows[row]["d"] = program.emit(CODE, d=RUN_DOWN)
+        program.rows[row]["d"] = program.emit(CODE, d=SELECT_TIMER)
         entry = program.closed_sequence(step.other, f"{path}/else", level, back_to=row + 1)
         program.set_branch(first + len(step.cases), entry)
 
@@ -133,4 +133,4 @@ def lower(step: Send, program: Program, path: str, level: int) -> None:
 
 @kernel(void, STATE, i8, inline=True)
 def enter(S, row):
-    ask(S, S.pipes, SEND, row, 0)
+    call_unit(S, S.pipes, SEND, row, 0)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.errors import PluginError
-from sim.kernel.rpc.hooked import Hooked, enter
+from sim.kernel.rpc.hooked import Hooked, register_hooked
 from sim.model import Component, Service, Use
 
 if TYPE_CHECKING:
@@ -59,7 +59,7 @@ def register(kind: type[Strategy]) -> type[Strategy]:
     """Make a strategy known by its name. Raises PluginError where the class is not a usable one."""
     if kind.run is Strategy.run:
         raise PluginError(f"strategy {kind.__name__}: needs `run(self)`, which replaces the old version")
-    return enter(kind, STRATEGIES)
+    return register_hooked(kind, STRATEGIES)
 
 
 @dataclass(frozen=True)

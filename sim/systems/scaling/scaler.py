@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import PluginError
-from sim.kernel.rpc.hooked import Hooked, enter
+from sim.kernel.rpc.hooked import Hooked, register_hooked
 from sim.model import Component, Service, Use
 
 if TYPE_CHECKING:
@@ -119,7 +119,7 @@ def register(kind: type[Scaler]) -> type[Scaler]:
     """Make an autoscaler known by its name. Raises PluginError where the class is not a usable one."""
     if kind.look is Scaler.look:
         raise PluginError(f"scaler {kind.__name__}: needs `look(self)`, which says how many instances should run")
-    return enter(kind, SCALERS)
+    return register_hooked(kind, SCALERS)
 
 
 @dataclass(frozen=True)

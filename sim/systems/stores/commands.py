@@ -7,7 +7,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
-from sim.kernel.rpc.hooked import FOUND, Hook
+from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, Hook
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.requests import key_of, size_of
 from sim.kernel.state.tables import STATE
@@ -21,7 +21,7 @@ class Command(HookedStep):
     """
 
     hooks = {"enter": Hook(float, ("S", "task", "memory", "seed"))}
-    found = {**FOUND, "S": "S", "task": "row", "memory": FOUND["client"]}
+    found = {**COMMON_ARGUMENTS, "S": "S", "task": "row", "memory": COMMON_ARGUMENTS["client"]}
     record = "memory"
     takes_time = False
 

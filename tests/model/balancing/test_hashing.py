@@ -69,7 +69,7 @@ def test_the_busiest_of_n_servers_with_100_places_each(
     servers: int, rings: int, expected: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Shares are Beta(V, V(N - 1)); of the greatest of N the mean is known."""
-    monkeypatch.setattr(ring_hash, "sort", lambda values: values.sort())
+    monkeypatch.setattr(ring_hash, "shell_sort", lambda values: values.sort())
     most = [max(shares(Client(RingHash, range(servers), seed, virtual_nodes=100))) * servers for seed in range(rings)]
     assert fmean(most) == pytest.approx(expected, abs=4 * stdev(most) / math.sqrt(rings))
 

@@ -15,7 +15,7 @@ import pytest
 from sim.answer.trends import deadlock_sentence
 from sim.core.traffic import Trace
 from sim.engine import Run, Simulation
-from sim.kernel.rpc.caches import link, unlink
+from sim.kernel.rpc.caches import link_entry, unlink_entry
 from sim.model.filters.eviction import EVICTIONS
 from sim.scenario import load_text
 from sim.scenario.analysis import explain
@@ -148,10 +148,10 @@ def misses(policy: str, keys: str, room: int) -> int:
         entry = len(place) + 1
         if entry > room:
             entry = ask(kind.evict, cache=cache, entries=entries)
-            unlink(cache, entries, entry)
+            unlink_entry(cache, entries, entry)
             del place[next(old for old, there in place.items() if there == entry)]
         entries[entry].visited = 0
-        link(cache, entries, entry)
+        link_entry(cache, entries, entry)
         place[key] = entry
     return count
 

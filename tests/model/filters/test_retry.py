@@ -14,7 +14,7 @@ import pytest
 from sim.core.compiled.draws import derive
 from sim.core.traffic import Trace
 from sim.engine import Run, Simulation, simulate
-from sim.kernel.rpc.hooked import bits_of
+from sim.kernel.rpc.hooked import outcome_mask
 from sim.model import CallPolicy
 from sim.model.filters import NO_OTHER, OUTCOMES
 from sim.model.filters.retry import Retry, fields_of
@@ -58,7 +58,7 @@ def waits(how: str, calls: int = 300) -> np.ndarray:
     retry = policy(how).retry
     assert retry is not None
     client: Any = SimpleNamespace(**fields_of(retry))
-    client.on = bits_of(retry.on)
+    client.on = outcome_mask(retry.on)
     outcome = OUTCOMES.index(retry.on[0])
     found = []
     with np.errstate(over="ignore"):

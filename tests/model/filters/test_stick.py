@@ -81,8 +81,8 @@ def check_by_hand() -> None:
     client = ByHand(HaproxyStickTable, 3, size=9)
     vars(client).update(state=sessions, table=0, key=5)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(stick, "recall", lambda state, _, key: state.get(key, -1))
-        patch.setattr(stick, "remember", lambda state, _, key, server: state.update({key: server}))
+        patch.setattr(stick, "look_up_session", lambda state, _, key: state.get(key, -1))
+        patch.setattr(stick, "store_session", lambda state, _, key, server: state.update({key: server}))
         assert client.left(0.0) == [0, 1, 2]
         client.answers(1, TIMEOUT, server=1)
         assert client.left(0.0) == [0, 1, 2]

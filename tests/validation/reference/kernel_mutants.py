@@ -34,34 +34,39 @@ class Mutant(NamedTuple):
 
 MUTANTS = {
     "a full queue takes one more": Mutant(
-        "sim.kernel.rpc.admission", "has_room", "< instance.queue_bound", "<= instance.queue_bound"
+        "sim.kernel.rpc.admission", "has_capacity", "< instance.queue_bound", "<= instance.queue_bound"
     ),
     "workers take the last in the queue": Mutant(
-        "sim.kernel.rpc.admission", "choose_next", "following = instance.queue_head", "following = instance.queue_tail"
+        "sim.kernel.rpc.admission",
+        "dequeue_next_request",
+        "following = instance.queue_head",
+        "following = instance.queue_tail",
     ),
     "one retry too many": Mutant("sim.model.filters.retry", "Retry.next_attempt", "sent >= ", "sent > "),
     "back-off grows one retry early": Mutant(
         "sim.model.filters.retry", "Retry.next_attempt", "(1.0 * (sent - 1))", "(1.0 * sent)"
     ),
     "fair shares are not given back": Mutant(
-        "sim.kernel.resources.processors", "fair_level", "level = left / hungry", "return left / hungry"
+        "sim.kernel.resources.processors", "max_min_fair_level", "level = left / hungry", "return left / hungry"
     ),
-    "paused processes compute on": Mutant("sim.kernel.resources.pauses", "change_cap", "is_paused(S, host)", "False"),
+    "paused processes compute on": Mutant(
+        "sim.kernel.resources.pauses", "update_core_cap", "is_paused(S, host)", "False"
+    ),
     "pauses do not stop handlers": Mutant(
         "sim.kernel.resources.pauses",
-        "waits",
+        "targets_paused_process",
         "    if kind == REPLY:",
         "    if kind == 4:\n        return False\n    if kind == REPLY:",
     ),
     "timeouts that strike in a pause are lost": Mutant("sim.engine.dispatch", "strike", "== codes.STRUCK", "== 9"),
     "a crash forgets who waits at the door": Mutant(
-        "sim.kernel.resources.pauses", "waits", "(instance.down > 0 and node.paused == 0)", "False"
+        "sim.kernel.resources.pauses", "targets_paused_process", "(instance.down > 0 and node.paused == 0)", "False"
     ),
     "running bursts do not notice a slowdown": Mutant(
-        "sim.kernel.resources.processors", "change_speed", "grant(S, row, instance.share)", "pass"
+        "sim.kernel.resources.processors", "update_speed", "grant(S, row, instance.share)", "pass"
     ),
-    "speed is ignored": Mutant("sim.kernel.resources.processors", "grant", " * instance.speed", ""),
-    "a dead host answers": Mutant("sim.kernel.rpc.servers", "kill", "if silent:", "if False:"),
+    "speed is ignored": Mutant("sim.kernel.resources.processors", "grant_cores", " * instance.speed", ""),
+    "a dead host answers": Mutant("sim.kernel.rpc.servers", "kill_task", "if silent:", "if False:"),
     "a timeout stops the callee": Mutant(
         "sim.engine.dispatch",
         "time_out",
@@ -72,12 +77,12 @@ MUTANTS = {
         "sim.kernel.rpc.servers", "end_branch", "waiting.join_open < waiting.join_needed", "waiting.join_open == 0"
     ),
     "cancel messages are lost": Mutant(
-        "sim.kernel.rpc.call_completion", "drop_attempts", "elif notify", "elif not notify"
+        "sim.kernel.rpc.call_completion", "cancel_attempts", "elif notify", "elif not notify"
     ),
     "responses draw the request's latency": Mutant(
         "sim.kernel.rpc.latency", "attempt_latency", "NETWORK_BACK if back else", ""
     ),
-    "kept draws are fresh": Mutant("sim.kernel.rpc.calls", "send", "derive(call.kept, _ZERO)", "attempt_key"),
+    "kept draws are fresh": Mutant("sim.kernel.rpc.calls", "send_attempt", "derive(call.kept, _ZERO)", "attempt_key"),
     "loop turns repeat their draws": Mutant(
         "sim.model.steps.repeat", "turn", "task.visit += ONE", "task.visit += ONE * 0"
     ),
@@ -92,7 +97,7 @@ MUTANTS = {
         "sim.kernel.rpc.call_completion", "end_attempt", "wait_s == filters.CANCEL_OTHERS)", "0)", hedges=True
     ),
     "hedges leave at the old time too": Mutant(
-        "sim.kernel.rpc.client_queues", "plan_attempt", "call.generation += 1", "pass", hedges=True
+        "sim.kernel.rpc.client_queues", "schedule_attempt", "call.generation += 1", "pass", hedges=True
     ),
     "an event loop takes the last": Mutant(
         "sim.kernel.resources.processors", "leave_processor", "else instance.queue_head", "else instance.queue_tail"
@@ -116,12 +121,12 @@ def planted(mutant: Mutant) -> Iterator[None]:
     if owner:
         is_hook = isinstance(inspect.getattr_static(place, name), staticmethod)
         setattr(place, name, staticmethod(wrong) if is_hook else wrong)
-        hooked._known.pop(place, None)
+        hooked._address_cache.pop(place, None)
         try:
             yield
         finally:
             setattr(place, name, staticmethod(right) if is_hook else right)
-            hooked._known.pop(place, None)
+            hooked._address_cache.pop(place, None)
         return
     known = [(m, n) for m in list(sys.modules.values()) for n, v in list(vars(m).items()) if v is right]
     kinds = [kind for kind in vars(home).values() if isinstance(kind, type) and issubclass(kind, hooked.Hooked)]

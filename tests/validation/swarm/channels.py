@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any
 
-from sim.kernel.state.codes import AT_PIPE, IN_WORK, NONE
+from sim.kernel.state.codes import AT_CHANNEL, IN_WORK, NONE
 from sim.model import Endpoint, Model, Service, Workers
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.fail import Fail
@@ -65,10 +65,10 @@ def pipes(t: Snapshot) -> Iterator[str]:
         if t.pipe.parked[p] != (rows[t.pipe.buffer[p]] if len(rows) > t.pipe.buffer[p] else NONE):
             yield f"pipe {p}: holds {rows}, parked from {t.pipe.parked[p]} on"
         for place, row in enumerate(rows):
-            if not t.is_task(row) or t.task.state[row] != AT_PIPE or t.task.holds_worker[row] != p + 1:
+            if not t.is_task(row) or t.task.state[row] != AT_CHANNEL or t.task.holds_worker[row] != p + 1:
                 yield f"pipe {p}: holds task {row}, which is no work of it"
             sender = t.task.awaits[row]
-            if place >= t.pipe.buffer[p] and (not t.is_task(sender) or t.task.state[sender] != AT_PIPE):
+            if place >= t.pipe.buffer[p] and (not t.is_task(sender) or t.task.state[sender] != AT_CHANNEL):
                 yield f"pipe {p}: the sender {sender} of {row} does not wait"
     work = t.task.where(lambda row: t.used[row] and not t.is_root(row) and t.task.holds_worker[row] > 0)
     running = Counter(t.pipe.workers[t.task.holds_worker[row] - 1] for row in work if row not in listed)

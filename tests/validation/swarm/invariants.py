@@ -18,6 +18,7 @@ from sim.kernel.state.codes import (
     BOUND,
     DELIVER,
     EXPIRE,
+    EXPIRED_IN_PAUSE,
     FLYING,
     HELD_BACK,
     IN_BEHAVIOUR,
@@ -31,7 +32,6 @@ from sim.kernel.state.codes import (
     REPLYING,
     RETRY,
     STEP,
-    STRUCK,
     THINK,
     TIMED,
 )
@@ -194,7 +194,9 @@ def held(t: Snapshot) -> Iterator[str]:
         if host != NONE and not t.is_paused(host):
             yield f"an event of kind {kind} of row {slot} is kept back, and instance {host} is not paused"
     overdue = Counter(slot for kind, slot in zip(t.held.kind, t.held.slot, strict=True) if kind == OVERDUE)
-    for row in t.task.where(lambda row: t.used[row] and t.task.timed[row] == STRUCK and t.task.call[row] != NONE):
+    for row in t.task.where(
+        lambda row: t.used[row] and t.task.timed[row] == EXPIRED_IN_PAUSE and t.task.call[row] != NONE
+    ):
         pending = sum(
             order & KIND_MASK == OVERDUE and slot == row for order, slot in zip(t.heap.order, t.heap.slot, strict=True)
         )
@@ -239,7 +241,7 @@ def alarms(t: Snapshot) -> Iterator[str]:
     for row in t.call.where(lambda row: t.is_call(row) and bool(t.attempts(row))):
         for attempt in t.attempts(row):
             ends_s = t.task.deadline[attempt] if t.task.timed[attempt] == TIMED else math.inf
-            if t.call.due[row] < ends_s and t.task.timed[attempt] not in (BOUND, STRUCK):
+            if t.call.due[row] < ends_s and t.task.timed[attempt] not in (BOUND, EXPIRED_IN_PAUSE):
                 yield f"call {row}: its attempt may outlast its deadline, {t.call.due[row]}"
         caller = t.call.task[row]
         if caller != NONE and t.call.due[row] > t.task.due[caller]:

@@ -11,11 +11,10 @@ import numpy as np
 from sim.engine.lowered import Lowered
 from sim.kernel.rpc.filters import HEDGES
 from sim.kernel.state.codes import (
-    AT_PIPE,
+    AT_CHANNEL,
     CANCEL,
     CPU_WAIT,
     DELIVER,
-    ERRAND_PC,
     FREE,
     HELD_BACK,
     IN_BEHAVIOUR,
@@ -24,6 +23,7 @@ from sim.kernel.state.codes import (
     IN_JOIN,
     IN_WORK,
     INTERRUPTED,
+    IO_JOB_PC,
     NONE,
     ON_CPU,
     OVERDUE,
@@ -38,7 +38,7 @@ from sim.kernel.state.tables import ATTEMPTS, annex
 from sim.systems.stores.rabbitmq.tables import PUT
 
 WAITING = {HELD_BACK, QUEUED, INTERRUPTED, CPU_WAIT}
-RESIDENT = WAITING | {READY, ON_CPU, IN_IO, IN_CALL, IN_JOIN, IN_BEHAVIOUR, AT_PIPE, IN_WORK}
+RESIDENT = WAITING | {READY, ON_CPU, IN_IO, IN_CALL, IN_JOIN, IN_BEHAVIOUR, AT_CHANNEL, IN_WORK}
 """States in which a task is at its instance."""
 ROUNDING = 1e-9
 
@@ -108,7 +108,7 @@ class Snapshot:
             self.present[self.task.instance[row]].append(row)
         self.on_errand: Counter[int] = Counter()
         """Errands under way for each task: operations of a disk."""
-        for row in self.task.where(lambda row: self.used[row] and self.task.pc[row] == ERRAND_PC):
+        for row in self.task.where(lambda row: self.used[row] and self.task.pc[row] == IO_JOB_PC):
             carried = self.task.carries[row]
             if self.task.generation[carried] == self.task.carries_generation[row]:
                 self.on_errand[carried] += 1

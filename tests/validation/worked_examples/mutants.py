@@ -16,7 +16,12 @@ from tests.validation.worked_examples.test_stories import STORIES, happens
 
 MUTANTS = {
     "SYNs are repeated without doubling": (
-        Mutant("sim.kernel.transport.packets", "patience", "rules.resend_first * doubled", "rules.resend_first"),
+        Mutant(
+            "sim.kernel.transport.packets",
+            "retransmission_timeout",
+            "rules.resend_first * doubled",
+            "rules.resend_first",
+        ),
         "tcp-dial-to-a-dead-host",
     ),
     "RTO does not double": (
@@ -24,28 +29,33 @@ MUTANTS = {
         "partition-answers-late",
     ),
     "RTO leaves out its lower bound": (
-        Mutant("sim.kernel.transport.congestion", "measure", "max(4.0 * ", "min(4.0 * "),
+        Mutant("sim.kernel.transport.congestion", "update_rtt", "max(4.0 * ", "min(4.0 * "),
         "partition-answers-late",
     ),
     "messages of an ideal transport are repeated without doubling": (
-        Mutant("sim.kernel.transport.packets", "patience", "rules.resend_least * doubled", "rules.resend_least"),
+        Mutant(
+            "sim.kernel.transport.packets",
+            "retransmission_timeout",
+            "rules.resend_least * doubled",
+            "rules.resend_least",
+        ),
         "partition-ideal",
     ),
     "datagrams are sent again": (
-        Mutant("sim.kernel.transport.packets", "vanish", "kind == codes.UDP or ", ""),
+        Mutant("sim.kernel.transport.packets", "lose_packet", "kind == codes.UDP or ", ""),
         "partition-udp",
     ),
     "answers overtake each other": (
         Mutant(
             "sim.kernel.transport.streams",
-            "reach_stream",
+            "receive_data_packet",
             "        packet.here = 1\n",
             "        packet.here = 1\n        hand_over(S, p)\n",
         ),
         "tcp-a-lost-answer-holds-up-the-next",
     ),
     "a dead host answers": (
-        Mutant("sim.kernel.transport.packets", "is_dead", "S.node[place].down > 0", "False"),
+        Mutant("sim.kernel.transport.packets", "is_host_down", "S.node[place].down > 0", "False"),
         "crash-of-a-host",
     ),
     "a host that was away knows its connections": (
@@ -55,17 +65,19 @@ MUTANTS = {
         "crash-of-a-host-and-an-idle-connection",
     ),
     "a host that was away sends on": (
-        Mutant("sim.kernel.transport.packets", "has_forgotten", "silent_deaths != packet.deaths", "silent_deaths < 0"),
+        Mutant(
+            "sim.kernel.transport.packets", "has_sender_crashed", "silent_deaths != packet.deaths", "silent_deaths < 0"
+        ),
         "crash-of-a-host-loses-its-answer",
     ),
     "a dead process takes connections": (
-        Mutant("sim.kernel.transport.listeners", "knock", "if server.down > 0:", "if False:"),
+        Mutant("sim.kernel.transport.listeners", "accept_connection", "if server.down > 0:", "if False:"),
         "tcp-dial-to-a-dead-process-is-refused",
     ),
     "cuts are both ways": (
         Mutant(
             "sim.kernel.transport.packets",
-            "is_hit",
+            "impairment_applies",
             "    return (S.side",
             "    if S.side[slot, sender] & RECEIVES and S.side[slot, receiver] & SENDS:\n"
             "        return True\n    return (S.side",
@@ -73,15 +85,15 @@ MUTANTS = {
         "partition-one-way",
     ),
     "a cut spares what is on its way": (
-        Mutant("sim.kernel.transport.packets", "comes_in", "is_cut(S, packet.sender, packet.receiver)", "False"),
+        Mutant("sim.kernel.transport.packets", "arrive_at_hop", "is_cut(S, packet.sender, packet.receiver)", "False"),
         "partition-cuts-what-is-on-its-way",
     ),
     "a link that goes down spares what is on it": (
-        Mutant("sim.kernel.transport.packets", "comes_in", "link.cuts != packet.cuts", "False"),
+        Mutant("sim.kernel.transport.packets", "arrive_at_hop", "link.cuts != packet.cuts", "False"),
         "link-down",
     ),
     "lost segments are not lost": (
-        Mutant("sim.kernel.transport.packets", "lose", "packet.lost += 1", "packet.lost += 0"),
+        Mutant("sim.kernel.transport.packets", "lose_segments", "packet.lost += 1", "packet.lost += 0"),
         "loss-on-a-link",
     ),
     "bandwidth is for nothing": (
@@ -89,24 +101,24 @@ MUTANTS = {
         "link-first-come",
     ),
     "windows do not grow": (
-        Mutant("sim.kernel.transport.congestion", "grow", "flow.window + acknowledged, ", "flow.window, "),
+        Mutant("sim.kernel.transport.congestion", "grow_window", "flow.window + acknowledged, ", "flow.window, "),
         "tcp-slow-start",
     ),
     "who waits for a connection that is reset waits on": (
         Mutant(
             "sim.kernel.transport.connections",
-            "let_go",
+            "release_connection",
             "        cut_off(S, c)\n        dial_for_waiting(S, pool_row)\n",
             "        cut_off(S, c)\n",
         ),
         "crash-of-a-process-others-wait-for",
     ),
     "a timed-out request leaves its connection to others": (
-        Mutant("sim.kernel.transport.connections", "let_go", "is_answered or", "True or"),
+        Mutant("sim.kernel.transport.connections", "release_connection", "is_answered or", "True or"),
         "outage",
     ),
     "a client keeps the dials of its earlier life": (
-        Mutant("sim.kernel.transport.connections", "take_connection", "pool.client_deaths != deaths", "False"),
+        Mutant("sim.kernel.transport.connections", "acquire_connection", "pool.client_deaths != deaths", "False"),
         "crash-of-a-client",
     ),
     "probes are not given up": (

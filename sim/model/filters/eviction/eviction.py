@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, ClassVar
 
-from sim.kernel.rpc.hooked import Hook, Hooked, enter
+from sim.kernel.rpc.hooked import Hook, Hooked, register_hooked
 
 EVICTIONS: dict[str, type[Eviction]] = {}
 """By the name that a scenario gives."""
@@ -34,4 +34,4 @@ class Eviction(Hooked):
 
 def register(kind: type[Eviction]) -> type[Eviction]:
     """Make a policy known by its name."""
-    return enter(kind, EVICTIONS)
+    return register_hooked(kind, EVICTIONS)

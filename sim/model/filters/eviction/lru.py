@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sim.kernel.rpc.caches import link, unlink
+from sim.kernel.rpc.caches import link_entry, unlink_entry
 from sim.model.filters.eviction.eviction import Eviction, register
 
 
@@ -14,8 +14,8 @@ class Lru(Eviction):
     name = "lru"
 
     def on_hit(cache, entries, entry):
-        unlink(cache, entries, entry)
-        link(cache, entries, entry)
+        unlink_entry(cache, entries, entry)
+        link_entry(cache, entries, entry)
 
     def evict(cache):
         return cache.oldest

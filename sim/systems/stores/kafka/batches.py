@@ -6,10 +6,10 @@ from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.messaging.completion import release_origin
 from sim.kernel.metrics.measure import count_offered, count_outcome
 from sim.kernel.rpc.admission import NO_SLO
-from sim.kernel.rpc.responses import answer
+from sim.kernel.rpc.responses import respond
 from sim.kernel.state import codes, traces
 from sim.kernel.state.codes import NONE, OK
-from sim.kernel.state.lists import first_in_first_out
+from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka import log, tables
 from sim.systems.stores.kafka.environment import at, following, tell
@@ -18,7 +18,7 @@ from sim.systems.stores.kafka.tables import KAFKA, UNSENT
 BACKOFF_S, MOST_BACKOFF_S = 0.1, 1.0
 """`retry.backoff.ms`, which doubles up to `retry.backoff.max.ms` (KIP-580)."""
 ORPHANS = tables.TABLES["orphan"][1]
-append_batch, take_batch = first_in_first_out("first", "last", "next")
+append_batch, take_batch = fifo_list("first", "last", "next")
 
 
 @kernel()
@@ -44,11 +44,11 @@ def confirm(S, K, b, outcome):
             if lane.leader != NONE:
                 task.instance = K.broker[K.replica[lane.leader].broker].instance
                 task.stat = S.instance[task.instance].stats + S.edge[task.edge].endpoint
-                traces.note(S, traces.MOVED, row, task.instance)
+                traces.trace_event(S, traces.MOVED, row, task.instance)
             count_offered(S, task.stat, task.measured)
             count_outcome(S, task.stat, at_broker, task.measured, S.now - task.sent, NO_SLO, -1)
-            traces.note(S, traces.ENDED, row, at_broker)
-            answer(S, row, outcome)
+            traces.trace_event(S, traces.ENDED, row, at_broker)
+            respond(S, row, outcome)
 
 
 @kernel(void, KAFKA, i8)

@@ -17,7 +17,7 @@ from sim.kernel.messaging.completion import release_origin
 from sim.kernel.state import codes, traces
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.events import schedule
-from sim.kernel.state.lists import first_in_first_out
+from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.requests import key_of
 from sim.kernel.state.tables import ATTEMPTS, STATE
 from sim.systems.stores.kafka import tables
@@ -26,7 +26,7 @@ from sim.systems.stores.kafka.environment import at, chance
 from sim.systems.stores.kafka.producers import append_lingering, send_ready, watch_time
 from sim.systems.stores.kafka.tables import KAFKA, UNSENT
 
-append_blocked, take_blocked = first_in_first_out("first_blocked", "last_blocked", "next")
+append_blocked, take_blocked = fifo_list("first_blocked", "last_blocked", "next")
 
 
 @kernel(i8, STATE, KAFKA, i8, i8)
@@ -141,7 +141,7 @@ def drop_blocked(S, K, producer):
 def produce(S, K, m):
     """A publisher gives its producer a message."""
     message, task = S.message[m], S.task[S.message[m].task]
-    traces.note(S, traces.ARRIVED, message.task, 0)
+    traces.trace_event(S, traces.ARRIVED, message.task, 0)
     client = ATTEMPTS + task.source if task.client_instance == NONE else task.client_instance
     n = choose_lane(S, K, m, K.producer_of[client])
     first = buffer_of(K, n)

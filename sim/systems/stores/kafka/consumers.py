@@ -16,12 +16,12 @@ import numpy as np
 
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import f8, i8, kernel, void
-from sim.kernel.rpc.call_completion import drop_call
+from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.calls import start_call
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
-from sim.kernel.state.hooks import ask
-from sim.kernel.state.rows import deaths_of, is_up, new_call
+from sim.kernel.state.hooks import call_unit
+from sim.kernel.state.rows import crash_count, is_up, new_call
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import DELIVERED
 from sim.systems.stores.kafka import groups, tables
@@ -49,7 +49,7 @@ def deliver(S, K, u):
     message.deliveries += 1
     K.record[m].member = u
     count(S, K, member.group, 0, 1)
-    ask(S, S.tracer, DELIVERED, row, m)
+    call_unit(S, S.tracer, DELIVERED, row, m)
     start_call(S, row)
 
 
@@ -184,7 +184,7 @@ def put_down(S, K, u):
     member = K.member[u]
     if member.call != NONE:
         S.message[K.polled[member.slots + member.done]].calls -= 1
-        drop_call(S, member.call, 0)
+        cancel_call(S, member.call, 0)
         count(S, K, member.group, 0, -1)
     for slot in range(member.slots + member.done, member.slots + member.count):
         record = K.record[K.polled[slot]]
@@ -282,7 +282,7 @@ def bury(S, K, u):
     if member.closing and member.state != OFF and S.node[S.instance[member.instance].node].down == 0:
         leave(S, K, u)
     put_down(S, K, u)
-    member.deaths, member.ghost = deaths_of(S, member.instance), member.listed
+    member.deaths, member.ghost = crash_count(S, member.instance), member.listed
     member.closing = member.joined = member.uncommitted = member.cargos = member.owed = 0
     groups.rewind_all(K, u)
 
@@ -291,7 +291,7 @@ def bury(S, K, u):
 def review_member(S, K, u):
     """Something has died, come back, been cut off, or elected. A new coordinator starts all sessions anew."""
     member, p = K.member[u], K.group[K.member[u].group].coordinator
-    if member.deaths != deaths_of(S, member.instance):
+    if member.deaths != crash_count(S, member.instance):
         bury(S, K, u)
     if member.state == OFF and member.closing == 0 and is_up(S, member.instance):
         member.state, member.commit_due = IDLE, S.now + member.commit_interval

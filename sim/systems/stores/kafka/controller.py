@@ -24,7 +24,7 @@ from __future__ import annotations
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.resources.io_jobs import disk_time
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.rows import deaths_of
+from sim.kernel.state.rows import crash_count
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka import log, tables
 from sim.systems.stores.kafka.buffer import drop_blocked
@@ -199,7 +199,7 @@ def bury(S, K, b):
         if replica.broker == b:
             replica.leads, replica.state, replica.stamp = 0, STALLED, following(replica.stamp)
             replica.end = replica.flushed if host_deaths != broker.host_deaths else replica.end
-    broker.deaths, broker.host_deaths = deaths_of(S, broker.instance), host_deaths
+    broker.deaths, broker.host_deaths = crash_count(S, broker.instance), host_deaths
     broker.crashed |= broker.leaving == 0
     broker.unregistered, broker.leaving = broker.fenced == 0, 0
 
@@ -208,7 +208,7 @@ def bury(S, K, b):
 def review_broker(S, K, b, controller):
     """Its session runs out while its heartbeats do not come to an active controller, which is on a node."""
     broker = K.broker[b]
-    if broker.deaths != deaths_of(S, broker.instance):
+    if broker.deaths != crash_count(S, broker.instance):
         bury(S, K, b)
     was_in_touch = broker.in_touch
     beats = controller != NONE and broker.unregistered == 0 and runs(S, broker.instance)
@@ -240,7 +240,7 @@ def review(S, K):
             elect(S, K, p)
         review_partition(S, K, p)
     for producer in range(K.producers):
-        if K.producer[producer].deaths != deaths_of(S, K.producer[producer].instance):
+        if K.producer[producer].deaths != crash_count(S, K.producer[producer].instance):
             drop_blocked(S, K, producer)
         review_producer(S, K, producer)
     for u in range(K.members):

@@ -10,15 +10,15 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
-from sim.kernel.messaging.queues import own_slot, set_alarm
-from sim.kernel.resources.io_jobs import occupy
+from sim.kernel.messaging.queues import broker_slot, set_alarm
+from sim.kernel.resources.io_jobs import start_io_job
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.rpc.latency import site_of
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.rows import is_up, tell_control
+from sim.kernel.state.rows import is_up, signal_control
 from sim.kernel.state.tables import STATE
-from sim.kernel.transport.packets import has_way, transit
+from sim.kernel.transport.packets import is_reachable, transit_time
 from sim.systems.stores.kafka.tables import KAFKA
 
 KINDS = 32
@@ -45,7 +45,7 @@ def at(S, K, time, what, row, stamp):
 @kernel(void, STATE, KAFKA, i8, f8, i8, i8, i8)
 def queue_at(S, K, station, amount, what, row, stamp):
     """Let something happen when a process, a disk or a link has done so much. If that dies first, it never does."""
-    occupy(S, own_slot(K.row, row), what + KINDS * stamp, station, codes.QUEUE_PC, amount)
+    start_io_job(S, broker_slot(K.row, row), what + KINDS * stamp, station, codes.QUEUE_PC, amount)
 
 
 @kernel(b1, STATE, KAFKA, i8, f8, i8, i8, i8)
@@ -67,7 +67,7 @@ def work(S, K, b, records, what, row, stamp):
 
 @kernel(void, STATE, KAFKA, i8, i8, i8)
 def tell(S, K, what, subject, detail):
-    tell_control(S, codes.SIGNAL_NEWS, K.row, what, subject, detail)
+    signal_control(S, codes.SIGNAL_NEWS, K.row, what, subject, detail)
 
 
 @kernel(f8, KAFKA)
@@ -88,7 +88,7 @@ def are_linked(S, one, other):
     """Do messages pass both ways between two places?"""
     if S.wire == 0 or site_of(S, one) == NONE or site_of(S, other) == NONE:
         return True
-    return has_way(S, one, other) and has_way(S, other, one)
+    return is_reachable(S, one, other) and is_reachable(S, other, one)
 
 
 @kernel(f8, STATE, KAFKA, i8, i8, f8)
@@ -97,7 +97,7 @@ def travel(S, K, sender, receiver, size_bytes):
     waited_s = 0.0
     for lost in range(RESENDS if are_linked(S, sender, receiver) else 0):
         K.draws += 1
-        time_s = transit(S, sender, receiver, size_bytes, derive(K.key, np.uint64(K.draws)), K.draws)
+        time_s = transit_time(S, sender, receiver, size_bytes, derive(K.key, np.uint64(K.draws)), K.draws)
         if time_s >= 0.0:
             return waited_s + time_s
         waited_s += RESEND_S * (1 << lost)

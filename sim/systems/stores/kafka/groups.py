@@ -19,7 +19,7 @@ import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.lists import linked
+from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka import tables
 from sim.systems.stores.kafka.environment import NEVER, SHORT, at, following, place_of, tell, travel
@@ -28,7 +28,7 @@ from sim.systems.stores.kafka.tables import AUTO, BY_BROKER, COOPERATIVE, IDLE, 
 
 INITIAL_DELAY_S = 3.0
 """`group.initial.rebalance.delay.ms`: the first member of an empty group waits for others, and again if some came."""
-append_cursor, remove_cursor = linked("first", "last", "after", "before")
+append_cursor, remove_cursor = doubly_linked_list("first", "last", "after", "before")
 
 # Partitions of a member -----------------------------------------------------------------------------------------------
 

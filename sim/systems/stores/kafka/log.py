@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.lists import linked
+from sim.kernel.state.lists import doubly_linked_list
 from sim.kernel.state.rows import is_up
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka import tables
@@ -37,7 +37,7 @@ from sim.systems.stores.kafka.transfers import ship
 
 FETCH_BYTES = 2**20
 """`replica.fetch.max.bytes`."""
-append_waiting, remove_waiting = linked("first", "last", "after", "before")
+append_waiting, remove_waiting = doubly_linked_list("first", "last", "after", "before")
 
 
 @kernel(i8, KAFKA, i8, i8, inline=True)

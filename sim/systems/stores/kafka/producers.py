@@ -19,8 +19,8 @@ from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
-from sim.kernel.state.lists import linked
-from sim.kernel.state.rows import deaths_of, is_up
+from sim.kernel.state.lists import doubly_linked_list
+from sim.kernel.state.rows import crash_count, is_up
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka import log, tables
 from sim.systems.stores.kafka.batches import (
@@ -41,7 +41,7 @@ from sim.systems.stores.kafka.transfers import ship
 
 METADATA_S = 300.0
 """`metadata.max.age.ms`."""
-append_lingering, remove_lingering = linked("first", "last", "after", "before")
+append_lingering, remove_lingering = doubly_linked_list("first", "last", "after", "before")
 
 
 # Sending --------------------------------------------------------------------------------------------------------------
@@ -240,7 +240,7 @@ def take_back(S, K, p, end):
 @kernel(void, STATE, KAFKA, i8)
 def review_producer(S, K, producer):
     """Something has died, come back, been cut off, or elected."""
-    deaths = deaths_of(S, K.producer[producer].instance)
+    deaths = crash_count(S, K.producer[producer].instance)
     has_died, K.producer[producer].deaths = deaths != K.producer[producer].deaths, deaths
     for n in range(producer * K.lanes_each, (producer + 1) * K.lanes_each):
         lane = K.lane[n]

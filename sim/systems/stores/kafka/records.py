@@ -10,20 +10,20 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.messaging.completion import free_message, release_origin
-from sim.kernel.messaging.queues import KIN, copy_message
+from sim.kernel.messaging.queues import DUPLICATE_SEARCH_LIMIT, copy_message
 from sim.kernel.metrics.measure import count_offered, count_outcome
-from sim.kernel.resources.processors import settle
+from sim.kernel.resources.processors import update_accounting
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.lists import first_in_first_out, linked
+from sim.kernel.state.lists import doubly_linked_list, fifo_list
 from sim.kernel.state.requests import key_of
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka.tables import BUFFERED, KAFKA, TABLES
 
 NO_SLO = np.inf
 KEYS = TABLES["seen"][1]
-append_record, take_record = first_in_first_out("head", "tail", "next")
-append_open, remove_open = linked("ready_head", "ready_tail", "after", "before")
+append_record, take_record = fifo_list("head", "tail", "next")
+append_open, remove_open = doubly_linked_list("ready_head", "ready_tail", "after", "before")
 
 
 @kernel(void, STATE, i8)
@@ -43,7 +43,7 @@ def count(S, K, g, more_open, more_busy):
     group, place = K.group[g], S.queue[K.first_queue + g].place
     group.open += more_open
     group.busy += more_busy
-    settle(S, place)
+    update_accounting(S, place)
     S.instance[place].in_system = group.open
     S.instance[place].queue_length = max(group.open - min(group.busy, K.topic[group.topic].partitions), 0)
 
@@ -93,7 +93,7 @@ def finish(S, K, m, outcome):
 def has_twin(S, K, m):
     """Will its producer write the message again, or has its group another copy of it?"""
     message = S.message[m]
-    other, left = NONE if message.origin == NONE else S.origin[message.origin].messages, KIN
+    other, left = NONE if message.origin == NONE else S.origin[message.origin].messages, DUPLICATE_SEARCH_LIMIT
     while other != NONE and left > 0:
         twin = S.message[other]
         is_copy = twin.queue == message.queue and twin.present + twin.handled > 0

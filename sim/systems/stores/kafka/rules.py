@@ -8,7 +8,7 @@ import numpy as np
 
 from sim.core.compiled.jit import Unit, i8, kernel, void
 from sim.kernel.messaging.queues import BROKERS
-from sim.kernel.resources.timeouts import stop_timer, timer_of
+from sim.kernel.resources.timeouts import stop_timer, timer_list_of
 from sim.kernel.rpc.calls import start_call
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
@@ -119,7 +119,7 @@ def send_off(S, K, call_row):
     K.sending = NONE
     row = S.call[call_row].first_attempt
     if row != NONE and S.task[row].timed == codes.TIMED:
-        stop_timer(S, timer_of(S, S.task[row].edge, row), row)
+        stop_timer(S, timer_list_of(S, S.task[row].edge, row), row)
 
 
 @kernel()
@@ -154,9 +154,9 @@ def rules(address, row, key, value, unused, what):
         buffer.produce(S, cluster_of(S, S.queue[S.message[row].queue].broker), row)
     elif what == codes.HANDLED:
         consumers.end_delivery(S, cluster_of(S, S.queue[S.message[-2 - S.call[row].ticket].queue].broker), row, value)
-    elif what == codes.SEND_OFF and value:
+    elif what == codes.PUBLISH_ASYNC and value:
         cluster_of(S, value - 1).sending = row
-    elif what == codes.SEND_OFF:
+    elif what == codes.PUBLISH_ASYNC:
         send_off(S, cluster_of(S, broker_of(S, S.call[row].edge)), row)
     elif what == codes.SIGN_OFF:
         consumer = S.consumer[row]
@@ -164,8 +164,8 @@ def rules(address, row, key, value, unused, what):
             consumers.sign_off(S, cluster_of(S, S.queue[consumer.queue].broker), u)
     elif what == codes.SHUT_DOWN:
         shut_down(S, cluster_of(S, row), value)
-    elif what == codes.LOOK:
+    elif what == codes.CHECK_LIVENESS:
         controller.review(S, cluster_of(S, row))
-    elif what == codes.ADD_UP:
+    elif what == codes.UPDATE_AGES:
         records.add_up_age(S, row)
     return 0

@@ -16,7 +16,7 @@ from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.messaging.completion import release_origin
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
-from sim.kernel.state.lists import first_in_first_out
+from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.kafka.environment import NEVER, at
 from sim.systems.stores.kafka.records import close, finish, let_go
@@ -24,7 +24,7 @@ from sim.systems.stores.kafka.tables import KAFKA, MARKED
 
 WATERMARK_S = 0.2
 """`pipeline.auto-watermark-interval`."""
-append_held, _ = first_in_first_out("head", "tail", "log_next")
+append_held, _ = fifo_list("head", "tail", "log_next")
 
 
 @kernel(f8, STATE, KAFKA, i8)

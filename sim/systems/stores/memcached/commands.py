@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import kernel
 from sim.kernel.rpc import hooked
-from sim.kernel.rpc.caches import erase, find, insert
+from sim.kernel.rpc.caches import erase_entry, find_entry, insert_entry
 from sim.kernel.state.hooks import entries_of
 from sim.model.steps.hooked import STEPS
 from sim.systems.stores.commands import Command, expiry_of, memory_row, name_of, tell_found, value_bytes
@@ -74,7 +74,7 @@ def forget(S, row, memory, entry):
     item = entries_of(S)[entry]
     memory.free[(item.visited & QUEUE) // SEGMENTS] += taken_bytes(memory.chunks, item.size + ITEM_BYTES)
     leave(memory, entries_of(S), entry)
-    erase(S, row, entry)
+    erase_entry(S, row, entry)
 
 
 @kernel()
@@ -120,7 +120,7 @@ class Get(Command):
     def enter(S, task, memory):
         """The second fetch makes an item active; in COLD it then moves at once (`do_item_bump`)."""
         row, entries = memory_row(S, task), entries_of(S)
-        entry = find(S, row, name_of(S, task))
+        entry = find_entry(S, row, name_of(S, task))
         if entry != 0 and entries[entry].expires <= S.now:
             forget(S, row, memory, entry)
             entry = 0
@@ -141,14 +141,14 @@ class Set(Command):
     def enter(S, task, memory):
         """Fails where the answer is too large, or finds no room. An older one of its key is gone then too."""
         row, key, size = memory_row(S, task), name_of(S, task), value_bytes(S, task)
-        entry = find(S, row, key)
+        entry = find_entry(S, row, key)
         if entry != 0:
             forget(S, row, memory, entry)
         slab, taken = class_of(memory.chunks, size + ITEM_BYTES), taken_bytes(memory.chunks, size + ITEM_BYTES)
         if size > memory.largest or not make_room(S, row, memory, slab, taken):
             return -1.0
         memory.free[slab] -= taken
-        entry = insert(S, row, key, size)
+        entry = insert_entry(S, row, key, size)
         entries_of(S)[entry].expires = expiry_of(S, task)
         join(memory, entries_of(S), entry, SEGMENTS * slab + HOT)
         maintain(S, row, memory, slab)
@@ -156,4 +156,4 @@ class Set(Command):
 
 
 for command in (Get, Set):
-    hooked.enter(command, STEPS)
+    hooked.register_hooked(command, STEPS)

@@ -26,7 +26,7 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import Unit, i8, kernel, void
 from sim.kernel.replication import messages, proposals, replicas
-from sim.kernel.replication.epochs import holds, is_same, meet, put
+from sim.kernel.replication.epochs import contains_entry, copy_position, find_common_prefix, is_same_position
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
@@ -75,20 +75,20 @@ def stream(S, r):
     replica = S.replica[r]
     group = S.group[replica.group]
     for other in range(group.first, group.first + group.count):
-        peer = S.peer[messages.peer_of(S, r, other)]
+        peer = S.peer[messages.peer_row(S, r, other)]
         is_behind = peer.next.index < replica.stable.index and peer.next.offset - peer.upto.offset < WINDOW_BYTES
         if other == r or peer.probing or not (is_behind or peer.force):
             continue
-        n = messages.new_note(S, r, other)
+        n = messages.new_peer_message(S, r, other)
         note = S.note[n]
         note.append = 1
-        put(note.previous, peer.next)
-        put(note.last, replica.stable)
+        copy_position(note.previous, peer.next)
+        copy_position(note.last, replica.stable)
         note.bytes += max(replica.stable.offset - peer.next.offset, 0.0)
-        put(peer.next, replica.stable)
+        copy_position(peer.next, replica.stable)
         note.beat = peer.force
         peer.force = 0
-        messages.send_note(S, n)
+        messages.send_peer_message(S, n)
 
 
 @kernel(void, STATE, i8, i8)
@@ -99,10 +99,10 @@ def say(S, r, what):
         return
     if what == CONNECT:
         messages.close_stream(S, r, replica.leader)
-    n = messages.new_note(S, r, replica.leader)
+    n = messages.new_peer_message(S, r, replica.leader)
     S.note[n].ask = what
-    put(S.note[n].previous, replica.last)
-    messages.send_note(S, n)
+    copy_position(S.note[n].previous, replica.last)
+    messages.send_peer_message(S, n)
 
 
 @kernel(void, STATE, i8)
@@ -111,32 +111,32 @@ def confirm(S, r):
     replica = S.replica[r]
     if replica.leader == NONE or replica.asking:
         return
-    level, peer = S.group[replica.group].commit, S.peer[messages.peer_of(S, r, replica.leader)]
+    level, peer = S.group[replica.group].commit, S.peer[messages.peer_row(S, r, replica.leader)]
     reached = replica.stable
     if level == COMMIT_WRITE:
         reached = replica.last
     elif level == COMMIT_APPLY:
         reached = replica.commit
-    if is_same(peer.acked, reached):
+    if is_same_position(peer.acked, reached):
         return
-    put(peer.acked, reached)
-    n = messages.new_note(S, r, replica.leader)
+    copy_position(peer.acked, reached)
+    n = messages.new_peer_message(S, r, replica.leader)
     S.note[n].ack = codes.TAKEN
-    put(S.note[n].acked, reached)
-    messages.send_note(S, n)
+    copy_position(S.note[n].acked, reached)
+    messages.send_peer_message(S, n)
 
 
 @kernel(void, STATE, i8)
 def replay(S, r):
     """A standby's startup process replays what is on the disk, one write after the other."""
     replica = S.replica[r]
-    if replica.ticking or is_same(replica.commit, replica.stable):
+    if replica.ticking or is_same_position(replica.commit, replica.stable):
         return
     wait = (replica.stable.index - replica.commit.index) * S.group[replica.group].replay
     if wait <= 0.0:
-        put(replica.commit, replica.stable)
+        copy_position(replica.commit, replica.stable)
         return
-    put(replica.replaying, replica.stable)
+    copy_position(replica.replaying, replica.stable)
     replica.ticking = 1
     schedule(S, S.now + wait, DATA, codes.TICK, r, replica.generation)
 
@@ -151,7 +151,7 @@ def flush(S, r):
     while replica.flushing != codes.RUNS_FLUSH:
         if replica.flushing == codes.DONE_FLUSH:
             replica.flushing = codes.IDLE
-            meet(S, replica.stable, replica.writing, replica.last)
+            find_common_prefix(S, replica.stable, replica.writing, replica.last)
             if replica.leading:
                 replica.round_at = S.now + WRITER_DELAY_S
         if replica.leading:
@@ -160,7 +160,7 @@ def flush(S, r):
         else:
             replay(S, r)
             confirm(S, r)
-        if is_same(replica.last, replica.stable) or not may_flush(S, r):
+        if is_same_position(replica.last, replica.stable) or not may_flush(S, r):
             return
         replica.flushing = replicas.begin_flush(S, r)
 
@@ -173,13 +173,13 @@ def tick(S, r):
         return
     replica.ticking = 0
     if replica.leading == 0:
-        if holds(S, replica.stable, replica.replaying.epoch, replica.replaying.index):
-            put(replica.commit, replica.replaying)
+        if contains_entry(S, replica.stable, replica.replaying.epoch, replica.replaying.index):
+            copy_position(replica.commit, replica.replaying)
         replay(S, r)
     elif replica.flushing == codes.IDLE:
         choose_end(S, r)
         replica.flushing = replicas.begin_partial_flush(S, r)
-    proposals.stir(S, r)
+    proposals.schedule_member_loop(S, r)
 
 
 @kernel(void, STATE, i8)
@@ -210,18 +210,18 @@ def look(S, r):
 def hear_standby(S, r, n):
     """What a standby says lets commits go on at once, whatever the primary's disk does."""
     note = S.note[n]
-    replica, peer = S.replica[r], S.peer[messages.peer_of(S, r, note.sender)]
+    replica, peer = S.replica[r], S.peer[messages.peer_row(S, r, note.sender)]
     peer.heard_at = S.now
     if note.ask == CONNECT or (note.ask and peer.probing):
         messages.close_stream(S, r, note.sender)
         peer.probing = 0
         peer.force = 1
         peer.match.index = 0
-        meet(S, peer.next, replica.stable, note.previous)
-        put(peer.upto, peer.next)
+        find_common_prefix(S, peer.next, replica.stable, note.previous)
+        copy_position(peer.upto, peer.next)
     if note.ack and peer.probing == 0:
-        put(peer.match, note.acked)
-        put(peer.upto, note.acked)
+        copy_position(peer.match, note.acked)
+        copy_position(peer.upto, note.acked)
     answer_commits(S, r)
     stream(S, r)
 
@@ -231,16 +231,16 @@ def take_wal(S, r, n):
     """A standby writes WAL behind what it has in common with its primary, and forgets what else it has. The first of a
     connection (`beat`) makes it say anew how far it is."""
     replica, note = S.replica[r], S.note[n]
-    if not holds(S, replica.last, note.previous.epoch, note.previous.index):
+    if not contains_entry(S, replica.last, note.previous.epoch, note.previous.index):
         replica.asking = 1
         return
     replica.asking = 0
     if note.beat:
-        S.peer[messages.peer_of(S, r, note.sender)].acked.index = NONE
-    if not holds(S, replica.last, note.last.epoch, note.last.index):
-        put(replica.last, note.last)
-        meet(S, replica.stable, replica.stable, replica.last)
-        meet(S, replica.commit, replica.commit, replica.stable)
+        S.peer[messages.peer_row(S, r, note.sender)].acked.index = NONE
+    if not contains_entry(S, replica.last, note.last.epoch, note.last.index):
+        copy_position(replica.last, note.last)
+        find_common_prefix(S, replica.stable, replica.stable, replica.last)
+        find_common_prefix(S, replica.commit, replica.commit, replica.stable)
 
 
 @kernel(void, STATE, i8)
@@ -251,7 +251,7 @@ def lose(S, n):
     if replica.deaths != note.deaths or replica.term != note.term:
         return
     if replica.leading:
-        S.peer[messages.peer_of(S, note.sender, note.receiver)].probing = 1
+        S.peer[messages.peer_row(S, note.sender, note.receiver)].probing = 1
     else:
         replica.asking = 1
 
@@ -264,17 +264,17 @@ def take_note(S, n):
     if note.void:
         lose(S, n)
     elif is_up(S, S.replica[r].instance):
-        replicas.notice_death(S, r)
+        replicas.reset_if_crashed(S, r)
         replica = S.replica[r]
         if note.term == replica.term:
             if replica.leading:
                 hear_standby(S, r, n)
             elif note.append and replica.leader == note.sender:
                 take_wal(S, r, n)
-                proposals.stir(S, r)
+                proposals.schedule_member_loop(S, r)
     elif S.node[S.instance[S.replica[r].instance].node].down == 0:
         lose(S, n)
-    messages.free_note(S, n)
+    messages.free_peer_message(S, n)
 
 
 # Roles --------------------------------------------------------------------------------------------------------------
@@ -286,9 +286,9 @@ def count_lost(S, r):
     replica = S.replica[r]
     group = S.group[replica.group]
     epoch, lost = group.committed.epoch, group.committed.index
-    if holds(S, replica.last, epoch, group.committed.index):
+    if contains_entry(S, replica.last, epoch, group.committed.index):
         return 0
-    meet(S, group.committed, group.committed, replica.last)
+    find_common_prefix(S, group.committed, group.committed, replica.last)
     while epoch != group.committed.epoch:
         lost -= 1
         epoch = S.epoch[epoch].origin.epoch
@@ -301,7 +301,7 @@ def promote(S, r, term):
     replica = S.replica[r]
     if term <= replica.term:
         return
-    replicas.adopt(S, r, term)
+    replicas.adopt_term(S, r, term)
     group = S.group[replica.group]
     group.lost += count_lost(S, r)
     group.primary = r
@@ -311,7 +311,7 @@ def promote(S, r, term):
     epoch = S.epochs
     S.epochs += 1
     S.epoch[epoch].term = term
-    put(S.epoch[epoch].origin, replica.last)
+    copy_position(S.epoch[epoch].origin, replica.last)
     replica.last.epoch = epoch
     replica.last.index += 1
     replica.leading = 1
@@ -321,7 +321,7 @@ def promote(S, r, term):
     if S.now == 0.0:
         replica.round_at = WRITER_DELAY_S * uniform(derive(replica.key, PHASE), 0)
     look_later(S, r)
-    proposals.stir(S, r)
+    proposals.schedule_member_loop(S, r)
 
 
 @kernel(void, STATE, i8, i8, i8)
@@ -332,9 +332,9 @@ def follow(S, r, leader, term):
         return
     if replica.leading:
         while replica.pending_head != NONE:
-            proposals.finish(S, replica.pending_head, codes.ERROR)
-        replicas.forget_all(S, r, replica.deaths)
-    replicas.adopt(S, r, term)
+            proposals.complete_proposal(S, replica.pending_head, codes.ERROR)
+        replicas.reset_after_crash(S, r, replica.deaths)
+    replicas.adopt_term(S, r, term)
     replica.leader = leader
     replica.asking = 1
     say(S, r, CONNECT)
@@ -356,10 +356,10 @@ WAL = Unit("wal", Path(__file__).read_bytes())
 
 @WAL.entry(*HOOK)
 def wal(address, row, key, value, unused, what):
-    """The kernel's one way in, as `sim.kernel.replication.log.log` is for its members."""
+    """The kernel's one way in, as `sim.kernel.replication.log.handle_raft_log` is for its members."""
     S = state_at(address)
-    if what == codes.NOTE:
-        n = messages.arrivals(S, row)
+    if what == codes.PEER_MESSAGE:
+        n = messages.deliverable_messages(S, row)
         while n != NONE:
             following = S.note[n].next
             take_note(S, n)
@@ -368,7 +368,7 @@ def wal(address, row, key, value, unused, what):
     if what == codes.PROPOSE:
         write(S, row)
         return 0
-    replicas.notice_death(S, row)
+    replicas.reset_if_crashed(S, row)
     if not is_up(S, S.replica[row].instance):
         return 0
     if what == codes.LEAD:
@@ -379,12 +379,12 @@ def wal(address, row, key, value, unused, what):
         require(S, row, value, np.int64(key))
     elif S.replica[row].generation != value:
         return 0
-    elif what == codes.TURN:
+    elif what == codes.MEMBER_LOOP:
         S.replica[row].turning = 0
         flush(S, row)
     elif what == codes.FLUSHED:
         S.replica[row].flushing = codes.DONE_FLUSH
-        proposals.stir(S, row)
+        proposals.schedule_member_loop(S, row)
     elif what == codes.TICK:
         tick(S, row)
     elif what == codes.SWEEP:

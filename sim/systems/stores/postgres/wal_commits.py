@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.replication import messages, proposals, replicas
-from sim.kernel.replication.epochs import holds
+from sim.kernel.replication.epochs import contains_entry
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE
@@ -21,17 +21,17 @@ their disks, have replayed it."""
 def write(S, task):
     """A task writes, and waits for its commit. A standby refuses (read-only transaction)."""
     r = replicas.replica_of(S, task)
-    replicas.notice_death(S, r)
+    replicas.reset_if_crashed(S, r)
     replica = S.replica[r]
     p = messages.new_proposal(S, r, task, NONE, S.step[S.task[task].pc].x)
     if replica.leading == 0:
-        proposals.finish(S, p, codes.ERROR)
+        proposals.complete_proposal(S, p, codes.ERROR)
         return
     replica.last.index += 1
     replica.last.offset += S.proposal[p].bytes
     S.proposal[p].index = replica.last.index
     messages.mark_appended(S, p, replica.last.epoch)
-    proposals.stir(S, r)
+    proposals.schedule_member_loop(S, r)
     if S.group[replica.group].commit == COMMIT_OFF:
         acknowledge(S, p)
 
@@ -52,13 +52,13 @@ def acknowledge(S, p):
     """A commit is answered. Where another primary has been promoted without it, it is lost already."""
     proposal = S.proposal[p]
     group, task = S.group[S.replica[proposal.replica].group], S.task[proposal.task]
-    if holds(S, S.replica[group.primary].last, proposal.epoch, proposal.index):
+    if contains_entry(S, S.replica[group.primary].last, proposal.epoch, proposal.index):
         if proposal.index > group.committed.index:
             group.committed.epoch = proposal.epoch
             group.committed.index = proposal.index
     elif task.generation == proposal.task_generation and task.call != NONE:
         group.lost += 1
-    proposals.finish(S, p, codes.OK)
+    proposals.complete_proposal(S, p, codes.OK)
 
 
 @kernel(void, STATE, i8)

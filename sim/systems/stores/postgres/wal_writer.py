@@ -8,7 +8,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void
-from sim.kernel.replication.epochs import put
+from sim.kernel.replication.epochs import copy_position
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA
 from sim.kernel.state.events import schedule
@@ -50,7 +50,7 @@ def choose_end(S, r):
     replica = S.replica[r]
     base, last, end = S.epoch[replica.last.epoch].origin, replica.last, replica.last.offset
     full = np.floor(end / PAGE_BYTES) * PAGE_BYTES
-    put(replica.writing, last)
+    copy_position(replica.writing, last)
     if full <= replica.stable.offset:
         return
     end = min(full, (np.floor(replica.stable.offset / RING_BYTES) + 1.0) * RING_BYTES)

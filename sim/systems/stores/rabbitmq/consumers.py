@@ -13,14 +13,14 @@ import numpy as np
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.resources.pauses import is_paused
-from sim.kernel.rpc.call_completion import drop_call
+from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.latency import instance_latency
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE
 from sim.kernel.state.events import schedule
 from sim.kernel.state.rows import is_up
 from sim.kernel.state.tables import STATE
-from sim.kernel.transport.packets import has_way
+from sim.kernel.transport.packets import is_reachable
 from sim.systems.stores.rabbitmq.deliveries import check_out, line_up_consumer, unhand
 from sim.systems.stores.rabbitmq.log import log_command, lose_unwritten, put_back
 from sim.systems.stores.rabbitmq.tables import DISCARD, NO_COMMAND, PUT_BACK, SETTLE, broker_of, node_of
@@ -46,7 +46,7 @@ def hang_up(S, m):
         is_lost = not is_paused(S, consumer.instance)
     if consumer.up == 0 or is_lost:
         message.calls -= 1
-        drop_call(S, row, 0)
+        cancel_call(S, row, 0)
 
 
 @kernel(void, STATE, i8)
@@ -135,7 +135,7 @@ def is_silent(S, c):
     if S.paused and (is_paused(S, host) or is_paused(S, broker)):
         return True
     here, there = S.instance[host].node, S.instance[broker].node
-    return not (has_way(S, here, there) and has_way(S, there, here))
+    return not (is_reachable(S, here, there) and is_reachable(S, there, here))
 
 
 @kernel(void, STATE, i8)

@@ -8,21 +8,21 @@ import numpy as np
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.resources.pauses import is_paused
-from sim.kernel.resources.processors import settle
+from sim.kernel.resources.processors import update_accounting
 from sim.kernel.rpc.calls import start_call
 from sim.kernel.state.codes import NONE
-from sim.kernel.state.hooks import ask
-from sim.kernel.state.lists import first_in_first_out, linked
+from sim.kernel.state.hooks import call_unit
+from sim.kernel.state.lists import doubly_linked_list, fifo_list
 from sim.kernel.state.rows import new_call
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import DELIVERED
 from sim.systems.stores.rabbitmq.tables import node_of
 
-append_ready, take_ready = first_in_first_out("ready_head", "ready_tail", "next")
-append_returned, take_returned = first_in_first_out("returned_head", "returned_tail", "next")
+append_ready, take_ready = fifo_list("ready_head", "ready_tail", "next")
+append_returned, take_returned = fifo_list("returned_head", "returned_tail", "next")
 """Messages that wait: new ones, and before them those that were delivered and put back."""
-append_idle, take_idle = first_in_first_out("idle_head", "idle_tail", "next")
-append_delivered, remove_delivered = linked("first", "last", "after", "before")
+append_idle, take_idle = fifo_list("idle_head", "idle_tail", "next")
+append_delivered, remove_delivered = doubly_linked_list("first", "last", "after", "before")
 
 # Messages -----------------------------------------------------------------------------------------------------------
 
@@ -47,7 +47,7 @@ def count_waiting(S, q, by):
     """One message more (1) or fewer (-1) waits in a queue, whose lists are about to change."""
     add_up_age(S, q)
     place = S.queue[q].place
-    settle(S, place)
+    update_accounting(S, place)
     S.instance[place].queue_length += by
     S.instance[place].in_system += by
 
@@ -70,7 +70,7 @@ def unhand(S, m):
     remove_delivered(S.consumer[message.consumer], S.message, m)
     message.consumer = NONE
     place = S.queue[message.queue].place
-    settle(S, place)
+    update_accounting(S, place)
     S.instance[place].in_system -= 1
 
 
@@ -122,7 +122,7 @@ def hand_over(S, m, c):
     call.fresh = derive(message.fresh, np.uint64(message.deliveries))
     call.kept = message.kept
     message.deliveries += 1
-    ask(S, S.tracer, DELIVERED, row, m)
+    call_unit(S, S.tracer, DELIVERED, row, m)
     start_call(S, row)
 
 

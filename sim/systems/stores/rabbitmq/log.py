@@ -11,11 +11,11 @@ from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.messaging.completion import release_origin
 from sim.kernel.metrics.measure import count_offered, count_outcome
-from sim.kernel.resources.io_jobs import disk_time, occupy
+from sim.kernel.resources.io_jobs import disk_time, start_io_job
 from sim.kernel.state import codes
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.events import wake
-from sim.kernel.state.lists import first_in_first_out
+from sim.kernel.state.lists import fifo_list
 from sim.kernel.state.tables import STATE
 from sim.systems.stores.rabbitmq.deliveries import (
     append_ready,
@@ -30,7 +30,7 @@ from sim.systems.stores.rabbitmq.tables import DISCARD, NO_COMMAND, PUT, SETTLE,
 NO_SLO = np.inf
 ENTRY_BYTES = 100.0
 """Of what the log says beside a message itself."""
-append_pending, _ = first_in_first_out("pending_head", "pending_tail", "log_next")
+append_pending, _ = fifo_list("pending_head", "pending_tail", "log_next")
 
 
 @kernel(void, STATE, i8)
@@ -150,7 +150,7 @@ def write_log(S, b):
             m = S.message[m].log_next
         broker.writes += 1
         work = disk_time(S, node, size_bytes, 1, derive(broker.key, np.uint64(broker.writes)), 0)
-        occupy(S, b, 0, S.node[node].disk, codes.QUEUE_PC, work)
+        start_io_job(S, b, 0, S.node[node].disk, codes.QUEUE_PC, work)
 
 
 @kernel(void, STATE, i8, i8)

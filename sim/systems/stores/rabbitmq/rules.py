@@ -112,7 +112,7 @@ def rules(address, row, key, value, unused, what):
     S = state_at(address)
     if what == codes.PUBLISH:
         log_command(S, row, PUT)
-    elif what == codes.SEND_OFF:
+    elif what == codes.PUBLISH_ASYNC:
         start_call(S, row)
     elif what == codes.ACKNOWLEDGE:
         acknowledge(S, row, value)
@@ -130,13 +130,13 @@ def rules(address, row, key, value, unused, what):
     elif what == codes.SIGNED_OFF:
         if S.consumer[row].epoch == value:
             S.consumer[row].subscribed = 0
-    elif what == codes.LOOK:
+    elif what == codes.CHECK_LIVENESS:
         watch_broker(S, row)
     elif what == codes.WATCH:
         watch_consumer(S, row)
         watch_silence(S, row)
     elif what == codes.DISPATCH:
         check_out(S, row)
-    elif what == codes.ADD_UP:
+    elif what == codes.UPDATE_AGES:
         add_up_age(S, row)
     return 0

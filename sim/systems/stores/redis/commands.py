@@ -15,7 +15,7 @@ from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import f8, kernel
 from sim.core.compiled.row_types import row as row_type
 from sim.kernel.rpc import hooked
-from sim.kernel.rpc.caches import drop, find, keep
+from sim.kernel.rpc.caches import drop_entry, find_entry, store_entry
 from sim.kernel.state.hooks import buckets_of, entries_of
 from sim.model.steps.hooked import STEPS
 from sim.systems.stores.commands import Command, expiry_of, memory_row, name_of, tell_found, value_bytes
@@ -85,7 +85,7 @@ def forget(S, row, memory, entry):
     memory.used -= bytes_of(memory, kept.size, kept.expires)
     memory.count -= 1
     memory.expiring -= kept.expires < np.inf
-    drop(S, row, entry)
+    drop_entry(S, row, entry)
     kept.visited = FREE
 
 
@@ -148,7 +148,7 @@ def make_room(S, row, memory, seed):
         entry = 0
         while entry == 0 and memory.pooled > 0:
             memory.pooled -= 1
-            entry = find(S, row, np.uint64(memory.pool_key[memory.pooled]))
+            entry = find_entry(S, row, np.uint64(memory.pool_key[memory.pooled]))
         if entry != 0:
             forget(S, row, memory, entry)
 
@@ -193,7 +193,7 @@ class Get(Command):
             return -1.0
         row = memory_row(S, task)
         begin(S, row, memory, seed)
-        entry = find(S, row, name_of(S, task))
+        entry = find_entry(S, row, name_of(S, task))
         if entry != 0 and entries_of(S)[entry].expires <= S.now:
             forget(S, row, memory, entry)
             entry = 0
@@ -218,12 +218,12 @@ class Set(Command):
         if memory.used > memory.memory:
             return -1.0
         key = name_of(S, task)
-        entry, visited = find(S, row, key), FREE
+        entry, visited = find_entry(S, row, key), FREE
         if entry != 0:
             visited = entries_of(S)[entry].visited
             forget(S, row, memory, entry)
         size, entries = value_bytes(S, task), entries_of(S)
-        keep(S, row, key, size)
+        store_entry(S, row, key, size)
         kept = entries[S.cache[row].newest]
         kept.visited = used_now(S, memory, visited, seed)
         kept.expires = expiry_of(S, task)
@@ -259,4 +259,4 @@ class Confirm(Command):
 
 
 for command in (Get, Set, Confirm):
-    hooked.enter(command, STEPS)
+    hooked.register_hooked(command, STEPS)
