@@ -9,7 +9,7 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 from sim.core.words import first_few
-from sim.importers.fitting.sources import HEAD, files_in, is_load_test, read_sources
+from sim.importers.fitting.sources import HEAD_BYTES, files_in, is_load_test, read_sources
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
 from sim.importers.loadtests.reading import distinct, read_load_test
 from sim.importers.loadtests.stage import Stage
@@ -72,7 +72,7 @@ def _may_exist(location: str | Path) -> bool:
 def _is_scenario_file(file: Path) -> bool:
     if not file.is_file() or file.suffix.lower() not in (".yaml", ".yml", ".json"):
         return False
-    head = decoded(first_bytes(file, HEAD))
+    head = decoded(first_bytes(file, HEAD_BYTES))
     if file.suffix.lower() == ".json":
         return '"traffic"' in head and '"arrivals"' in head
     if re.search(r"^[\"']?(scenario|traffic|variants)[\"']? *:", head, re.MULTILINE):

@@ -17,19 +17,19 @@ import numpy as np
 
 from sim.importers.fitting.limits import concurrency_at_starts
 from sim.importers.fitting.recording import Recording, rows_by_group
-from sim.importers.fitting.segments import Segments
+from sim.importers.fitting.segments import SelfTimeSegments
 from sim.importers.fitting.slowdown import (
     CORES,
     MIN_OVERLAPS,
     SIGNIFICANT,
-    Evidence,
+    ConcurrencyTimeline,
     Intervals,
-    Slowdown,
-    Timeline,
+    SlowdownEstimate,
+    SlowdownEstimator,
     exclusive_share,
     explained_shares,
+    relative_speeds,
     rivals_at_start,
-    speeds,
 )
 from sim.importers.known import ServerRuntime, SystemPart
 
@@ -59,9 +59,9 @@ class Contention:
     """The standard error of `cpu_s`."""
     is_observed: bool
     """Whether requests did slow each other. Otherwise `evidence` only bounds the CPU share."""
-    candidates: tuple[Slowdown, ...]
+    candidates: tuple[SlowdownEstimate, ...]
     """The estimates for the numbers of cores that fit, the most plausible first."""
-    evidence: Evidence | None
+    evidence: SlowdownEstimator | None
     """None for a database whose slowdown cannot be distinguished from that of its busier caller."""
     is_per_process: bool = False
     """Whether the cores are counted per process, because the processes did not slow each other."""
@@ -78,8 +78,8 @@ def cross_slowdown(one: Intervals, other: Intervals) -> tuple[float, float]:
     one, other = (part.take(part.start_s <= until_s).pooled() for part in (one, other))
     if min(len(one), len(other)) < MIN_INTERVALS:
         return 0.0, math.inf
-    alone_s = Timeline(one).integrate(one, speeds(1.0, 1))
-    together_s = Timeline(Intervals.join([one, other])).integrate(one, speeds(1.0, 1))
+    alone_s = ConcurrencyTimeline(one).integrate(one, relative_speeds(1.0, 1))
+    together_s = ConcurrencyTimeline(Intervals.join([one, other])).integrate(one, relative_speeds(1.0, 1))
     rivals = rivals_at_start(one, one), rivals_at_start(one, other)
     if np.count_nonzero(rivals[1]) < MIN_OVERLAPS:
         return 0.0, math.inf
@@ -125,7 +125,7 @@ class ContentionAnalysis:
     def __init__(
         self,
         recording: Recording,
-        segments: Segments,
+        segments: SelfTimeSegments,
         process: np.ndarray,
         slacks_s: Mapping[str, float],
         hosts: Mapping[str, str],
@@ -194,7 +194,7 @@ class ContentionAnalysis:
         # Self time can also hide short waits for the other one, such as an untraced ROLLBACK. Then one queue for both
         # explains the times much worse than two.
         together, *apart = (
-            Evidence(_earliest(part)).candidates(CORES[-1])[0] for part in (Intervals.join(parts), *parts)
+            SlowdownEstimator(_earliest(part)).candidates(CORES[-1])[0] for part in (Intervals.join(parts), *parts)
         )
         return together.misfit <= sum(estimate.misfit for estimate in apart) + MISFIT
 
@@ -225,13 +225,13 @@ class ContentionAnalysis:
         if machine[0] in self.confounded:
             self.found[machine[0]] = Contention(0.0, 0.0, False, (), None)
             return
-        evidence = Evidence(_earliest(intervals))
+        evidence = SlowdownEstimator(_earliest(intervals))
         configured, most = self._cores(machine, is_per_process, is_shared)
         candidates = evidence.candidates(most)
         candidates = [estimate for estimate in candidates if estimate.cores == configured] or candidates
         best, work_s = candidates[0], intervals.length_s
         if best.is_observed:
-            work_s = Timeline(intervals).integrate(intervals, speeds(best.share, best.cores))
+            work_s = ConcurrencyTimeline(intervals).integrate(intervals, relative_speeds(best.share, best.cores))
         edges = np.cumsum([len(self.intervals[name]) for name in machine])[:-1]
         for name, rows in zip(machine, np.split(np.arange(len(intervals)), edges), strict=True):
             visit = self.segments.visit[self.segments.rows[name]]
@@ -263,7 +263,7 @@ class ContentionAnalysis:
             counts.append(1 if is_per_process else server.processes.value)
         return configured, min(counts, default=CORES[-1])
 
-    def _exclusive_share(self, name: str, intervals: Intervals, best: Slowdown) -> tuple[float, float] | None:
+    def _exclusive_share(self, name: str, intervals: Intervals, best: SlowdownEstimate) -> tuple[float, float] | None:
         """Return the share of self time that runs alone, unless a limit on concurrent requests may be the reason."""
         if self.roles[name] == "untraced" or best.cores > 1:
             return None
@@ -346,10 +346,10 @@ class ContentionAnalysis:
             return None
         local = Intervals.join([own, *(recorded[name].take(rows) for name, rows in stores.items())]).pooled()
         local = local.take(np.lexsort((local.start_s, local.request)))
-        estimate = Evidence(_earliest(local), by_request=True).fit(1)
+        estimate = SlowdownEstimator(_earliest(local), by_request=True).fit(1)
         if not estimate.is_observed:
             return None
-        work_s = float(Timeline(local).integrate(local, speeds(estimate.share, 1)).sum())
+        work_s = float(ConcurrencyTimeline(local).integrate(local, relative_speeds(estimate.share, 1)).sum())
         square, error = estimate.share**2 * work_s**2, 0.6 * estimate.error * work_s**2
         for name, rows in stores.items():
             store = self.found[name]
@@ -366,8 +366,8 @@ def _cpu_waits(calls: Intervals, at_callers: Intervals, busy: Intervals, cores: 
     also has the overlap with other calls, with the rivals at the call's start as instruments.
     """
     is_full = (np.arange(cores + 1) >= cores).astype(float)
-    overlap_s = Timeline(busy).integrate(at_callers, is_full)
-    contended_s = calls.length_s - Timeline(calls).integrate(calls, speeds(1.0, 1))
+    overlap_s = ConcurrencyTimeline(busy).integrate(at_callers, is_full)
+    contended_s = calls.length_s - ConcurrencyTimeline(calls).integrate(calls, relative_speeds(1.0, 1))
     rivals = rivals_at_start(at_callers, busy, 3e-4) >= cores, rivals_at_start(calls, calls)
     shares, kind = (
         explained_shares(calls, (overlap_s, contended_s), rivals)[0],

@@ -14,7 +14,7 @@ from sim.importers.fitting.contention import Contention
 from sim.importers.fitting.cpu_plan import CoreCount, CpuPlan, ServiceWorkload
 from sim.importers.fitting.cpu_range import add_cpu_range
 from sim.importers.fitting.names import identifier, unique_name
-from sim.importers.fitting.slowdown import Evidence
+from sim.importers.fitting.slowdown import SlowdownEstimator
 from sim.importers.known import Basis, Fact, SharedHost, SystemFacts, UncertainRange
 
 UNDECIDED = 0.92
@@ -57,7 +57,7 @@ def _cpu_demand(workload: ServiceWorkload) -> CpuPlan:
     return CpuPlan(share * workload.self_s, share=share)
 
 
-def _unproven_share(workload: ServiceWorkload, evidence: Evidence) -> float:
+def _unproven_share(workload: ServiceWorkload, evidence: SlowdownEstimator) -> float:
     """Return the CPU share to assume where complete traces show no significant slowdown.
 
     It is 1 unless requests overlapped often enough to refute that. A CPU limit does not slow a container on a large

@@ -6,7 +6,7 @@ import math
 
 from sim.importers.fitting.contention import Contention
 from sim.importers.fitting.cpu_plan import CpuPlan, ServiceWorkload
-from sim.importers.fitting.slowdown import Evidence
+from sim.importers.fitting.slowdown import SlowdownEstimator
 from sim.importers.known import Basis, Fact, UncertainRange
 
 DRIFT = 1.10, 0.82
@@ -88,7 +88,7 @@ def _add_assumed_range(workload: ServiceWorkload, plan: CpuPlan, headroom: float
     return outside * worst / plan.share
 
 
-def _add_io_bound_range(workload: ServiceWorkload, plan: CpuPlan, evidence: Evidence) -> float:
+def _add_io_bound_range(workload: ServiceWorkload, plan: CpuPlan, evidence: SlowdownEstimator) -> float:
     """Bound the CPU share of a service whose requests did not slow each other, and return its worst utilization."""
     name, limit = workload.part.name, workload.part.cpu_limit
     cores, busy = limit.value if limit else 1.0, workload.self_s * workload.per_s / workload.replicas

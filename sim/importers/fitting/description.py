@@ -22,8 +22,8 @@ from sim.importers.fitting.periods import MIN_RATE_RATIO, Period, steady_periods
 from sim.importers.fitting.proxies import add_proxies
 from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.replicas import group_processes
-from sim.importers.fitting.scenario import Draft
-from sim.importers.fitting.sketch import Sketch
+from sim.importers.fitting.scenario import TraceDraft
+from sim.importers.fitting.sketch import MetricsDraft
 from sim.importers.fitting.trace_supplements import counted_requests, disagreements, is_better, with_counted_mix
 from sim.importers.fitting.traffic import Traffic, length_text, rate_text, traffic_of
 from sim.importers.fitting.waiting import waiting_of
@@ -110,7 +110,7 @@ def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> Sys
     """Describe a system of which no traces exist."""
     known = join_sources(sources, (), options.same)
     add_measured_databases(known)
-    sketch = Sketch(options.name, known, options.per_s)
+    sketch = MetricsDraft(options.name, known, options.per_s)
     if sketch.flows.has_rates and sketch.flows.basis:
         per_s = sum(sketch.flows.users.values()) / sketch.flows.scale
         _add_recorded_load(sketch.described, per_s, per_s * sketch.arrivals.peak)
@@ -148,7 +148,7 @@ def describe_traces(
     recording.notes += clocks.clock_skew_notes(recording)
     event_loops = {name for name, service in replicas.items() if service.server.is_event_loop}
     waiting = waiting_of(recording, traffic.length_s, traffic.is_sampled, event_loops)
-    draft = Draft(recording, traffic, waiting, known, replicas, process)
+    draft = TraceDraft(recording, traffic, waiting, known, replicas, process)
     system, per_s = draft.described, sum(entry.per_s for entry in traffic.entries)
     requests = f"{so_many(len(spans), 'span')} of {so_many(len(recording.entries), 'request')}"
     system.read.append(f"{requests} in {length_text(traffic.length_s)}")

@@ -13,7 +13,7 @@ from sim.core.errors import DsimError
 from sim.core.words import bare, first_few, listed
 from sim.importers.fitting import clocks, names
 from sim.importers.fitting.recording import Attempts, RecordedEndpoint, Recording, Role, Visits, group_rows
-from sim.importers.fitting.roles import roles_of
+from sim.importers.fitting.roles import classify_spans
 from sim.importers.fitting.splitting import split_by_shape
 from sim.importers.fitting.yaml_text import so_many
 from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, Label
@@ -43,7 +43,7 @@ class _RecordingBuilder:
         self.named = names.service_names(self.labels, np.bincount(spans.label, minlength=len(self.labels)), same)
         self.bare = {bare(raw): name for raw, name in self.named.items()}
         service = np.unique([self.named[label.service] for label in self.labels], return_inverse=True)[1][spans.label]
-        self.roles = roles = roles_of(spans, service)
+        self.roles = roles = classify_spans(spans, service)
         self.keys: dict[EndpointKey, int] = {}
         self.stores: dict[str, str] = {}
         self.wanted = ~self._probes()

@@ -12,8 +12,8 @@ from sim.importers.fitting.capacities import ObservedLimits
 from sim.importers.fitting.distributions import fit_distribution, time_text
 from sim.importers.fitting.policies import InferredPolicies
 from sim.importers.fitting.recording import Recording, group_rows
-from sim.importers.fitting.self_time import Work
-from sim.importers.fitting.shapes import Call, Calls, Shapes
+from sim.importers.fitting.self_time import CpuSplit
+from sim.importers.fitting.shapes import Calls, ControlFlowMiner, RecordedCall
 from sim.importers.fitting.waiting import outside_s
 from sim.importers.fitting.yaml_text import Said, so_many
 
@@ -65,7 +65,7 @@ class HandlerFitter:
         """The endpoints that each endpoint's steps call."""
         self.self_s, self.speed = np.ones(len(visits)), np.ones(len(visits))
         """Each visit's self time, and the share of it that was not waiting for a core. `TraceCpu` sets them."""
-        self.work: dict[int, Work] = {}
+        self.work: dict[int, CpuSplit] = {}
         """The CPU work of each endpoint. Endpoints without an entry only wait."""
 
     def _join_attempts(self, spent_s: np.ndarray) -> None:
@@ -167,7 +167,7 @@ class HandlerFitter:
     def _main_steps(self, endpoint: int, rows: np.ndarray, optional: set[int]) -> list[Any]:
         about = self.recording.endpoints[endpoint]
         sample_note = f"of {so_many(len(rows), 'message' if about.role == 'consumes' else 'request')}"
-        work = self.work.get(endpoint, Work())
+        work = self.work.get(endpoint, CpuSplit())
         has_calls = bool((self.begins[rows + 1] > self.begins[rows]).any())
         if has_calls and len(rows) > (most := max(MIN_ANALYSED, int(self.analysed_share * len(rows)))):
             rows = rows[_low_discrepancy(len(rows))[::-1] < most / len(rows)]
@@ -189,7 +189,7 @@ class HandlerFitter:
             )
             return Said(step | {"optional": True}, "requests continued when it failed") if callee in optional else step
 
-        shapes = Shapes(call, work, float(length_s.mean()), self._mean_speed(rows))
+        shapes = ControlFlowMiner(call, work, float(length_s.mean()), self._mean_speed(rows))
         waited_for, left_behind = self._calls_by_request(rows)
         steps = shapes.block(waited_for, length_s, sample_note, speed)
         if any(left_behind):
@@ -224,7 +224,7 @@ class HandlerFitter:
         for at, side, start, end, target, spent, late in zip(
             *(column[is_kept].tolist() for column in columns), strict=True
         ):
-            found[side][at].append(Call(start, end, kinds[target], spent, late))
+            found[side][at].append(RecordedCall(start, end, kinds[target], spent, late))
         return found
 
 

@@ -16,7 +16,7 @@ from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.flows import RequestFlows
 from sim.importers.fitting.names import endpoint_name, unique_name
-from sim.importers.fitting.self_time import Work, evenly, rest_of, sample_of, without_queueing
+from sim.importers.fitting.self_time import CpuSplit, deconvolve, resample_sorted, sample_distribution, without_queueing
 from sim.importers.fitting.yaml_text import Said
 from sim.importers.known import MeasuredLoad, ServiceLink, SystemPart
 from sim.importers.monitoring.latency import SIZE, Draws
@@ -96,10 +96,10 @@ class MetricsHandlerFitter:
         if not load or not load.latency:
             cpu = Said({"cpu": f"exponential({time_text(plan.cpu_s * (factor or 1.0))})"}, plan.why)
             return [cpu if plan.is_known else self.work(part), *calls]
-        work = Work()
+        work = CpuSplit()
         if plan.is_known:
             self_s = float(sample_s.mean()) if factor else self.self_time_s[part.name]
-            work = Work.of_demand(plan.cpu_s * (factor or 1.0), plan.self_scale * self_s, plan.why)
+            work = CpuSplit.from_demand(plan.cpu_s * (factor or 1.0), plan.self_scale * self_s, plan.why)
             work = replace(work, background_s=work.background_s * float(sample_s.mean()) / self_s)
             sample_s = without_queueing(sample_s, plan.self_scale)
         return [
@@ -150,7 +150,7 @@ class MetricsHandlerFitter:
         self, part: SystemPart, load: MeasuredLoad | None, calls: list[MeasuredCall]
     ) -> tuple[np.ndarray, np.ndarray, int]:
         """Return samples of self time and call time, and the call mode: sequential, unless that exceeds the latency."""
-        whole_s = evenly(load.latency.sample_s) if load and load.latency else None
+        whole_s = resample_sorted(load.latency.sample_s) if load and load.latency else None
         if not self.is_timed:
             return np.zeros(1), np.zeros(1), SEQUENTIAL
         for mode in (SEQUENTIAL, PARALLEL_CALLEES, FULLY_PARALLEL):
@@ -158,8 +158,12 @@ class MetricsHandlerFitter:
             if whole_s is None or called_s.mean() <= 1.05 * whole_s.mean():
                 break
         if whole_s is None:
-            return sample_of(next(iter(self.work(part).value.values()))), called_s, mode
-        return evenly(load.own.sample_s) if load and load.own else rest_of(whole_s, called_s), called_s, mode
+            return sample_distribution(next(iter(self.work(part).value.values()))), called_s, mode
+        return (
+            resample_sorted(load.own.sample_s) if load and load.own else deconvolve(whole_s, called_s),
+            called_s,
+            mode,
+        )
 
     def _called_s(self, part: SystemPart, calls: list[MeasuredCall], mode: int) -> np.ndarray:
         found = np.zeros(SIZE)

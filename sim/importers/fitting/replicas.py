@@ -16,7 +16,7 @@ from sim.importers.fitting import clocks, limits
 from sim.importers.fitting.contention import shares_cores
 from sim.importers.fitting.instances import count_instances
 from sim.importers.fitting.recording import Recording, group_rows, rows_by_group
-from sim.importers.fitting.segments import Segments
+from sim.importers.fitting.segments import SelfTimeSegments
 from sim.importers.known import Basis, Fact, ServerRuntime, SystemFacts, SystemPart
 
 
@@ -41,7 +41,7 @@ def group_processes(
     visits, found = recording.visits, {}
     process, (names, service_of) = visits.instance.copy(), recording.services()
     is_traced = np.array([endpoint.role != "untraced" for endpoint in recording.endpoints])[visits.endpoint]
-    segments = cache(lambda: Segments(replace(recording, visits=replace(visits, instance=process))))
+    segments = cache(lambda: SelfTimeSegments(replace(recording, visits=replace(visits, instance=process))))
     for (number,), rows in group_rows(service_of[visits.endpoint], among=is_traced & (process >= 0)):
         name, parts = names[number], rows_by_group(process[rows])
         members = [recording.processes[process[rows[part[0]]]] for part in parts]
@@ -99,7 +99,7 @@ def _replica_numbers(
     return np.arange(len(hosts)) % (replicas or math.ceil(len(hosts) / server.processes.value))
 
 
-def _slow_each_other(segments: Segments, name: str) -> bool:
+def _slow_each_other(segments: SelfTimeSegments, name: str) -> bool:
     if name not in segments.rows:
         return False
     intervals = segments.of_service(name)

@@ -1,7 +1,7 @@
-"""What each span is in its trace: a handler of a request, a call that a handler makes, or neither.
+"""Classify each span as a request handler, a call made by a handler, or neither.
 
-Libraries nest spans in many ways: a server's span in another one, a client's in a client's, spans of the program
-between them. Only the outermost of a handler and the innermost of a call count.
+Libraries nest spans in many ways: server spans in server spans, client spans in client spans, and application spans
+between them. Only the outermost span of a handler and the innermost span of a call count.
 """
 
 from __future__ import annotations
@@ -14,85 +14,98 @@ import numpy as np
 from sim.importers.telemetry.labels import CLIENT, CONSUMER, INTERNAL, PRODUCER, SERVER
 from sim.importers.telemetry.spans import MISSING, NONE, Spans
 
-DEEPEST = 20
-"""Doublings of the way up a trace. Spans that are their own ancestors never arrive."""
+MAX_DOUBLINGS = 20
+"""Maximum number of pointer-doubling steps towards the root of a trace. Spans in a parent cycle never reach it."""
 SLACK_S = 0.005
-"""By so much a span may stick out of the call that it is taken to answer."""
+"""Time by which a server span may extend beyond the call that it is matched to."""
 
 ROUNDING_S = 2e-6
-"""Times are cut to microseconds."""
+"""Tolerance for timestamps that are truncated to microseconds."""
 PAIRED = 0.8
 """Share of a statement's spans that must come in pairs for the statement to count as traced twice."""
 
 
 @dataclass(frozen=True)
-class Roles:
-    """Arrays of shape (spans,); rows of spans, or NONE."""
+class SpanRoles:
+    """The role of each span. All arrays have shape (spans,); references to other spans are row indices or NONE."""
 
     kind: np.ndarray
-    """Where a service's spans have no kinds, its handlers count as SERVER."""
+    """The span kind. If a service's spans have no kinds, its handlers count as SERVER."""
     is_handler: np.ndarray
     is_call: np.ndarray
     owner: np.ndarray
-    """The nearest handler above."""
+    """The nearest ancestor that is a handler."""
     via: np.ndarray
-    """Of a handler: the call that it answers."""
+    """For a handler, the call that it serves."""
     is_cut: np.ndarray
-    """The way up ends at a parent that is missing."""
+    """Whether the chain of ancestors ends at a missing parent."""
 
 
-def roles_of(spans: Spans, service: np.ndarray) -> Roles:
-    """`service`: a number for the service of each span."""
+def classify_spans(spans: Spans, service: np.ndarray) -> SpanRoles:
+    """Return the role of each span. `service` holds each span's service index."""
     is_circle = _ancestors(spans.parent, np.zeros(len(spans), bool)) >= 0
-    first = _roles(spans, np.where(is_circle, MISSING, spans.parent), service)
-    parent = _adopted(spans, first)
-    return first if parent is None else _roles(spans, np.where(is_circle, MISSING, parent), service)
+    first = _classify(spans, np.where(is_circle, MISSING, spans.parent), service)
+    parent = _adopt_orphans(spans, first)
+    return first if parent is None else _classify(spans, np.where(is_circle, MISSING, parent), service)
 
 
-def nearest(parent: np.ndarray, wanted: np.ndarray) -> np.ndarray:
-    """The nearest ancestor that is wanted; NONE or MISSING where the way ends before."""
+def nearest_ancestor(parent: np.ndarray, wanted: np.ndarray) -> np.ndarray:
+    """Return each span's nearest ancestor in the mask `wanted`, or NONE or MISSING if the chain ends before one."""
     found = _ancestors(parent, wanted)
-    return np.where((found >= 0) & ~wanted[_row(found)], MISSING, found)
+    return np.where((found >= 0) & ~wanted[_safe_index(found)], MISSING, found)
 
 
 def _ancestors(parent: np.ndarray, wanted: np.ndarray) -> np.ndarray:
-    """The same, but any row where the way goes round in a circle."""
+    """Like `nearest_ancestor`, but return an arbitrary row for spans in a parent cycle."""
     found = parent.copy()
-    for _ in range(DEEPEST):
-        going = np.flatnonzero((found >= 0) & ~wanted[_row(found)])
+    for _ in range(MAX_DOUBLINGS):
+        going = np.flatnonzero((found >= 0) & ~wanted[_safe_index(found)])
         if not len(going):
             break
         found[going] = found[found[going]]
     return found
 
 
-def _row(rows: np.ndarray) -> np.ndarray:
-    """Any row instead of NONE and MISSING."""
+def _safe_index(rows: np.ndarray) -> np.ndarray:
+    """Replace NONE and MISSING with 0, so that the rows can be used as indices."""
     return np.asarray(np.maximum(rows, 0))
 
 
-def _roles(spans: Spans, parent: np.ndarray, service: np.ndarray) -> Roles:
+def _classify(spans: Spans, parent: np.ndarray, service: np.ndarray) -> SpanRoles:
     kind, polls = spans.column("kind"), spans.column("is_polling")
     polls &= np.isin(service, service[(kind == CONSUMER) & ~polls]) | (kind == CLIENT)
-    is_idle = polls | _is_passed_on(spans, parent, service) | spans.column("is_connect") | _is_duplicate(spans, parent)
+    is_idle = (
+        polls
+        | _is_transparent_sidecar(spans, parent, service)
+        | spans.column("is_connect")
+        | _is_duplicate(spans, parent)
+    )
     has_kinds = np.isin(service, service[np.isin(kind, (SERVER, CLIENT))])
-    enters = (parent < 0) | (service[_row(parent)] != service)
+    enters = (parent < 0) | (service[_safe_index(parent)] != service)
     kind = np.where(is_idle, INTERNAL, np.where((kind == INTERNAL) & ~has_kinds & enters, SERVER, kind))
-    above = nearest(parent, kind != INTERNAL)
-    is_nested = (above >= 0) & (service[_row(above)] == service) & np.isin(kind[_row(above)], (SERVER, CONSUMER))
-    is_nested &= (kind == SERVER) | ((kind[_row(above)] == CONSUMER) & (spans.end_s <= spans.end_s[_row(above)]))
+    above = nearest_ancestor(parent, kind != INTERNAL)
+    is_nested = (
+        (above >= 0) & (service[_safe_index(above)] == service) & np.isin(kind[_safe_index(above)], (SERVER, CONSUMER))
+    )
+    is_nested &= (kind == SERVER) | (
+        (kind[_safe_index(above)] == CONSUMER) & (spans.end_s <= spans.end_s[_safe_index(above)])
+    )
     is_job = (kind == INTERNAL) & (parent == NONE) & ~is_idle
     is_handler = (np.isin(kind, (SERVER, CONSUMER)) & ~is_nested) | is_job
     sends = np.isin(kind, (CLIENT, PRODUCER))
-    stop = nearest(parent, is_handler | sends)
-    below_call = (stop >= 0) & sends[_row(stop)]
+    stop = nearest_ancestor(parent, is_handler | sends)
+    below_call = (stop >= 0) & sends[_safe_index(stop)]
     answers = np.bincount(stop[below_call & is_handler], minlength=len(spans))
     inner = np.bincount(stop[below_call & sends], minlength=len(spans))
     is_call = sends & ((answers == 1) | ((answers > 1) & (kind == PRODUCER)) | ((answers == 0) & (inner == 0)))
-    is_call &= ~(below_call & (answers[_row(stop)] > 0) & (answers == 0))  # a look-up or a handshake within a call
-    via = np.where(is_handler & below_call & is_call[_row(stop)], stop, NONE)
-    owner = np.maximum(nearest(parent, is_handler), NONE)
-    return Roles(kind, is_handler, is_call, owner, via, nearest(parent, np.zeros(len(spans), bool)) == MISSING)
+    is_call &= ~(
+        below_call & (answers[_safe_index(stop)] > 0) & (answers == 0)
+    )  # a look-up or a handshake within a call
+    via = np.where(is_handler & below_call & is_call[_safe_index(stop)], stop, NONE)
+    owner = np.maximum(nearest_ancestor(parent, is_handler), NONE)
+    return SpanRoles(
+        kind, is_handler, is_call, owner, via, nearest_ancestor(parent, np.zeros(len(spans), bool)) == MISSING
+    )
 
 
 def _is_duplicate(spans: Spans, parent: np.ndarray) -> np.ndarray:
@@ -118,19 +131,22 @@ def _is_duplicate(spans: Spans, parent: np.ndarray) -> np.ndarray:
     return found
 
 
-def _is_passed_on(spans: Spans, parent: np.ndarray, service: np.ndarray) -> np.ndarray:
-    """Spans of sidecars whose services write spans themselves. Such a sidecar is a part of the network."""
+def _is_transparent_sidecar(spans: Spans, parent: np.ndarray, service: np.ndarray) -> np.ndarray:
+    """Return a mask of the spans of sidecars whose services are traced themselves. Such a sidecar counts as network."""
     is_sidecar = spans.column("is_sidecar")
     above = parent[(spans.column("kind") == SERVER) & (parent >= 0)]
     passed, seen = (
-        np.bincount(service[of], minlength=service.max() + 1) for of in (above[is_sidecar[above]], is_sidecar)
+        np.bincount(service[rows], minlength=service.max() + 1) for rows in (above[is_sidecar[above]], is_sidecar)
     )
     return np.asarray(is_sidecar & (passed > 0.5 * seen)[service])
 
 
-def _adopted(spans: Spans, roles: Roles) -> np.ndarray | None:
-    """Parents, where handlers whose parent is missing lie within a call of their trace that has no answer: between
-    the two stood a proxy whose spans are not there. None where there is no such handler."""
+def _adopt_orphans(spans: Spans, roles: SpanRoles) -> np.ndarray | None:
+    """Return new parents that attach orphaned handlers to an enclosing call without a server span, or None if there are
+    none.
+
+    Such handlers occur where an untraced proxy stands between the caller and the server.
+    """
     orphans = np.flatnonzero(roles.is_handler & (spans.parent == MISSING) & (roles.kind == SERVER))
     is_open = roles.is_call & (roles.kind == CLIENT) & (spans.column("store") == "")
     is_open[roles.via[roles.via >= 0]] = False

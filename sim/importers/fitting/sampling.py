@@ -13,8 +13,8 @@ from collections.abc import Iterator
 
 import numpy as np
 
-LEAST_TRACES = 30
-LEAST_TRACES_FOR_LARGE_SHARES = 100
+MIN_TRACES = 30
+MIN_TRACES_FOR_LARGE_SHARES = 100
 """Fewer ids only reveal a share below one half: of 30 random ids, all lie there once in a billion recordings."""
 
 
@@ -47,10 +47,10 @@ def _upper_bound(numbers: np.ndarray) -> float:
     A power of two does not count, because some programs simply draw fewer random bits.
     """
     count = len(numbers)
-    if count < LEAST_TRACES:
+    if count < MIN_TRACES:
         return 1.0
     bound = float(numbers.max()) * (1.0 + 1.0 / count)
-    largest = 0.95 if count >= LEAST_TRACES_FOR_LARGE_SHARES else 0.5
+    largest = 0.95 if count >= MIN_TRACES_FOR_LARGE_SHARES else 0.5
     if not 1e-4 < bound < largest or abs(numbers.mean() / bound - 0.5) > 1.5 / np.sqrt(count):
         return 1.0
     if bound**count > 1e-4:  # Unsampled ids could be this small by chance.

@@ -47,22 +47,22 @@ from sim.importers.known import (
 )
 from sim.systems.stores import BrokerStore, usual
 
-__all__ = ["MAX_QUESTIONS", "Draft", "Service", "duration_for"]
+__all__ = ["MAX_QUESTIONS", "Service", "TraceDraft", "duration_for"]
 
-ELSEWHERE = {"untraced": "untraced", "pool": "inside"}
-"""Zones, by role, of services whose times include the way there. No link leads to them, so messages take no time."""
-PLACES = {"untraced": "connections", "pool": "connections"}
-"""What workers stand for, by role."""
+ZONES_WITHOUT_NETWORK = {"untraced": "untraced", "pool": "inside"}
+"""Zones, by role, for services whose times include the network. No link leads to them, so messages take no time."""
+WORKER_NOUNS = {"untraced": "connections", "pool": "connections"}
+"""The name for a service's workers in messages, by role."""
 UNBOUNDED = 100_000
 KEYS = "uniform(100000)"
 
 
-class Draft:
-    """`described` is what the traces show, and `assumptions` what they leave open.
+class TraceDraft:
+    """Describes a system from its traces. `described` is the result, and `assumptions` lists the open questions.
 
     Args:
         known: the other sources, for the CPU usage and the cores.
-        replicas, process: what `group_processes` returned.
+        replicas, process: the results of `group_processes`.
     """
 
     def __init__(
@@ -80,16 +80,16 @@ class Draft:
         self.policies = infer_policies(recording)
         self.handlers = HandlerFitter(recording, waiting, self.policies, self.broker)
         self.cpu = TraceCpu(known, self.handlers, traffic, replicas, process, self.described)
-        self.steps = self._reached()
-        """By endpoint; callers stand before those that they call."""
+        self.steps = self._reachable_steps()
+        """The steps of each endpoint, with callers before their callees."""
         self.endpoints: dict[str, list[int]] = defaultdict(list)
         for number in self.steps:
             self.endpoints[recording.endpoints[number].service].append(number)
-        self.roles = {service: recording.endpoints[of[0]].role for service, of in self.endpoints.items()}
+        self.roles = {service: recording.endpoints[numbers[0]].role for service, numbers in self.endpoints.items()}
         self.calls = self._calls()
-        """By caller and callee: the policy for each endpoint."""
+        """The policy for each called endpoint, by calling and called service."""
         self.balances = infer_balancing(recording, waiting, self.policies.first, traffic.is_sampled)
-        joined = {pair: _joined(list(of.values())) for pair, of in self.calls.items()}
+        joined = {pair: _combined_policy(list(policies.values())) for pair, policies in self.calls.items()}
         unpooled = {name for name in self.endpoints if self._server(name).is_event_loop}
         found = list_assumptions(self.roles, waiting, joined, traffic, unpooled)
         self.unseen_pools = {question.path[1] for question in found if len(question.path) == 2}
@@ -100,7 +100,7 @@ class Draft:
         self._describe()
         self.assumptions[MAX_QUESTIONS - 1 : MAX_QUESTIONS - 1] = warm_cache_questions(recording, self.described)
 
-    def _reached(self) -> dict[int, list[Any]]:
+    def _reachable_steps(self) -> dict[int, list[Any]]:
         found, left = dict[int, list[Any]](), [entry.endpoint for entry in self.traffic.entries]
         for number in left:
             if number not in found:
@@ -131,14 +131,14 @@ class Draft:
     def _server(self, service: str) -> ServerRuntime:
         return self.replicas[service].server if service in self.replicas else ServerRuntime()
 
-    def _pool(self, pool: ObservedPool) -> str:
+    def _pool_text(self, pool: ObservedPool) -> str:
         busy = write(1.0 / pool.saturation_factor(self.traffic.scale), "share", 2)
         return f"{'pools' if pool.is_per_server else 'pool'} of {pool.size}, {busy} busy"
 
-    def _limit(self, service: str) -> tuple[str, bool]:
+    def _limit_text(self, service: str) -> tuple[str, bool]:
         """Return the service's limit in words, and whether it has one."""
         capacity, plan = self._capacity(service), self._plan(service)
-        places = PLACES.get(self.roles[service], "threads").removesuffix("s")
+        places = WORKER_NOUNS.get(self.roles[service], "threads").removesuffix("s")
         sizes = [so_many(capacity.workers, places)] if capacity.workers else []
         if plan.is_known:
             sizes.append(f"{plan.cores.count:g} core{'' if plan.cores.count == 1 else 's'}")
@@ -146,7 +146,7 @@ class Draft:
             busy = write(1.0 / saturation_factor(capacity, self.traffic.scale), "share", 2)
             return f"{' and '.join(sizes)}, {busy} busy", True
         if capacity.is_always_full:
-            return f"always {capacity.most} at once: so many users of a load test, or threads", False
+            return f"always {capacity.most} at once: the number of load-test users, or of threads", False
         is_hidden = self.traffic.is_sampled or self.traffic.tail
         return "not visible in sampled traces" if is_hidden else f"none seen up to {capacity.most} at once", False
 
@@ -154,18 +154,20 @@ class Draft:
         sections, per_s = self.described.sections, sum(entry.per_s for entry in self.traffic.entries)
         duration = time_text(duration_for(per_s, sum(map(self.per_s, self.endpoints))))
         sections[("run",)] = Fact({"duration": duration}, "", Basis.ASSUMED)
-        if way_s := self.handlers.round_trip_s / 2.0:
-            why = "half of what the quickest calls spent outside their servers"
-            sections["network", "same_zone"] = Fact({"latency": time_text(way_s, 2)}, why, Basis.GUESSED)
-        if queues := [service for service, role in self.roles.items() if role == "consumes" and self._is_fed(service)]:
+        if one_way_s := self.handlers.round_trip_s / 2.0:
+            why = "half the time that the fastest calls spent outside their servers"
+            sections["network", "same_zone"] = Fact({"latency": time_text(one_way_s, 2)}, why, Basis.GUESSED)
+        if queues := [
+            service for service, role in self.roles.items() if role == "consumes" and self._has_producer(service)
+        ]:
             broker = usual(BrokerStore).stand_in(queues, sum(map(self.per_s, queues)) > 500.0)
-            why = "stands for your broker: a queue for each consumer"
+            why = "represents your broker: a queue for each consumer"
             sections["stores", self.broker] = Fact(broker, why, Basis.ASSUMED)
         self.described.parts = {service: self._part(service) for service in self.endpoints}
         self._add_traffic()
-        sections[("play",)] = Fact(self._play(), "the sliders of dsim play", Basis.ASSUMED, is_block=True)
+        sections[("play",)] = Fact(self._play_controls(), "the sliders of dsim play", Basis.ASSUMED, is_block=True)
 
-    def _is_fed(self, service: str) -> bool:
+    def _has_producer(self, service: str) -> bool:
         return any(callee == service for _, callee in self.calls)
 
     def _part(self, service: str) -> SystemPart:
@@ -188,12 +190,14 @@ class Draft:
             {callee: max(policy.slowest_s for policy in policies) for callee, policies in calls.items()},
             {callee: max(policy.observed_attempts for policy in policies) for callee, policies in calls.items()},
             service not in self.recording.nameless,
-            *self._limit(service),
-            {callee: self._pool(pool) for callee, pool in pools.items() if pool},
+            *self._limit_text(service),
+            {callee: self._pool_text(pool) for callee, pool in pools.items() if pool},
         )
         shown = endpoints[self.endpoints[service][0]].shown
         if role == "pool":
-            part.remarks.append("a pool: what its caller does with a connection" + (f" to {shown}" if shown else ""))
+            part.remarks.append(
+                "a pool: the work that its caller does while holding a connection" + (f" to {shown}" if shown else "")
+            )
         elif role == "untraced":
             part.remarks.append("writes no spans")
         return part
@@ -201,15 +205,17 @@ class Draft:
     def _keys(self, service: str) -> Keys:
         capacity, role, found = self._capacity(service), self.roles[service], Keys()
         if capacity.instances > 1:
-            seen = {"untraced": "so many addresses were called", "pool": "so many pools"}
-            found["instances"] = Fact(capacity.instances, seen.get(role, "so many ran at once"), Basis.OBSERVED)
+            seen = {"untraced": "the number of addresses that were called", "pool": "the number of pools"}
+            found["instances"] = Fact(
+                capacity.instances, seen.get(role, "the number that ran concurrently"), Basis.OBSERVED
+            )
         found |= self._plan(service).keys
-        if role in ELSEWHERE and self.handlers.round_trip_s and "nodes" not in found:
-            why = "no network" if role == "pool" else "no network: its times include the way there"
-            found["zone"] = Fact(ELSEWHERE[role], why, Basis.GUESSED)
+        if role in ZONES_WITHOUT_NETWORK and self.handlers.round_trip_s and "nodes" not in found:
+            why = "no network" if role == "pool" else "no network: its times include the network latency"
+            found["zone"] = Fact(ZONES_WITHOUT_NETWORK[role], why, Basis.GUESSED)
         if concurrency := self._concurrency(service):
             found["concurrency"] = concurrency
-        if role == "consumes" and self._is_fed(service):
+        if role == "consumes" and self._has_producer(service):
             fails = self.recording.visits.failed[self.handlers.visits_of[self.endpoints[service][0]]].any()
             how = {"prefetch": capacity.workers} if capacity.workers and capacity.instances > 1 else {}
             queue = {f"{self.broker}.{service}": how | ({"failed": "discard"} if fails else {})}
@@ -220,8 +226,8 @@ class Draft:
         capacity, server = self._capacity(service), self._server(service)
         processes = server.processes.value if server.processes else 1
         if capacity.workers:
-            why = f"{capacity.waits:,} requests waited while {capacity.workers} were at work"
-            why += ", by the lengths of their spans" if capacity.is_inside else ""
+            why = f"{capacity.waits:,} requests waited while {capacity.workers} were being served"
+            why += ", judging by their span durations" if capacity.is_inside else ""
             return Fact({"threads": {"workers": capacity.workers}}, why, Basis.GUESSED)
         if server.is_event_loop:
             plan = self._plan(service)
@@ -238,7 +244,7 @@ class Draft:
 
     def _handler(self, number: int) -> FittedHandler:
         endpoint, steps = self.recording.endpoints[number], self.steps[number]
-        is_told = endpoint.role == "pool" or endpoint.shown.replace(" ", "_") == endpoint.name
+        is_self_explanatory = endpoint.role == "pool" or endpoint.shown.replace(" ", "_") == endpoint.name
         comment = ("messages of " if endpoint.role == "consumes" else "") + endpoint.shown[:60]
         callees = tuple(
             str(self.recording.endpoints[called]) for called in sorted(self.handlers.called.get(number, ()))
@@ -247,7 +253,7 @@ class Draft:
         handler = FittedHandler(
             steps,
             plan.basis if plan.is_known else Basis.OBSERVED,
-            "" if is_told else comment,
+            "" if is_self_explanatory else comment,
             len(steps) > 1,
             endpoint.shown,
         )
@@ -268,17 +274,17 @@ class Draft:
                 continue
             is_shared = len({repr((policy.timeout_s, policy.retry)) for policy in policies.values()}) == 1
             balance = self.balances.get((caller, callee))
-            keys = _keys(next(iter(policies.values())), bool(balance)) if is_shared else {}
+            keys = _policy_keys(next(iter(policies.values())), bool(balance)) if is_shared else {}
             if ("services", caller, "calls", callee) in self.asked:
                 unseen = [key for key in ("timeout", "retry") if key not in keys]
-                keys |= dict.fromkeys(unseen, Fact("none", "not seen: write yours", Basis.ASSUMED))
+                keys |= dict.fromkeys(unseen, Fact("none", "not seen: enter your value", Basis.ASSUMED))
             if pool := self.waiting.pools.get((caller, callee)):
                 keys |= _pool_keys(pool)
             if balance:
                 keys["balance"] = Fact(balance.policy, balance.why, Basis.GUESSED)
             found[callee] = keys
             for number, policy in policies.items() if not is_shared else ():
-                found[str(self.recording.endpoints[number])] = _keys(policy, bool(balance))
+                found[str(self.recording.endpoints[number])] = _policy_keys(policy, bool(balance))
         return found
 
     def _add_traffic(self) -> None:
@@ -307,56 +313,67 @@ class Draft:
                 balance = self.balances.get((endpoints[number].service, endpoints[callee].service))
                 if balance and balance.is_by_key:
                     return True
-                reached += [callee] * (callee not in reached)
+                if callee not in reached:
+                    reached.append(callee)
         return False
 
     def _limits(self) -> list[tuple[float, str, int]]:
-        """Threads and pools: the factor on the load at which each is full, its key, and its size. The fullest first."""
+        """Return each thread or pool limit as (load multiple at saturation, scenario key, size), the tightest first."""
         found, scale = [], self.traffic.scale
         for name in self.endpoints:
-            if (of := self._capacity(name)).workers:
-                found.append((saturation_factor(of, scale), f"services.{name}.concurrency.threads.workers", of.workers))
+            if (capacity := self._capacity(name)).workers:
+                found.append(
+                    (
+                        saturation_factor(capacity, scale),
+                        f"services.{name}.concurrency.threads.workers",
+                        capacity.workers,
+                    )
+                )
         for (caller, callee), pool in self.waiting.pools.items():
             key = "transport.tcp.max_connections" if pool.is_per_server else "limit.fixed.concurrent"
             if (caller, callee) in self.calls:
                 found.append((pool.saturation_factor(scale), f"services.{caller}.calls.{callee}.{key}", pool.size))
         return sorted(found)
 
-    def _play(self) -> dict[str, Any]:
+    def _play_controls(self) -> dict[str, Any]:
         loads = {name: saturation_factor(self._capacity(name), self.traffic.scale) for name in self.endpoints}
         first, limits = min(loads, key=lambda name: (loads[name], -self._capacity(name).mean)), self._limits()
         most = min(loads[first], 10.0, *(load for load, *_ in limits))
         found: dict[str, Any] = {"run.load": f"50%..{100 * min(max(math.ceil(most * 1.2), 2), 10)}%"}
         found |= {key: f"1..{4 * size}" for _, key, size in limits[:2]}
-        weighted = (isinstance(of.policy, dict) for (_, callee), of in self.balances.items() if callee == first)
+        weighted = (
+            isinstance(balance.policy, dict) for (_, callee), balance in self.balances.items() if callee == first
+        )
         if self.roles[first] != "pool" and (math.isfinite(loads[first]) or not limits) and not any(weighted):
             found[f"services.{first}.instances"] = f"1..{max(4, 2 * self._capacity(first).instances)}"
         for path in [path for path in self.asked if "calls" in path][:1]:
-            policy, key = _joined([*self.calls[str(path[1]), str(path[3])].values()]), ".".join(map(str, path))
+            policy, key = _combined_policy([*self.calls[str(path[1]), str(path[3])].values()]), ".".join(map(str, path))
             times = [time_text(float(f"{factor * policy.slowest_s:.1g}")) for factor in (0.5, 1.5, 4.0)]
             found |= {} if policy.timeout_s else {f"{key}.timeout": ["none", *dict.fromkeys(times)]}
             found |= {} if policy.retry else {f"{key}.retry": ["none", {"attempts": 2}, {"attempts": 3}]}
         return found
 
 
-def _joined(policies: list[InferredPolicy]) -> InferredPolicy:
-    """What is known of any of them."""
-    timeout_s = next((of.timeout_s for of in policies if of.timeout_s), None)
+def _combined_policy(policies: list[InferredPolicy]) -> InferredPolicy:
+    """Combine the policies of several endpoints: the slowest call, and the first known timeout and retry."""
+    timeout_s = next((policy.timeout_s for policy in policies if policy.timeout_s), None)
     return InferredPolicy(
-        max(of.slowest_s for of in policies), timeout_s, next((of.retry for of in policies if of.retry), None)
+        max(policy.slowest_s for policy in policies),
+        timeout_s,
+        next((policy.retry for policy in policies if policy.retry), None),
     )
 
 
 def _pool_keys(pool: ObservedPool) -> Keys:
-    why = f"{pool.waits:,} calls waited while {pool.size} were under way"
+    why = f"{pool.waits:,} calls waited while {pool.size} were in flight"
     if pool.is_per_server:
         value = {"tcp": {"max_connections": pool.size}}
         return {"transport": Fact(value, f"a pool for each server: {why}", Basis.GUESSED)}
     return {"limit": Fact({"fixed": {"concurrent": pool.size, "queue": UNBOUNDED}}, f"a pool: {why}", Basis.GUESSED)}
 
 
-def _keys(policy: InferredPolicy, is_random: bool) -> Keys:
-    """Where instances take turns, a retry goes to another one by itself."""
+def _policy_keys(policy: InferredPolicy, is_random: bool) -> Keys:
+    """Return the scenario keys of a policy. With round robin, a retry goes to another instance without a setting."""
     retry = policy.retry and policy.retry | ({"server": "another"} if is_random and policy.goes_elsewhere else {})
     keys = {"timeout": policy.timeout_s and time_text(policy.timeout_s), "retry": retry}
     return {key: Fact(value, policy.why[key], Basis.GUESSED) for key, value in keys.items() if value}

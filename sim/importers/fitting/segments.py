@@ -23,7 +23,7 @@ def request_numbers(recording: Recording) -> np.ndarray:
     return np.asarray(numbers[root])
 
 
-class Segments:
+class SelfTimeSegments:
     """The self time of all visits. The machine of an interval is its visit's instance.
 
     `visit` is the visit of each interval, and `rows` are the intervals of each service.

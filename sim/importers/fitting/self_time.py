@@ -1,4 +1,4 @@
-"""A service's own time, where only its whole latency was measured; and how much of that is work for a CPU."""
+"""Estimate a service's self time from its total latency, and split self time into CPU time and waiting."""
 
 from __future__ import annotations
 
@@ -15,29 +15,32 @@ from sim.importers.known import Basis, Fact, Keys, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import SHARES, SIZE, Draws
 from sim.model.forms.declared import DISTRIBUTION, read_declared
 
-LEAST_OWN = 0.02
-"""Of a latency, whatever its calls take."""
+MIN_SELF_SHARE = 0.02
+"""Minimum share of a latency that is self time, however long the calls take."""
 ALL_CPU, NO_CPU = 0.95, 0.001
 MAX_OUTSIDE = 0.6
-"""The most CPU time outside of self time that delays the response, as a share of the self time."""
-HELD_AT = np.array([0.1, 0.3, 0.5, 0.5, 0.7, 0.9, 0.97, 0.99, 0.99])
+"""Maximum CPU time outside of self time that delays the response, as a share of the self time."""
+MATCHED_QUANTILES = np.array([0.1, 0.3, 0.5, 0.5, 0.7, 0.9, 0.97, 0.99, 0.99])
 
 
-def evenly(sample_s: np.ndarray) -> np.ndarray:
-    """`SIZE` rising values of a rising sample."""
+def resample_sorted(sample_s: np.ndarray) -> np.ndarray:
+    """Resample a sorted sample to `SIZE` evenly spaced quantiles."""
     return np.asarray(sample_s[(SHARES * len(sample_s)).astype(int)])
 
 
-def rest_of(whole_s: np.ndarray, part_s: np.ndarray) -> np.ndarray:
-    """What must be added to `part_s`, drawn by itself, to give `whole_s`: the difference of the means, in the shape
-    that meets the quantiles best. All have `SIZE` values; those of `whole_s` and of the result rise."""
+def deconvolve(whole_s: np.ndarray, part_s: np.ndarray) -> np.ndarray:
+    """Return a sample that gives `whole_s` when added to independent draws of `part_s`.
+
+    Its mean is the difference of the means, and its shape matches the quantiles best. All samples have `SIZE` values;
+    `whole_s` and the result are sorted.
+    """
     if not part_s.any():
         return whole_s
-    mean_s = max(float(whole_s.mean() - part_s.mean()), LEAST_OWN * float(whole_s.mean()))
-    z, at = special.ndtri(SHARES), (HELD_AT * SIZE).astype(int)
+    mean_s = max(float(whole_s.mean() - part_s.mean()), MIN_SELF_SHARE * float(whole_s.mean()))
+    z, at = special.ndtri(SHARES), (MATCHED_QUANTILES * SIZE).astype(int)
     apart_s = np.sort(np.maximum(whole_s - np.sort(part_s), 1e-3 * mean_s))
     shapes = [np.exp(sigma * z) for sigma in (0.0, 0.15, 0.3, 0.5, 0.75, 1.0, 1.25, 1.5)]
-    shapes += [-np.log1p(-SHARES), *(of**power for of in (whole_s, apart_s) for power in (1.0, 1.15, 1.4))]
+    shapes += [-np.log1p(-SHARES), *(base_s**power for base_s in (whole_s, apart_s) for power in (1.0, 1.15, 1.4))]
     mixed_s = Draws().shuffled(np.sort(part_s))
 
     def miss(rest_s: np.ndarray) -> float:
@@ -55,7 +58,7 @@ def without_queueing(self_s: np.ndarray, scale: float) -> np.ndarray:
 
 
 @dataclass(frozen=True)
-class Work:
+class CpuSplit:
     """How the self time of an endpoint divides into CPU time and waiting."""
 
     cpu_share: float = 0.0
@@ -67,13 +70,16 @@ class Work:
     """CPU time for each request that does not delay the response."""
 
     @staticmethod
-    def of_demand(cpu_s: float, self_s: float, why: str) -> Work:
-        """Place all of a CPU demand. What exceeds the self time is spent in client libraries and in the server's own
-        code; beyond `MAX_OUTSIDE`, it is background work such as garbage collection."""
+    def from_demand(cpu_s: float, self_s: float, why: str) -> CpuSplit:
+        """Distribute a CPU demand over an endpoint's time.
+
+        CPU time beyond the self time is spent in client libraries and in the server's own code. Beyond `MAX_OUTSIDE`,
+        it is background work such as garbage collection.
+        """
         if cpu_s <= ALL_CPU * self_s:
-            return Work(cpu_s / self_s, why)
+            return CpuSplit(cpu_s / self_s, why)
         foreground_s = min(cpu_s, (1.0 + MAX_OUTSIDE) * self_s)
-        return Work(1.0, why, foreground_s / max(self_s, 1e-9), cpu_s - foreground_s)
+        return CpuSplit(1.0, why, foreground_s / max(self_s, 1e-9), cpu_s - foreground_s)
 
     def steps(self, self_s: np.ndarray, comment: str, scale_s: float = 0.0) -> list[Said]:
         """Return the steps for a sample of self times. `scale_s` is as for `fit_distribution`."""
@@ -85,12 +91,12 @@ class Work:
                     {"cpu": fit_distribution(self.scale * self_s, scale_s)}, f"{comment}; all of it CPU, by {self.why}"
                 )
             ]
-        mean_s, self_s = float(self_s.mean()), evenly(np.sort(np.maximum(self_s, 1e-6)))
+        mean_s, self_s = float(self_s.mean()), resample_sorted(np.sort(np.maximum(self_s, 1e-6)))
         self_s, scale_s = self_s * mean_s / self_s.mean() + 1e-9, max(scale_s, mean_s)
         cpu_s = self.cpu_share * self_s
-        if cpu_s.mean() < self_s[SIZE // 10]:  # Nearly all had time for it, so the long ones have waited.
+        if cpu_s.mean() < self_s[SIZE // 10]:  # Nearly all requests were long enough for it, so the longer ones waited.
             cpu_s = np.full(SIZE, cpu_s.mean())
-        waiting = Said({"io": fit_distribution(rest_of(self_s, cpu_s), scale_s)}, f"{comment}, less the CPU")
+        waiting = Said({"io": fit_distribution(deconvolve(self_s, cpu_s), scale_s)}, f"{comment}, less the CPU")
         return [Said({"cpu": fit_distribution(cpu_s, scale_s)}, f"by {self.why}"), waiting]
 
     def background(self) -> list[Said]:
@@ -101,19 +107,21 @@ class Work:
         return [Said({"parallel": {"need": 1, "of": branches}}, f"more CPU than the requests took, by {self.why}")]
 
 
-def sample_of(law: Any) -> np.ndarray:
-    """Of a law as it stands in a scenario."""
+def sample_distribution(distribution: Any) -> np.ndarray:
+    """Return a sorted sample, with the exact mean, of a distribution in scenario syntax."""
     from sim.core.distributions import draw_many
 
-    declared = read_declared(DISTRIBUTION, law, None)
+    declared = read_declared(DISTRIBUTION, distribution, None)
     drawn = np.sort(draw_many(declared, np.uint64(1), SIZE))
     return np.asarray(drawn * declared.mean() / drawn.mean())
 
 
-def cores_for(known: SystemFacts, part: SystemPart, busy: float) -> Keys:
-    """So many that hardly a request waits for one: such waits are in the recorded times already. `busy`: cores of one
-    instance, at the peak. Nothing where manifests say it."""
+def assumed_cores(known: SystemFacts, part: SystemPart, busy: float) -> Keys:
+    """Return a `cores` setting at which requests hardly queue, since the recorded times include queueing already.
+
+    `busy` is the peak number of busy cores per instance. Return no setting if manifests configure the limits.
+    """
     if {"cores", "concurrency"} & part.keys.keys() or any(path[0] == "nodes" for path in known.sections):
         return {}
     cores = math.ceil(busy + 2.5 * math.sqrt(busy) + 0.3)
-    return {"cores": Fact(cores, f"assumed: enough for the {busy:.2g} that are busy; write yours", Basis.ASSUMED)}
+    return {"cores": Fact(cores, f"assumed: enough for the {busy:.2g} that are busy; enter your value", Basis.ASSUMED)}

@@ -22,7 +22,7 @@ from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.flows import DEFAULT_PER_S, RequestFlows
 from sim.importers.fitting.graph import CallGraph
 from sim.importers.fitting.measured import MetricsHandlerFitter
-from sim.importers.fitting.self_time import cores_for, sample_of
+from sim.importers.fitting.self_time import assumed_cores, sample_distribution
 from sim.importers.fitting.suspicions import FEW
 from sim.importers.fitting.yaml_text import Said
 from sim.importers.known import (
@@ -45,16 +45,16 @@ WORK = {
     "database": {"io": "exponential(1ms)"},
     "broker": {"io": "exponential(1ms)"},
 }
-"""What a request is assumed to take, by role."""
+"""The assumed work of a request, by role."""
 WORK_RANGE = 30.0, 0.2
 """Factors on the assumed CPU time of a service whose requests were not timed."""
 
 
-class Sketch:
-    """`described` is the system, before the settings of its parts are merged into it.
+class MetricsDraft:
+    """Describes a system without traces. `described` is the result, before configured settings are merged into it.
 
     Args:
-        per_s: the rate of all requests, if the user knows it.
+        per_s: the total request rate, if the user knows it.
     """
 
     def __init__(self, name: str, known: SystemFacts, per_s: float | None) -> None:
@@ -65,16 +65,16 @@ class Sketch:
                 f"{listed(known.read)}: {found if known.parts else 'no workload'}; must have one that serves requests"
             )
         self.per_s = per_s
-        self.parts = {of: self.graph.parts[of] for of in self.graph.order}
+        self.parts = {part_name: self.graph.parts[part_name] for part_name in self.graph.order}
         self.queues = {
-            broker: [of for of, at in self.graph.consumes.items() if at == broker]
+            broker: [part_name for part_name, at in self.graph.consumes.items() if at == broker]
             for broker in self.graph.consumes.values()
         }
-        """By broker: one for each consumer."""
+        """The queues of each broker, one per consumer."""
         self.described, self.inferred = SystemFacts(), infer_database_times(self.graph)
         self.stores = {name: store for name, part in self.parts.items() if (store := self._store(part))}
         self.flows = RequestFlows(self.graph, per_s)
-        self.measured = MetricsHandlerFitter(self.flows, self._call, _work)
+        self.measured = MetricsHandlerFitter(self.flows, self._call, _assumed_step)
         self.arrivals = TrafficBuilder(name, self.measured, per_s is not None)
         workloads = (self._workload(part) for part in self.parts.values() if part.name not in self.stores)
         self.workloads = {workload.part.name: workload for workload in workloads if workload}
@@ -84,19 +84,20 @@ class Sketch:
         unrelated = [name for name in self.graph.entries if name in self.workloads and self.workloads[name].measured]
         if len(unrelated) > 1 and not known.links:
             known.warnings.append(
-                f"Nothing says whether {listed(first_few(unrelated, 4))} call each other or share a machine. Each got "
+                f"The input does not show whether {listed(first_few(unrelated, 4))} call each other or share a machine. Each got "
                 "users and cores of its own, so the capacity may be several times too high; add manifests or traces."
             )
-        if unused := [of for of in self.graph.parts if of not in self.parts]:
-            known.notes.append(f"Nobody is known to call {listed(first_few(unused, 6))}; left out.")
+        if unused := [part_name for part_name in self.graph.parts if part_name not in self.parts]:
+            known.notes.append(f"No caller is known for {listed(first_few(unused, 6))}; left out.")
 
     def _store(self, part: SystemPart) -> Fact | None:
-        """A broker without consumers, and a store that users call, are plain services."""
+        """Return a part's entry under `stores`, or None. Brokers without consumers and stores that users call are
+        services."""
         if part.name in self.queues:
             kind = self._kind(part) or usual(BrokerStore)
             assert issubclass(kind, BrokerStore)
-            why = f"{part.origin}: a queue for each consumer" + ", in a broker that dsim has" * (part.store is None)
-            return self._sized(part, kind.stand_in(self.queues[part.name], is_busy=False), why)
+            why = f"{part.origin}: a queue for each consumer" + (", in a built-in broker" if part.store is None else "")
+            return self._sized_store(part, kind.stand_in(self.queues[part.name], is_busy=False), why)
         if (
             part.store is None
             or part.name in self.inferred
@@ -105,20 +106,21 @@ class Sketch:
             or self.graph.calls[part.name]
         ):
             return None
-        return self._sized(part, part.store.value, part.origin)
+        return self._sized_store(part, part.store.value, part.origin)
 
-    def _sized(self, part: SystemPart, store: dict[str, Any], why: str) -> Fact:
-        """With as many brokers as run. Of other servers, their number alone does not say how they work together."""
+    def _sized_store(self, part: SystemPart, store: dict[str, Any], why: str) -> Fact:
+        """Return a store's entry with its configured size. Only brokers are counted, since other stores also need a
+        topology."""
         ((kind, keys),) = store.items()
-        has_brokers = any(of.name == "brokers" for of in fields(STORES[kind]))
+        has_brokers = any(setting.name == "brokers" for setting in fields(STORES[kind]))
         if has_brokers and part.store and "instances" in part.keys:
-            keys = {"brokers": _count(part)} | keys
-        elif _count(part) > 1 and "replicas" not in keys:
-            text = f"{part.name} has {_count(part)} servers ({part.keys['instances'].why}), and the scenario has one."
-            self.known.warnings.append(f"{text} Write under stores how they work together.")
+            keys = {"brokers": _instance_count(part)} | keys
+        elif _instance_count(part) > 1 and "replicas" not in keys:
+            text = f"{part.name} has {_instance_count(part)} servers ({part.keys['instances'].why}), and the scenario has one."
+            self.known.warnings.append(f"{text} Describe their topology under stores.")
         if (cores := part.cpu_limit) and any(field.name == "nodes" for field in fields(STORES[kind])):
             self.described.sections["nodes", part.name] = replace(
-                cores, value={"count": _count(part), "cores": cores.value}
+                cores, value={"count": _instance_count(part), "cores": cores.value}
             )
             keys = keys | {"nodes": part.name}
         return Fact({kind: keys}, why, Basis.CONFIGURED if part.store else Basis.ASSUMED)
@@ -138,7 +140,7 @@ class Sketch:
         self_s = max(self_s or (measured.cpu_s if measured else 0.0), 1e-6)
         is_store = part.role == "database"
         return ServiceWorkload(
-            part, part.server, per_s, _count(part), self_s, is_store=is_store, peak=peak, measured=measured
+            part, part.server, per_s, _instance_count(part), self_s, is_store=is_store, peak=peak, measured=measured
         )
 
     def _describe(self) -> None:
@@ -173,12 +175,12 @@ class Sketch:
             latency = self.flows.served[part.name].latency
             mean = self.flows.rates[part.name] * self.arrivals.peak * (latency.mean_s if latency else 0.0)
             service.unknowns["concurrency"] = unknown_worker_limit(
-                part.name, likely_peak(mean / _count(part)), is_store=part.role == "database"
+                part.name, likely_peak(mean / _instance_count(part)), is_store=part.role == "database"
             )
         elif not workload and part.name not in self.measured.self_time_s:
             self._assume_work(part, service)
         if broker := self.graph.consumes.get(part.name):
-            why = "guessed: it knows the broker, and nobody calls it"
+            why = "guessed: it has the broker's address and no callers"
             service.keys["consume"] = Fact({f"{broker}.{part.name}": {}}, why, Basis.GUESSED)
         return service
 
@@ -193,7 +195,7 @@ class Sketch:
         """Give the assumed CPU time its range, and enough cores for the load that the service was seen to carry."""
         busy = self._assumed_busy(part)
         if busy > 0.3:
-            service.keys |= cores_for(self.known, part, busy)
+            service.keys |= assumed_cores(self.known, part, busy)
         if part.role == "service":
             cores = limit.value if (limit := part.cpu_limit) else service.keys["cores"].value if service.keys else 1
             high = max(min(WORK_RANGE[0], 0.9 * cores / busy if busy else math.inf), 1.0)
@@ -202,7 +204,7 @@ class Sketch:
 
     def _suspicion(self, part: SystemPart, load: MeasuredLoad) -> str:
         if (plan := self.plans.get(part.name)) and plan.utilization > 0.15:
-            return f"The recorded times of {part.name} include queueing, which metrics only allow to estimate."
+            return f"The recorded times of {part.name} include queueing, which can only be estimated from metrics."
         if {"cores", "concurrency"} & part.keys.keys():
             return f"The recorded times of {part.name} include its waits, and its limits make requests wait again."
         if self.graph.calls[part.name] and not load.own:
@@ -214,9 +216,14 @@ class Sketch:
         )
 
     def _assumed_busy(self, part: SystemPart) -> float:
-        """Cores of an instance. Work that is only assumed must not overload what was seen to carry its load."""
-        work_s = sample_of(WORK[part.role]["cpu"]).mean() if self.flows.has_rates and "cpu" in WORK[part.role] else 0.0
-        return float(work_s * self.flows.rates[part.name] * self.arrivals.peak / _count(part))
+        """Return the cores that the assumed work keeps busy in one instance, which must not overload it at the recorded
+        rate."""
+        work_s = (
+            sample_distribution(WORK[part.role]["cpu"]).mean()
+            if self.flows.has_rates and "cpu" in WORK[part.role]
+            else 0.0
+        )
+        return float(work_s * self.flows.rates[part.name] * self.arrivals.peak / _instance_count(part))
 
     def _call(self, link: ServiceLink) -> list[Said]:
         why = f"guessed: {link.why}" if link.basis < Basis.CONFIGURED else link.why
@@ -227,30 +234,34 @@ class Sketch:
 
     def _assumptions(self) -> Iterator[Assumption]:
         first = self.graph.entries[0]
-        yield from self._of_rates()
-        if untimed := [of for of in self.parts if of not in self.measured.self_time_s and of not in self.stores]:
+        yield from self._rate_assumptions()
+        if untimed := [
+            service for service in self.parts if service not in self.measured.self_time_s and service not in self.stores
+        ]:
             if not self.measured.self_time_s:
                 assumed = "1 ms of CPU was assumed for all; give traces, metrics, or a log with times."
                 yield Assumption(
-                    0.0, "How long does each service work?", assumed, "steps: [{cpu: 5ms}]", ("services", untimed[0])
+                    0.0,
+                    "What is the self time of each service?",
+                    assumed,
+                    "steps: [{cpu: 5ms}]",
+                    ("services", untimed[0]),
                 )
-            elif working := [of for of in untimed if self.parts[of].role not in ("proxy", "split")]:
-                question, assumed = f"How long is the work of {listed(first_few(working, 4))}?", "1 ms was assumed."
+            elif working := [service for service in untimed if self.parts[service].role not in ("proxy", "split")]:
+                question, assumed = f"What is the self time of {listed(first_few(working, 4))}?", "1 ms was assumed."
                 yield Assumption(0.0, question, assumed, "steps: [{cpu: 5ms}]", ("services", working[0]))
         links = [link for name in self.parts for link in self.graph.calls[name]]
         if guessed := [link for link in links if link.basis < Basis.CONFIGURED]:
-            how = "one of them" if self.graph.is_wide else "each once, one after the other"
-            assumed = (
-                f"{len(guessed)} calls were guessed from variables and the order of starts; a service makes {how}."
-            )
+            how = "one of them" if self.graph.is_wide else "each once, sequentially"
+            assumed = f"{len(guessed)} calls were guessed from variables and the startup order; a service makes {how}."
             path = "services", guessed[0].caller
-            yield Assumption(0.0, "Who calls whom?", assumed, "steps: [{call: stock}]", path)
-        yield from self._of_measured()
+            yield Assumption(0.0, "Which services call which?", assumed, "steps: [{call: stock}]", path)
+        yield from self._measured_service_assumptions()
         if alone := [name for name in self.graph.entries if not self.parts[name].is_entry and name != first]:
             question, assumed = f"Who calls {listed(first_few(alone, 4))}?", "Each got users of its own."
             yield Assumption(0.0, question, assumed, f"steps: [{{call: {alone[0]}}}]", ("services", first))
 
-    def _of_rates(self) -> Iterator[Assumption]:
+    def _rate_assumptions(self) -> Iterator[Assumption]:
         sources = dict(zip(self.flows.users, self.arrivals.sources, strict=True))
         unknown = [name for name in sources if name not in self.flows.basis]
         if not self.per_s and not self.flows.has_rates:
@@ -258,16 +269,16 @@ class Sketch:
             hint = hint if self.flows.served else "give --rate, metrics or an access log"
             path = "traffic", next(iter(sources.values()))
             assumed = f"{format_rate(DEFAULT_PER_S)} were assumed; {hint}."
-            yield Assumption(0.0, "How many requests come?", assumed, "arrivals: poisson(200/s)", path)
+            yield Assumption(0.0, "What is the request rate?", assumed, "arrivals: poisson(200/s)", path)
         elif self.flows.basis and unknown:
-            question = f"How many requests come to {listed(first_few(unknown, 4))}?"
-            assumed, path = "No rate was measured there; few were assumed.", ("traffic", sources[unknown[0]])
+            question = f"What is the request rate of {listed(first_few(unknown, 4))}?"
+            assumed, path = "No rate was measured there; a low one was assumed.", ("traffic", sources[unknown[0]])
             yield Assumption(0.0, question, assumed, "arrivals: poisson(200/s)", path)
 
-    def _of_measured(self) -> Iterator[Assumption]:
-        """The busiest first."""
+    def _measured_service_assumptions(self) -> Iterator[Assumption]:
+        """Yield the assumptions about services with measured latencies, the busiest first."""
         timed = [name for name in self.measured.self_time_s if name not in self.stores]
-        for name in sorted(timed, key=lambda of: -self.flows.rates[of] * self.measured.self_time_s[of]):
+        for name in sorted(timed, key=lambda service: -self.flows.rates[service] * self.measured.self_time_s[service]):
             latency, path = self.flows.served[name].latency, ("services", name)
             if latency and latency.sample_s[len(latency.sample_s) // 2] < latency.seen_s[0] < math.inf:
                 assumed = (
@@ -290,9 +301,9 @@ class Sketch:
                 yield replace(cpu, from_load=0.0)
 
 
-def _work(part: SystemPart) -> Said:
+def _assumed_step(part: SystemPart) -> Said:
     return Said(WORK[part.role], "only a name" if part.role == "split" else "assumed")
 
 
-def _count(part: SystemPart) -> int:
+def _instance_count(part: SystemPart) -> int:
     return int(part.keys["instances"].value) if "instances" in part.keys else 1

@@ -26,7 +26,7 @@ MAX_SAMPLES = 6000
 BLOCKS = 30
 """The standard error treats this many consecutive periods as independent."""
 SIGNIFICANT = 4.0
-"""Standard errors from which a slowdown counts as observed."""
+"""Number of standard errors above which a slowdown counts as observed."""
 MIN_OVERLAPS = 10
 PARTIAL = 16.0
 """The chi-square that the prior charges an estimate whose CPU share is near 0 instead of 1."""
@@ -36,7 +36,7 @@ REJECTED = 9.0
 
 @dataclass(frozen=True)
 class Intervals:
-    """Periods of work. All arrays have one entry an interval."""
+    """Periods of work. All arrays have one entry per interval."""
 
     start_s: np.ndarray
     end_s: np.ndarray
@@ -74,7 +74,7 @@ class Intervals:
         return replace(self, machine=np.zeros_like(self.machine))
 
 
-class Timeline:
+class ConcurrencyTimeline:
     """The number of intervals in progress on each machine, over time."""
 
     def __init__(self, intervals: Intervals) -> None:
@@ -83,7 +83,7 @@ class Timeline:
         order = np.argsort(edges_s, kind="stable")
         self.times_s = edges_s[order]
         self.level = np.cumsum(np.where(order < len(intervals), -1, 1))
-        """From each time until the next."""
+        """The number of intervals in progress from each time until the next."""
 
     def shifted(self, intervals: Intervals) -> tuple[np.ndarray, np.ndarray]:
         """Lay the machines one after another on a single time axis."""
@@ -122,12 +122,12 @@ def rivals_at_start(intervals: Intervals, rivals: Intervals, offset_s: float = -
     def by_request(part: Intervals) -> Intervals:
         return replace(part, machine=(part.machine * 7919 + part.request) % 1021)
 
-    siblings = Timeline(by_request(rivals)).at_start(by_request(intervals), offset_s)
-    return np.asarray(np.maximum(Timeline(rivals).at_start(intervals, offset_s) - siblings, 0))
+    siblings = ConcurrencyTimeline(by_request(rivals)).at_start(by_request(intervals), offset_s)
+    return np.asarray(np.maximum(ConcurrencyTimeline(rivals).at_start(intervals, offset_s) - siblings, 0))
 
 
 @cache
-def speeds(share: float, cores: int, levels: int = MAX_LEVEL + 1) -> np.ndarray:
+def relative_speeds(share: float, cores: int, levels: int = MAX_LEVEL + 1) -> np.ndarray:
     """Return the speed of each interval while 0, 1 … `levels` - 1 are in progress; 1 is the speed of one alone."""
     count = np.arange(1, levels)
     if share <= 0.0:
@@ -144,7 +144,7 @@ def speeds(share: float, cores: int, levels: int = MAX_LEVEL + 1) -> np.ndarray:
 
 
 @dataclass(frozen=True)
-class Slowdown:
+class SlowdownEstimate:
     """The estimate for one number of cores. It is made on the scale of `share`², where its error is about normal."""
 
     cores: int
@@ -159,13 +159,13 @@ class Slowdown:
         return self.bound(0.0)
 
     def bound(self, errors: float) -> float:
-        """Return the share that lies so many standard errors above the estimate, within 0 and 1."""
+        """Return the share that lies `errors` standard errors above the estimate, clipped to [0, 1]."""
         if not math.isfinite(self.error):
             return float(errors > 0.0)
         return math.sqrt(min(max(max(self.squared, 0.0) + errors * self.error, 0.0), 1.0))
 
 
-class Evidence:
+class SlowdownEstimator:
     """Tests hypotheses about one set of intervals.
 
     Args:
@@ -173,7 +173,7 @@ class Evidence:
     """
 
     def __init__(self, intervals: Intervals, *, by_request: bool = False) -> None:
-        timeline = Timeline(intervals)
+        timeline = ConcurrencyTimeline(intervals)
         self.levels = min(int(timeline.level.max()), MAX_LEVEL) + 1
         is_first = np.append(True, np.diff(intervals.request) != 0) if by_request else np.ones(len(intervals), bool)
         step = max(math.ceil(is_first.sum() * max(self.levels / 16, 1.0) / MAX_SAMPLES), 1)
@@ -193,15 +193,15 @@ class Evidence:
 
     def _residuals(self, share: float, cores: int) -> np.ndarray:
         """Return the logarithm of each sample's work relative to its kind. Very short samples count for little."""
-        work_s = self.by_level @ speeds(share, cores, self.levels)
+        work_s = self.by_level @ relative_speeds(share, cores, self.levels)
         logs = np.log(work_s + 0.3 * self._kind_means(work_s) + 1e-9)
         return np.asarray(logs - self._kind_means(logs))
 
-    def _fit(self, cores: int) -> Slowdown:
+    def _fit(self, cores: int) -> SlowdownEstimate:
         """Estimate the CPU share for this number of cores."""
         excess = np.maximum(self.met + 1.0 - cores, 0.0)
         if np.count_nonzero(excess) < MIN_OVERLAPS or not np.ptp(excess):
-            return Slowdown(cores, 0.0, math.inf, self._misfit(self._residuals(0.0, cores)))
+            return SlowdownEstimate(cores, 0.0, math.inf, self._misfit(self._residuals(0.0, cores)))
         instrument = (excess - self._kind_means(excess)) * self.weight
         moments = [float(instrument @ self._residuals(0.0, cores))]
         noise = self._noise(instrument, self._residuals(0.0, cores))
@@ -216,7 +216,7 @@ class Evidence:
         low, high = np.clip([centre - 2.0 * remaining, centre + 2.0 * remaining], falling[0], falling[-1])
         slope = float(np.ptp(np.interp([low, high], falling, squares))) / max(high - low, 1e-12)
         error = max(float(slope * remaining), 1e-4) if slope else math.inf
-        return Slowdown(cores, squared, error, self._misfit(residuals), self._is_observed(cores, residuals))
+        return SlowdownEstimate(cores, squared, error, self._misfit(residuals), self._is_observed(cores, residuals))
 
     def _is_observed(self, cores: int, fitted: np.ndarray) -> bool:
         """Return whether other requests explain a significant part of the slowdown; its own parts do not count."""
@@ -239,7 +239,7 @@ class Evidence:
         squares = np.bincount(self.met, self.weight**2 * (residuals**2 + 0.05**2))
         return float(np.sum(np.bincount(self.met, weighted) ** 2 / np.maximum(squares, 1e-12)))
 
-    def candidates(self, max_cores: int) -> list[Slowdown]:
+    def candidates(self, max_cores: int) -> list[SlowdownEstimate]:
         """Return the estimates for all numbers of cores that the data does not reject, the most plausible first."""
         counts = [cores for cores in CORES if cores <= max(min(max_cores, self.levels - 2), 1)]
         if not any(self.fit(cores).is_observed for cores in counts if cores in (1, 3, 8, 24)):
@@ -249,7 +249,7 @@ class Evidence:
         possible = [observed[0], *(more for more in observed[1:] if more.squared - 2.0 * more.error <= 1.0)]
         dispersion = max(min(estimate.misfit for estimate in possible) / self.levels, 1.0)
 
-        def penalty(estimate: Slowdown) -> float:
+        def penalty(estimate: SlowdownEstimate) -> float:
             """Work that needs a core is usually all CPU time, and small machines are more common than large ones."""
             distance = (estimate.squared - 1.0) / estimate.error
             is_unusual = distance < 0.0 or estimate.cores > 1
@@ -302,7 +302,7 @@ def exclusive_share(intervals: Intervals, slack_s: float) -> tuple[float, float]
     Returns None where no such hand-overs are observed.
     """
     owner = intervals.request
-    start_s, end_s = Timeline(intervals).shifted(intervals)
+    start_s, end_s = ConcurrencyTimeline(intervals).shifted(intervals)
     margin_s, starts_s = 1.5 * slack_s + 1e-4, np.sort(start_s)
     per_s = len(intervals) / max(len(np.unique(intervals.machine)) * float(np.ptp(intervals.start_s)), 1e-9)
     is_long = intervals.length_s > 3.0 * margin_s

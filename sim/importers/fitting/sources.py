@@ -1,4 +1,4 @@
-"""What `dsim fit` is given, sorted by what is in it: traces, and what all else knows."""
+"""Classify the inputs of `dsim fit` by their content, and read all but the traces."""
 
 from __future__ import annotations
 
@@ -26,10 +26,10 @@ from sim.importers.telemetry.documents import NAMED, STANDARD_INPUT, first_bytes
 from sim.importers.telemetry.protobuf import is_protobuf
 
 NEEDED = "must be traces, Compose files, manifests of Kubernetes, metrics of Prometheus, access logs, or load tests"
-HEAD = 1 << 16
-"""Bytes by which a file's kind is told."""
+HEAD_BYTES = 1 << 16
+"""Number of leading bytes from which a file's kind is detected."""
 IN_FOLDERS = re.compile(r"\.(ya?ml|prom|metrics|txt|log|csv|tsv|jtl|pb|binpb|proto)(\.|$)", re.IGNORECASE)
-"""Read in folders, beside those that are named like traces."""
+"""File names that are read in folders, in addition to those named like traces."""
 _YAML = re.compile(r"^[ \"']*(apiVersion|kind|services|version|include|image|build)[\"']? *:", re.MULTILINE)
 _JSON = re.compile(
     r'\s*\{(?:\s*"(?:apiVersion|kind|metadata|spec|items|services|networks)"\s*:|\s*"name"\s*:\s*"[^"]*",\s*"(?:services|networks)")'
@@ -40,27 +40,32 @@ _PLAIN_COMPOSE = re.compile(r"(docker-)?compose\.ya?ml")
 
 @dataclass
 class Sources:
+    """The inputs of `dsim fit`: trace files, facts from the other sources, and load-test stages."""
+
     traces: list[Path] = field(default_factory=list)
     known: list[SystemFacts] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     merged: set[str] = field(default_factory=set)
-    """Services of metrics that are part of others by now."""
+    """Names of services in the metrics that were merged into others."""
     stages: list[Stage] = field(default_factory=list)
     """The stages of all load tests. Their notes are not in `notes`."""
 
 
 def read_sources(
-    places: Iterable[str | Path], since_s: float | None = None, same: Mapping[str, str] | None = None
+    locations: Iterable[str | Path], since_s: float | None = None, same: Mapping[str, str] | None = None
 ) -> Sources:
-    """What is of no other kind is taken for traces. `since_s`: of how long a server is asked. Raises: DsimError."""
-    sorting = _Sorting(Monitoring(since_s, same))
-    for place in dict.fromkeys(places):
-        sorting.add(place)
+    """Read files, folders and Prometheus addresses. Files of no other kind are treated as traces.
+
+    `since_s` is the time range to query from a server. Raises: DsimError.
+    """
+    sorting = _SourceClassifier(Monitoring(since_s, same))
+    for location in dict.fromkeys(locations):
+        sorting.add(location)
     return sorting.sources()
 
 
 def is_load_test(file: Path) -> bool:
-    """Tell whether a file is the result of a load test. Raises: DsimError."""
+    """Return whether a file is the result of a load test. Raises: DsimError."""
     is_regular = file.is_file() or str(file) == STANDARD_INPUT  # looking into a pipe would consume it
     return is_regular and file.suffix.lower() not in (".yaml", ".yml") and format_of(file) is not None
 
@@ -71,25 +76,25 @@ def files_in(folder: Path) -> list[Path]:
     return sorted(file for file in inside if NAMED.search(file.name) or IN_FOLDERS.search(file.name))
 
 
-def read_objects(places: Iterable[str | Path]) -> list[Map]:
-    """Only the manifests of Kubernetes. Raises: DsimError."""
-    sorting = _Sorting(Monitoring(None))
-    for place in dict.fromkeys(places):
-        sorting.add(place)
+def read_objects(locations: Iterable[str | Path]) -> list[Map]:
+    """Return only the Kubernetes objects among the inputs. Raises: DsimError."""
+    sorting = _SourceClassifier(Monitoring(None))
+    for location in dict.fromkeys(locations):
+        sorting.add(location)
     return sorting.objects
 
 
-def is_scenario(place: Path) -> bool:
-    """Might it be one? Its mistakes are for its own reader to tell."""
-    if place.is_dir():
+def is_scenario(location: Path) -> bool:
+    """Return whether a file may be a scenario. Validation is left to the scenario reader."""
+    if location.is_dir():
         return False
-    head = decoded(first_bytes(place, HEAD))
+    head = decoded(first_bytes(location, HEAD_BYTES))
     if re.search(r"(?:^|[{,]\s*)[\"']?(scenario|traffic|variants)[\"']?\s*:", head, re.MULTILINE):
         return True
-    return place.suffix.lower() in (".yaml", ".yml") and not re.search(r"\b(image|build|apiVersion)[\"']? *:", head)
+    return location.suffix.lower() in (".yaml", ".yml") and not re.search(r"\b(image|build|apiVersion)[\"']? *:", head)
 
 
-class _Sorting:
+class _SourceClassifier:
     def __init__(self, monitoring: Monitoring) -> None:
         self.monitoring = monitoring
         self.traces: list[Path] = []
@@ -97,24 +102,26 @@ class _Sorting:
         self.nginx: list[Path] = []
         """Configurations of nginx that were named; they belong to a service of the Compose files."""
         self.objects: list[Map] = []
-        """Of Kubernetes."""
+        """The Kubernetes objects."""
         self.load_tests: list[list[Stage]] = []
         self.unbuilt: list[str] = []
-        """What to run for the kustomizations and charts in folders."""
+        """Messages with the command to run for each kustomization or Helm chart found in a folder."""
         self.left_out: list[str] = []
-        """Files of folders, each with the reason."""
+        """The files in folders that were skipped, each with the reason."""
 
-    def add(self, place: str | Path) -> None:
-        if ADDRESS.match(str(place)):
-            return self.monitoring.ask(str(place))
-        path = Path(place)
+    def add(self, location: str | Path) -> None:
+        if ADDRESS.match(str(location)):
+            return self.monitoring.ask(str(location))
+        path = Path(location)
         if not path.is_dir():
             if str(path) != STANDARD_INPUT and not path.exists():
-                shown = str(place).rpartition("@")[2] if ":" in str(place) else place  # an address, with a password
+                shown = (
+                    str(location).rpartition("@")[2] if ":" in str(location) else location
+                )  # an address, with a password
                 raise DsimError(
                     f"{shown}: there is no such file or folder; give files, a folder, -, or http://HOST:9090"
                 )
-            return self._file(path, is_named=True)
+            return self._add_file(path, is_named=True)
         inside = [file for file in path.rglob("*") if file.is_file() and not _is_hidden(file.relative_to(path))]
         named = [file for file in inside if NAMED.search(file.name) or IN_FOLDERS.search(file.name)]
         if not named:
@@ -128,30 +135,31 @@ class _Sorting:
         named = [file for file in named if file.name == "Chart.yaml" or charts.isdisjoint(file.parents)]
         for file in sorted(named, key=lambda file: (file.parent, not _PLAIN_COMPOSE.fullmatch(file.name), file.name)):
             try:
-                self._file(file, is_named=False)
+                self._add_file(file, is_named=False)
             except DsimError as error:
                 self.left_out.append(str(error))
-        return self._as_compose_chooses(path, before)
+        return self._select_compose_files(path, before)
 
-    def _as_compose_chooses(self, folder: Path, first: int) -> None:
-        """Of a folder with a `compose.yaml`, that and its override. Others may be its parts, or for other purposes."""
+    def _select_compose_files(self, folder: Path, first: int) -> None:
+        """Keep only `compose.yaml` and its override if a folder has them, as Compose does. Other files may be
+        fragments."""
         found = self.compose[first:]
         usual = [
-            of
-            for of in found
-            if of[0].parent == folder and _PLAIN_COMPOSE.fullmatch(of[0].name.replace(".override", ""))
+            entry
+            for entry in found
+            if entry[0].parent == folder and _PLAIN_COMPOSE.fullmatch(entry[0].name.replace(".override", ""))
         ]
         if usual:
             self.compose[first:] = usual
-            others = [of[0] for of in found if of not in usual and "compose" in of[0].name]
+            others = [entry[0] for entry in found if entry not in usual and "compose" in entry[0].name]
             self.left_out += [f"{label_of(file)}: is only read if you name it" for file in others]
 
-    def _file(self, file: Path, *, is_named: bool) -> None:
+    def _add_file(self, file: Path, *, is_named: bool) -> None:
         if is_protobuf(first_bytes(file, 4096)):
             return self.traces.append(file)
         if is_load_test(file):
             return self.load_tests.append(read_load_test(file))
-        head = decoded(first_bytes(file, HEAD))
+        head = decoded(first_bytes(file, HEAD_BYTES))
         if is_named and is_nginx_file(file, head):
             return self.nginx.append(file)
         if self.monitoring.takes(file, head):
@@ -160,17 +168,17 @@ class _Sorting:
             raise DsimError(f"{file}: has no columns that dsim knows; {LOAD_TESTS}")
         is_json = head.lstrip()[:1] in ("{", "[") and not head.lstrip().startswith("{{")
         if _JSON.match(head) if is_json else _YAML.search(head) or file.suffix.lower() in (".yaml", ".yml"):
-            self._manifests(file, is_named=is_named)
+            self._add_manifests(file, is_named=is_named)
         elif is_named or NAMED.search(file.name):
             self.traces.append(file)
         else:
-            raise DsimError(f"{file}: is of no kind that dsim reads")
+            raise DsimError(f"{file}: is not in a format that dsim reads")
         return None
 
-    def _manifests(self, file: Path, *, is_named: bool) -> None:
+    def _add_manifests(self, file: Path, *, is_named: bool) -> None:
         text = decoded(standard_input().read()) if str(file) == STANDARD_INPUT else text_of(file)
         found = documents(text, label_of(file))
-        if needed := next(filter(None, (tool_needed(of, label_of(file.parent)) for of in found)), ""):
+        if needed := next(filter(None, (tool_needed(document, label_of(file.parent)) for document in found)), ""):
             if is_named:
                 raise DsimError(f"{file}: {needed}")
             return self.unbuilt.append(f"{label_of(file)}: {needed}")
@@ -180,12 +188,12 @@ class _Sorting:
         self.objects += objects
         if not compose and not objects:
             is_ours = any("traffic" in document and "services" in document for document in found)
-            what = "is a scenario already" if is_ours else "is no manifest" if found else "is empty"
-            raise DsimError(f"{file}: {what}; {NEEDED}")
+            problem = "is a scenario already" if is_ours else "is not a manifest" if found else "is empty"
+            raise DsimError(f"{file}: {problem}; {NEEDED}")
         return None
 
-    def _cluster(self, *, is_alone: bool) -> list[SystemFacts]:
-        """Beside other sources, manifests in which nothing runs are left out."""
+    def _kubernetes_facts(self, *, is_alone: bool) -> list[SystemFacts]:
+        """Read the Kubernetes objects. If there are other sources, manifests without workloads are skipped."""
         try:
             found = [read_kubernetes(self.objects)] if self.objects else []
         except DsimError as error:
@@ -206,14 +214,17 @@ class _Sorting:
             raise DsimError(f"{self.nginx[0]}: is an nginx configuration; also give the Compose file with its services")
         known = [read_compose(self.compose, self.nginx)] if self.compose else []
         stages = distinct(self.load_tests)
-        known = [*self._cluster(is_alone=not (known or self.traces or stages or self.monitoring.has_read)), *known]
+        known = [
+            *self._kubernetes_facts(is_alone=not (known or self.traces or stages or self.monitoring.has_read)),
+            *known,
+        ]
         configured = [part for manifests in known for part in manifests.parts.values()]
         known += self.monitoring.known(routes, self.left_out, bool(known or self.traces), configured)
-        told = first_few([text.replace(f"; {NEEDED}", "") for text in self.left_out], 3)
-        if not any(of.parts or not of.busy_cores for of in known) and not self.traces and not stages:
-            needed = f"; {NEEDED}" * (not self.monitoring.has_read)
-            raise DsimError(f"{'; '.join(told) or 'got no files'}{needed}")
-        notes = [f"Left out: {'; '.join(told)}."] * bool(told)
+        skipped = first_few([text.replace(f"; {NEEDED}", "") for text in self.left_out], 3)
+        if not any(facts.parts or not facts.busy_cores for facts in known) and not self.traces and not stages:
+            needed = "" if self.monitoring.has_read else f"; {NEEDED}"
+            raise DsimError(f"{'; '.join(skipped) or 'got no files'}{needed}")
+        notes = [f"Left out: {'; '.join(skipped)}."] if skipped else []
         return Sources(list(dict.fromkeys(self.traces)), known, notes, self.monitoring.merged, stages)
 
 

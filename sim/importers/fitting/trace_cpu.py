@@ -14,8 +14,8 @@ from sim.importers.fitting.cpu_plan import CpuPlan, ServiceWorkload
 from sim.importers.fitting.handlers import HandlerFitter
 from sim.importers.fitting.recording import group_rows
 from sim.importers.fitting.replicas import Replicas
-from sim.importers.fitting.segments import Segments
-from sim.importers.fitting.self_time import Work, without_queueing
+from sim.importers.fitting.segments import SelfTimeSegments
+from sim.importers.fitting.self_time import CpuSplit, without_queueing
 from sim.importers.fitting.trace_supplements import counted_requests, matching_route
 from sim.importers.fitting.traffic import Traffic
 from sim.importers.known import Basis, Fact, ServerRuntime, SystemFacts, SystemPart
@@ -43,7 +43,7 @@ class TraceCpu:
     ) -> None:
         self.known, self.handlers, self.traffic, self.replicas = known, handlers, traffic, replicas
         self.recording = recording = handlers.recording
-        self.segments, (names, service_of) = Segments(recording), recording.services()
+        self.segments, (names, service_of) = SelfTimeSegments(recording), recording.services()
         self.rows = {names[number]: rows for (number,), rows in group_rows(service_of[recording.visits.endpoint])}
         self.roles = {endpoint.service: endpoint.role for endpoint in recording.endpoints}
         self.counted = counted_requests(known, recording, traffic)
@@ -157,7 +157,7 @@ class TraceCpu:
             self._loop_wait_s(name, utilization) if workload.server.is_event_loop and not workload.is_store else 0.0
         )
         for number in parts:
-            work = self.handlers.work[number] = Work.of_demand(
+            work = self.handlers.work[number] = CpuSplit.from_demand(
                 plan.cpu_s * weights[number] / mean, self_s[number], plan.why
             )
             outside_s = (

@@ -92,4 +92,4 @@ def disagreements(known: SystemFacts, traced: SystemFacts) -> Iterator[str]:
         if load.latency and len(lengths_s) >= 100 and not 1.0 / APART < lengths_s.mean() / load.latency.mean_s < APART:
             told.append((f"a mean of {write(float(lengths_s.mean()), 'time')}", write(load.latency.mean_s, "time")))
         for traces, other in told:
-            yield f"{name}: {traces} in the traces, {other} in {load.why}. The scenario has the first."
+            yield f"{name}: {traces} in the traces, {other} in {load.why}. The scenario uses the first."

@@ -11,7 +11,7 @@ import pytest
 import sim
 from sim.importers.fitting.cpu_metrics import measured_cpu
 from sim.importers.fitting.cpu_model import queueing_factor
-from sim.importers.fitting.slowdown import speeds
+from sim.importers.fitting.slowdown import relative_speeds
 from sim.importers.known import Fact, MeasuredLoad, SystemFacts, SystemPart
 from sim.scenario.analysis import saturation_range
 from tests.importers.fitting.recorded import CLIENT, fit, otlp, scenario, simulated, tree
@@ -198,6 +198,6 @@ def test_a_steady_rate_gives_neither_a_baseline_nor_demands_by_route() -> None:
 
 
 def test_the_formulas_agree_with_closed_forms() -> None:
-    assert 1 / speeds(0.6, 1)[2] == pytest.approx(1 + 0.6**2)
-    assert 1 / speeds(1.0, 2)[1:5] == pytest.approx([1, 1, 1.5, 2])
+    assert 1 / relative_speeds(0.6, 1)[2] == pytest.approx(1 + 0.6**2)
+    assert 1 / relative_speeds(1.0, 2)[1:5] == pytest.approx([1, 1, 1.5, 2])
     assert queueing_factor(0.6, 1) == pytest.approx(0.6 / 0.4) and queueing_factor(0.6, 2) == pytest.approx(0.36 / 0.64)

@@ -9,7 +9,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
-from sim.importers.fitting.self_time import sample_of
+from sim.importers.fitting.self_time import sample_distribution
 from sim.importers.monitoring import metrics
 from sim.importers.monitoring.families import has_failed, metric_of, route_of, workload_of
 from sim.importers.monitoring.latency import of_buckets
@@ -162,7 +162,7 @@ def test_cpu_seconds_split_the_own_time(tmp_path) -> None:
 
 
 def mean_s(law) -> float:
-    return sample_of(law).mean()
+    return sample_distribution(law).mean()
 
 
 @pytest.mark.slow
