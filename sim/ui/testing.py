@@ -1,6 +1,6 @@
-"""A pytest plugin: each claim of a scenario's `expect:` is a test. It does nothing without `pytest --dsim`.
+"""A pytest plugin that turns each claim under a scenario's `expect:` into a test. It is inactive without `--dsim`.
 
-What it needs is imported when scenarios are collected, so that it costs other projects nothing.
+The simulator is imported only when scenarios are collected, so the plugin costs other projects nothing.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("dsim")
-    group.addoption("--dsim", action="store_true", help="Test what scenario files expect of their results.")
+    group.addoption("--dsim", action="store_true", help="Test the claims under expect: in scenario files.")
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFile | None:
@@ -30,11 +30,11 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFi
 
 
 class ClaimError(Exception):
-    """Its text says what was measured, and what it had to be."""
+    """A claim failed or is undecided. The message gives the measured value and the limit."""
 
 
 class ScenarioFile(pytest.File):
-    """A scenario; it is simulated when its first claim is tested."""
+    """The pytest collector for one scenario, which is simulated when its first claim is tested."""
 
     def collect(self) -> Iterator[ClaimItem]:
         from sim.core.errors import DsimError
@@ -63,7 +63,7 @@ class ScenarioFile(pytest.File):
 
 
 class ClaimItem(pytest.Item):
-    """One claim about one variant. It fails too where it could not be shown."""
+    """The test for one claim and one variant. It also fails if the claim is undecided."""
 
     parent: ScenarioFile
 

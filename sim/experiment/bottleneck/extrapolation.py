@@ -1,6 +1,6 @@
-"""When a saturation load cannot be extrapolated, because the work per request changes with the load.
+"""Detect when a saturation load cannot be extrapolated, because the work per request changes with the load.
 
-The rules are held against simulated limits in `tests/answer/test_saturation_property.py`.
+`tests/answer/test_saturation_property.py` checks these rules against simulated limits.
 """
 
 from __future__ import annotations
@@ -21,8 +21,9 @@ STAMPEDE = 1.5
 """Misses of one key may arrive at this multiple of the backend's capacity. Beyond it they slow the refill down faster
 than it proceeds: under processor sharing its length grows exponentially with this ratio."""
 SAFE_QUEUE = 40.0
-"""Requests that a server completes within a timeout. An M/M/1 queue at 85 % utilization exceeds this length about once
-in 30,000 requests; with a shorter timeout, chance starts a retry storm well below saturation."""
+"""Requests that a server must be able to complete within one timeout. An M/M/1 queue at 85 % utilization exceeds this
+length about once in 30,000 requests; with a shorter timeout, random variation starts a retry storm well below
+saturation."""
 
 
 def nonlinearity(runs: Sequence[Run], outline: Outline, ranked: Sequence[Station]) -> str:
@@ -67,9 +68,9 @@ def _retries(runs: Sequence[Run], retries: Sequence[Retry], bottleneck: Station)
     if bottleneck.in_calls or bottleneck.kind in ("queue", "rate limit"):
         return  # a limit in attempts a second holds with retries too; a queue absorbs what a timeout would repeat
     for retry in (retry for retry in retries if math.isfinite(retry.timeout_s)):
-        if not (struck := downstream(runs[0], retry.service).intersection(bottleneck.services)):
+        if not (affected := downstream(runs[0], retry.service).intersection(bottleneck.services)):
             continue
-        served = sum(rate for name in struck if (rate := finished_per_s(runs, name)) > 0.0)
+        served = sum(rate for name in affected if (rate := finished_per_s(runs, name)) > 0.0)
         capacity = served / min(bottleneck.busy, FULL) / max(len(bottleneck.members), 1)
         if capacity * retry.timeout_s < SAFE_QUEUE or _timed_out_share(runs, retry) > TOLERANCE:
             yield f"timeouts and retries of {retry.client} add work as the load grows"

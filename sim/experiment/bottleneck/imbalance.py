@@ -16,26 +16,27 @@ from sim.engine.observed.utilization import Uses
 from sim.experiment.bottleneck.station import FULL, Station
 
 ALONE = 1.1
-"""A member that is so many times as busy as its group on average, in every run, is a bottleneck by itself."""
+"""A member with this multiple of its group's mean utilization, in every run, is a bottleneck by itself."""
 UNEVEN = 1.25
-"""The same for a member that was full for some time while its group was not, and for one of few runs."""
+"""The same ratio if there are few runs, or if the member was saturated for a while and its group was not."""
 FEW_RUNS = 3
 SMALL_GROUP = 8
-"""In a larger group, one member may be well ahead in few runs by chance."""
+"""In a group larger than this, one member may lead in a few runs by chance."""
 LEAST_SKEW = 1.07
 """Below this ratio of the busiest member to the mean, the group is reported even if the skew is significant."""
-TOGETHER = ""
-"""Stands for all members of a group."""
+ALL_MEMBERS = ""
+"""The key that stands for all members of a group together."""
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
-    """Members that share some work. `template` holds what all its stations have in common, with the group's name."""
+class ResourceGroup:
+    """Instances, nodes or disks that share a load. `template` has the group's name and the fields common to its
+    stations."""
 
     runs: Sequence[Run]
     template: Station
     prefix: Callable[[int], str]
-    """Returns the words before the name for so many members: `8 workers of `."""
+    """Returns the label's prefix for a given number of members: `8 workers of `."""
     scope_kind: str = ""
     """The kind of the scopes that count the members' requests, if there are any."""
     is_steered: bool = False
@@ -48,37 +49,39 @@ class Group:
         means = {name: fmean(each) for name, each in uses.items()}
         mean = fmean(means.values()) if means else 0.0
         name, most = max(means.items(), key=lambda item: item[1], default=("", 0.0))
-        together_s, alone_s = full_s.get(TOGETHER, 0.0), full_s.get(name, 0.0)
+        together_s, alone_s = full_s.get(ALL_MEMBERS, 0.0), full_s.get(name, 0.0)
         if len(uses) > 1 and mean > 0.0:
             leaders = [max(uses, key=lambda member: uses[member][run]) for run in range(len(self.runs))]
             top = typical_or_worst([uses[leader][run] for run, leader in enumerate(leaders)], self.noise(list(uses)))
             is_skewed = not self.is_steered and top > mean * max(LEAST_SKEW, 1.0 + self.noise(list(uses)))
             if is_skewed and top > LEAST_SKEW * most:
-                what = f"{self.prefix(1)}the busiest instance of {self.template.what}"
-                return self.hot(what, leaders, top, list(uses), 0.0)
+                label = f"{self.prefix(1)}the busiest instance of {self.template.what}"
+                return self.hot(label, leaders, top, list(uses), 0.0)
             was_full = alone_s > 0.0 and together_s == 0.0 and most > UNEVEN * mean
             if is_skewed or was_full or _is_ahead(uses, name, mean):
                 first = [other for other, use in means.items() if use * ALONE > most]
                 if len(first) < len(uses):
-                    who = f"{name} alone" if len(first) == 1 else together(first)
-                    found = self.hot(self.prefix(len(first)) + who, [name] * len(self.runs), most, list(uses), alone_s)
+                    name_text = f"{name} alone" if len(first) == 1 else together(first)
+                    found = self.hot(
+                        self.prefix(len(first)) + name_text, [name] * len(self.runs), most, list(uses), alone_s
+                    )
                     return self._steered(replace(found, members=tuple(first)), means)
-        what = self.prefix(len(uses)) + self.template.what
-        found = replace(self.template, what=what, busy=mean, full_s=together_s, members=tuple(uses))
+        label = self.prefix(len(uses)) + self.template.what
+        found = replace(self.template, what=label, busy=mean, full_s=together_s, members=tuple(uses))
         return self._throttled(found, [list(uses)] * len(self.runs))
 
-    def hot(self, what: str, leaders: Sequence[str], busy: float, names: Sequence[str], full_s: float) -> Station:
+    def hot(self, label: str, leaders: Sequence[str], busy: float, names: Sequence[str], full_s: float) -> Station:
         """Return the station of the busiest member; `leaders` names it in each run."""
         hot = [[leader] for leader in leaders]
         shares = [self._share(run, leader, names) for run, leader in zip(self.runs, leaders, strict=True)]
         share, skew = typical_or_worst(shares, self.noise(names)), ""
         if share > LEAST_SKEW / len(names):
-            who = leaders[shares.index(max(shares))]
+            name_text = leaders[shares.index(max(shares))]
             when = " in the worst run" if share > fmean(shares) else ""
             even = write(1.0 / len(names), "share", 2)
-            skew = f"{who} gets {write(share, 'share', 2)} of the requests{when}, where {even} would be even"
+            skew = f"{name_text} gets {write(share, 'share', 2)} of the requests{when}, where {even} would be even"
         members = tuple(dict.fromkeys(leaders))
-        found = replace(self.template, what=what, busy=busy, full_s=full_s, members=members, skew=skew)
+        found = replace(self.template, what=label, busy=busy, full_s=full_s, members=members, skew=skew)
         return self._throttled(found, hot)
 
     def _share(self, run: Run, member: str, names: Sequence[str]) -> float:
@@ -87,7 +90,7 @@ class Group:
         return offered.get(member, 0) / max(sum(offered.values()), 1)
 
     def _count(self, members: Sequence[Sequence[str]]) -> tuple[float, float]:
-        """Return the requests a second that arrived at some members (a list a run), and those that they completed."""
+        """Return the rates of requests that some members received and completed; `members` has one list per run."""
         offered = finished = 0.0
         for run, names in zip(self.runs, members, strict=True):
             for scope in filter(None, (run.scope_of.get((self.scope_kind, name)) for name in names)):
@@ -106,8 +109,11 @@ class Group:
         return (math.sqrt(2.0 * math.log(len(names))) + 1.0) * math.sqrt(2.0 / each) if each > 0.0 else math.inf
 
     def _throttled(self, station: Station, members: Sequence[Sequence[str]]) -> Station:
-        """Correct the rate of a saturated station. Requests that pass it by add to throughput but not to its load,
-        and work on requests that are still unfinished adds to its load but not to throughput."""
+        """Correct the request rate of a saturated station.
+
+        Requests that bypass it add to throughput but not to its load, and unfinished requests add to its load but not
+        to throughput.
+        """
         offered, finished = self._count(members)
         if station.busy < FULL or not 0.0 < finished < offered:
             return station
@@ -156,15 +162,15 @@ def _is_ahead(uses: Uses, name: str, mean: float) -> bool:
 def saturated_s(
     runs: Sequence[Run], names: Sequence[str], workers: int | None = None, kind: str = "instance"
 ) -> dict[str, float]:
-    """Return how long each member, and all `TOGETHER`, were saturated in a run on average."""
-    total_s = dict.fromkeys([*names, TOGETHER], 0.0)
+    """Return the mean seconds per run for which each member, and the whole group (`ALL_MEMBERS`), was saturated."""
+    total_s = dict.fromkeys([*names, ALL_MEMBERS], 0.0)
     for run in runs:
         uses = {
             name: columns["utilization"] if workers is None else (columns["in_system"] - columns["queue"]) / workers
             for name, columns in run.windows.some(kind, names)
         }
         if any((use >= FULL).any() for use in uses.values()):
-            uses[TOGETHER] = np.mean(list(uses.values()), axis=0)
+            uses[ALL_MEMBERS] = np.mean(list(uses.values()), axis=0)
             ends_s = np.append(run.windows.start_s[1:], run.end_s)
             counted_s = np.where(run.windows.start_s >= run.warmup_s - 1e-9, ends_s - run.windows.start_s, 0.0)
             for name, use in uses.items():

@@ -17,22 +17,22 @@ from sim.engine.observed.outline import Outline, ServiceOutline
 from sim.engine.observed.run import Gauge, Run, ScopeKind
 from sim.engine.observed.utilization import Uses, mean_use, uses_of, workers_busy
 from sim.experiment.bottleneck.consumers import consumer_station
-from sim.experiment.bottleneck.imbalance import Group, saturated_s, together, typical_or_worst
+from sim.experiment.bottleneck.imbalance import ResourceGroup, saturated_s, together, typical_or_worst
 from sim.experiment.bottleneck.station import Station
 from sim.experiment.results import Results
 
 MOSTLY = 0.95
-"""The share of successful requests from which the work of a machine is taken to be theirs."""
+"""If at least this share of the requests succeed, a machine's work is attributed to successful requests."""
 LONG_LIVED = 0.25
 """An instance that ran for this share of the measured time can be the bottleneck by itself."""
 HOT = 1.15
-"""It is, if its utilization while it ran was this many times that of an even share."""
+"""Such an instance is the bottleneck if its utilization while it ran was this multiple of an even share."""
 
 
-def measured(runs: Sequence[Run], outline: Outline) -> list[Station]:
+def measure_stations(runs: Sequence[Run], outline: Outline) -> list[Station]:
     """Return all stations except locks, in no particular order."""
     queues = [gauge.name for gauge in runs[0].gauges if gauge.kind == "queue"]
-    consumers = [consumer_station(runs, outline, queue, _answered_per_s(runs, "done")) for queue in queues]
+    consumers = [consumer_station(runs, outline, queue, _succeeded_per_s(runs, "done")) for queue in queues]
     return [*_services(runs, outline), *_machines(runs, outline), *consumers, *_pools(runs, outline)]
 
 
@@ -42,7 +42,7 @@ def finished_per_s(runs: Sequence[Run], service: str) -> float:
     return fmean(scope.throughput_per_s for scope in scopes) if scopes else math.nan
 
 
-def _answered_per_s(runs: Sequence[Run], kind: ScopeKind = "source") -> float:
+def _succeeded_per_s(runs: Sequence[Run], kind: ScopeKind = "source") -> float:
     """Return the user requests a second that succeeded, or whose work was all `done`; nan if many failed."""
     sources = [scope for run in runs for scope in run.scopes if scope.kind == kind]
     offered = sum(scope.cohort.offered for scope in sources)
@@ -68,34 +68,38 @@ def behind_queues(run: Run) -> set[str]:
 def _services(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
     """Yield pools of workers, workers of channels, the cores that instances may use, and rate limits."""
     behind = behind_queues(runs[0])
-    rates = {kind: _answered_per_s(runs, kind) for kind in (("done", "source") if behind else ("source",))}
+    rates = {kind: _succeeded_per_s(runs, kind) for kind in (("done", "source") if behind else ("source",))}
     for service in outline.services:
         answered = rates["done" if service.name in behind else "source"]
         in_calls = math.isnan(answered)
         rate = finished_per_s(runs, service.name) if in_calls else answered
         template = Station(service.name, 0.0, rate, in_calls=in_calls, kind="workers", services=(service.name,))
-        yield from (_changing if service.changes else _fixed)(runs, service, template)
+        yield from (_changing_size_stations if service.changes else _fixed_size_stations)(runs, service, template)
         if service.rate_limit_per_s is not None and (running := running_instances(runs, service)):
             taken = finished_per_s(runs, service.name) / (service.rate_limit_per_s * running)
             limit = replace(template, what=f"rate limit of {service.name}", busy=taken, kind="rate limit")
             yield replace(limit, members=service.all_instances, reserve=service.most / running)
 
 
-def _fixed(runs: Sequence[Run], service: ServiceOutline, template: Station) -> Iterator[Station]:
+def _fixed_size_stations(runs: Sequence[Run], service: ServiceOutline, template: Station) -> Iterator[Station]:
     names = [instance.name for instance in service.instances]
     if service.workers is not None:
-        group = Group(runs, template, _so_many(service.workers, "workers"), "instance", service.is_steered)
+        group = ResourceGroup(
+            runs, template, _workers_prefix(service.workers, "workers"), "instance", service.is_steered
+        )
         uses = uses_of(runs, "instance", names, workers_busy(service.workers))
         yield group.station(uses, saturated_s(runs, names, service.workers))
     for kind, count in service.channel_workers:
         uses = uses_of(runs, "workers", [f"{name} {kind}" for name in names])
-        yield Group(runs, template, _so_many(count, kind)).station(uses, {})
+        yield ResourceGroup(runs, template, _workers_prefix(count, kind)).station(uses, {})
     demand_s = cpu_per_request_s(runs[0], service.cpu_s)
-    group = Group(runs, replace(template, kind="cpu"), lambda _: "CPU of ", "instance", service.is_steered, demand_s)
+    group = ResourceGroup(
+        runs, replace(template, kind="cpu"), lambda _: "CPU of ", "instance", service.is_steered, demand_s
+    )
     yield group.station(uses_of(runs, "instance", names), saturated_s(runs, names))
 
 
-def _changing(runs: Sequence[Run], service: ServiceOutline, template: Station) -> Iterator[Station]:
+def _changing_size_stations(runs: Sequence[Run], service: ServiceOutline, template: Station) -> Iterator[Station]:
     """Yield the stations of a service whose instances start and stop. Only instances that run together add up."""
     names, running = service.all_instances, min(running_instances(runs, service), service.reached)
     if not running:
@@ -106,14 +110,14 @@ def _changing(runs: Sequence[Run], service: ServiceOutline, template: Station) -
     for kind, _ in service.channel_workers:
         uses[kind] = uses_of(runs, "workers", [f"{name} {kind}" for name in names])
     most = min(service.most, service.reached)
-    who = service.name if most == service.most else f"{service.name} ({most:.0f} in use)"
+    name_text = service.name if most == service.most else f"{service.name} ({most:.0f} in use)"
     for label, use in uses.items():
         total, kind = sum(map(fmean, use.values())), "cpu" if label == "CPU" else "workers"
-        even = replace(template, what=f"{label} of {who}", busy=total / running, kind=kind, members=tuple(use))
+        even = replace(template, what=f"{label} of {name_text}", busy=total / running, kind=kind, members=tuple(use))
         hot = None if service.is_elastic or service.is_steered else _hottest(runs, service, use)
         if hot and hot[1] > HOT * total / min(most, running):
-            group = Group(runs, even, lambda _: "", "instance")
-            found = group.hot(f"{label} of the busiest instance of {who}", *hot, names, 0.0)
+            group = ResourceGroup(runs, even, lambda _: "", "instance")
+            found = group.hot(f"{label} of the busiest instance of {name_text}", *hot, names, 0.0)
             yield replace(found, skew=f"it has {hot[1] * most / total:.1f} times an even share of the work")
         else:
             yield replace(even, reserve=most / running)
@@ -146,7 +150,7 @@ def _time_alive(run: Run, service: ServiceOutline) -> dict[str, float]:
 
 
 def _machines(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
-    """Nodes that several instances share, disks and links. Nodes with the same instances are taken together."""
+    """Yield the stations of shared nodes, disks and links. Nodes that host the same services are grouped."""
     on: dict[str, list[str]] = {node.name: [] for node in outline.nodes}
     for service in outline.services:
         for instance in (service.instances + service.spare)[: service.most]:
@@ -157,17 +161,19 @@ def _machines(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
     changing = {service.name for service in outline.services if service.changes}
     serving = {scope.name for scope in runs[0].scopes if scope.kind == "service"}
     worked = {service.name for service in outline.services if service.uses_disk}
-    answered, waited_for = _answered_per_s(runs), _is_mostly_closed(runs, outline)
-    cores, moved = mean_use(runs, "node", list(on), _busy_cores), _moved(runs, outline.services)
+    answered, waited_for = _succeeded_per_s(runs), _is_mostly_closed(runs, outline)
+    cores, moved = mean_use(runs, "node", list(on), _busy_cores), _core_shift_after_scaling(runs, outline.services)
     for sharing, nodes in alike.items():
         served = [name for name in sharing if name in serving]
-        is_told = len(served) == 1 and served[0] in changing  # as the cores of this service
-        if len(sharing) > 1 and not is_told:
+        is_reported = len(served) == 1 and served[0] in changing  # as the cores of this service
+        if len(sharing) > 1 and not is_reported:
             full_s = saturated_s(runs, nodes, kind="node")
             is_odd = len(nodes) == 1 and any(other != sharing and set(other) == set(sharing) for other in alike)
-            who = f"{together(nodes)} alone" if is_odd else together(nodes)
-            template = Station(who, 0.0, answered, kind="node", services=tuple(dict.fromkeys(served)))
-            found = Group(runs, template, lambda _: "CPU of ", "node").station(uses_of(runs, "node", nodes), full_s)
+            name_text = f"{together(nodes)} alone" if is_odd else together(nodes)
+            template = Station(name_text, 0.0, answered, kind="node", services=tuple(dict.fromkeys(served)))
+            found = ResourceGroup(runs, template, lambda _: "CPU of ", "node").station(
+                uses_of(runs, "node", nodes), full_s
+            )
             now = sum(cores.get(node, 0.0) for node in nodes)
             later = now + sum(moved.get(node, 0.0) for node in nodes)
             yield replace(found, reserve=now / later) if now > 0.0 and later > 0.0 else found
@@ -175,14 +181,14 @@ def _machines(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
             only_flushes = worked.isdisjoint(sharing)
             rate = math.nan if only_flushes else answered
             template = Station(together(nodes), 0.0, rate, kind="disk", services=tuple(dict.fromkeys(served)))
-            found = Group(runs, template, lambda _: "disk of ").station(disks, {})
+            found = ResourceGroup(runs, template, lambda _: "disk of ").station(disks, {})
             yield replace(found, only_flushes=only_flushes and not waited_for)
     for link, busy in mean_use(runs, "link", [gauge.name for gauge in runs[0].gauges if gauge.kind == "link"]).items():
         yield Station(f"link {link}", busy, math.nan, kind="link", members=(link,))
 
 
 def _is_mostly_closed(runs: Sequence[Run], outline: Outline) -> bool:
-    """Do most requests come from users who wait for each answer? Then a wait for a flush limits their throughput."""
+    """Return whether most requests come from closed-loop users, whose throughput is limited by waiting for flushes."""
     offered = [0, 0]
     for source in outline.sources:
         offered[source.is_closed] += runs[0].scope("source", source.name).cohort.offered
@@ -193,8 +199,8 @@ def _busy_cores(gauge: Gauge) -> float:
     return gauge.busy_cores_mean
 
 
-def _moved(runs: Sequence[Run], services: Sequence[ServiceOutline]) -> dict[str, float]:
-    """By node, how many more cores are busy once autoscalers have spread the same work over all their instances."""
+def _core_shift_after_scaling(runs: Sequence[Run], services: Sequence[ServiceOutline]) -> dict[str, float]:
+    """Return how many more cores each node uses once autoscalers have spread the same work over all instances."""
     found: dict[str, float] = {}
     for service in (service for service in services if service.is_elastic and not service.new):
         busy = mean_use(runs, "instance", service.all_instances, _busy_cores)
@@ -205,7 +211,7 @@ def _moved(runs: Sequence[Run], services: Sequence[ServiceOutline]) -> dict[str,
 
 
 def _pools(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
-    """What callers may ask for: bulkheads, pools of connections and rate limiters."""
+    """Yield the stations of client-side limits: bulkheads, connection pools and rate limiters."""
     changing = {service.name: service for service in outline.services if service.changes}
     for pool in outline.pools:
         running = most = float(pool.clients)
@@ -214,14 +220,14 @@ def _pools(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
         if not running:
             continue
         busy = float(np.mean([pool.used(run, running) for run in runs]))
-        in_calls = math.isnan(rate := _answered_per_s(runs))
+        in_calls = math.isnan(rate := _succeeded_per_s(runs))
         rate = sum(per_s for run in runs for _, per_s in pool.calls(run)) / len(runs) if in_calls else rate
         found = Station(f"{pool.kind} of {pool.name}", busy, rate, 0.0, in_calls, reserve=most / running)
         yield replace(found, kind=pool.kind, members=(pool.name,), services=(pool.service,))
 
 
 def locks(results: Results, variant: str) -> Iterator[Station]:
-    """Yield each lock with the share of the time in which somebody held it."""
+    """Yield each lock with the share of the time in which it was held."""
     if not any(run.logged("acquired") for run in results.of(variant)):
         return
     from sim.experiment.coordination import handoffs
@@ -239,11 +245,11 @@ def locks(results: Results, variant: str) -> Iterator[Station]:
                 held.setdefault(key, []).append((1.0 - idle_s / (end_s - begin_s), (len(free) - 1) / (end_s - begin_s)))
     for key, samples in held.items():
         busy, rate = np.mean(samples, axis=0)
-        answered = _answered_per_s(results.of(variant))
+        answered = _succeeded_per_s(results.of(variant))
         rate = float(rate) if math.isnan(answered) else answered
         yield Station(f"lock {key}", float(busy), rate, kind="lock", members=(key,))
 
 
-def _so_many(each: int, kind: str) -> Callable[[int], str]:
-    """The words for the workers of so many instances."""
+def _workers_prefix(each: int, kind: str) -> Callable[[int], str]:
+    """Return a function that labels the workers of a given number of instances: `8 workers of `."""
     return lambda members: "the only worker of " if each * members == 1 else f"{each * members:,} {kind} of "

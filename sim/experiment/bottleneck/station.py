@@ -29,14 +29,16 @@ class Station:
     """
 
     what: str
-    """`CPU of db`, `4 workers of db`, `disk of node-1`, `2 resizers of image` (workers of a channel)."""
+    """The resource's label: `CPU of db`, `4 workers of db`, `disk of node-1`, `2 resizers of image` (channel
+    workers)."""
     busy: float
     finished_per_s: float
     """The user requests a second, all traffic together, that cause this utilization; nan where that is not known."""
     full_s: float = 0.0
-    """How long it was saturated in a run."""
+    """Mean seconds per run for which it was saturated."""
     in_calls: bool = False
-    """`finished_per_s` are calls to the service: many requests failed, so a request has no typical number of calls."""
+    """True if `finished_per_s` counts calls to the service, because so many requests failed that calls per request
+    vary."""
     only_flushes: bool = False
     """Whether it is a disk that only logs use. One flush commits all that wait for it."""
     reserve: float = 1.0
@@ -65,31 +67,33 @@ class Station:
 
     @property
     def pressure(self) -> float:
-        """Return the rank: the first station to saturate has the most. One that is saturated now has reached its
-        limit, whatever may still be started."""
+        """Return the ranking key: the station that saturates first has the highest value.
+
+        A station that is saturated now has reached its limit, even if more instances may still start.
+        """
         if self.only_flushes:
             return self.busy - 1.0  # after all others: it is busy long before it limits anything
         return self.busy * self.overload if self.busy >= FULL else self.busy / self.reserve
 
     @property
     def sentence(self) -> str:
-        """Return `CPU of db: 41 % busy, full at 400/s`."""
+        """Return `CPU of db: 41 % utilization, saturates at 400/s`."""
         return f"{self.what}: {self.state}"
 
     @property
     def utilization_text(self) -> str:
-        """Return the utilization in words: `41 % busy`."""
+        """Return the utilization as text: `41 % utilization`."""
         if self.busy >= FULL:
-            return "always busy"
-        busy = f"{write(self.busy, 'share', 2)} busy{' on average' if self.peak else ''}"
-        return f"{busy} (full for {write(self.full_s, 'time', 2)})" if self.full_s > 0.0 else busy
+            return "saturated"
+        busy = f"{write(self.busy, 'share', 2)} {'mean ' if self.peak else ''}utilization"
+        return f"{busy} (saturated for {write(self.full_s, 'time', 2)})" if self.full_s > 0.0 else busy
 
     @property
     def state(self) -> str:
-        """Return `41 % busy, full at 400/s`, with the remarks."""
+        """Return `41 % utilization, saturates at 400/s`, followed by the remarks."""
         text = self.utilization_text
         if self.full_at_per_s > 0.0:  # else not known, or nothing was finished
-            text += f", full at {write(self.full_at_per_s, digits=2)}{' calls' if self.in_calls else ''}/s"
+            text += f", saturates at {write(self.full_at_per_s, digits=2)}{' calls' if self.in_calls else ''}/s"
         return "; ".join([text, *self.remarks(self.full_at_per_s)])
 
     def remarks(self, saturation_per_s: float = math.nan) -> list[str]:

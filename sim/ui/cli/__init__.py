@@ -6,14 +6,14 @@ from typing import Any
 
 
 def main() -> None:
-    """The script `dsim`."""
-    from sim.ui.cli.interrupt import end_in_time, tell_interrupted
+    """Run the `dsim` command."""
+    from sim.ui.cli.interrupt import install_watchdog, report_interrupt
 
     try:
-        end_in_time()  # before the imports, which take longest
+        install_watchdog()  # before the imports, which take longest
         _run()
     except KeyboardInterrupt:
-        raise SystemExit(tell_interrupted()) from None
+        raise SystemExit(report_interrupt()) from None
 
 
 def _run() -> None:
@@ -24,23 +24,23 @@ def _run() -> None:
 
     hurry()
     from sim.ui.cli.commands import build_app
-    from sim.ui.cli.errors import Status, drop_output, tell
+    from sim.ui.cli.errors import ExitStatus, drop_output, print_os_error
     from sim.ui.cli.output import open_streams
 
     open_streams()
-    warnings.formatwarning = lambda message, *_: f"{message}\n"  # a sentence, not its place
-    warnings.filterwarnings("ignore", "Glyph")  # a picture's font lacks a letter of a name: nobody can help it
+    warnings.formatwarning = lambda message, *_: f"{message}\n"  # print the message without its source location
+    warnings.filterwarnings("ignore", "Glyph")  # a plot's font lacks a character of a name, which the user cannot fix
     try:
         build_app(next(iter(sys.argv[1:]), None))()
-    except OSError as error:  # of what no command prints: help, and the version
-        tell(error, "nothing was done")
-        sys.exit(Status.BAD_INPUT)
+    except OSError as error:  # raised while printing the help or the version
+        print_os_error(error, "nothing was done")
+        sys.exit(ExitStatus.BAD_INPUT)
     finally:
         drop_output()
 
 
 def __getattr__(name: str) -> Any:
-    """`app`, with all commands."""
+    """Return `app`, the Typer application with all commands, on first use."""
     if name != "app":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     from sim.ui.cli.commands import app

@@ -13,7 +13,7 @@ from sim.core.errors import DsimError
 from sim.core.startup import tune_collector
 from sim.core.words import listed
 from sim.ui.cli import options
-from sim.ui.cli.errors import Stage, exit_status
+from sim.ui.cli.errors import CommandStage, exit_status
 from sim.ui.cli.output import print_json, print_rich
 
 if TYPE_CHECKING:
@@ -25,35 +25,39 @@ if TYPE_CHECKING:
     from sim.scenario import Scenario
 
 
-@options.running()
+@options.with_run_options()
 def capacity(
     file: options.ScenarioFile,
     claim: Annotated[
         str,
-        typer.Argument(help="What must hold, e.g. 'p99 < 300ms and availability >= 99.9%'.", show_default=False),
+        typer.Argument(
+            help="The claim that must hold, e.g. 'p99 < 300ms and availability >= 99.9%'.", show_default=False
+        ),
     ],
     over: Annotated[
         list[str] | None,
         typer.Option(
-            help="Find how much is enough instead: the first value of a key's range with which the claim holds.",
+            help="Search this range instead of the load, for the first value at which the claim holds.",
             metavar="KEY=RANGE",
         ),
     ] = None,
     variant: options.Variants = None,
     *,
-    given: options.Running,
+    given: options.RunOptions,
     out: Annotated[
         Path | None,
-        typer.Option(help="A new folder for the curve, as a picture and a table.", metavar="DIR", show_default=False),
+        typer.Option(
+            help="Write the load curve to this new folder, as PNG and CSV.", metavar="DIR", show_default=False
+        ),
     ] = None,
     as_json: options.AsJson = False,
 ) -> None:
-    """Find the highest load at which a claim holds, and what is full first.
+    """Find the highest load at which a claim holds, and what saturates first.
 
-    The load is that of all traffic together (run.load). Several variants are
-    ranked: the one that carries most comes first.
+    The load is that of all traffic together (run.load). Variants are ranked by
+    capacity, the highest first.
 
-    With --over, the load stays, and something else grows:
+    With --over, the load stays fixed and a setting is searched instead:
     --over services.api.instances=2..20 finds how many instances are enough.
     """
     with exit_status() as stage:
@@ -73,13 +77,13 @@ def capacity(
                     "--set, or try all combinations with dsim sweep"
                 )
             if out is not None or (variant and len(variant) > 1):
-                raise DsimError("--over: goes with one --variant, and without --out; leave the other out")
-            _least(scenario, claim, over[0], variant[0] if variant else None, stage, given, as_json)
+                raise DsimError("--over: cannot be combined with --out or with several --variant options; remove them")
+            _search_range(scenario, claim, over[0], variant[0] if variant else None, stage, given, as_json)
             return
-        with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
+        with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as show_status:
 
             def progress(attempt: SearchProgress) -> None:
-                tell(attempt.text)
+                show_status(attempt.text)
 
             found = find_capacity(scenario, claim, variants=variant, executor=executor, progress=progress, **given.plan)
         if out is not None:
@@ -92,16 +96,24 @@ def capacity(
             print_rich(lambda console: _print(found, out, console))
 
 
-def _least(
-    scenario: Scenario, claim: str, over: str, variant: str | None, stage: Stage, given: options.Running, as_json: bool
+def _search_range(
+    scenario: Scenario,
+    claim: str,
+    over: str,
+    variant: str | None,
+    stage: CommandStage,
+    given: options.RunOptions,
+    as_json: bool,
 ) -> None:
-    """How much is enough."""
+    """Run the search of `--over`, and print the first value at which the claim holds."""
     from sim.answer.least import find_least
     from sim.experiment.cluster import executor_of
     from sim.ui.report.screen import say
 
-    with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
-        found = find_least(scenario, claim, over, variant=variant, executor=executor, progress=tell, **given.plan)
+    with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as show_status:
+        found = find_least(
+            scenario, claim, over, variant=variant, executor=executor, progress=show_status, **given.plan
+        )
     if as_json:
         tried = [
             {"value": one.value, "holds": one.holds, "why": one.why, "runs": one.worst.runs} for one in found.tried
@@ -117,7 +129,7 @@ def _least(
             print_rich(partial(say, text=sentence))
 
 
-def _progress(stage: Stage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
+def _progress(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
     from sim.ui.cli.progress import status_line
 
     def searching() -> None:
@@ -146,4 +158,4 @@ def _print(found: Capacities, out: Path | None, console: Console) -> None:
     console.print()
     console.print(to_rich(curve_grid(found), console.width))
     if out is not None:
-        console.print(f"Picture and table are in {out}.", highlight=False, markup=False, soft_wrap=True)
+        console.print(f"The plot and the table are in {out}.", highlight=False, markup=False, soft_wrap=True)

@@ -1,4 +1,4 @@
-"""`dsim check`: does what scenarios expect hold? For continuous integration."""
+"""`dsim check`: verify the claims under `expect:`, for continuous integration."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import typer
 
 from sim.core.errors import DsimError
 from sim.ui.cli import options
-from sim.ui.cli.errors import Status, exit_status
+from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.options import read_budget
 from sim.ui.cli.output import printable
 from sim.ui.cli.simulate import simulate
@@ -22,27 +22,27 @@ if TYPE_CHECKING:
     from sim.scenario import Scenario
 
 
-@options.running(without="replications")
+@options.with_run_options(without="replications")
 def check(
     paths: Annotated[
         list[Path],
         typer.Argument(
-            help="Scenario files, names that dsim list shows, or folders with scenarios that have an expect:.",
+            help="Scenario files, names from dsim list, or folders of scenarios with an expect: section.",
             metavar="PATH…",
         ),
     ],
     replications: options.MostReplications = None,
     budget: options.BudgetTime = None,
     *,
-    given: options.Running,
+    given: options.RunOptions,
     junit: Annotated[
-        Path | None, typer.Option(help="Write the result as JUnit XML too.", metavar="FILE", show_default=False)
+        Path | None, typer.Option(help="Also write the result as JUnit XML.", metavar="FILE", show_default=False)
     ] = None,
 ) -> None:
-    """Check whether what scenarios expect is true.
+    """Check the claims under expect: in scenarios.
 
-    Each line of expect: holds (✓), fails (✗), or is undecided (?). Runs are added
-    until every line is decided, or the budget ends. The exit status is 0 if all
+    Each claim holds (✓), fails (✗), or is undecided (?). Runs are added until
+    every claim is decided or the budget is spent. The exit status is 0 if all
     hold, 1 if one fails, and 4 if one is undecided.
     """
     with exit_status() as stage:
@@ -58,7 +58,7 @@ def check(
         allowed = read_budget(replications, budget)
         scenarios = load_expecting(paths, given.changes or (), given.plugins or ())
         if given.strict:
-            options.refuse_notes(scenarios.values())
+            options.reject_ineffective(scenarios.values())
 
         def run(scenario: Scenario, variants: Sequence[str], number: int) -> Results:
             return simulate(scenario, variants, stage, replace(given, replications=number))
@@ -71,9 +71,9 @@ def check(
                 print(*map(printable, [*heading, *map(str, checked_lines(checked[path]))]), sep="\n", flush=True)
         if junit is not None:
             _write(junit, checked)
-        statuses = {line.status for of in checked.values() for line in checked_lines(of)}
+        statuses = {line.status for result in checked.values() for line in checked_lines(result)}
         if statuses != {"holds"}:
-            raise typer.Exit(Status.VIOLATED if "fails" in statuses else Status.UNDECIDED)
+            raise typer.Exit(ExitStatus.VIOLATED if "fails" in statuses else ExitStatus.UNDECIDED)
 
 
 def _write(file: Path, checked: dict[str, Checked]) -> None:

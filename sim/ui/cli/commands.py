@@ -1,4 +1,4 @@
-"""All commands. One file each; what a command needs is imported when it runs."""
+"""The table of commands. Each has its own file, and imports its dependencies only when it runs."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ COMMANDS: dict[str, Callable[..., None]] = {
     "upgrade": upgrade,
     "schema": schema,
 }
-"""In the order in which the help lists them."""
+"""The commands, in the order in which `--help` lists them."""
 
 
 def _print_version(wanted: bool) -> None:
@@ -65,7 +65,7 @@ def _options(
 
 
 def build_app(wanted: str | None = None) -> typer.Typer:
-    """Return the command line; with only the `wanted` command if there is one of that name, which starts faster."""
+    """Return the Typer application. If `wanted` names a command, only that one is added, which starts faster."""
     built = typer.Typer(
         add_completion=False,
         no_args_is_help=True,

@@ -1,4 +1,4 @@
-"""`dsim compare`: variants side by side, what their differences mean, and pictures."""
+"""`dsim compare`: show variants side by side, with verdicts on their differences and optional plots."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ import typer
 
 from sim.core.errors import DsimError
 from sim.ui.cli import options
-from sim.ui.cli.errors import Status, exit_status
+from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.options import read_budget
 from sim.ui.cli.output import print_json, print_rich
-from sim.ui.cli.simulate import end, load_kept, print_more, print_places, simulate
+from sim.ui.cli.simulate import exit_for_results, load_saved_results, print_hints, print_output_paths, simulate
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -24,12 +24,12 @@ if TYPE_CHECKING:
     from sim.scenario import Scenario
 
 CHANGED = "changed"
-"""The variant with what `--change` says."""
+"""Name of the variant that `--change` creates."""
 PLOTS = "plots"
-"""The folder of pictures in a folder of results."""
+"""Name of the subfolder for plots in a results folder."""
 
 
-@options.running()
+@options.with_run_options()
 def compare(
     file: options.ScenarioOrResults,
     variant: Annotated[
@@ -48,38 +48,40 @@ def compare(
     ] = None,
     margin: Annotated[
         str,
-        typer.Option(
-            help="Smaller differences than this share of the baseline's value count as equal.", metavar="SHARE"
-        ),
+        typer.Option(help="Differences below this share of the baseline's value count as equal.", metavar="SHARE"),
     ] = "5%",
     until_known: Annotated[
         bool,
-        typer.Option("--until-known", help="Add runs until each main difference is known, or --budget ends."),
+        typer.Option("--until-known", help="Add runs until every verdict is decided or --budget is spent."),
     ] = False,
     budget: options.BudgetTime = None,
     *,
-    given: options.Running,
+    given: options.RunOptions,
     out: options.Out = None,
     plots: Annotated[
         Path | None,
-        typer.Option(help="Draw pictures into this folder; by default into DIR/plots of --out.", metavar="DIR"),
+        typer.Option(help="Write plots to this folder; by default to DIR/plots of --out.", metavar="DIR"),
     ] = None,
     full: options.Full = False,
     as_json: options.AsJson = False,
 ) -> None:
-    """Simulate the variants of a scenario and say which differences are real."""
+    """Simulate the variants of a scenario and report which differences are significant."""
     with exit_status() as stage:
         from sim.answer import verdicts
         from sim.core.statistics.means import CONFIDENCE
 
-        share, confidence = _margin(margin), CONFIDENCE
+        share, confidence = _parse_margin(margin), CONFIDENCE
         if plots is not None and plots.exists() and not plots.is_dir():
-            raise DsimError(f"{plots}: cannot write pictures there: it is a file; choose another folder")
+            raise DsimError(f"{plots}: cannot write plots there: it is a file; choose another folder")
         if budget is not None and not until_known:
-            raise DsimError("--budget: goes with --until-known only, which adds runs; add that, or leave it out")
+            raise DsimError(
+                "--budget: applies only to --until-known, which adds runs; add that option, or leave this one out"
+            )
         if file.is_dir():
-            results = load_kept(file, given, {"out": out, "change": change or None, "until-known": until_known or None})
-            results = results.only(_chosen(file, results.variants, variant or [], baseline))
+            results = load_saved_results(
+                file, given, {"out": out, "change": change or None, "until-known": until_known or None}
+            )
+            results = results.only(_select_variants(file, results.variants, variant or [], baseline))
         else:
             from sim.experiment.checking import enough_replications
             from sim.experiment.execution import unrecorded
@@ -91,7 +93,7 @@ def compare(
                         "--variant: --change compares one variant, --baseline, with itself; remove one of them"
                     )
                 scenario = scenario.beside(change, baseline or scenario.baseline, CHANGED)
-            variants = _chosen(file, scenario.variants, variant or [], baseline)
+            variants = _select_variants(file, scenario.variants, variant or [], baseline)
             if until_known:
 
                 def look(replications: int) -> Results:
@@ -118,12 +120,13 @@ def compare(
         elif not given.quiet:
             print_rich(lambda console: _print(results, comparison, pictures, full, console))
         if until_known and any(verdict.meaning == "undecided" for verdict in verdicts(comparison)):
-            raise typer.Exit(Status.UNDECIDED)
-        end(results, quiet=given.quiet or until_known)
+            raise typer.Exit(ExitStatus.UNDECIDED)
+        exit_for_results(results, quiet=given.quiet or until_known)
 
 
-def _chosen(file: Path, known: Sequence[str], wanted: Sequence[str], baseline: str | None) -> list[str]:
-    """The variants to compare, the baseline first; all where none is `wanted`. Raises: DsimError without two."""
+def _select_variants(file: Path, known: Sequence[str], wanted: Sequence[str], baseline: str | None) -> list[str]:
+    """Return the variants to compare, the baseline first; all if none is `wanted`. Raises: DsimError for fewer than
+    two."""
     from sim.model.forms import unknown
 
     for option, name in [("--baseline", baseline), *(("--variant", name) for name in wanted)]:
@@ -142,7 +145,7 @@ def _chosen(file: Path, known: Sequence[str], wanted: Sequence[str], baseline: s
     return [first, *dict.fromkeys(others)]
 
 
-def _margin(text: str) -> float:
+def _parse_margin(text: str) -> float:
     from sim.core.units import UnitError, parse_share
 
     try:
@@ -158,14 +161,14 @@ def _print(results: Results, comparison: Comparison, pictures: Sequence[Path], f
     from sim.ui.report import print_comparison
 
     print_comparison(results, comparison, console, full=full)
-    print_places(results, console, pictures)
-    print_more(console, _more(comparison, full))
+    print_output_paths(results, console, pictures)
+    print_hints(console, _hints(comparison, full))
 
 
-def _more(comparison: Comparison, full: bool) -> list[str]:
-    """Options that show more, or make sure what is undecided."""
-    is_open = any(of.primary and of.more_replications for of in comparison.differences)
+def _hints(comparison: Comparison, full: bool) -> list[str]:
+    """Return hints about options that show more detail or decide open verdicts."""
+    is_open = any(difference.primary and difference.more_replications for difference in comparison.differences)
     return [
         *([] if full else ["--full shows more"]),
-        *(["--until-known runs until all is decided"] if is_open else []),
+        *(["--until-known adds runs until all is decided"] if is_open else []),
     ]

@@ -1,4 +1,4 @@
-"""`dsim diff`: what one scenario changes of another, in plain lines or as patches of its manifests."""
+"""`dsim diff`: show how one scenario differs from another, as text or as patches for its Kubernetes manifests."""
 
 from __future__ import annotations
 
@@ -24,13 +24,12 @@ def diff(
         str | None, typer.Option(help="The changed variant, instead of the baseline.", metavar="NAME")
     ] = None,
     as_: Annotated[
-        str | None, typer.Option("--as", help="kubernetes: as patches of the manifests.", metavar="KIND")
+        str | None,
+        typer.Option("--as", help="Output format: kubernetes prints patches for the manifests.", metavar="KIND"),
     ] = None,
     manifests: Annotated[
         list[Path] | None,
-        typer.Option(
-            "--from", help="Manifests with your routes, if they have moved. May be repeated.", metavar="FILES"
-        ),
+        typer.Option("--from", help="The manifests to patch, if they have moved. May be repeated.", metavar="FILES"),
     ] = None,
     out: Annotated[
         Path | None, typer.Option(help="Write a file for each patch, and a kustomization.yaml.", metavar="FOLDER")
@@ -42,32 +41,34 @@ def diff(
     with exit_status("nothing was written"):
         from sim.scenario.changes import Side, changes
 
-        _check(other is not None or variant is not None, as_, bool(manifests or out), as_json)
+        _check_options(other is not None or variant is not None, as_, bool(manifests or out), as_json)
         first = options.read(file, None, plugins, strict=False)
         second = options.read(other, None, plugins, strict=False) if other else first
         old = Side(first, first.baseline, variant is None)
         new = Side(second, variant or second.baseline, variant is None)
         found = list(changes(old.tree, new.tree))
         if as_:
-            _patch(old, new, manifests or (), file.parent, out)
+            _output_patches(old, new, manifests or (), file.parent, out)
         elif as_json:
-            print_json({"changes": [{"path": list(of.path), "old": of.old, "new": of.new} for of in found]})
+            print_json(
+                {"changes": [{"path": list(change.path), "old": change.old, "new": change.new} for change in found]}
+            )
         else:
             print("\n".join(printable(str(change)) for change in found) or "Nothing differs.")
 
 
-def _check(has_two: bool, as_: str | None, is_for_patches: bool, as_json: bool) -> None:
+def _check_options(has_two: bool, as_: str | None, is_for_patches: bool, as_json: bool) -> None:
     if not has_two:
         raise DsimError("got one scenario; give a second file to compare it with, or --variant NAME")
     if as_ is not None and as_.lower() not in ("kubernetes", "k8s"):
         raise DsimError(f"--as: got {as_}; must be kubernetes")
     if is_for_patches and not as_:
-        raise DsimError("--from and --out are about patches; add --as kubernetes")
+        raise DsimError("--from and --out apply only to patches; add --as kubernetes")
     if as_json and as_:
         raise DsimError("--json and --as: patches are YAML; give one of them")
 
 
-def _patch(old: Side, new: Side, manifests: Sequence[Path], beside: Path, out: Path | None) -> None:
+def _output_patches(old: Side, new: Side, manifests: Sequence[Path], beside: Path, out: Path | None) -> None:
     from sim.experiment.folder import check_file, write_atomically
     from sim.importers.fitting.sources import read_objects
     from sim.importers.manifests.kubernetes.patches import Patch, origins_of
@@ -79,7 +80,7 @@ def _patch(old: Side, new: Side, manifests: Sequence[Path], beside: Path, out: P
         print("\n".join(map(printable, patch.text().splitlines())))
         return
     if out.exists() and (not out.is_dir() or any(out.iterdir())):
-        raise DsimError(f"{out}: is there already; give a new or empty folder")
+        raise DsimError(f"{out}: already exists; give a new or empty folder")
     out.mkdir(parents=True, exist_ok=True)
     for name, text in patch.files().items():
         check_file(out / name)
@@ -87,6 +88,6 @@ def _patch(old: Side, new: Side, manifests: Sequence[Path], beside: Path, out: P
     print("".join(printable(line[2:]) + "\n" for line in patch.comments().splitlines()), end="")
     print(
         printable(
-            f"{out} is written. Name it under components: in your kustomization.yaml, or use kubectl as its files say."
+            f"{out} is written. List it under components: in your kustomization.yaml, or apply its files with kubectl."
         )
     )

@@ -1,4 +1,4 @@
-"""What a person sees when something goes wrong, and the exit status that a script sees."""
+"""Turn errors into messages on stderr and into exit statuses."""
 
 from __future__ import annotations
 
@@ -14,19 +14,18 @@ from enum import IntEnum
 import typer
 
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.ui.cli.interrupt import INTERRUPTED, tell_interrupted
+from sim.ui.cli.interrupt import INTERRUPTED, report_interrupt
 from sim.ui.cli.output import printable
 
 NO_ROOM = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 
 
-class Status(IntEnum):
+class ExitStatus(IntEnum):
     """Exit statuses of every command."""
 
     FINE = 0
     VIOLATED = 1
-    """A claim of `expect:` failed, one of the scenario's `invariants` found a rule broken, or `upgrade --check` an old
-    name."""
+    """A claim under `expect:` failed, an invariant was violated, or `upgrade --check` found an outdated name."""
     BAD_INPUT = 2
     STOPPED = 3
     """A run stopped at a limit; what was measured up to there is kept."""
@@ -37,8 +36,8 @@ class Status(IntEnum):
 
 
 @dataclass(slots=True)
-class Stage:
-    """How far a command is: `outcome` is what it says after a mistake. It changes once something runs."""
+class CommandStage:
+    """The progress of a command. `outcome` is printed after an error, and changes once the simulation has started."""
 
     outcome: str
 
@@ -47,44 +46,45 @@ class Stage:
 
 
 @contextmanager
-def exit_status(left_out: str = "nothing was run") -> Iterator[Stage]:
-    """Turn exceptions of a command into sentences on stderr and an exit status; bad input ends with `left_out`."""
-    stage = Stage(left_out)
+def exit_status(left_out: str = "nothing was run") -> Iterator[CommandStage]:
+    """Turn a command's exceptions into messages on stderr and an exit status. `left_out` says what an error
+    prevented."""
+    stage = CommandStage(left_out)
     try:
         yield stage
         sys.stdout.flush()
     except DsimError as error:
-        _print_mistakes(error, stage.outcome)
-        raise typer.Exit(Status.BAD_INPUT) from None
+        _print_errors(error, stage.outcome)
+        raise typer.Exit(ExitStatus.BAD_INPUT) from None
     except KeyboardInterrupt:
-        raise typer.Exit(tell_interrupted()) from None
-    except BrokenPipeError:  # the reader (head, less) has seen enough
+        raise typer.Exit(report_interrupt()) from None
+    except BrokenPipeError:  # the reader (head, less) closed the pipe
         drop_output()
-        raise typer.Exit(Status.FINE) from None
+        raise typer.Exit(ExitStatus.FINE) from None
     except OSError as error:
-        tell(error, stage.outcome)
-        raise typer.Exit(Status.BAD_INPUT) from None
+        print_os_error(error, stage.outcome)
+        raise typer.Exit(ExitStatus.BAD_INPUT) from None
     except MemoryError:
-        _print_mistakes(DsimError("there is not enough memory; use fewer --workers or a smaller system"), stage.outcome)
-        raise typer.Exit(Status.BAD_INPUT) from None
+        _print_errors(DsimError("there is not enough memory; use fewer --workers or a smaller system"), stage.outcome)
+        raise typer.Exit(ExitStatus.BAD_INPUT) from None
     except typer.Exit:
         raise
     except Exception:
         traceback.print_exc()
         print("This is a bug in dsim, not in your input: please report it with the scenario file.", file=sys.stderr)
-        raise typer.Exit(Status.BUG) from None
+        raise typer.Exit(ExitStatus.BUG) from None
 
 
-def tell(error: OSError, outcome: str) -> None:
-    """Say what the system refused: a disk is full, a name too long."""
+def print_os_error(error: OSError, outcome: str) -> None:
+    """Print an operating-system error, such as a full disk or a name that is too long."""
     drop_output()
     reason = os.strerror(error.errno) if error.errno else str(error)
-    advice = "; make room, or write to another place" if error.errno in NO_ROOM else ""
-    _print_mistakes(DsimError(f"{error.filename or 'the output'}: {reason}{advice}"), outcome)
+    advice = "; free some space, or write elsewhere" if error.errno in NO_ROOM else ""
+    _print_errors(DsimError(f"{error.filename or 'the output'}: {reason}{advice}"), outcome)
 
 
 def drop_output() -> None:
-    """Output that cannot be written is not tried again when the program ends."""
+    """Discard output that cannot be flushed, so that it does not fail again at exit."""
     for stream in (sys.stdout, sys.stderr):
         try:
             stream.flush()
@@ -92,8 +92,8 @@ def drop_output() -> None:
             os.dup2(os.open(os.devnull, os.O_WRONLY), stream.fileno())
 
 
-def _print_mistakes(error: DsimError, outcome: str) -> None:
+def _print_errors(error: DsimError, outcome: str) -> None:
     messages = error.messages if isinstance(error, ScenarioErrors) else [str(error)]
-    count = f"{len(messages)} mistake{'s' if len(messages) != 1 else ''}; {outcome}."
-    with suppress(OSError):  # the disk may be full that stderr goes to
+    count = f"{len(messages)} error{'s' if len(messages) != 1 else ''}; {outcome}."
+    with suppress(OSError):  # stderr may go to the disk that is full
         print(*map(printable, messages), count, sep="\n", file=sys.stderr)

@@ -1,4 +1,4 @@
-"""`dsim explain`: what will run, and where its load ends, without simulating."""
+"""`dsim explain`: describe a scenario and its saturation load, without simulating."""
 
 from __future__ import annotations
 
@@ -43,26 +43,26 @@ def explain(
 ) -> None:
     """Find the bottleneck of a scenario without simulating it.
 
-    It also prints how busy each part is, how much load the system can take, how
-    long a request takes that never waits, and where each instance runs.
+    It also prints the utilization of each resource, the saturation load, the
+    latency without queueing, and where each instance runs.
     """
     with exit_status():
-        pictures = {what: path for what, path in (("topology", picture), ("network", network)) if path is not None}
+        pictures = {kind: path for kind, path in (("topology", picture), ("network", network)) if path is not None}
         _check_pictures(pictures)
 
         scenario = options.read(file, changes, plugins, strict=strict)
         name = variant or scenario.baseline
         model = scenario.resolve(name)
-        for what, path in pictures.items():
-            _draw(what, model, path)
+        for kind, path in pictures.items():
+            _draw(kind, model, path)
         if resolved:
             _print_resolved(model, as_json)
         elif as_json:
             print_json(_document(scenario, variant))
         else:
             print_rich(lambda console: _print(scenario, name, variant is None, console))
-        for what, path in pictures.items():
-            print(f"The {what} is in {path}.", file=sys.stderr)
+        for kind, path in pictures.items():
+            print(f"The {kind} is in {path}.", file=sys.stderr)
 
 
 def _print(scenario: Scenario, name: str, others: bool, console: Console) -> None:
@@ -84,14 +84,16 @@ def _print(scenario: Scenario, name: str, others: bool, console: Console) -> Non
     alike: dict[str, list[str]] = {}
     for other in rest:
         is_known = other not in scenario.without_plugin
-        text = _in_short(explain_scenario(scenario, other)) if is_known else "needs a plugin that is not loaded."
+        text = (
+            _brief_explanation(explain_scenario(scenario, other)) if is_known else "needs a plugin that is not loaded."
+        )
         alike.setdefault(text, []).append(other)
     for text, names in alike.items():
         console.print(f"{listed(names)}: {text}", highlight=False, markup=False)
 
 
 def _spellings(scenario: Scenario) -> dict[str, str]:
-    """How values were read that are not in the usual spelling."""
+    """Return how each value with a non-standard spelling was interpreted."""
     from sim.model.forms.spellings import noting_spellings
 
     with noting_spellings() as noted:
@@ -105,12 +107,12 @@ def _spellings(scenario: Scenario) -> dict[str, str]:
     return {given: " or ".join(usual) for given, usual in noted.items() if stands_alone(given)}
 
 
-def _in_short(found: Explanation) -> str:
+def _brief_explanation(found: Explanation) -> str:
     return " ".join((*found.outlook[:1], *found.verdict[:2]))
 
 
 def _document(scenario: Scenario, variant: str | None) -> dict[str, Any]:
-    """Every variant, or the one that was asked for."""
+    """Return the JSON document for all variants, or only for the given one."""
     from dataclasses import asdict
 
     from sim.scenario.analysis import explain_scenario
@@ -118,9 +120,9 @@ def _document(scenario: Scenario, variant: str | None) -> dict[str, Any]:
 
     names = scenario.variants if variant is None else (variant,)
     found = {name: explain_scenario(scenario, name).to_dict() for name in names}
-    told = [asdict(note) | {"sentence": str(note)} for note in notes(scenario, names)]
+    remarks = [asdict(note) | {"sentence": str(note)} for note in notes(scenario, names)]
     head = {"scenario": scenario.name, "baseline": scenario.baseline}
-    return head | {"variants": found, "notes": told, "read_as": _spellings(scenario)}
+    return head | {"variants": found, "notes": remarks, "read_as": _spellings(scenario)}
 
 
 def _print_resolved(model: Any, as_json: bool) -> None:
@@ -133,11 +135,11 @@ def _print_resolved(model: Any, as_json: bool) -> None:
 
 
 def _check_pictures(pictures: Mapping[str, Path]) -> None:
-    """Raises: DsimError for a file that could not be written."""
+    """Check that the plot files can be written. Raises: DsimError."""
     from sim.core.errors import DsimError
 
-    for what, path in pictures.items():
-        option = {"topology": "--picture"}.get(what, f"--{what}")
+    for kind, path in pictures.items():
+        option = {"topology": "--picture"}.get(kind, f"--{kind}")
         if path.suffix.lower() not in PICTURES:
             example = f"{option} {option.strip('-')}.png"
             raise DsimError(f"{option} {path}: must end in .png, .svg or .pdf; write e.g. {example}")
@@ -145,8 +147,8 @@ def _check_pictures(pictures: Mapping[str, Path]) -> None:
             raise DsimError(f"{option} {path}: there is no folder {path.parent}; create it first")
 
 
-def _draw(what: str, model: Any, path: Path) -> None:
+def _draw(kind: str, model: Any, path: Path) -> None:
     from sim.ui.report import plots
     from sim.ui.report.pictures import write_picture
 
-    write_picture(getattr(plots, what)(model), path)
+    write_picture(getattr(plots, kind)(model), path)

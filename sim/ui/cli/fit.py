@@ -31,20 +31,21 @@ def fit(
     ],
     out: Annotated[Path, typer.Option(help="The scenario to write.", metavar="FILE")] = Path("fitted.yaml"),
     sampled: Annotated[
-        str | None, typer.Option(help="The share of all traces that these are, e.g. 10%.", metavar="SHARE")
+        str | None, typer.Option(help="The sampling rate of the traces, e.g. 10%.", metavar="SHARE")
     ] = None,
     rate: Annotated[
-        str | None, typer.Option("--rate", help="Instead: the real rate of all requests, e.g. 400/s.", metavar="RATE")
+        str | None,
+        typer.Option("--rate", help="The real request rate, e.g. 400/s; instead of --sampled.", metavar="RATE"),
     ] = None,
     same: Annotated[
         list[str] | None,
-        typer.Option(help="Take a service as another one, e.g. cart-v2=cart. May be repeated.", metavar="NAME=NAME"),
+        typer.Option(help="Merge one service into another, e.g. cart-v2=cart. May be repeated.", metavar="NAME=NAME"),
     ] = None,
     since: Annotated[
-        str | None, typer.Option(help="Of how much time a Prometheus is asked, e.g. 1d. Default: 1h.", metavar="TIME")
+        str | None, typer.Option(help="How far back to query Prometheus, e.g. 1d. Default: 1h.", metavar="TIME")
     ] = None,
-    force: Annotated[bool, typer.Option("--force", help="Overwrite the scenario, if it is there.")] = False,
-    full: Annotated[bool, typer.Option("--full", help="Print all services, and all that was assumed.")] = False,
+    force: Annotated[bool, typer.Option("--force", help="Overwrite the scenario if it exists.")] = False,
+    full: Annotated[bool, typer.Option("--full", help="Print all services and all assumptions.")] = False,
     as_json: options.AsJson = False,
     quiet: options.Quiet = False,
 ) -> None:
@@ -57,7 +58,7 @@ def fit(
 
         check_file(out)
         if out.is_file() and out.stat().st_size and not force:
-            raise DsimError(f"{out}: is there already, perhaps with your changes; give --force, or another --out")
+            raise DsimError(f"{out}: already exists, perhaps with your changes; give --force, or another --out")
         if given := read_calibration_input(traces):
             unused = {"--sampled": sampled, "--rate": rate, "--same": same, "--since": since}
             if option := next((name for name, value in unused.items() if value), None):
@@ -70,12 +71,12 @@ def fit(
                 name=out.stem,
                 sampled=sampled,
                 rate=rate,
-                same=_pairs(same or ()),
+                same=_parse_aliases(same or ()),
                 since=since,
                 progress=progress,
             )
-        if not force and (there := next((of for of in map(out.with_name, found.files) if of.exists()), None)):
-            raise DsimError(f"{there}: is there already; give --force, or another --out")
+        if not force and (existing := next((path for path in map(out.with_name, found.files) if path.exists()), None)):
+            raise DsimError(f"{existing}: already exists; give --force, or another --out")
         found.save(out)
         if as_json:
             print_json(fit_document(found, str(out)))
@@ -102,7 +103,7 @@ def _calibrate(given: CalibrationInput, out: Path, *, full: bool, as_json: bool,
         print_rich(lambda console: print_calibration(calibration, str(out), console, full))
 
 
-def _pairs(texts: Sequence[str]) -> dict[str, str]:
+def _parse_aliases(texts: Sequence[str]) -> dict[str, str]:
     pairs = [tuple(part.strip() for part in text.partition("=")) for text in texts]
     for text, (one, _, other) in zip(texts, pairs, strict=True):
         if not one or not other:
@@ -112,7 +113,7 @@ def _pairs(texts: Sequence[str]) -> dict[str, str]:
 
 @contextmanager
 def _progress(quiet: bool) -> Iterator[Callable[[str, float], None]]:
-    """A bar, on a terminal."""
+    """Yield a callback that shows a progress bar if stderr is a terminal."""
     from rich.console import Console
     from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn
 
@@ -125,8 +126,8 @@ def _progress(quiet: bool) -> Iterator[Callable[[str, float], None]]:
     with Interrupts() as interrupts, bar:
         task = bar.add_task("reading", total=1.0)
 
-        def tell(doing: str, share: float) -> None:
+        def report_progress(doing: str, share: float) -> None:
             interrupts.check()
             bar.update(task, description=doing, completed=share)
 
-        yield tell
+        yield report_progress

@@ -1,10 +1,9 @@
-"""Ctrl-C, and a request to terminate, end every command within a second.
+"""Make Ctrl-C and SIGTERM end every command within a second.
 
-Python raises KeyboardInterrupt in the main thread, when that next runs Python. Three things can go wrong. Inside a
-callback of the compiler (or a finalizer) the exception is reported as ignored and gone: so it is remembered, and raised
-again at the next sign of progress. The main thread may be in compiled code that takes long, such as the compiler's: so
-another thread ends the process when its time is up. And a second Ctrl-C would interrupt the tidying after the first: so
-it does nothing.
+Python raises KeyboardInterrupt in the main thread when that next runs Python code. Three things can go wrong. Inside a
+compiler callback or a finalizer, the exception is ignored, so it is remembered and raised again at the next progress
+report. The main thread may be in long-running native code, such as the compiler's, so a watchdog thread ends the
+process after a grace period. And a second Ctrl-C would interrupt the cleanup, so it is ignored.
 """
 
 from __future__ import annotations
@@ -22,19 +21,20 @@ if TYPE_CHECKING:
     from sys import UnraisableHookArgs
 
 SIGNALS = signal.SIGINT, signal.SIGTERM
-PATIENCE_S = 0.7
-"""The time for tidying up."""
+GRACE_S = 0.7
+"""Grace period for cleanup, in seconds."""
 INTERRUPTED = 130
-"""The exit status."""
+"""The exit status after an interrupt."""
 SENTENCE = "Interrupted; no results were written."
 SHOW_CURSOR = b"\x1b[?25h"
-"""A progress bar hides it."""
-_telling = Lock()
+"""The escape sequence that shows the cursor again after a progress bar hid it."""
+_reported = Lock()
 _status = INTERRUPTED
 
 
 class Interrupts:
-    """A context manager for the main thread. `check` raises KeyboardInterrupt when there was one."""
+    """A context manager that records interrupts of the main thread. `check` raises KeyboardInterrupt if there was
+    one."""
 
     def __init__(self) -> None:
         self._seen = False
@@ -42,7 +42,7 @@ class Interrupts:
     def __enter__(self) -> Interrupts:
         self._handlers = {number: signal.signal(number, self._remember) for number in SIGNALS}
         self._hook = sys.unraisablehook
-        sys.unraisablehook = self._pass_over
+        sys.unraisablehook = self._ignore_interrupt
         return self
 
     def check(self) -> None:
@@ -61,44 +61,44 @@ class Interrupts:
             self._seen = True
             raise KeyboardInterrupt
 
-    def _pass_over(self, ignored: UnraisableHookArgs) -> None:
+    def _ignore_interrupt(self, ignored: UnraisableHookArgs) -> None:
         if not isinstance(ignored.exc_value, KeyboardInterrupt):
             self._hook(ignored)
 
 
-def tell_interrupted() -> int:
-    """Say so, once; returns the exit status."""
-    if _telling.acquire(blocking=False):
+def report_interrupt() -> int:
+    """Print the interrupt message once, and return the exit status."""
+    if _reported.acquire(blocking=False):
         with suppress(OSError):
             os.write(2, f"{SENTENCE}\n".encode())
     return INTERRUPTED
 
 
-def end_in_time() -> None:
-    """From now on, to the end of the process."""
+def install_watchdog() -> None:
+    """Install the signal handlers and the watchdog thread for the rest of the process."""
     Interrupts().__enter__()
     from socket import socketpair
 
     reader, writer = socketpair()
     writer.setblocking(False)
     signal.set_wakeup_fd(writer.detach(), warn_on_full_buffer=False)
-    Thread(target=_wait, args=(reader,), daemon=True).start()
+    Thread(target=_watchdog, args=(reader,), daemon=True).start()
 
 
-def end_quietly() -> None:
-    """From now on Ctrl-C is how one leaves: no sentence, and all is well."""
+def exit_quietly_on_interrupt() -> None:
+    """Treat Ctrl-C as a normal exit from now on: no message, and exit status 0."""
     global _status
-    _telling.acquire(blocking=False)
+    _reported.acquire(blocking=False)
     _status = 0
 
 
-def _wait(signals: socket) -> None:
-    """The last word, unless the main thread has it. Workers end by themselves."""
+def _watchdog(signals: socket) -> None:
+    """Wait for a signal, and end the process if the main thread has not done so in time. Workers exit by themselves."""
     while signals.recv(1)[0] not in SIGNALS:
         pass
-    Event().wait(PATIENCE_S)
+    Event().wait(GRACE_S)
     try:
-        tell_interrupted()
+        report_interrupt()
         if os.isatty(2):
             os.write(2, SHOW_CURSOR)
         if folders := sys.modules.get("sim.experiment.unfinished"):

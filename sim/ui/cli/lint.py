@@ -1,4 +1,4 @@
-"""`dsim lint`: what is likely to hurt first, each with a simulated proof."""
+"""`dsim lint`: find the weaknesses that are likely to hurt first, and confirm each by simulation."""
 
 from __future__ import annotations
 
@@ -10,14 +10,16 @@ import typer
 
 from sim.core.startup import tune_collector
 from sim.ui.cli import options
-from sim.ui.cli.errors import Stage, Status, exit_status
+from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
 from sim.ui.cli.output import print_json, print_rich
 
 
-@options.running(without="replications")
+@options.with_run_options(without="replications")
 def lint(
     file: options.ScenarioFile,
-    variant: Annotated[str | None, typer.Option(help="By default the baseline.", metavar="NAME")] = None,
+    variant: Annotated[
+        str | None, typer.Option(help="The variant to check; by default the baseline.", metavar="NAME")
+    ] = None,
     rule: Annotated[
         list[str] | None, typer.Option(help="Only this rule, e.g. single_replica. May be repeated.", metavar="NAME")
     ] = None,
@@ -26,14 +28,14 @@ def lint(
         typer.Option(help="How much to simulate: a multiple of the default work (5x), or a time.", metavar="AMOUNT"),
     ] = "1x",
     *,
-    given: options.Running,
-    full: Annotated[bool, typer.Option("--full", help="Print every finding, and all that was tried.")] = False,
+    given: options.RunOptions,
+    full: Annotated[bool, typer.Option("--full", help="Print every finding and every trial.")] = False,
     as_json: options.AsJson = False,
 ) -> None:
-    """Find what is likely to hurt first, and prove it by simulation.
+    """Find the weaknesses that will hurt first, and confirm them by simulation.
 
-    Each finding has its line in the file, a command that shows it, and a cure.
-    The exit status is 1 with findings, and 4 without any if something was not tried.
+    Each finding has its line in the file, a command that reproduces it, and a fix.
+    The exit status is 1 with findings, and 4 without any if a trial was skipped.
     """
     with exit_status() as stage:
         from sim.answer.linting.budget import read_budget
@@ -44,7 +46,7 @@ def lint(
         budget_s, work = read_budget(budget)
         scenario = given.read(file)
         tune_collector()
-        with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as tell:
+        with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as show_status:
             found = lint_scenario(
                 scenario,
                 variant=variant,
@@ -54,7 +56,7 @@ def lint(
                 seed=given.seed,
                 workers=given.workers,
                 executor=executor,
-                progress=tell,
+                progress=show_status,
                 file=str(file),
             )
         if as_json:
@@ -62,10 +64,10 @@ def lint(
         elif not given.quiet:
             print_rich(lambda console: print_lint(found, console, full))
         if found.findings or found.not_tried:
-            raise typer.Exit(Status.VIOLATED if found.findings else Status.UNDECIDED)
+            raise typer.Exit(ExitStatus.VIOLATED if found.findings else ExitStatus.UNDECIDED)
 
 
-def _progress(stage: Stage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
+def _progress(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
     from sim.ui.cli.progress import status_line
 
     return status_line(quiet, stage.runs)

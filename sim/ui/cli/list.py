@@ -1,4 +1,4 @@
-"""`dsim list`: the gallery, the scenarios of a folder, or what the language offers."""
+"""`dsim list`: list the gallery, the scenarios in a folder, or the components of the scenario language."""
 
 from __future__ import annotations
 
@@ -26,26 +26,26 @@ if TYPE_CHECKING:
     from sim.model.forms import Form
     from sim.systems.registries import Registry
 
-SHELVES = {"questions": "Questions that people ask", "incidents": "Outages that really happened"}
-"""Folders of the gallery."""
+GALLERY_FOLDERS = {"questions": "Questions that people ask", "incidents": "Outages that really happened"}
+"""The subfolders of the gallery, with their headings."""
 HINT = "Run one: dsim run {0}. Copy one: dsim new shop --from {0}"
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
-    """Something that a scenario may name."""
+class CatalogEntry:
+    """A component that a scenario can name, such as a policy or a fault."""
 
     name: str
     does: str
     parameters: dict[str, str]
     example: str
     key: str = ""
-    """Under which it stands, where several keys have something of its name."""
+    """The scenario key that it belongs under, if several keys have a component of this name."""
 
 
 @dataclass(frozen=True, slots=True)
-class Listed:
-    """A scenario file; `problem` says why it cannot be read."""
+class ListedScenario:
+    """A scenario file in a listing. `problem` says why it cannot be read, if it cannot."""
 
     file: str
     scenario: str
@@ -79,10 +79,12 @@ def list_(
         if what is None:
             _show(_gallery(), as_json, _print_gallery)
         elif what in KINDS:
-            import_module("sim.scenario")  # it knows how some kinds of parameters are written
+            import_module("sim.scenario")  # registers the syntax of some parameter types
             _show_kind(what, list(KINDS[what]()), as_json)
-        elif not Path(what).exists() and (shelf := [of for of in _gallery() if _shelf(of) == what]):
-            _show(shelf, as_json, _print_titles)
+        elif not Path(what).exists() and (
+            in_folder := [listed for listed in _gallery() if _gallery_folder(listed) == what]
+        ):
+            _show(in_folder, as_json, _print_titles)
         else:
             _show(_in_folder(_folder(what)), as_json, _print_files)
 
@@ -90,33 +92,34 @@ def list_(
 # What the language offers ---------------------------------------------------------------------------------------------
 
 
-def _hooked(kinds: Mapping[str, type[Hooked]], written: str) -> Iterator[Entry]:
-    """Classes with compiled hooks; `written` has {} where one stands."""
+def _hooked_entries(kinds: Mapping[str, type[Hooked]], written: str) -> Iterator[CatalogEntry]:
+    """Yield the entries of classes with compiled hooks. `written` is the example, with `{}` in place of the
+    component."""
     from sim.model.forms.hooked import canonical
 
     for name, kind in sorted(kinds.items()):
-        yield Entry(
+        yield CatalogEntry(
             name,
-            _described(name, kind),
+            _description(name, kind),
             _parameters(kind.parameters, kind.one_of),
             written.format(canonical(kinds, name)),
         )
 
 
-def _retries() -> Iterator[Entry]:
-    """Retries are written by their keys, or as what a real client does."""
+def _retries() -> Iterator[CatalogEntry]:
+    """Yield the entry for explicit retry settings, and one for each preset that imitates a real client."""
     from sim.model.filters.clients import CLIENTS
     from sim.model.filters.retry import Retry
     from sim.model.forms.parameters import mapping_example
     from sim.model.forms.policy import RETRY
 
-    yield Entry("retry", _described("retry", Retry), _parameters(RETRY), f"retry: {mapping_example(RETRY)}")
+    yield CatalogEntry("retry", _description("retry", Retry), _parameters(RETRY), f"retry: {mapping_example(RETRY)}")
     for name, settings in CLIENTS.items():
-        keys = {key: str(of).replace("'", "") for key, of in settings.items()}
-        yield Entry(name, f"repeats what failed as {name} does by default.", keys, f"retry: {name}", "retry")
+        keys = {key: str(value).replace("'", "") for key, value in settings.items()}
+        yield CatalogEntry(name, f"retries failed calls as {name} does by default.", keys, f"retry: {name}", "retry")
 
 
-def _filters() -> Iterator[Entry]:
+def _filters() -> Iterator[CatalogEntry]:
     from sim.model.filters import FILTERS
 
     yield from _retries()
@@ -125,57 +128,62 @@ def _filters() -> Iterator[Entry]:
             inside = {"filters": "filters: [{}]", "budget": "retry: {{attempts: 3, budget: {}}}"}
             for name, kind in kinds.items():
                 written = inside.get(stage, "{}" if name == stage else f"{stage}: {{}}")
-                yield from (replace(entry, key=stage) for entry in _hooked({name: kind}, written))
+                yield from (replace(entry, key=stage) for entry in _hooked_entries({name: kind}, written))
 
 
-def _described(name: str, kind: type) -> str:
-    """By its file where that is one of ours, else by itself."""
+def _description(name: str, kind: type) -> str:
+    """Return a component's description: from its module's docstring if it is built in, otherwise from its class's."""
     documented = sys.modules[kind.__module__] if kind.__module__.startswith("sim.") else kind
     text = " ".join((inspect.getdoc(documented) or "").partition("\n\n")[0].split())
     _, *parts = re.split(r"`([\w@.]+)`: ", text)
-    of_each = dict(zip(parts[::2], parts[1::2], strict=True))  # where the file has several
-    return of_each.get(name, of_each.get(name.partition("@")[0], re.sub(r"^`.*?: ", "", _says(documented)))).strip()
+    by_name = dict(zip(parts[::2], parts[1::2], strict=True))  # a module may describe several components
+    return by_name.get(
+        name, by_name.get(name.partition("@")[0], re.sub(r"^`.*?: ", "", _summary_line(documented)))
+    ).strip()
 
 
-def _steps() -> Iterator[Entry]:
+def _steps() -> Iterator[CatalogEntry]:
     from sim.model.steps import STEP_FORMS
 
     for kind, form in STEP_FORMS.items():
-        yield _form(kind, form, f"{{{kind}: {(form.model_fields[kind].examples or ['…'])[0]}}}")
+        yield _form_entry(kind, form, f"{{{kind}: {(form.model_fields[kind].examples or ['…'])[0]}}}")
 
 
-def _faults() -> Iterator[Entry]:
+def _faults() -> Iterator[CatalogEntry]:
     import sim.systems.failures as failures
     import sim.systems.stores  # noqa: F401 — some may have faults of their own
 
-    return (_form(kind, form, form.example) for kind, form in failures.FAULT_FORMS.items())
+    return (_form_entry(kind, form, form.example) for kind, form in failures.FAULT_FORMS.items())
 
 
-def _form(kind: str, form: type[Form], example: str) -> Entry:
-    """With the keys that may stand beside its own."""
+def _form_entry(kind: str, form: type[Form], example: str) -> CatalogEntry:
+    """Return the entry of a step or fault, with the other keys that it accepts."""
     from sim.model.forms.base import example_of, keys_of
 
     beside = {key: f"e.g. {example_of(form, key)}" for key in keys_of(form) if key != kind}
-    return Entry(kind, _described(kind, form), beside, example)
+    return CatalogEntry(kind, _description(kind, form), beside, example)
 
 
-def _systems(kinds: Mapping[str, type[Registry]], written: str) -> Iterator[Entry]:
+def _system_entries(kinds: Mapping[str, type[Registry]], written: str) -> Iterator[CatalogEntry]:
     for name, kind in kinds.items():
         versions = f" ({' or '.join(kind.names()[1:])})" if kind.names()[1:] else ""
-        yield Entry(
-            name + versions, _described(name, kind), _parameters(kind.parameters), written.format(_written(name, kind))
+        yield CatalogEntry(
+            name + versions,
+            _description(name, kind),
+            _parameters(kind.parameters),
+            written.format(_example_text(name, kind)),
         )
 
 
-def _written(name: str, kind: type[Settings]) -> str:
-    """With the first key that it needs, or else has."""
+def _example_text(name: str, kind: type[Settings]) -> str:
+    """Return an example of a component with its first required key, or else its first key."""
     from sim.model.forms.parameters import example
 
     keys = [*kind.required(), *kind.parameters]
     return f"{{{name}: {{{keys[0]}: {example(kind.parameters[keys[0]])}}}}}" if keys else name
 
 
-def _transports() -> Iterator[Entry]:
+def _transports() -> Iterator[CatalogEntry]:
     from sim.model.forms.clients import TRANSPORTS
     from sim.model.forms.parameters import written_default
 
@@ -183,48 +191,54 @@ def _transports() -> Iterator[Entry]:
         if changes := kind.versions.get(name):
             rules = {key: rule for key, rule in kind.parameters.items() if rule.attribute in changes}
             own = {key: written_default(replace(rule, default=changes[rule.attribute])) for key, rule in rules.items()}
-            yield Entry(name, "tcp with this client's settings; other keys as in tcp.", own, f"transport: {name}")
+            yield CatalogEntry(
+                name, "tcp with this client's settings; other keys as in tcp.", own, f"transport: {name}"
+            )
         else:
-            yield Entry(name, _says(kind), _parameters(kind.parameters), f"transport: {_written(name, kind)}")
+            yield CatalogEntry(
+                name, _summary_line(kind), _parameters(kind.parameters), f"transport: {_example_text(name, kind)}"
+            )
 
 
-def _known(module: str, registry: str) -> Any:
-    """A registry of the language; its module is imported when somebody asks for it."""
+def _load_registry(module: str, registry: str) -> Any:
+    """Import a module on demand, and return one of its registries."""
     return getattr(import_module(module), registry)
 
 
-def _laws(module: str, registry: str) -> Iterator[Entry]:
-    return (_declared(cls) for _, cls in sorted(_known(module, registry).items()))
+def _distributions(module: str, registry: str) -> Iterator[CatalogEntry]:
+    return (_distribution_entry(cls) for _, cls in sorted(_load_registry(module, registry).items()))
 
 
-KINDS: Mapping[str, Callable[[], Iterator[Entry]]] = {
-    "policies": lambda: _hooked(_known("sim.model.balancing", "POLICIES"), "balance: {}"),
+KINDS: Mapping[str, Callable[[], Iterator[CatalogEntry]]] = {
+    "policies": lambda: _hooked_entries(_load_registry("sim.model.balancing", "POLICIES"), "balance: {}"),
     "filters": _filters,
-    "limits": lambda: _hooked(_known("sim.model.limits", "LIMITS"), "limit: {}"),
-    "scalers": lambda: _hooked(_known("sim.systems.scaling", "SCALERS"), "autoscale: {}"),
-    "strategies": lambda: _hooked(_known("sim.systems.rollouts", "STRATEGIES"), "by: {}"),
+    "limits": lambda: _hooked_entries(_load_registry("sim.model.limits", "LIMITS"), "limit: {}"),
+    "scalers": lambda: _hooked_entries(_load_registry("sim.systems.scaling", "SCALERS"), "autoscale: {}"),
+    "strategies": lambda: _hooked_entries(_load_registry("sim.systems.rollouts", "STRATEGIES"), "by: {}"),
     "steps": _steps,
     "faults": _faults,
-    "registries": lambda: _systems(_known("sim.systems.registries", "REGISTRIES"), "registry: {}"),
-    "stores": lambda: _systems(_known("sim.systems.stores", "STORES"), "stores: {{mine: {}}}"),
+    "registries": lambda: _system_entries(_load_registry("sim.systems.registries", "REGISTRIES"), "registry: {}"),
+    "stores": lambda: _system_entries(_load_registry("sim.systems.stores", "STORES"), "stores: {{mine: {}}}"),
     "transports": _transports,
-    "distributions": lambda: _laws("sim.core.distributions", "DISTRIBUTIONS"),
-    "arrivals": lambda: _laws("sim.core.traffic", "ARRIVALS"),
-    "keys": lambda: _laws("sim.core.traffic", "KEYS"),
+    "distributions": lambda: _distributions("sim.core.distributions", "DISTRIBUTIONS"),
+    "arrivals": lambda: _distributions("sim.core.traffic", "ARRIVALS"),
+    "keys": lambda: _distributions("sim.core.traffic", "KEYS"),
 }
 
 
-def _declared(cls: type[NamedLaw]) -> Entry:
+def _distribution_entry(cls: type[NamedLaw]) -> CatalogEntry:
     from sim.model.forms.declared import canonical
     from sim.model.forms.parameters import example
 
     lone = cls.parameters.get(cls.single or "")
     short = [f"{cls.name}({example(lone)})"] if lone and not lone.is_list else []
-    return Entry(cls.name, _says(cls), _parameters(cls.parameters), " or ".join([*short, canonical(cls)]))
+    return CatalogEntry(
+        cls.name, _summary_line(cls), _parameters(cls.parameters), " or ".join([*short, canonical(cls)])
+    )
 
 
 def _parameters(parameters: Mapping[str, Parameter], one_of: Sequence[str] = ()) -> dict[str, str]:
-    """`one_of`: those of which exactly one is given."""
+    """Return each parameter's description with its default. Exactly one of the parameters in `one_of` must be given."""
     from sim.model.forms.parameters import written_default
 
     found = {}
@@ -237,12 +251,12 @@ def _parameters(parameters: Mapping[str, Parameter], one_of: Sequence[str] = ())
     return found
 
 
-def _says(thing: object) -> str:
-    """The first line of its docstring."""
-    return (inspect.getdoc(thing) or "–").splitlines()[0]
+def _summary_line(documented: object) -> str:
+    """Return the first line of an object's docstring."""
+    return (inspect.getdoc(documented) or "–").splitlines()[0]
 
 
-def _show_kind(kind: str, entries: list[Entry], as_json: bool) -> None:
+def _show_kind(kind: str, entries: list[CatalogEntry], as_json: bool) -> None:
     if as_json:
         print_json({kind: [asdict(entry) for entry in entries]})
         return
@@ -253,10 +267,10 @@ def _show_kind(kind: str, entries: list[Entry], as_json: bool) -> None:
             name = f"{entry.key}: {entry.name}" if entry.key not in ("", entry.name) else entry.name
             console.print(f"[bold]{name}[/bold]  {escape(entry.does)}", highlight=False)
             for name, meaning in entry.parameters.items():
-                _print_below(console, f"{name}: {meaning}")
-            _print_below(console, entry.example, style="green")
+                _print_indented(console, f"{name}: {meaning}")
+            _print_indented(console, entry.example, style="green")
         page = "policies" if kind in ("policies", "filters", "limits") else "scenario/index"
-        console.print(f"What each means in full: docs/reference/{page}.md", highlight=False, style="dim")
+        console.print(f"Full reference: docs/reference/{page}.md", highlight=False, style="dim")
 
     print_rich(render)
 
@@ -264,14 +278,14 @@ def _show_kind(kind: str, entries: list[Entry], as_json: bool) -> None:
 # Scenarios ------------------------------------------------------------------------------------------------------------
 
 
-def _gallery() -> list[Listed]:
+def _gallery() -> list[ListedScenario]:
     from sim.scenario.gallery import gallery
 
     return [listed for file in gallery().values() for listed in _scenarios(file)]
 
 
 def _folder(given: str) -> Path:
-    """Where to look. Raises DsimError."""
+    """Return the folder to list. Raises: DsimError if it is not one."""
     from sim.core.errors import DsimError
     from sim.model.filters import FILTERS
     from sim.model.forms import suggestion
@@ -285,7 +299,7 @@ def _folder(given: str) -> Path:
     raise DsimError(f"{given}: there is no such folder; give one, or one of {kinds}{meant}")
 
 
-def _in_folder(folder: Path) -> list[Listed]:
+def _in_folder(folder: Path) -> list[ListedScenario]:
     from sim.core.errors import DsimError
     from sim.scenario.files import SUFFIXES
 
@@ -295,28 +309,28 @@ def _in_folder(folder: Path) -> list[Listed]:
     return found
 
 
-def _show(found: list[Listed], as_json: bool, render: Callable[[list[Listed], Console], None]) -> None:
+def _show(found: list[ListedScenario], as_json: bool, render: Callable[[list[ListedScenario], Console], None]) -> None:
     if as_json:
         print_json({"scenarios": [asdict(listed) for listed in found]})
     else:
         print_rich(lambda console: render(found, console))
 
 
-def _shelf(listed: Listed) -> str:
+def _gallery_folder(listed: ListedScenario) -> str:
     return Path(listed.file).parent.name
 
 
-def _print_gallery(found: list[Listed], console: Console) -> None:
-    """On one screen: of the large folders only the names."""
-    _print_titles([of for of in found if _shelf(of) not in SHELVES], console, hint=False)
-    for shelf, what in SHELVES.items():
-        if names := [of.scenario for of in found if _shelf(of) == shelf]:
-            console.print(f"{what} (dsim list {shelf} shows their titles):", highlight=False)
-            _print_below(console, ", ".join(names), "bold", hanging=0)
+def _print_gallery(found: list[ListedScenario], console: Console) -> None:
+    """Print the gallery on one screen; its large subfolders get only names."""
+    _print_titles([listed for listed in found if _gallery_folder(listed) not in GALLERY_FOLDERS], console, hint=False)
+    for folder, heading in GALLERY_FOLDERS.items():
+        if names := [listed.scenario for listed in found if _gallery_folder(listed) == folder]:
+            console.print(f"{heading} (dsim list {folder} shows their titles):", highlight=False)
+            _print_indented(console, ", ".join(names), "bold", hanging=0)
     console.print(HINT.format(found[0].scenario))
 
 
-def _print_titles(found: list[Listed], console: Console, hint: bool = True) -> None:
+def _print_titles(found: list[ListedScenario], console: Console, hint: bool = True) -> None:
     from rich.table import Table
 
     table = Table.grid(padding=(0, 2))
@@ -328,24 +342,24 @@ def _print_titles(found: list[Listed], console: Console, hint: bool = True) -> N
         console.print(HINT.format(found[0].scenario))
 
 
-def _print_files(found: list[Listed], console: Console) -> None:
+def _print_files(found: list[ListedScenario], console: Console) -> None:
     for listed in found:
         console.print(listed.file, highlight=False, markup=False, style="bold")
         for line in (listed.title, listed.question, listed.problem):
             if line:
-                _print_below(console, line)
+                _print_indented(console, line)
 
 
-def _print_below(console: Console, text: str, style: str = "", hanging: int = 4) -> None:
-    """With an indent, and a larger one where the line goes on."""
+def _print_indented(console: Console, text: str, style: str = "", hanging: int = 4) -> None:
+    """Print indented text, with a hanging indent on continuation lines."""
     lines = wrap(text, min(console.width, 110) - 8, break_long_words=False, break_on_hyphens=False)
     console.print(
         "    " + f"\n    {' ' * hanging}".join(lines), highlight=False, markup=False, soft_wrap=True, style=style
     )
 
 
-def _scenarios(file: Path) -> Iterator[Listed]:
-    """The scenario in a file; nothing for other YAML."""
+def _scenarios(file: Path) -> Iterator[ListedScenario]:
+    """Yield the scenario in a file, or nothing if it is other YAML."""
     from sim.core.errors import DsimError
     from sim.scenario.files import read_scenario
     from sim.scenario.reader import read_tree
@@ -353,10 +367,10 @@ def _scenarios(file: Path) -> Iterator[Listed]:
     try:
         tree, _ = read_tree(read_scenario(file), str(file))
     except DsimError as error:
-        yield Listed(str(file), "", "", "", str(error).splitlines()[0])
+        yield ListedScenario(str(file), "", "", "", str(error).splitlines()[0])
         return
     if "scenario" in tree:
-        yield Listed(str(file), str(tree["scenario"]), _text(tree, "title"), _text(tree, "question"))
+        yield ListedScenario(str(file), str(tree["scenario"]), _text(tree, "title"), _text(tree, "question"))
 
 
 def _text(tree: Mapping[str, Any], key: str) -> str:

@@ -1,4 +1,4 @@
-"""`dsim new`: a scenario to start from."""
+"""`dsim new`: write a starter scenario."""
 
 from __future__ import annotations
 
@@ -30,21 +30,21 @@ def new(
         ),
     ] = "minimal",
 ) -> None:
-    """Write a scenario that runs at once, for you to change. Nothing is overwritten."""
+    """Write a ready-to-run scenario for you to edit. Nothing is overwritten."""
     with exit_status("nothing was written"):
         from sim.core.errors import DsimError
         from sim.scenario.gallery import locate
 
         file = Path(name).with_suffix(SUFFIX) if name.endswith(SUFFIX) else Path(name + SUFFIX)
-        scenario = _checked(file)
-        if source not in TEMPLATES and _is_no_scenario(Path(source)):
+        scenario = _scenario_name(file)
+        if source not in TEMPLATES and _is_fit_input(Path(source)):
             if file.exists():
-                raise DsimError(f"{file}: is there already; nothing is overwritten, choose another name")
+                raise DsimError(f"{file}: already exists; nothing is overwritten, choose another name")
             fit([source], file)
             return
-        copies = _copies(TEMPLATES.get(source) or locate(source), file, scenario)
+        copies = _files_to_copy(TEMPLATES.get(source) or locate(source), file, scenario)
         _write(file, copies)
-        command = " --plugin ".join(map(str, [file, *(place for place in copies if place.suffix == ".py")]))
+        command = " --plugin ".join(map(str, [file, *(path for path in copies if path.suffix == ".py")]))
         print(f"{file} is written. Open it in an editor, then:")
         print(f"  dsim run {command}        simulate it")
         print(f"  dsim play {command}       change it in the browser, which follows the file")
@@ -52,15 +52,15 @@ def new(
         print("For completion and checks in the editor, once in each folder: dsim schema --out schema.json")
 
 
-def _is_no_scenario(place: Path) -> bool:
-    """Is it something that `dsim fit` reads?"""
+def _is_fit_input(path: Path) -> bool:
+    """Return whether the path exists and is not a scenario, so that `dsim fit` should read it."""
     from sim.importers.fitting.sources import is_scenario
 
-    return place.exists() and not is_scenario(place)
+    return path.exists() and not is_scenario(path)
 
 
-def _checked(file: Path) -> str:
-    """The scenario's name. Raises DsimError."""
+def _scenario_name(file: Path) -> str:
+    """Return the scenario's name from its file name. Raises: DsimError if it is not a valid identifier."""
     from sim.core.errors import DsimError
     from sim.model.forms.fields import read_identifier
 
@@ -70,8 +70,8 @@ def _checked(file: Path) -> str:
         raise DsimError(f"dsim new {file.stem}: {error}") from None
 
 
-def _copies(original: Path, file: Path, scenario: str) -> dict[Path, bytes]:
-    """What to write, by place: the files that the scenario needs, and last the scenario itself."""
+def _files_to_copy(original: Path, file: Path, scenario: str) -> dict[Path, bytes]:
+    """Return the contents to write by path: the files that the scenario needs, and then the scenario itself."""
     from sim.scenario.files import read_scenario
     from sim.scenario.gallery import plugins_of
     from sim.scenario.includes import read_document
@@ -84,16 +84,16 @@ def _copies(original: Path, file: Path, scenario: str) -> dict[Path, bytes]:
 
 
 def _write(file: Path, copies: dict[Path, bytes]) -> None:
-    """Raises: DsimError before anything is written, if the file or another text is in one of the places."""
+    """Write the files. Raises: DsimError, before writing any, if the scenario or a different file already exists."""
     from sim.core.errors import DsimError
     from sim.experiment.folder import write_atomically
 
     if not file.parent.is_dir():
         raise DsimError(f"{file}: there is no folder {file.parent}; create it first")
-    there = [place for place in copies if place.exists()]
-    taken = [place for place in there if place == file or place.read_bytes() != copies[place]]
+    there = [path for path in copies if path.exists()]
+    taken = [path for path in there if path == file or path.read_bytes() != copies[path]]
     if taken:
-        raise DsimError(f"{taken[0]}: is there already; nothing is overwritten, choose another name")
-    for place in copies:
-        if place not in there:
-            write_atomically(place, copies[place])
+        raise DsimError(f"{taken[0]}: already exists; nothing is overwritten, choose another name")
+    for path in copies:
+        if path not in there:
+            write_atomically(path, copies[path])

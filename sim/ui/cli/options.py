@@ -24,16 +24,14 @@ ScenarioOrResults = Annotated[
     Path, typer.Argument(help="A scenario, or a folder of results.", show_default=False, metavar="FILE")
 ]
 Variants = Annotated[list[str] | None, typer.Option(help="Run only this variant. May be repeated.", metavar="NAME")]
-Seed = Annotated[
-    int | None, typer.Option(help="Another number gives other random numbers.", metavar="N", show_default=False)
-]
+Seed = Annotated[int | None, typer.Option(help="The seed of the random numbers.", metavar="N", show_default=False)]
 MostReplications = Annotated[
     int | None,
-    typer.Option("--replications", help="Run each variant at most so many times; by default 160.", metavar="MAX"),
+    typer.Option("--replications", help="The maximum number of runs per variant; by default 160.", metavar="MAX"),
 ]
 BudgetTime = Annotated[
     str | None,
-    typer.Option("--budget", help="Add no runs that would end after this time; by default 60s.", metavar="TIME"),
+    typer.Option("--budget", help="The wall-time limit for adding runs; by default 60s.", metavar="TIME"),
 ]
 Changes = Annotated[
     list[str] | None,
@@ -48,16 +46,16 @@ Plugins = Annotated[
     ),
 ]
 Out = Annotated[
-    Path | None, typer.Option(help="Keep all results in this new folder.", metavar="DIR", show_default=False)
+    Path | None, typer.Option(help="Save all results in this new folder.", metavar="DIR", show_default=False)
 ]
-Strict = Annotated[bool, typer.Option("--strict", help="Refuse a scenario with lines that have no effect.")]
-AsJson = Annotated[bool, typer.Option("--json", help="Print JSON, for programs.")]
+Strict = Annotated[bool, typer.Option("--strict", help="Reject a scenario with settings that have no effect.")]
+AsJson = Annotated[bool, typer.Option("--json", help="Print the result as JSON.")]
 Quiet = Annotated[bool, typer.Option("--quiet", help="Print neither progress nor results.")]
-Full = Annotated[bool, typer.Option("--full", help="Print the evidence, too: what broke, who knew, every metric.")]
+Full = Annotated[bool, typer.Option("--full", help="Also print faults, service discovery and every metric.")]
 
 
-class Plan(TypedDict):
-    """Options that `run_scenario` takes as they are."""
+class RunArguments(TypedDict):
+    """The options that are passed to `run_scenario` unchanged."""
 
     replications: int | None
     seed: int | None
@@ -65,16 +63,16 @@ class Plan(TypedDict):
 
 
 @dataclass(frozen=True)
-class Running:
-    """The options of all commands that simulate. A command takes them as `given`, through `running`."""
+class RunOptions:
+    """The options of all commands that simulate. `with_run_options` passes them to a command as `given`."""
 
     replications: Annotated[
         int | None,
-        typer.Option(help="How many times to run each variant. More make the intervals narrower.", metavar="N"),
+        typer.Option(help="The number of runs per variant. More runs narrow the intervals.", metavar="N"),
     ] = None
     seed: Seed = None
     workers: Annotated[
-        int | None, typer.Option(help="Runs at the same time; by default as many as pay.", metavar="N")
+        int | None, typer.Option(help="The number of parallel runs; by default automatic.", metavar="N")
     ] = None
     cluster: Annotated[
         str | None, typer.Option(help="Run on a Dask cluster; e.g. tcp://host:8786.", metavar="ADDRESS")
@@ -85,45 +83,53 @@ class Running:
     quiet: Quiet = False
 
     @property
-    def plan(self) -> Plan:
+    def plan(self) -> RunArguments:
         return {"replications": self.replications, "seed": self.seed, "workers": self.workers}
 
     def read(self, file: Path) -> Scenario:
         return read(file, self.changes, self.plugins, strict=self.strict)
 
 
-def running(*, without: str = "") -> Callable[[Callable[..., None]], Callable[..., None]]:
-    """Show Typer a command with the options of `Running` in the place of its parameter `given`."""
-    shared = {name: of for name, of in inspect.signature(Running).parameters.items() if name != without}
-    hints = inspect.get_annotations(Running, eval_str=True)
+def with_run_options(*, without: str = "") -> Callable[[Callable[..., None]], Callable[..., None]]:
+    """Return a decorator that replaces a command's parameter `given` with the options of `RunOptions`, for Typer."""
+    shared = {
+        name: parameter for name, parameter in inspect.signature(RunOptions).parameters.items() if name != without
+    }
+    hints = inspect.get_annotations(RunOptions, eval_str=True)
 
     def spread(command: Callable[..., None]) -> Callable[..., None]:
         @wraps(command)
         def gathering(**values: Any) -> None:
-            command(given=Running(**{name: values.pop(name) for name in shared}), **values)
+            command(given=RunOptions(**{name: values.pop(name) for name in shared}), **values)
 
         found = []
         for own in inspect.signature(command, eval_str=True).parameters.values():
-            found += [of.replace(annotation=hints[of.name]) for of in shared.values()] if own.name == "given" else [own]
-        gathering.__signature__ = inspect.Signature([of.replace(kind=of.KEYWORD_ONLY) for of in found])  # type: ignore[attr-defined]
-        gathering.__annotations__ = {of.name: of.annotation for of in found}
+            found += (
+                [parameter.replace(annotation=hints[parameter.name]) for parameter in shared.values()]
+                if own.name == "given"
+                else [own]
+            )
+        gathering.__signature__ = inspect.Signature(
+            [parameter.replace(kind=parameter.KEYWORD_ONLY) for parameter in found]
+        )  # type: ignore[attr-defined]
+        gathering.__annotations__ = {parameter.name: parameter.annotation for parameter in found}
         return gathering
 
     return spread
 
 
 def read(file: Path, changes: Sequence[str] | None, plugins: Sequence[Path] | None, *, strict: bool) -> Scenario:
-    """The scenario of a command. Raises: DsimError, where it is `strict` also for what has no effect."""
+    """Load a command's scenario. Raises: DsimError if it is invalid, or with `strict` if a setting has no effect."""
     from sim.scenario import load
 
     scenario = load(file, changes or (), plugins=plugins or ())
     if strict:
-        refuse_notes([scenario])
+        reject_ineffective([scenario])
     return scenario
 
 
-def refuse_notes(scenarios: Iterable[Scenario]) -> None:
-    """Raises: ScenarioErrors."""
+def reject_ineffective(scenarios: Iterable[Scenario]) -> None:
+    """Check that every setting of the scenarios has an effect. Raises: ScenarioErrors."""
     from sim.scenario.diagnostics import notes
     from sim.scenario.notes import refuse
 
@@ -131,14 +137,14 @@ def refuse_notes(scenarios: Iterable[Scenario]) -> None:
 
 
 def read_budget(replications: int | None, time: str | None) -> Budget:
-    """How far runs may be added. Raises: DsimError."""
+    """Return the limits on adding runs, from `--replications` and `--budget`. Raises: DsimError."""
     from sim.core.units import UnitError, parse_duration
     from sim.experiment.checking import BUDGET_S, MOST_REPLICATIONS, Budget
     from sim.experiment.execution import check_plan
 
     check_plan(replications, None)
     if replications == 1:
-        raise DsimError("--replications: got 1; must be at least 2, since one run says nothing of chance")
+        raise DsimError("--replications: got 1; must be at least 2, since one run gives no confidence interval")
     try:
         seconds = BUDGET_S if time is None else parse_duration(time)
     except UnitError as error:

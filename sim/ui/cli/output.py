@@ -1,4 +1,4 @@
-"""Tables on stdout: as wide as the terminal, or wide enough where there is none, and without colours then."""
+"""Print tables and JSON to stdout. Without a terminal, tables have a fixed width and no colours."""
 
 from __future__ import annotations
 
@@ -19,8 +19,10 @@ _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 
 def open_streams() -> None:
-    """Closed ones lead nowhere, else the next file that is opened would get what is printed; and what the encoding of
-    the output lacks is printed as an escape."""
+    """Redirect closed standard streams to the null device, and escape characters that stdout cannot encode.
+
+    Otherwise the next file to be opened would take a closed stream's descriptor, and receive the output.
+    """
     for number in range(3):
         try:
             os.fstat(number)
@@ -33,21 +35,21 @@ def open_streams() -> None:
 
 
 def is_unicode() -> bool:
-    """Can the output show every character?"""
+    """Return whether stdout can encode every character."""
     return (sys.stdout.encoding or "").lower().startswith("utf")
 
 
 def printable(text: str) -> str:
-    """With escapes instead of control characters, which could move the cursor or hide what stands before them."""
+    """Escape control characters, which could move the cursor or hide earlier text."""
     return _CONTROL.sub(lambda found: f"\\x{ord(found.group()):02x}", text)
 
 
 def print_rich(render: Callable[[Console], None]) -> None:
-    """Print what `render` puts on a console; a reader that goes away ends it quietly."""
+    """Print what `render` writes to a Rich console. A closed pipe ends the output quietly."""
     from rich.console import Console
 
     class Plain(Console):
-        """For names and texts of files and folders, which are not to command the terminal."""
+        """A console that escapes control characters, so that names and texts from files cannot control the terminal."""
 
         def render_str(self, text: str, **options: Any) -> Text:
             return super().render_str(printable(text), **options)
@@ -59,7 +61,7 @@ def print_rich(render: Callable[[Console], None]) -> None:
 
 
 def print_json(document: object) -> None:
-    """One JSON document, with null instead of nan, and the text "inf" instead of infinity."""
+    """Print one JSON document, with null for nan and the string "inf" for infinity."""
     import json
 
     json.dump(_finite(document), sys.stdout, indent=2, ensure_ascii=not is_unicode(), allow_nan=False)

@@ -1,4 +1,4 @@
-"""`dsim play`: a page in the browser on which a scenario can be changed."""
+"""`dsim play`: edit and simulate a scenario interactively in the browser."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ import typer
 from sim.core.startup import tune_collector
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
-from sim.ui.cli.interrupt import end_quietly
+from sim.ui.cli.interrupt import exit_quietly_on_interrupt
 from sim.ui.cli.output import printable
 from sim.ui.page.spawn import spawned_ahead
 
@@ -35,17 +35,17 @@ def play(
     port: Annotated[
         int | None,
         typer.Option(
-            help="The port, with which the address stays the same; by default a free one.",
+            help="A fixed port, which keeps the address stable; by default a free one.",
             metavar="N",
             show_default=False,
         ),
     ] = None,
     no_browser: Annotated[bool, typer.Option("--no-browser", help="Only print the address.")] = False,
 ) -> None:
-    """Change a scenario in the browser, and see at once what that does.
+    """Change a scenario in the browser, and see the effect immediately.
 
-    The page is simulated on this machine, and nobody else can open it. Ctrl-C ends it. In place of a file it takes a
-    link that somebody copied from a page.
+    The simulation runs on this machine, and nobody else can open the page. Ctrl-C stops it. Instead of a file, it also
+    accepts a link that was copied from a page.
     """
     with exit_status("the page was not opened"):
         opened, fragment = _read(file, changes or (), plugins or ())
@@ -54,7 +54,7 @@ def play(
 
 
 def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[Opened | Linked, str]:
-    """What the page shows, and what its address ends with. Raises: DsimError."""
+    """Return the scenario source for the page, and the URL fragment. Raises: DsimError."""
     from sim.core.errors import DsimError
     from sim.ui.page.link import MARK, Linked, read_link
     from sim.ui.page.source_file import Opened
@@ -73,12 +73,12 @@ def _token(port: int | None) -> str:
     try:
         return kept_token(port) if port else new_token()
     except (OSError, RuntimeError) as error:
-        print(f"The address will be another one next time, since it cannot be kept: {error}", file=sys.stderr)
+        print(f"The address will change next time, since its token cannot be saved: {error}", file=sys.stderr)
         return new_token()
 
 
 def listen(port: int | None) -> socket:
-    """Raises: DsimError for a port that cannot be had."""
+    """Return a socket that listens on loopback. Raises: DsimError if the port is unavailable."""
     import socket
 
     from sim.core.errors import DsimError
@@ -97,7 +97,7 @@ def listen(port: int | None) -> socket:
 
 
 def _serve(opened: Opened | Linked, listener: socket, token: str, fragment: str, browser: bool) -> None:
-    """Until Ctrl-C."""
+    """Serve the page until Ctrl-C."""
     from sim.ui.page.server import Server
     from sim.ui.page.session import Session
     from sim.ui.page.workers import Workers
@@ -111,13 +111,13 @@ def _serve(opened: Opened | Linked, listener: socket, token: str, fragment: str,
         print(f"The page was closed. To open it again: {address}", flush=True)
 
     tune_collector()
-    gc.set_threshold(50_000)  # a state of a large system is as many objects, and stays
-    end_quietly()
+    gc.set_threshold(50_000)  # the state of a large system has about this many long-lived objects
+    exit_quietly_on_interrupt()
     Server(Session(opened, Workers()), left).run(listener, token)
 
 
 def _open(address: str) -> bool:
-    """In a browser with a window, if there is one: those of a terminal cannot show the page."""
+    """Open the address in a graphical browser, and return whether there is one. Text browsers cannot show the page."""
     import webbrowser
     from threading import Thread
 

@@ -1,4 +1,4 @@
-"""Progress on stderr: the compilation while it lasts, and a bar for anything that takes more than a second."""
+"""Progress on stderr: a notice while the kernel compiles, and a bar for anything that takes more than a second."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ SHOWN_AFTER_S = 1.0
 
 
 def announce_compilation(enabled: bool) -> None:
-    """From now on, say why nothing happens for a while when the kernel has to be compiled first."""
+    """Arrange for a notice to be printed if the kernel has to be compiled, so that the pause is explained."""
     from sim.core.compiled.jit import KERNEL
 
     text = "Compiling the kernel (once; about 25 s) …"
@@ -32,9 +32,9 @@ def announce_compilation(enabled: bool) -> None:
 
 
 class ProgressBar:
-    """A context manager to call with each `Progress`.
+    """A context manager that shows each `Progress` that it is called with.
 
-    Says nothing when not enabled. The bar needs a terminal, the announcement does not.
+    It prints nothing unless enabled. The bar needs a terminal; the compilation notice does not.
     """
 
     def __init__(self, enabled: bool = True) -> None:
@@ -60,7 +60,7 @@ class ProgressBar:
             self._bar.task_ids[0],
             completed=progress.share,
             description=f"{progress.done} of {progress.jobs} runs done, {progress.simulated_s:.0f} s simulated",
-            pace=_pace(progress.events - self._first[1], now - self._first[0]),
+            pace=_event_rate_text(progress.events - self._first[1], now - self._first[0]),
         )
 
     def __exit__(
@@ -80,7 +80,7 @@ def _new_bar(console: Console) -> Bar:
     return bar
 
 
-def _pace(events: int, seconds: float) -> str:
+def _event_rate_text(events: int, seconds: float) -> str:
     if seconds <= 0.1:
         return ""
     pace = events / seconds
@@ -89,16 +89,16 @@ def _pace(events: int, seconds: float) -> str:
 
 @contextmanager
 def status_line(quiet: bool, before: Callable[[], object]) -> Iterator[Callable[[str], None]]:
-    """A function that shows on a terminal what is being tried. Each time it calls `before`, and looks for Ctrl-C."""
+    """Yield a function that shows a status line on a terminal. Each call also runs `before` and checks for Ctrl-C."""
     console = Console(stderr=True)
     with Interrupts() as interrupts, console.status("") as status:
         if quiet or not console.is_terminal:
             status.stop()
         announce_compilation(not quiet)
 
-        def tell(text: str) -> None:
+        def report_progress(text: str) -> None:
             before()
             interrupts.check()
             status.update(Text(printable(text)))
 
-        yield tell
+        yield report_progress

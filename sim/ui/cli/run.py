@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json, print_rich
-from sim.ui.cli.simulate import end, print_more, print_places, simulate
+from sim.ui.cli.simulate import exit_for_results, print_hints, print_output_paths, simulate
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -15,17 +15,17 @@ if TYPE_CHECKING:
     from sim.experiment import Results
 
 
-@options.running()
+@options.with_run_options()
 def run(
     file: options.ScenarioFile,
     variant: options.Variants = None,
     *,
-    given: options.Running,
+    given: options.RunOptions,
     out: options.Out = None,
     full: options.Full = False,
     as_json: options.AsJson = False,
 ) -> None:
-    """Simulate a scenario: load, latency, availability, what limits it and why requests fail."""
+    """Simulate a scenario and report load, latency, availability, the bottleneck and why requests fail."""
     with exit_status() as stage:
         scenario = given.read(file)
         results = simulate(scenario, variant, stage, given, out)
@@ -35,13 +35,13 @@ def run(
             print_json(document(results))
         elif not given.quiet:
             print_rich(lambda console: _print(results, console, full))
-        end(results, quiet=given.quiet)
+        exit_for_results(results, quiet=given.quiet)
 
 
 def _print(results: Results, console: Console, full: bool) -> None:
     from sim.ui.report import print_summary
 
     print_summary(results, console, full=full)
-    print_places(results, console)
+    print_output_paths(results, console)
     one = [f"--variant {results.variants[0]} shows one in detail"] if len(results.variants) > 1 else []
-    print_more(console, [*([] if full else ["--full shows more"]), *one])
+    print_hints(console, [*([] if full else ["--full shows more"]), *one])

@@ -39,7 +39,10 @@ def schema(
 
 
 def _text(schema: dict[str, Any]) -> str:
-    """A definition a line: half the bytes, and a change shows in few lines."""
-    lines = [f"{json.dumps(name)}: {json.dumps(of, ensure_ascii=False)}" for name, of in schema["$defs"].items()]
+    """Return the schema with one definition per line, which halves its size and keeps diffs small."""
+    lines = [
+        f"{json.dumps(name)}: {json.dumps(definition, ensure_ascii=False)}"
+        for name, definition in schema["$defs"].items()
+    ]
     head = json.dumps({**schema, "$defs": {}}, ensure_ascii=False).removesuffix("}}")
     return "\n".join([head, ",\n".join(lines), "}}\n"])

@@ -1,4 +1,4 @@
-"""What `dsim run` and `dsim compare` have in common: from options to results, with progress."""
+"""Helpers shared by the commands that simulate: run a scenario from the options, with progress and exit status."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ import typer
 
 from sim.core.errors import DsimError
 from sim.core.startup import tune_collector
-from sim.ui.cli.errors import Stage, Status
+from sim.ui.cli.errors import CommandStage, ExitStatus
 from sim.ui.cli.interrupt import Interrupts
-from sim.ui.cli.options import Running
+from sim.ui.cli.options import RunOptions
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -27,8 +27,10 @@ if TYPE_CHECKING:
 
 
 @contextmanager
-def watched(stage: Stage, given: Running) -> Iterator[tuple[Callable[[Progress], None], Executor | None]]:
-    """What a run reports its progress to, and the executor of a cluster, if one is named. Ctrl-C is heard meanwhile."""
+def progress_and_executor(
+    stage: CommandStage, given: RunOptions
+) -> Iterator[tuple[Callable[[Progress], None], Executor | None]]:
+    """Yield a progress callback, which also checks for Ctrl-C, and the cluster's executor or None."""
     from sim.experiment.cluster import executor_of
     from sim.ui.cli.progress import ProgressBar
 
@@ -50,21 +52,21 @@ def watched(stage: Stage, given: Running) -> Iterator[tuple[Callable[[Progress],
 
 
 def simulate(
-    scenario: Scenario, variants: Sequence[str] | None, stage: Stage, given: Running, out: Path | None = None
+    scenario: Scenario, variants: Sequence[str] | None, stage: CommandStage, given: RunOptions, out: Path | None = None
 ) -> Results:
-    """Run it, as `run_scenario` does. Recorded requests are kept even when no folder was named."""
+    """Run a scenario like `run_scenario`. Recorded requests are saved even if no folder was given."""
     from sim.experiment import run_scenario
 
     scenario.check_unknowns(variants)
-    folder = out or (_own_folder(scenario) if scenario.records else None)
-    with watched(stage, given) as (progress, executor):
+    folder = out or (_default_folder(scenario) if scenario.records else None)
+    with progress_and_executor(stage, given) as (progress, executor):
         return run_scenario(
             scenario, variants=variants, executor=executor, progress=progress, directory=folder, **given.plan
         )
 
 
-def load_kept(folder: Path, given: Running, more: Mapping[str, object]) -> Results:
-    """Results that were kept. They refuse what only a run understands: most of what is `given`, and `more` options."""
+def load_saved_results(folder: Path, given: RunOptions, more: Mapping[str, object]) -> Results:
+    """Load a results folder. Raises: DsimError if `given` or `more` has an option that applies only to simulating."""
     from sim.experiment import load_results
 
     results = load_results(folder)
@@ -75,40 +77,40 @@ def load_kept(folder: Path, given: Running, more: Mapping[str, object]) -> Resul
     return results
 
 
-def tell_stored(stored: int, runs: int) -> None:
-    """On stderr: what stands on stdout is the same whether it was computed now or before."""
+def report_cached_runs(stored: int, runs: int) -> None:
+    """Say on stderr how many runs came from the store, so that stdout does not depend on it."""
     if stored:
         which = f"All {runs}" if stored == runs else f"{stored} of {runs}"
         print(f"{which} runs had been computed before and came from the store.", file=sys.stderr)
 
 
-def _own_folder(scenario: Scenario) -> Path:
-    """Named by the microsecond: runs that start together do not meet."""
+def _default_folder(scenario: Scenario) -> Path:
+    """Return a new folder name with a timestamp in microseconds, so that concurrent runs do not collide."""
     return Path("runs") / f"{scenario.name}-{datetime.now():%Y%m%d-%H%M%S-%f}"
 
 
-def print_places(results: Results, console: Console, pictures: Sequence[Path] = ()) -> None:
-    """Where results and pictures were written."""
+def print_output_paths(results: Results, console: Console, pictures: Sequence[Path] = ()) -> None:
+    """Print where the results and plots were written."""
     places = [] if results.directory is None else [f"Results are in {results.directory}."]
     if places or pictures:
         console.print()
-    for sentence in (*places, *([f"Pictures: {', '.join(map(str, pictures))}."] if pictures else [])):
+    for sentence in (*places, *([f"Plots: {', '.join(map(str, pictures))}."] if pictures else [])):
         console.print(sentence, highlight=False, markup=False, soft_wrap=True)
 
 
-def print_more(console: Console, options: Sequence[str]) -> None:
-    """The last line: which options show more."""
+def print_hints(console: Console, options: Sequence[str]) -> None:
+    """Print the final line, with hints about further options."""
     if options:
         console.print(f"\n{'; '.join(options)}", style="dim", highlight=False, markup=False, soft_wrap=True)
 
 
-def end(results: Results, *, quiet: bool) -> None:
-    """Leave with the status that the results deserve."""
+def exit_for_results(results: Results, *, quiet: bool) -> None:
+    """Exit with a non-zero status if a claim failed, an invariant was violated or a run stopped at a limit."""
     if not quiet:
-        tell_stored(results.stored, len(results.runs))
+        report_cached_runs(results.stored, len(results.runs))
     from sim.experiment.judging import judge_all
 
     if results.violations() or any(claim.status == "fails" for claim in judge_all(results)):
-        raise typer.Exit(Status.VIOLATED)
+        raise typer.Exit(ExitStatus.VIOLATED)
     if results.unstable():
-        raise typer.Exit(Status.STOPPED)
+        raise typer.Exit(ExitStatus.STOPPED)

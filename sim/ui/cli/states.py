@@ -1,4 +1,4 @@
-"""`dsim states`: which states random faults bring a system into, without simulating a request."""
+"""`dsim states`: find the failure states that random faults cause, without simulating requests."""
 
 from __future__ import annotations
 
@@ -21,15 +21,16 @@ if TYPE_CHECKING:
 def states(
     file: options.ScenarioFile,
     variant: Annotated[
-        str | None, typer.Option(help="Which variant; by default the baseline.", metavar="NAME", show_default=False)
+        str | None,
+        typer.Option(help="The variant to simulate; by default the baseline.", metavar="NAME", show_default=False),
     ] = None,
     years: Annotated[
         float | None,
         typer.Option(help="Years in each replication; by default enough for about a million faults.", metavar="N"),
     ] = None,
-    replications: Annotated[int, typer.Option(help="How many times to run.", metavar="N")] = 20,
+    replications: Annotated[int, typer.Option(help="The number of replications.", metavar="N")] = 20,
     requests: Annotated[
-        bool, typer.Option("--requests", help="Also send requests in each state, and average what they see.")
+        bool, typer.Option("--requests", help="Also simulate requests in each state, and weight their availability.")
     ] = False,
     seed: options.Seed = None,
     changes: options.Changes = None,
@@ -37,7 +38,7 @@ def states(
     strict: options.Strict = False,
     as_json: options.AsJson = False,
 ) -> None:
-    """Simulate only the random faults, for years: how many instances are up, and how often?"""
+    """Simulate years of random faults alone, to find how often how many instances are up."""
     with exit_status():
         from sim.experiment.state_runs import weigh
         from sim.experiment.states import failure_states

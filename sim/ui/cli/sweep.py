@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from sim.ui.cli import options
-from sim.ui.cli.errors import Status, exit_status
+from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import print_json, print_rich
-from sim.ui.cli.simulate import tell_stored, watched
+from sim.ui.cli.simulate import progress_and_executor, report_cached_runs
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from sim.experiment.sweep import Sweep
 
 
-@options.running()
+@options.with_run_options()
 def sweep(
     file: options.ScenarioFile,
     over: Annotated[
@@ -32,7 +32,7 @@ def sweep(
     ],
     variant: options.Variants = None,
     *,
-    given: options.Running,
+    given: options.RunOptions,
     out: options.Out = None,
     as_json: options.AsJson = False,
 ) -> None:
@@ -44,10 +44,10 @@ def sweep(
         if out is not None:
             check_free(out)
         scenario = given.read(file)
-        with watched(stage, given) as (progress, executor):
+        with progress_and_executor(stage, given) as (progress, executor):
             found = run_sweep(scenario, over, variants=variant, executor=executor, progress=progress, **given.plan)
         if not given.quiet:
-            tell_stored(found.stored, found.runs)
+            report_cached_runs(found.stored, found.runs)
         if out is not None:
             _write(found, out)
         if as_json:
@@ -55,7 +55,7 @@ def sweep(
         elif not given.quiet:
             print_rich(lambda console: _print(found, out, console))
         if any(point.stopped for point in found.points):
-            raise typer.Exit(Status.STOPPED)
+            raise typer.Exit(ExitStatus.STOPPED)
 
 
 def _document(sweep: Sweep) -> object:

@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from sim.ui.cli import options
-from sim.ui.cli.errors import Status, exit_status
+from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import printable
 
 
@@ -73,4 +73,4 @@ def _rewrite(files: list[Path], rewrite: Callable[[str, Path], tuple[bytes, list
     count = f"{len(found)} file{'s' if len(found) > 1 else ''}"
     print(f"{len(old)} of {count}: {has if check else 'changed.'}" if old else f"{count}: up to date.")
     if old and check:
-        raise typer.Exit(Status.VIOLATED)
+        raise typer.Exit(ExitStatus.VIOLATED)

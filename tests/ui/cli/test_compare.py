@@ -160,7 +160,7 @@ def test_results_are_not_run_again(stored: tuple[Path, Result], option: tuple[st
 def test_pictures_where_none_can_be(stored: tuple[Path, Result], tmp_path: Path) -> None:
     result = dsim(str(stored[0] / "out"), "--plots", str(tmp_path / "pair.yaml"))
     assert result.exit_code == 2
-    assert "pair.yaml: cannot write pictures there" in result.stderr
+    assert "pair.yaml: cannot write plots there" in result.stderr
 
 
 def test_a_file_can_be_compared_with_itself_after_a_change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

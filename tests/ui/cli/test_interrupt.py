@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.ui.cli.interrupt import PATIENCE_S, Interrupts
+from sim.ui.cli.interrupt import GRACE_S, Interrupts
 
 ROOT = Path(__file__).resolve().parents[3]
 NOTHING = "{choose: [{weight: 50%, steps: []}, {weight: 50%, steps: []}]}"
@@ -89,6 +89,6 @@ def test_a_command_ends_within_a_second(text: str, workers: str, by: signal.Sign
         os.killpg(process.pid, by)
         start = time.monotonic()
         _, stderr = process.communicate(timeout=20)
-    assert time.monotonic() - start < PATIENCE_S + 1.0  # where others work too
+    assert time.monotonic() - start < GRACE_S + 1.0  # where others work too
     assert (process.returncode, stderr) == (130, "Interrupted; no results were written.\n")
     assert [path.name for path in tmp_path.iterdir()] == ["endless.yaml"]
