@@ -46,7 +46,7 @@ def test_the_lines_are_the_answer() -> None:
     assert re.fullmatch(r"\d+ requests a second", lines["Load"])
     assert re.fullmatch(r"p50 10\.\d+ ±\S+ ms, p99 [\d.]+ ±\S+ ms", lines["Latency"])
     assert lines["Availability"] == "> 99.98 % answered within 300 ms"
-    assert re.fullmatch(r"4 workers of api: 5\d % busy.*, full at 400/s", lines["Bottleneck"])
+    assert re.fullmatch(r"4 workers of api: 5\d % utilization.*, saturates at 400/s", lines["Bottleneck"])
 
 
 def test_what_a_breaker_stopped_is_not_laid_to_the_servers_load() -> None:
@@ -172,7 +172,7 @@ def test_a_system_that_never_recovers_says_so_first() -> None:
 
 
 def test_a_busy_moment_at_the_end_is_no_outage() -> None:
-    """One server that is 96 % busy: users wait for long now and then, in one of these runs during its last 9 s."""
+    """One server that is at 96 % utilization: users wait for long now and then, in one of these runs during its last 9 s."""
     busy = """
     services: {api: {concurrency: {threads: {workers: 1}}, cpu: exponential(8ms)}}
     traffic: {users: {to: api, arrivals: poisson(120/s), slo: {latency: 100ms}}}

@@ -35,7 +35,7 @@ def test_a_hot_partition_saturates_its_consumer() -> None:
     lines = answer(results, "baseline").lines
     skew = r"partition \d gets 77 % of the messages"
     assert re.fullmatch(
-        f"busiest consumer of log.events/worker: always busy, full at 65/s; {skew}", lines["Bottleneck"]
+        f"busiest consumer of log.events/worker: saturated, saturates at 65/s; {skew}", lines["Bottleneck"]
     )
     assert re.search(skew, lines["Why"])
     assert saturation_per_s(results) == pytest.approx(50 / 0.7725, rel=0.02)
@@ -49,13 +49,13 @@ def test_explain_says_that_it_does_not_count_the_hot_partition() -> None:
 @pytest.mark.slow
 def test_capacity_does_not_print_the_analytic_limit_of_a_skewed_system() -> None:
     scenario = sim.load(CASES / "bottleneck-hot-kafka-partition.yaml")
-    assert "full at 400" not in answers(sim.capacity(scenario, "errors < 1%", workers=1))[0]
+    assert "saturates at 400" not in answers(sim.capacity(scenario, "errors < 1%", workers=1))[0]
 
 
 def test_old_and_new_consumers_of_a_roll_out_do_not_add_up() -> None:
     results = case("bottleneck-rollout-doubles-consumers")
     for variant in ("plain", "deploy"):
-        assert answer(results, variant).lines["Bottleneck"].endswith("80 % busy, full at 20/s")
+        assert answer(results, variant).lines["Bottleneck"].endswith("80 % utilization, saturates at 20/s")
 
 
 def test_nor_do_those_of_a_queue_without_partitions() -> None:
@@ -71,7 +71,7 @@ rollouts: {v2: {at: 10s, service: mailer}}
 def test_a_stampede_is_named_and_not_extrapolated() -> None:
     results = case("bottleneck-stampede")
     lines = answer(results, "baseline").lines
-    assert "full at" not in lines["Bottleneck"] and "dsim capacity" in lines["Bottleneck"]
+    assert "saturates at" not in lines["Bottleneck"] and "dsim capacity" in lines["Bottleneck"]
     assert lines["Why"].startswith("Cache stampede: when a popular entry expires (ttl 1 min)")
     assert saturation_per_s(results) is None
 
@@ -158,7 +158,7 @@ def test_messages_that_wait_inside_a_consumer_count_as_waiting() -> None:
 
 
 def test_the_range_across_unknowns_includes_the_measured_skew() -> None:
-    """The analysis alone gives 8 consumers of 50 a second; the hot partition's consumer is full at 65."""
+    """The analysis alone gives 8 consumers of 50 a second; the hot partition's consumer saturates at 65."""
     results = case("bottleneck-hot-kafka-partition", "unknowns={services.worker.io_scale: {pessimistic: 200%}}")
     found = document(results)["variants"]["baseline"]["answer"]["saturation_per_s"]
     assert (found["value"], found["low"]) == pytest.approx((65, 32.5), rel=0.05)

@@ -121,7 +121,7 @@ def test_run_and_explain_agree(name: str) -> None:
 def test_capacity_names_the_same(name: str) -> None:
     text, what, full_at_per_s = CASES[name]
     first = answers(sim.capacity(scenario(text), "errors < 2%", workers=1))[0]
-    assert f"first full: the {what}" in first and first.endswith(f"full at {full_at_per_s:.0f}/s)")
+    assert f"saturates first: the {what}" in first and first.endswith(f"saturates at {full_at_per_s:.0f}/s)")
 
 
 def test_capacity_says_why_an_autoscaled_service_carries_less() -> None:
@@ -131,7 +131,7 @@ def test_capacity_says_why_an_autoscaled_service_carries_less() -> None:
     """
     found = sim.capacity(scenario(text), "errors < 5%", workers=1)
     assert found.found[0].rate_per_s.value < 100.0
-    assert any("the autoscaler of web needs time" in text and "full at 200/s" in text for text in remarks(found))
+    assert any("the autoscaler of web needs time" in text and "saturates at 200/s" in text for text in remarks(found))
 
 
 def test_a_disk_that_only_flushes_is_not_the_bottleneck_however_idle_the_rest_is() -> None:

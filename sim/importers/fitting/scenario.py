@@ -133,7 +133,7 @@ class TraceDraft:
 
     def _pool_text(self, pool: ObservedPool) -> str:
         busy = write(1.0 / pool.saturation_factor(self.traffic.scale), "share", 2)
-        return f"{'pools' if pool.is_per_server else 'pool'} of {pool.size}, {busy} busy"
+        return f"{'pools' if pool.is_per_server else 'pool'} of {pool.size}, {busy} utilization"
 
     def _limit_text(self, service: str) -> tuple[str, bool]:
         """Return the service's limit in words, and whether it has one."""
@@ -144,7 +144,7 @@ class TraceDraft:
             sizes.append(f"{plan.cores.count:g} core{'' if plan.cores.count == 1 else 's'}")
         if sizes:
             busy = write(1.0 / saturation_factor(capacity, self.traffic.scale), "share", 2)
-            return f"{' and '.join(sizes)}, {busy} busy", True
+            return f"{' and '.join(sizes)}, {busy} utilization", True
         if capacity.is_always_full:
             return f"always {capacity.most} at once: the number of load-test users, or of threads", False
         is_hidden = self.traffic.is_sampled or self.traffic.tail

@@ -61,7 +61,7 @@ def _first_full(found: Explanation) -> str:
             f"{at_most}{words.percentage(busy)} of {them}."
         )
     at_most = "at most " if found.is_steered or found.is_least else ""
-    return f"Bottleneck: {_lower(subject)}, {at_most}{words.percentage(busy)} busy at the declared load."
+    return f"Bottleneck: {_lower(subject)}, {at_most}{words.percentage(busy)} utilization at the declared load."
 
 
 def _flat(found: Explanation) -> Iterator[str]:
@@ -98,7 +98,7 @@ def _steering(found: Explanation) -> Iterator[str]:
     if found.is_steered:
         yield (
             "Balancers that look at the load send less to what is nearly full; without that, the first station would "
-            f"be full at {words.factor(found.even_factor)} the declared load."
+            f"saturate at {words.factor(found.even_factor)} the declared load."
         )
 
 
@@ -110,7 +110,7 @@ def _peaks(found: Explanation) -> Iterator[str]:
     when = words.short_list([f"{s.name} {s.what_peaks} ({words.rate(s.peak_per_s)})" for s in peaks])
     share = words.percentage(busiest.peak_utilization)
     after = ", so queues grow meanwhile" if busiest.peak_utilization >= 1.0 else ""
-    yield f"With {when}, {_lower(name_stations([busiest]))} would be {share} busy{after}."
+    yield f"With {when}, {_lower(name_stations([busiest]))} would be at {share} utilization{after}."
 
 
 def _slow(found: Explanation) -> Iterator[str]:
@@ -274,7 +274,7 @@ def _workers(found: Explanation) -> Iterator[str]:
     for kind, what in (("workers", "Workers"), ("pool", "Places in pools")):
         if any(station.kind == kind for station in found.stations):
             fewer = any(station.kind == kind for station in found.bottleneck)
-            end = "; they may be full at a lower load than this" if fewer else ""
+            end = "; they may saturate at a lower load than this" if fewer else ""
             yield f"{what} are held while their requests wait elsewhere: their utilization is a lower bound{end}."
 
 

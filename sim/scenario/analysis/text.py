@@ -94,7 +94,7 @@ def _stations(found: Explanation) -> Grid:
         "a request": (lambda those: _demand(those[0], single)) if single else None,
         "busy": lambda those: words.percentage(those[0].utilization),
         "at peak": (lambda those: words.percentage(those[0].peak_utilization)) if peaks else None,
-        "full at, if not steered" if found.is_steered else "full at": lambda those: _full_at(found, those[0]),
+        "saturates at, if not steered" if found.is_steered else "saturates at": lambda those: _full_at(found, those[0]),
     }
     grid = Grid.of("Stations, the busiest first", alike, columns, names=2, most=ROWS_SHOWN, more="more less busy")
     return replace(grid, bold=[row for row, those in enumerate(alike) if those[0].limits])

@@ -21,7 +21,9 @@ def trace(
         Path, typer.Option(help="The file to write: .json, or .jsonl for a message a line; also .gz.", metavar="FILE")
     ] = Path("traces.json"),
     sampled: Annotated[str, typer.Option(help="Keep only this share of the traces.", metavar="SHARE")] = "100%",
-    variant: Annotated[str | None, typer.Option(help="By default the baseline.", metavar="NAME")] = None,
+    variant: Annotated[
+        str | None, typer.Option(help="The variant to trace; by default the baseline.", metavar="NAME")
+    ] = None,
     seed: options.Seed = None,
     changes: options.Changes = None,
     plugins: options.Plugins = None,

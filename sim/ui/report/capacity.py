@@ -86,7 +86,7 @@ def _remarks(of: Capacity) -> Iterator[str]:
     if of.growing and _full_at(of):
         yield (
             f"Each load arrives at once, and the autoscaler of {listed(of.growing)} needs time to follow. With all "
-            f"instances that it may start, the system is full at {_full_at(of)}."
+            f"instances that it may start, the system saturates at {_full_at(of)}."
         )
     if of.confirmation and of.refuted_load is not None:
         yield f"The search found {_rate(of, of.refuted_load)}, but fresh runs failed there, so the answer is lower."
@@ -130,9 +130,9 @@ def _first_full(of: Capacity) -> str:
         return "nothing in it was seen to be full"
     stations = name_stations(busiest.stations)
     stations = stations[0].lower() + stations[1:]
-    what = "first full" if busiest.share >= HALF else "busiest, but far from full"
+    what = "saturates first" if busiest.share >= HALF else "busiest, but far from saturated"
     full_at = _full_at(of) if any(station.limits for station in busiest.stations) else ""
-    return f"{what}: {stations} ({_busy(of.at)} busy{full_at and f', full at {full_at}'})"
+    return f"{what}: {stations} ({_busy(of.at)} utilization{full_at and f', saturates at {full_at}'})"
 
 
 def _full_at(of: Capacity) -> str:

@@ -66,7 +66,7 @@ def verdict(found: Fit) -> list[str]:
 
 
 def _has_limit(service: Service) -> bool:
-    return any("% busy" in text for text in (service.limit, *service.calls))
+    return any("% utilization" in text for text in (service.limit, *service.calls))
 
 
 def services_grid(found: Fit, most: int | None) -> Grid:
@@ -152,7 +152,7 @@ def commands(found: Fit, file: str) -> list[tuple[str, str]]:
         return [
             lint,
             (f"dsim play {file}", "change it in the browser"),
-            (f"dsim explain {file}", "what is full first, once you have written limits"),
+            (f"dsim explain {file}", "what saturates first, once you have written limits"),
         ]
     return [
         lint,

@@ -37,7 +37,7 @@ COLOURS = tuple(colour for colour in style.COLOURS if colour != style.VERMILLION
 @style.styled
 def network(model: Model) -> style.Picture:
     """Draw a model's network. A line is a link, both ways if it has no arrow; the busier at the declared load, the
-    thicker; what is full first is vermillion. Raises DsimError for a model whose messages take no time."""
+    thicker; what saturates first is vermillion. Raises DsimError for a model whose messages take no time."""
     if not model.network.links:
         raise DsimError(f"{model.scenario}: has no network to draw; add network: {{across_zones: {{latency: 1ms}}}}")
     drawn = wires(model, explain(model))

@@ -45,7 +45,7 @@ def write_pictures(results: Results, comparison: Comparison, folder: Path) -> li
         folder.mkdir(parents=True, exist_ok=True)
         return [write_picture(draw(), folder / name) for name, draw in drawings.items()]
     except OSError as error:
-        raise DsimError(f"{folder}: cannot write pictures there: {error.strerror}; choose another folder") from error
+        raise DsimError(f"{folder}: cannot write plots there: {error.strerror}; choose another folder") from error
 
 
 def write_picture(picture: Picture, path: Path) -> Path:

@@ -47,7 +47,7 @@ def box_height_in(box: Box) -> float:
 
 @style.styled
 def topology(model: Model) -> style.Picture:
-    """Draw a model's sources, services, calls and nodes. Bars are utilizations at the declared load; what is full first
+    """Draw a model's sources, services, calls and nodes. Bars are utilizations at the declared load; what saturates first
     is vermillion, what a fault takes down is crossed. A large system is folded, except for the way to that."""
     found = explain(model)
     boxes = boxes_of(model, found)

@@ -48,7 +48,7 @@ def test_run_leads_with_the_range_and_gives_no_other_limit() -> None:
     text = printed("run", "site.yaml")
     assert text.index(RANGE) < text.index("latencies and all other figures are those of the most") < text.index("Load")
     assert "times the recorded load (10/s)" in text
-    assert "full at" not in text
+    assert "saturates at" not in text
 
 
 @pytest.mark.parametrize("override", ["run.load=35%", "recorded.peak=28/s"])
@@ -66,7 +66,7 @@ def test_without_unknowns_json_agrees_with_the_bottleneck_line() -> None:
     unanalysed = "services.web.slowdown=[{requests: 1, times: 2}]"
     slowed = answer("plain.yaml", "--set", "run.load=30%", "--set", unanalysed)
     assert slowed["saturation_per_s"]["value"] == slowed["saturation_per_s"]["high"] < 25
-    assert f"full at {slowed['saturation_per_s']['value']:.0f}/s" in slowed["lines"]["Bottleneck"]
+    assert f"saturates at {slowed['saturation_per_s']['value']:.0f}/s" in slowed["lines"]["Bottleneck"]
 
 
 def test_the_bottleneck_line_knows_of_contention_for_workers() -> None:

@@ -34,7 +34,7 @@ def said(found: Explanation) -> str:
 
 
 def test_who_is_full_first_and_when(shop: Explanation) -> None:
-    assert shop.verdict[0] == "Bottleneck: the 8 workers of store-1, 50 % busy at the declared load."
+    assert shop.verdict[0] == "Bottleneck: the 8 workers of store-1, 50 % utilization at the declared load."
     assert shop.verdict[1] == "Throughput flattens at 200/s, 2 times the declared 100/s."
 
 
@@ -50,7 +50,7 @@ def test_one_worker_is_one() -> None:
     text = "scenario: s\nservices: {a: {concurrency: {threads: {workers: 1}}, io: 10ms}}\n"
     text += "traffic: {users: {to: a, arrivals: poisson(RATE/s)}}"
     few, many = (explain(model_from(text.replace("RATE", rate))).verdict[0] for rate in ("50", "200"))
-    assert few == "Bottleneck: the only worker of a-1, 50 % busy at the declared load."
+    assert few == "Bottleneck: the only worker of a-1, 50 % utilization at the declared load."
     assert many == "The only worker of a-1 is overloaded: the declared load asks for 200 % of it."
 
 
@@ -99,7 +99,7 @@ def test_guards_that_never_act(guard: str, reason: str) -> None:
 def test_what_is_not_counted(shop: Explanation) -> None:
     assert "Queueing, timeouts, full queues and crashes" in said(shop)
     assert "Failures that the scenario declares (fail) are counted" in said(shop)
-    assert "they may be full at a lower load than this" in said(shop)
+    assert "they may saturate at a lower load than this" in said(shop)
     assert "closed users" not in said(shop)
     assert "Steering" not in said(shop)
     assert "Steering is taken as perfect" in said(explain(model_of("two_choices")))
@@ -118,7 +118,7 @@ def test_closed_users_in_words() -> None:
     text = "scenario: s\nservices: {a: {cpu: 10ms}}\n"
     text += "traffic: {users: {to: a, arrivals: {closed: {users: N, think: 90ms}}}}"
     few, many = (explain(model_from(text.replace("N", count))) for count in ("5", "30"))
-    assert few.verdict[0] == "Bottleneck: the cores of a-host-1, 50 % busy at the declared load."
+    assert few.verdict[0] == "Bottleneck: the cores of a-host-1, 50 % utilization at the declared load."
     assert many.verdict[0] == "The cores of a-host-1 are full: the declared users ask for more."
     assert few.verdict[1] == (
         "users: 5 users ask for at most 50/s; 100/s is the most that can be served. "

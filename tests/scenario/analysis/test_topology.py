@@ -27,7 +27,7 @@ def test_what_a_picture_says() -> None:
     assert "workers 50 %, full first" in written
     assert "✕ web-1 down at 10s" in written
     assert {"zone a", "zone b", "app-1", "app-2"} <= set(written)
-    assert "Bottleneck: the 8 workers of store-1, 50 % busy at the declared load." in " ".join(written)
+    assert "Bottleneck: the 8 workers of store-1, 50 % utilization at the declared load." in " ".join(written)
 
 
 def test_a_picture_belongs_to_nobody_else() -> None:

@@ -87,7 +87,7 @@ def test_a_link_can_be_full_first() -> None:
     found = explain(model_of(f"{{star: {{leaves: 3, {LINK}}}}}", api="leaf-1, leaf-2", client="leaf-3"))
     assert [(station.kind, station.name) for station in found.bottleneck] == [("link", "hub → leaf-3")]
     assert found.source("users").saturation_per_s == pytest.approx(500.0)
-    assert found.verdict[0] == "Bottleneck: the bandwidth of hub → leaf-3, 20 % busy at the declared load."
+    assert found.verdict[0] == "Bottleneck: the bandwidth of hub → leaf-3, 20 % utilization at the declared load."
 
 
 def test_messages_within_a_node_do_not_occupy_links() -> None:

@@ -37,15 +37,15 @@ def test_the_first_line_is_the_answer(folder: Path) -> None:
     result = dsim("shop.yaml", "p99 < 100ms", "--out", "kept")
     assert result.exit_code == 0, result.stderr
     text = " ".join(result.stdout.split())
-    first = r"large carries \d+/s \(.*?\) with p99 < 100ms; first full: the .*?workers of api-1 .*?"
-    assert re.match(first + r"small carries \d+/s \(.*?\), \d+ % less; first full: ", text)
+    first = r"large carries \d+/s \(.*?\) with p99 < 100ms; saturates first: the .*?workers of api-1 .*?"
+    assert re.match(first + r"small carries \d+/s \(.*?\), \d+ % less; saturates first: ", text)
     assert sorted(path.name for path in (folder / "kept").iterdir()) == ["capacity.csv", "capacity.png"]
 
 
 def test_a_claim_that_breaks_long_before_anything_is_full() -> None:
     """The CPU time of one request is already close to the limit."""
     text = dsim("office.yaml", "p99 < 60ms", "--replications", "2").stdout
-    assert "busiest, but far from full: the cores of api-host-1 and" in " ".join(text.split())
+    assert "busiest, but far from saturated: the cores of api-host-1 and" in " ".join(text.split())
 
 
 def test_json() -> None:

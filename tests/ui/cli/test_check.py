@@ -83,4 +83,4 @@ def test_bad_input_is_a_sentence(arguments: list[str], sentence: str) -> None:
     Path("empty").mkdir()
     exit_code, lines = check(*arguments, a="expect: [mean < 1s]\n", b="")
     assert exit_code == 2
-    assert lines[0].startswith(sentence) and lines[-1] == "1 mistake; nothing was run."
+    assert lines[0].startswith(sentence) and lines[-1] == "1 error; nothing was run."

@@ -60,7 +60,7 @@ def test_pictures_stand_with_the_results(stored: tuple[Path, Result]) -> None:
     assert all((folder / "out" / "plots" / name).read_bytes().startswith(b"\x89PNG") for name in PICTURES)
     plots = folder / "out" / "plots"
     assert f"Results are in {folder / 'out'}.\n" in result.stdout
-    assert f"Pictures: {', '.join(str(plots / name) for name in PICTURES)}.\n" in result.stdout
+    assert f"Plots: {', '.join(str(plots / name) for name in PICTURES)}.\n" in result.stdout
 
 
 def test_results_are_compared_without_running_again(
@@ -70,7 +70,7 @@ def test_results_are_compared_without_running_again(
     monkeypatch.setattr("sim.engine.simulate", None)
     again = dsim(str(folder / "out"))
     assert again.exit_code == 0, again.output
-    assert again.stdout.splitlines() == [line for line in fresh.stdout.splitlines() if not line.startswith("Pictures:")]
+    assert again.stdout.splitlines() == [line for line in fresh.stdout.splitlines() if not line.startswith("Plots:")]
 
 
 def test_another_baseline_and_chosen_variants(stored: tuple[Path, Result]) -> None:

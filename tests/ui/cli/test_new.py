@@ -41,7 +41,7 @@ def test_the_name_may_be_that_of_the_file(folder: Path) -> None:
 
 def test_nothing_is_overwritten(folder: Path) -> None:
     (folder / "shop.yaml").write_text("precious")
-    assert "shop.yaml: is there already; nothing is overwritten, choose another name" in dsim.refused("shop")
+    assert "shop.yaml: already exists; nothing is overwritten, choose another name" in dsim.refused("shop")
     assert (folder / "shop.yaml").read_text() == "precious"
 
 
@@ -74,4 +74,4 @@ def test_a_copy_with_a_plugin_says_how_to_run_it(folder: Path) -> None:
 
 def test_nothing_is_written_where_a_file_that_it_needs_is_another(folder: Path) -> None:
     (folder / "zones.yaml").write_text("precious")
-    assert "zones.yaml: is there already" in dsim.refused("mine", "--from", "beyond-k-of-n")
+    assert "zones.yaml: already exists" in dsim.refused("mine", "--from", "beyond-k-of-n")

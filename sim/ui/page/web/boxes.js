@@ -162,7 +162,7 @@ function showWork({box, place, busy, waits, title}, cells, index) {
   busy.setAttribute("width", place.width * full);
   busy.classList.toggle("saturated", full > SATURATED);
   waits.setAttribute("width", place.width * Math.min(waiting / FULL_BAR, 1));
-  const told = `${number(present, 2)} requests, ${number(waiting, 2)} wait, up to ${Math.round(100 * full)} % busy`;
+  const told = `${number(present, 2)} requests, ${number(waiting, 2)} wait, up to ${Math.round(100 * full)} % utilization`;
   say(title, `${nameOf(box)}: ${told}`);
 }
 
