@@ -58,9 +58,9 @@ def add_brokers(
             for edge in edges:
                 _add_consumers(S, model, name, number, edge)
             if service.broker.has_library:
-                S.edge["way"][edges] = IN_PROCESS
+                S.edge["route"][edges] = IN_PROCESS
         if service.broker.has_library:
-            S.edge["way"][:edge_count][S.edge["service"][:edge_count] == row] = BY_LIBRARY
+            S.edge["route"][:edge_count][S.edge["service"][:edge_count] == row] = BY_LIBRARY
         rows = {name.removeprefix(f"{service.name}."): number for name, number in own.items()}
         key = stream_key(model.run.seed, replication, f"broker:{service.name}")
         kept[service.name] = service.broker.lower(S, broker, rows, key)
@@ -105,12 +105,12 @@ def add_pipes(S: Any, model: Model, entries: Mapping[tuple[str, str], int]) -> N
     """Fill the tables of all services with channels; `entries` are the first rows of the workers' programs."""
     if not any(service.workers for service in model.services):
         return
-    S.pipes = GO_CHANNELS.address(handle_go_channels)
+    S.go_channels = GO_CHANNELS.address(handle_go_channels)
     node, next_pipe, instance = add_node(S, 0.0), 0, 0
     for number, service in enumerate(model.services):
-        S.service[number].pipe_count = len(pipes_of(service))
+        S.service[number].go_channel_count = len(pipes_of(service))
         for _ in service.all_instances:
-            S.instance[instance].pipes = next_pipe
+            S.instance[instance].go_channels = next_pipe
             instance += 1
             for workers in service.workers:
                 _add_workers(S, node, next_pipe, workers, service.buffers, entries[service.name, workers.name])
@@ -122,9 +122,9 @@ def _add_workers(S: Any, node: int, first: int, workers: Workers, buffers: Mappi
     row = add_device(S, node, GOROUTINES, 0.0)
     S.instances += 1
     S.instance[row].workers = workers.count
-    check_room("pipe", first + len(workers.channels))
+    check_room("go_channel", first + len(workers.channels))
     for pipe, channel in enumerate(workers.channels, first):
-        to = S.pipe[pipe]
+        to = S.go_channel[pipe]
         to.workers, to.first, to.count, to.entry = row, first, len(workers.channels), entry
         to.buffer = buffers[channel]
         to.head = to.tail = to.parked = NONE

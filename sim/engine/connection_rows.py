@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 def most_open(tables: Lowered) -> dict[str, int]:
     """By instance that bounds its connections and has had some: the most at one time."""
-    doors = tables.state["door"]
+    doors = tables.state["listener"]
     bounded = (
         of for service in tables.model.services if service.accepting.max_connections for of in service.all_instances
     )

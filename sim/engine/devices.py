@@ -50,7 +50,7 @@ def add_device(S: Any, node_row: int, model: int, cores: float) -> int:
     device.loop_head = device.loop_tail = NONE
     device.first_resident = device.last_resident = device.limit = NONE
     device.cores = device.own_cores = cores
-    device.seats, device.weight = model == EVENT_LOOP, 1.0
+    device.burst_slots, device.weight = model == EVENT_LOOP, 1.0
     device.own_speed, device.pace, device.speed, device.memory_limit = 1.0, 1.0, node.speed, inf
     device.settled = S.now
     device.node_next, node.first_instance = node.first_instance, row
@@ -59,9 +59,9 @@ def add_device(S: Any, node_row: int, model: int, cores: float) -> int:
 
 def add_turns(S: Any, row: int, instance: Instance, node: Node, phase: float) -> None:
     """Give an instance its weight, its quota and its slice. `phase` is the share of the first period that is left."""
-    own, turns, cgroup = S["instance"][row], S["turns"][row], instance.cgroup
+    own, turns, cgroup = S["instance"][row], S["scheduler"][row], instance.cgroup
     if instance.scheduler is not None:
-        own["scheduled"], own["seats"], turns["slice"] = 1, instance.scheduler.at_once, instance.scheduler.slice_s
+        own["scheduled"], own["burst_slots"], turns["slice"] = 1, instance.scheduler.at_once, instance.scheduler.slice_s
         turns["tick"] = instance.scheduler.tick_s
     if cgroup is not None:
         own["weight"] = cgroup.requested

@@ -85,7 +85,7 @@ def handle(S, kind, slot, generation):
         elif kind >= codes.PEER_MESSAGE:
             call_group(S, kind, slot, generation)
         elif kind >= codes.HOP:
-            call_unit(S, S.wire, kind, slot, generation)
+            call_unit(S, S.transport_unit, kind, slot, generation)
         else:
             sever(S, slot)
     elif S.task[slot].generation != generation:

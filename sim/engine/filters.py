@@ -163,7 +163,7 @@ def lower_filters(
     for row, edge in enumerate(edges):
         of = needed.setdefault(edge.client, [])
         uses, to = uses_of(edge.policy, edge.service in with_canaries), S.edge[row]
-        to["filters"], to["filter_count"], to["line"] = first, len(uses), NONE
+        to["filters"], to["filter_count"], to["client_queue"] = first, len(uses), NONE
         check_room("edge", first + len(uses))
         balancer = POLICIES[edge.policy.balance.policy]
         to["hooks"] |= KEYED if balancer.goes_by_key() else 0
@@ -183,7 +183,7 @@ def lower_filters(
                 of.append(Template.of(S, kind, params, int(S.service[rows[edge.service]].instance_count), edge.service))
             S.filter[first]["cell"] = cell
             if kind.queues:
-                to["line"] = cell
+                to["client_queue"] = cell
             first += 1
     used, localities = 0, Localities(model)
     for name, client, host in hosts:

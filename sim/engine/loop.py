@@ -32,7 +32,7 @@ from sim.kernel.state.traces import needs_draining
 
 TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"], CAPACITY["ready"]
 ARENA, HELD, PACKETS = CAPACITY["arena"], CAPACITY["held"], CAPACITY["packet"]
-NOTES, PROPOSALS = CAPACITY["note"], CAPACITY["proposal"]
+NOTES, PROPOSALS = CAPACITY["peer_message"], CAPACITY["proposal"]
 MESSAGES, ORIGINS, CONNECTIONS = CAPACITY["message"], CAPACITY["origin"], CAPACITY["connection"]
 
 
@@ -43,12 +43,12 @@ def room(S):
     An event takes at most `reserve` rows of a table; beside that, one message or wake-up for each row in use may be
     pending (a crash or a cancellation sends them all at once), and all that paused processes have not seen yet.
     """
-    rows = S.tasks.used + S.calls.used + S.held_length + S.packets.used + S.connections.used + S.notes.used
+    rows = S.tasks.used + S.calls.used + S.held_length + S.packets.used + S.connections.used + S.peer_messages.used
     spare = min(
         min(TASKS - S.tasks.used, CALLS - S.calls.used), min(HEAP - S.heap_length, READY - S.ready_length) - rows
     )
     spare = min(spare, min(PACKETS - S.packets.used, CONNECTIONS - S.connections.used))
-    spare = min(spare, min(NOTES - S.notes.used, PROPOSALS - S.proposals.used))
+    spare = min(spare, min(NOTES - S.peer_messages.used, PROPOSALS - S.proposals.used))
     spare = min(spare, min(MESSAGES - S.messages.used, ORIGINS - S.origins.used))
     images = (ARENA - S.arena_used) // max(S.channel_words, 1)
     return max(min(min(spare // (3 * S.reserve), images), HELD - S.held_length), 0)
@@ -167,8 +167,8 @@ def advance(address, until, budget):
     S = state_at(address)
     if S.goes_on == 0:
         S.last_event = S.events + budget
-    while S.book != 0:
-        book = time_series_at(S.book)
+    while S.time_series != 0:
+        book = time_series_at(S.time_series)
         end_s = next_window_end(book)
         if end_s > until or (end_s == until and book.window > 0):
             break
@@ -263,7 +263,7 @@ def control(address, act, row, generation, pc, operation, amount):
     elif act == SIGN_OFF:
         if pc == 0:  # 1: the process will exit without closing its consumers
             call_unit(S, S.queues, codes.SIGN_OFF, row, 0)
-        call_unit(S, S.wire, codes.STOPPING, row, 0)
+        call_unit(S, S.transport_unit, codes.STOPPING, row, 0)
     elif act == TELL_MEMBER:
         rules = S.group[S.replica[row].group].rules
         invoke(rules, address_of(S), row, np.uint64(generation), pc, amount, operation)

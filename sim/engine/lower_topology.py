@@ -78,7 +78,7 @@ class TopologyLowering(LoweringState):
             ),
             own_cores=own_cores,
             cores=own_cores,
-            seats=isinstance(model, EventLoop),
+            burst_slots=isinstance(model, EventLoop),
             weight=1.0,
             own_speed=1.0,
             pace=1.0,

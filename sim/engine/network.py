@@ -72,10 +72,10 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
 
 def add_doors(S: Any, model: Model) -> None:
     """Fill in how instances take connections."""
-    S.door["first"][: S.instance_rows] = NONE
+    S.listener["first"][: S.instance_rows] = NONE
     for row, service in enumerate(model.services):
         first, rules = int(S.service[row].first_instance), service.accepting
-        to = S.door[first : first + len(service.all_instances)]
+        to = S.listener[first : first + len(service.all_instances)]
         to["most_accepted"], to["most_requests"] = rules.max_connections or 0, rules.max_requests or 0
         to["idle_for"], to["most_age"] = rules.keep_alive_s or 0.0, rules.max_age_s or 0.0
         to["most_sessions"], to["session_wait"] = rules.sessions or 0, rules.session_wait_s

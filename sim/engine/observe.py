@@ -46,7 +46,7 @@ class Observer:
         self._flows = [grouping for grouping in self.stat_groupings if grouping.kind in FLOW_KINDS]
         self.roots = self._root_rows()
         self._book, self._arrays = self._open_book()
-        tables.state["book"] = address_in_python(self._book)
+        tables.state["time_series"] = address_in_python(self._book)
         self.at_warmup = self.at_end = self.read()
 
     def _open_book(self) -> tuple[Any, dict[str, np.ndarray]]:
@@ -95,7 +95,7 @@ class Observer:
             area: instances[f"{area}_area"] + sum(instances[level] for level in levels) * since_s
             for area, levels in TOTALS.items()
         }
-        turns = state["turns"][: len(instances)]
+        turns = state["scheduler"][: len(instances)]
         areas["throttled"] = turns["throttled_area"] - turns["throttled"] * (turns["free_at"] - self.env.now)
         return Totals(self.env.now, flow, areas)
 
@@ -107,7 +107,7 @@ class Observer:
         tables = self.env.tables
         if self.env.now > self._arrays["ends_s"][int(self._book["window"])]:
             KERNEL.callable(end_last_window)(tables.entry)
-        tables.state["book"] = 0
+        tables.state["time_series"] = 0
         self.at_end = self.read()
         if self.env.now < self.run.warmup_s:
             self.at_warmup = self.at_end

@@ -16,39 +16,44 @@ from tests.validation.reference.kernel_mutants import Mutant
 PIPES = "sim.kernel.messaging.go_channels"
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "a buffer has room for one more": (
-        Mutant(PIPES, "is_ready", "< S.pipe[p].buffer", "<= S.pipe[p].buffer"),
+        Mutant(PIPES, "can_send", "< S.go_channel[p].buffer", "<= S.go_channel[p].buffer"),
         stories.test_an_unbuffered_send_waits_for_a_free_worker,
     ),
     "the last in the channel is taken first": (
-        Mutant(PIPES, "begin", "row, moved = pipe.head,", "row, moved = pipe.tail,"),
+        Mutant(PIPES, "start_work", "row, moved = channel.head,", "row, moved = channel.tail,"),
         stories.test_senders_that_wait_are_first_come_first_served,
     ),
     "a sender waits until its work is taken, though there is room": (
-        Mutant(PIPES, "begin", "row, moved = pipe.head, pipe.parked", "row = moved = pipe.head"),
+        Mutant(PIPES, "start_work", "row, moved = channel.head, channel.parked", "row = moved = channel.head"),
         stories.test_a_buffer_lets_senders_go_on,
     ),
     "what was offered and not taken is done all the same": (
-        Mutant(PIPES, "withdraw", "if row != taken:", "if row != taken and not work.holds_worker:"),
+        Mutant(PIPES, "withdraw_send", "if row != taken:", "if row != taken and not work.holds_worker:"),
         stories.test_what_nobody_took_in_time_is_never_done,
     ),
     "workers do not wait for room": (
-        Mutant(PIPES, "is_ready", "return workers", "return True or workers"),
+        Mutant(PIPES, "can_send", "return workers", "return True or workers"),
         stories.test_a_worker_that_cannot_send_on_is_blocked,
     ),
     "a reply comes before what was sent on is done": (
-        Mutant(PIPES, "go_on", "S.task[S.task[row].carries].join_open += 1", "pass"),
+        Mutant(PIPES, "resume_sender", "S.task[S.task[row].carries].join_open += 1", "pass"),
         lambda: stories.test_a_reply_waits_for_all_that_was_sent_on("0%", "ok"),
     ),
     "failed work is a good reply": (
-        Mutant(PIPES, "finish", "waiting.join_needed += 1 - succeeded", "pass"),
+        Mutant(PIPES, "finish_work", "waiting.join_needed += 1 - succeeded", "pass"),
         lambda: stories.test_a_reply_waits_for_all_that_was_sent_on("100%", "error"),
     ),
     "workers that died are never free again": (
-        Mutant(PIPES, "empty", "workers.busy_workers = 0", "pass"),
+        Mutant(PIPES, "clear_channels", "workers.busy_workers = 0", "pass"),
         stories.test_a_crash_empties_channels_and_frees_workers,
     ),
     "a cancelled sender sends": (
-        Mutant("sim.kernel.rpc.servers", "cancel_current_step", "ask(S, S.pipes, codes.WITHDRAW, row, 0)", "pass"),
+        Mutant(
+            "sim.kernel.rpc.servers",
+            "cancel_current_step",
+            "call_unit(S, S.go_channels, codes.WITHDRAW, row, 0)",
+            "pass",
+        ),
         stories.test_a_sender_that_is_cancelled_sends_nothing,
     ),
     "select takes the first that is ready": (
@@ -56,7 +61,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         lambda: stories.test_select_takes_either_of_two_ready_channels_equally_often(["a", "b"]),
     ),
     "workers take from their first channel first": (
-        Mutant(PIPES, "take_next", "uniform(key, 0) * ready", "uniform(key, 0) * 0.0"),
+        Mutant(PIPES, "receive_next_work", "uniform(key, 0) * ready", "uniform(key, 0) * 0.0"),
         stories.test_workers_take_from_either_of_two_channels_equally_often,
     ),
 }

@@ -21,7 +21,7 @@ CONNECTIONS, DIALS, DOORS = (
 LIFETIMES, HANDSHAKES = "sim.kernel.transport.lifetimes", "sim.kernel.transport.handshakes"
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "a request stays with the server that it waited for": (
-        Mutant(CONNECTIONS, "use", "if task.instance != connection.server:", "if False:"),
+        Mutant(CONNECTIONS, "use_connection", "if task.instance != connection.server:", "if False:"),
         stories.test_who_waits_takes_the_first_free_connection_wherever_it_leads,
     ),
     "those who wait dial the old server again": (
@@ -33,43 +33,43 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_a_new_connection_goes_to_the_server_with_the_fewest_of_all_clients,
     ),
     "ages have no jitter": (
-        Mutant(LIFETIMES, "begin", "AGE_JITTER", "0.0"),
+        Mutant(LIFETIMES, "start_lifetime_timers", "AGE_JITTER", "0.0"),
         stories.test_a_server_ends_a_connection_at_its_age_with_jitter,
     ),
     "a server stops without a word": (
-        Mutant(LIFETIMES, "stopping", "connection.dismissed = S.now", "pass"),
+        Mutant(LIFETIMES, "drain_connections", "connection.dismissed = S.now", "pass"),
         stories.test_a_server_that_is_stopped_sends_its_clients_away,
     ),
     "a server serves on a connection that it has closed": (
-        Mutant(LIFETIMES, "server_looks", "connection.cause = codes.CLOSED_IDLE", "pass"),
+        Mutant(LIFETIMES, "check_server_timeouts", "connection.cause = codes.CLOSED_IDLE", "pass"),
         measured.test_node_resets_what_is_sent_in_the_last_round_trip,
     ),
     "a long request counts as idleness": (
-        Mutant(LIFETIMES, "server_looks", "else connection.asked", "else 0"),
+        Mutant(LIFETIMES, "check_server_timeouts", "else connection.asked", "else 0"),
         stories.test_a_connection_with_a_request_is_not_idle,
     ),
     "one connection too many is taken": (
-        Mutant(DOORS, "knock", "most_accepted <= door.accepted", "most_accepted < door.accepted"),
+        Mutant(DOORS, "accept_connection", "most_accepted <= listener.accepted", "most_accepted < listener.accepted"),
         measured.test_postgres_and_pgbouncer_serve_as_many_clients_as_measured,
     ),
     "sessions are shared": (
-        Mutant(DOORS, "call_next", "door.most_sessions == 0", "True"),
+        Mutant(DOORS, "assign_free_sessions", "listener.most_sessions == 0", "True"),
         measured.test_postgres_and_pgbouncer_serve_as_many_clients_as_measured,
     ),
     "a server hears of a dead host": (
-        Mutant(DOORS, "died", " and not silent", ""),
+        Mutant(DOORS, "handle_crash", " and not silent", ""),
         stories.test_a_client_that_dies_leaves_its_places_unless_its_host_dies,
     ),
     "the host answers pings": (
-        Mutant(LIFETIMES, "hear", "is_paused(S, connection.server)", "False"),
+        Mutant(LIFETIMES, "receive_control_frame", "is_paused(S, connection.server)", "False"),
         stories.test_only_a_ping_finds_a_process_that_stands_still,
     ),
     "the user timeout waits for the next retransmission": (
-        Mutant("sim.kernel.transport.packets", "schedule_retransmission", "given_up_at(S, p)", "np.inf"),
+        Mutant("sim.kernel.transport.packets", "schedule_retransmission", "user_timeout_at(S, p)", "np.inf"),
         stories.test_the_user_timeout_ends_one,
     ),
     "glibc gives up with the search list": (
-        Mutant(HANDSHAKES, "look_up", "resolver.goes_on", "False"),
+        Mutant(HANDSHAKES, "advance_dns_lookup", "resolver.goes_on", "False"),
         measured.test_glibc_waits_and_gives_up_as_measured,
     ),
 }

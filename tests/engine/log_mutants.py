@@ -36,11 +36,11 @@ ONE_ENTRY = """S.replica[r].writing.index = S.replica[r].stable.index + 1
     return"""
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "followers acknowledge before their flush": (
-        Mutant(LOG, "turn", "if replica.leading:", "if True:"),
+        Mutant(LOG, "run_member_loop", "if replica.leading:", "if True:"),
         stories.test_a_write_takes_the_faster_of_two_followers,
     ),
     "a leader does not count itself": (
-        Mutant(LOG, "end_flush", "put(S.peer[messages.peer_of(S, r, r)].match, replica.stable)", "pass"),
+        Mutant(LOG, "end_flush", "copy_position(S.peer[messages.peer_row(S, r, r)].match, replica.stable)", "pass"),
         stories.test_a_quorum_is_the_middle_member,
     ),
     "half of the members are a quorum": (
@@ -48,11 +48,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_one_of_three_may_be_dead_and_not_two,
     ),
     "a new leader takes what it knows to be committed for all that is": (
-        Mutant(REPLICAS, "open_round", "if replica.commit.index < replica.first_index:", "if False:"),
+        Mutant(REPLICAS, "start_read_index", "if replica.commit.index < replica.first_index:", "if False:"),
         stories.test_a_new_leader_commits_only_with_an_entry_of_its_own_term,
     ),
     "entries of an old leader are taken": (
-        Mutant(LOG, "hear", "if note.term == replica.term:", "if True:"),
+        Mutant(LOG, "receive_peer_message", "if message.term == replica.term:", "if True:"),
         stories.test_what_an_old_leader_appended_and_nobody_has_is_gone,
     ),
     "each write has a flush of its own": (
@@ -60,23 +60,28 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_what_comes_during_a_flush_is_flushed_together,
     ),
     "a leader flushes first, and sends then": (
-        Mutant(LOG, "turn", "if replica.leading:", "if False:"),
+        Mutant(LOG, "run_member_loop", "if replica.leading:", "if False:"),
         stories.test_a_write_takes_the_faster_of_two_followers,
     ),
     "what was not flushed survives": (
-        Mutant(REPLICAS, "forget_all", "put(replica.last, replica.stable)", "put(replica.stable, replica.last)"),
+        Mutant(
+            REPLICAS,
+            "reset_after_crash",
+            "copy_position(replica.last, replica.stable)",
+            "copy_position(replica.stable, replica.last)",
+        ),
         stories.test_what_was_not_flushed_dies,
     ),
     "reads trust a leader that nobody confirms": (
-        Mutant(REPLICAS, "close_rounds", "if 2 * answered <= group.count:", "if False:"),
+        Mutant(REPLICAS, "confirm_read_indexes", "if 2 * answered <= group.count:", "if False:"),
         stories.test_reads_ask_a_quorum_and_touch_no_disk,
     ),
     "followers read without asking": (
-        Mutant(LOG, "begin_round", "replica.reading = codes.ASKED", "replica.reading = codes.CONFIRMED"),
+        Mutant(LOG, "start_read_batch", "replica.reading = codes.ASKED", "replica.reading = codes.CONFIRMED"),
         stories.test_reads_ask_a_quorum_and_touch_no_disk,
     ),
     "a leader forgets what it sent to one that died": (
-        Mutant(APPEND_ENTRIES, "take_answer", "put(peer.next, peer.match)", "pass"),
+        Mutant(APPEND_ENTRIES, "handle_append_response", "copy_position(peer.next, peer.match)", "pass"),
         stories.test_what_was_not_flushed_dies,
     ),
     "a read under way survives a change of leader": (
@@ -84,21 +89,24 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_reads_in_a_round_fail_when_another_leads,
     ),
     "a member that is behind is left behind": (
-        Mutant(LOG, "hear_follower", "proposals.call_for(S, r, row)", "pass"),
+        Mutant(LOG, "receive_from_follower", "proposals.request_append(S, r, row)", "pass"),
         stories.test_a_member_that_is_back_catches_up,
     ),
     "entries are taken whatever stands before them": (
         Mutant(
-            APPEND_ENTRIES, "take_entries", "if not holds(S, replica.last, note.previous.epoch", "if False and (S.now"
+            APPEND_ENTRIES,
+            "handle_append",
+            "if not contains_entry(S, replica.last, message.previous.epoch",
+            "if False and (S.now",
         ),
         stories.test_what_was_not_flushed_dies,
     ),
     "followers hear of a command with the next one": (
-        Mutant(LOG, "write_entries", "or peer.told_commit <", "or -1 >"),
+        Mutant(LOG, "add_entries", "or peer.told_commit <", "or -1 >"),
         commands.test_a_command_is_applied_by_all_in_one_order,
     ),
     "what nobody waits for any more is proposed": (
-        Mutant(REPLICAS, "drop_overdue", "replica.outgoing_head != NONE and", "replica.outgoing_head == -2 and"),
+        Mutant(REPLICAS, "drop_expired_writes", "replica.outgoing_head != NONE and", "replica.outgoing_head == -2 and"),
         commands.test_what_nobody_can_commit_ends_with_the_patience,
     ),
     "a leader that hands over takes writes": (
@@ -106,11 +114,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         commands.test_a_leader_that_hands_over_takes_no_writes,
     ),
     "a disk may hang for ever": (
-        Mutant(LOG, "watch_flush", "replica.flushing == codes.RUNS_FLUSH", "replica.flushing == 99"),
+        Mutant(LOG, "schedule_stall_check", "replica.flushing == codes.RUNS_FLUSH", "replica.flushing == 99"),
         commands.test_a_flush_that_lasts_hangs_its_member,
     ),
     "a member keeps newer terms to itself": (
-        Mutant(LOG, "hear", "if note.term > replica.term:", "if False:"),
+        Mutant(LOG, "receive_peer_message", "if message.term > replica.term:", "if False:"),
         commands.test_a_member_hears_of_terms_that_its_log_has_heard_of,
     ),
     "a commit does not wait for its flush": (
@@ -127,15 +135,15 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     ),
     "what a failover loses is not counted": (Mutant(WAL, "promote", "group.lost += ", "_ = "), lost_writes),
     "an old primary's writes count as kept": (
-        Mutant(WAL_COMMITS, "acknowledge", "if holds(S, S.replica[group.primary].last, ", "if True or (S, "),
+        Mutant(WAL_COMMITS, "acknowledge", "if contains_entry(S, S.replica[group.primary].last, ", "if True or (S, "),
         databases.test_an_old_primary_that_goes_on_loses_all_that_it_takes,
     ),
     "paused members answer": (
         Mutant(
             "sim.kernel.resources.pauses",
             "targets_paused_process",
-            "if kind >= NOTE:",
-            "if kind >= NOTE:\n        return False\n    if kind == 99:",
+            "if kind >= PEER_MESSAGE:",
+            "if kind >= PEER_MESSAGE:\n        return False\n    if kind == 99:",
         ),
         stories.test_a_paused_follower_answers_when_it_goes_on,
     ),

@@ -93,7 +93,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_confirmed_messages_survive_the_broker,
     ),
     "a request does not wait for what is on its way": (
-        Mutant(QUEUES, "send_off", "S.origin[origin].open += 1", "pass"),
+        Mutant(QUEUES, "publish_async", "S.origin[origin].open += 1", "pass"),
         stories.test_a_publisher_need_not_wait_for_the_confirmation,
     ),
     "twins are strangers": (

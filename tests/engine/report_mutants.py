@@ -28,31 +28,36 @@ def silence(fault: str, answers: int, reports: int) -> Callable[[], None]:
 
 MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
     "the service time includes the wait": (
-        Mutant(REPORTS, "learn", "report.begun", "S.task[row].arrived"),
+        Mutant(REPORTS, "record_completion", "report.begun", "S.task[row].arrived"),
         answer,
     ),
     "busy servers say that they are idle": (
-        Mutant(REPORTS, "note_departure", "in_system == 0", "in_system >= 0"),
+        Mutant(REPORTS, "handle_departure", "in_system == 0", "in_system >= 0"),
         answer,
     ),
     "answers to probes take no time": (
-        Mutant(REPORTS, "post", "derive(task.fresh, NETWORK_BACK), 0)", "derive(task.fresh, NETWORK_BACK), 0) * 0.0"),
+        Mutant(
+            REPORTS,
+            "send_load_message",
+            "derive(task.fresh, NETWORK_BACK), 0)",
+            "derive(task.fresh, NETWORK_BACK), 0) * 0.0",
+        ),
         answer,
     ),
     "failures are not reported": (
-        Mutant(REPORTS, "begin_window", "vitals.failed / elapsed", "0.0"),
+        Mutant(REPORTS, "begin_window", "stats.failed / elapsed", "0.0"),
         stories.test_a_server_measures_itself_by_the_second,
     ),
     "a dead process answers probes": (
-        Mutant(REPORTS, "reach_server", "not is_up(S, task.instance)", "False"),
+        Mutant(REPORTS, "receive_probe", "not is_up(S, task.instance)", "False"),
         silence("crash: api-1", 0, 0),
     ),
     "a paused process answers probes at once": (
-        Mutant(REPORTS, "reach_server", "pauses.is_paused(S, task.instance)", "False"),
+        Mutant(REPORTS, "receive_probe", "pauses.is_paused(S, task.instance)", "False"),
         silence("pause: api-1", 2, 2),
     ),
     "lost probes arrive": (
-        Mutant(REPORTS, "post", "if time < 0.0:", "if False:"),
+        Mutant(REPORTS, "send_load_message", "if time < 0.0:", "if False:"),
         silence("loss: 100%, from: {zone: a}, to: {zone: b}", 2, 0),
     ),
 }

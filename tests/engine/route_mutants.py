@@ -23,11 +23,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         stories.test_one_connection_of_http2_suffices_where_more_are_allowed,
     ),
     "idle connections are counted for each server": (
-        Mutant(CONNECTIONS, "serve", "S.pool[pool.keeper].idle > rules.most_idle", "False"),
+        Mutant(CONNECTIONS, "serve_waiting_attempts", "S.pool[pool.keeper].idle > rules.most_idle", "False"),
         stories.test_go_keeps_two_idle_connections_to_all_servers_together,
     ),
     "all calls are copied": (
-        Mutant(CALLS, "send_copy", ">= edge.mirror_share", ">= 1.0"),
+        Mutant(CALLS, "mirror_call", ">= edge.mirror_share", ">= 1.0"),
         stories.test_copies_change_nothing_for_the_callers,
     ),
 }

@@ -140,5 +140,5 @@ def _all_ways(members: int) -> tuple[Way, ...]:
 def _check_empty(simulation: Simulation) -> None:
     state = simulation.tables.state
     assert simulation.cluster.groups.lost("etcd") == 0
-    for table in ("notes", "proposals", "packets", "tasks", "calls"):
+    for table in ("peer_messages", "proposals", "packets", "tasks", "calls"):
         assert int(state[table]["used"]) == 0, table

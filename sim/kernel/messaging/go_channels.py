@@ -38,25 +38,25 @@ add_last, unlink_work = doubly_linked_list("head", "tail", "next", "previous")
 @kernel(void, STATE, i8, i8)
 def append_work(S, p, row):
     """Append a work item to a channel."""
-    pipe = S.pipe[p]
-    workers = S.instance[pipe.workers]
-    update_accounting(S, pipe.workers)
+    channel = S.go_channel[p]
+    workers = S.instance[channel.workers]
+    update_accounting(S, channel.workers)
     workers.in_system += 1
     workers.queue_length += 1
-    add_last(pipe, S.task, row)
-    pipe.length += 1
+    add_last(channel, S.task, row)
+    channel.length += 1
 
 
 @kernel(void, STATE, i8, i8)
 def remove_work(S, p, row):
     """Remove a work item from any position in a channel."""
-    pipe = S.pipe[p]
-    update_accounting(S, pipe.workers)
-    S.instance[pipe.workers].queue_length -= 1
-    if pipe.parked == row:
-        pipe.parked = S.task[row].next
-    unlink_work(pipe, S.task, row)
-    pipe.length -= 1
+    channel = S.go_channel[p]
+    update_accounting(S, channel.workers)
+    S.instance[channel.workers].queue_length -= 1
+    if channel.parked == row:
+        channel.parked = S.task[row].next
+    unlink_work(channel, S.task, row)
+    channel.length -= 1
 
 
 # Senders ------------------------------------------------------------------------------------------------------------
@@ -65,8 +65,8 @@ def remove_work(S, p, row):
 @kernel(b1, STATE, i8)
 def can_send(S, p):
     """Return whether a send to this channel can proceed without blocking."""
-    workers = S.instance[S.pipe[p].workers]
-    return workers.busy_workers < workers.workers or S.pipe[p].length < S.pipe[p].buffer
+    workers = S.instance[S.go_channel[p].workers]
+    return workers.busy_workers < workers.workers or S.go_channel[p].length < S.go_channel[p].buffer
 
 
 @kernel(b1, STATE, i8)
@@ -86,7 +86,7 @@ def new_work(S, sender, p):
     row = new_subtask(S, sender)
     work = S.task[row]
     work.visit = derive(S.task[sender].visit, step.salt)
-    work.pc = S.pipe[p].entry
+    work.pc = S.go_channel[p].entry
     work.holds_worker = p + 1
     work.state = AT_CHANNEL
     work.sibling_next = NONE
@@ -123,7 +123,7 @@ def adjust_active_workers(S, sender, by):
     """Adjust the number of active workers when a worker blocks on a send or resumes. A blocked worker is not idle."""
     task = S.task[sender]
     if task.edge == NONE and task.holds_worker:
-        workers = S.pipe[task.holds_worker - 1].workers
+        workers = S.go_channel[task.holds_worker - 1].workers
         update_accounting(S, workers)
         S.instance[workers].share += by
 
@@ -140,7 +140,7 @@ def withdraw_send(S, sender, taken):
         if row != taken:
             if work.holds_worker:
                 remove_work(S, work.holds_worker - 1, row)
-                S.instance[S.pipe[work.holds_worker - 1].workers].in_system -= 1
+                S.instance[S.go_channel[work.holds_worker - 1].workers].in_system -= 1
             detach_from_instance(S, row)
             free_task(S, row)
         row = following
@@ -163,14 +163,14 @@ def block_sender(S, sender):
         task.awaits = clock
         schedule(S, S.now + step.x, LATE, STEP, clock, S.task[clock].generation)
     for case in range(step.a, step.a + step.c):
-        p = S.instance[task.instance].pipes + S.branch[case].pc
+        p = S.instance[task.instance].go_channels + S.branch[case].pc
         row = new_work(S, sender, p)
         S.task[row].awaits = sender
         S.task[row].sibling_next = task.awaits
         task.awaits = row
         append_work(S, p, row)
-        if S.pipe[p].parked == NONE:
-            S.pipe[p].parked = row
+        if S.go_channel[p].parked == NONE:
+            S.go_channel[p].parked = row
 
 
 @kernel(void, STATE, i8)
@@ -188,7 +188,7 @@ def enqueue_work(S, sender, p):
     row = new_work(S, sender, p)
     resume_sender(S, sender, row)
     append_work(S, p, row)
-    workers = S.instance[S.pipe[p].workers]
+    workers = S.instance[S.go_channel[p].workers]
     if workers.busy_workers < workers.workers:
         workers.busy_workers += 1
         workers.share += 1.0
@@ -205,9 +205,9 @@ def send(S, row):
         withdraw_send(S, sender, NONE)
         take_fallback_branch(S, sender)
         return
-    pipes, ready = S.instance[task.instance].pipes, 0
+    channels, ready = S.instance[task.instance].go_channels, 0
     for case in range(step.a, step.a + step.c):
-        ready += can_send(S, pipes + S.branch[case].pc)
+        ready += can_send(S, channels + S.branch[case].pc)
     if ready == 0:
         if step.x == 0.0:
             take_fallback_branch(S, row)
@@ -216,7 +216,7 @@ def send(S, row):
         return
     chosen = int(uniform(step_key(task.fresh, step.salt, task.visit), 0) * ready)
     for case in range(step.a, step.a + step.c):
-        p = pipes + S.branch[case].pc
+        p = channels + S.branch[case].pc
         if can_send(S, p):
             if chosen == 0:
                 enqueue_work(S, row, p)
@@ -230,10 +230,10 @@ def send(S, row):
 @kernel(void, STATE, i8)
 def start_work(S, p):
     """Start a worker on a channel's oldest work item, and unblock the first blocked sender."""
-    pipe = S.pipe[p]
-    row, moved = pipe.head, pipe.parked
+    channel = S.go_channel[p]
+    row, moved = channel.head, channel.parked
     if moved != NONE:
-        pipe.parked = S.task[moved].next
+        channel.parked = S.task[moved].next
     remove_work(S, p, row)
     wake(S, row)
     if moved != NONE:
@@ -246,16 +246,16 @@ def start_work(S, p):
 @kernel(void, STATE, i8, u8)
 def receive_next_work(S, p, key):
     """Let a free worker receive from a random non-empty channel that it ranges over, or mark it idle."""
-    first, count, ready = S.pipe[p].first, S.pipe[p].count, 0
+    first, count, ready = S.go_channel[p].first, S.go_channel[p].count, 0
     for other in range(first, first + count):
-        ready += S.pipe[other].length > 0
+        ready += S.go_channel[other].length > 0
     if ready == 0:
-        S.instance[S.pipe[p].workers].busy_workers -= 1
-        S.instance[S.pipe[p].workers].share -= 1.0
+        S.instance[S.go_channel[p].workers].busy_workers -= 1
+        S.instance[S.go_channel[p].workers].share -= 1.0
         return
     chosen = int(uniform(key, 0) * ready)
     for other in range(first, first + count):
-        if S.pipe[other].length > 0:
+        if S.go_channel[other].length > 0:
             if chosen == 0:
                 start_work(S, other)
                 return
@@ -274,8 +274,8 @@ def finish_work(S, row, succeeded):
         if waiting.join_open == 0:
             resume_task(S, work.carries, waiting.join_needed == 0)
     key = derive(derive(work.fresh, work.visit), WORK_SALT)
-    update_accounting(S, S.pipe[p].workers)
-    S.instance[S.pipe[p].workers].in_system -= 1
+    update_accounting(S, S.go_channel[p].workers)
+    S.instance[S.go_channel[p].workers].in_system -= 1
     detach_from_instance(S, row)
     free_task(S, row)
     receive_next_work(S, p, key)
@@ -284,19 +284,19 @@ def finish_work(S, row, succeeded):
 @kernel(void, STATE, i8)
 def clear_channels(S, host):
     """Clear the channels and workers of an instance that has crashed."""
-    first = S.instance[host].pipes
-    for p in range(first, first + S.service[S.instance[host].service].pipe_count):
-        pipe = S.pipe[p]
-        update_accounting(S, pipe.workers)
-        workers = S.instance[pipe.workers]
+    first = S.instance[host].go_channels
+    for p in range(first, first + S.service[S.instance[host].service].go_channel_count):
+        channel = S.go_channel[p]
+        update_accounting(S, channel.workers)
+        workers = S.instance[channel.workers]
         workers.in_system = 0
         workers.queue_length = 0
         workers.busy_workers = 0
         workers.share = 0.0
-        pipe.length = 0
-        pipe.head = NONE
-        pipe.tail = NONE
-        pipe.parked = NONE
+        channel.length = 0
+        channel.head = NONE
+        channel.tail = NONE
+        channel.parked = NONE
 
 
 GO_CHANNELS = Unit("pipes")

@@ -178,7 +178,7 @@ def acknowledge(S, call_row, outcome):
     message.calls -= 1
     if outcome == OK:
         count_handled(S, m)
-    if S.edge[call.edge].way == codes.IN_PROCESS:
+    if S.edge[call.edge].route == codes.IN_PROCESS:
         call_broker(S, message.queue, codes.HANDLED, call_row, outcome)
         return
     if message.call != call_row:

@@ -190,4 +190,4 @@ def close_window(S, series):
 @KERNEL.entry(void, u8)
 def end_last_window(address):
     S = state_at(address)
-    close_window(S, time_series_at(S.book))
+    close_window(S, time_series_at(S.time_series))

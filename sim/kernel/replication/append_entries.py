@@ -52,29 +52,29 @@ def advance_commit_index(S, r):
 @kernel(void, STATE, i8, i8, i8)
 def handle_append(S, r, n, row):
     """Append entries at a follower if its log contains the preceding entry. `row` is its peer row for the leader."""
-    replica, note, peer = S.replica[r], S.note[n], S.peer[row]
-    peer.ack_number = note.number
-    if note.previous.index < replica.commit.index:
+    replica, message, peer = S.replica[r], S.peer_message[n], S.peer[row]
+    peer.ack_number = message.number
+    if message.previous.index < replica.commit.index:
         if peer.ack != codes.TAKEN or replica.commit.index > peer.acked.index:
             copy_position(peer.acked, replica.commit)
         peer.ack = codes.TAKEN
         return
-    if not contains_entry(S, replica.last, note.previous.epoch, note.previous.index):
+    if not contains_entry(S, replica.last, message.previous.epoch, message.previous.index):
         peer.ack = codes.REJECTED
-        peer.refused = note.previous.index
+        peer.refused = message.previous.index
         copy_position(peer.acked, replica.last)
         return
-    if not contains_entry(S, replica.last, note.last.epoch, note.last.index):
-        copy_position(replica.last, note.last)
+    if not contains_entry(S, replica.last, message.last.epoch, message.last.index):
+        copy_position(replica.last, message.last)
         if not contains_entry(S, replica.last, replica.stable.epoch, replica.stable.index):
             find_common_prefix(S, replica.stable, replica.stable, replica.last)
-    if min(note.commit.index, note.last.index) > replica.commit.index:
-        if note.commit.index <= note.last.index:
-            copy_position(replica.commit, note.commit)
+    if min(message.commit.index, message.last.index) > replica.commit.index:
+        if message.commit.index <= message.last.index:
+            copy_position(replica.commit, message.commit)
         else:
-            copy_position(replica.commit, note.last)
-    if peer.ack != codes.TAKEN or note.last.index > peer.acked.index:
-        copy_position(peer.acked, note.last)
+            copy_position(replica.commit, message.last)
+    if peer.ack != codes.TAKEN or message.last.index > peer.acked.index:
+        copy_position(peer.acked, message.last)
     peer.ack = codes.TAKEN
 
 
@@ -88,13 +88,13 @@ def may_send(S, row):
 @kernel(void, STATE, i8, i8, i8)
 def handle_append_success(S, r, n, row):
     """Update a peer's match index at the leader. If sending to the peer was blocked, send it the commit index too."""
-    replica, note, peer = S.replica[r], S.note[n], S.peer[row]
+    replica, message, peer = S.replica[r], S.peer_message[n], S.peer[row]
     was_held_up, known = not may_send(S, row), replica.commit.index
-    is_news = note.acked.index > peer.match.index
+    is_news = message.acked.index > peer.match.index
     if is_news:
-        copy_position(peer.match, note.acked)
+        copy_position(peer.match, message.acked)
         peer.probed = 0
-    logs_met = peer.probing and note.acked.index == peer.match.index
+    logs_met = peer.probing and message.acked.index == peer.match.index
     if not (is_news or logs_met):
         return
     if logs_met:
@@ -107,26 +107,26 @@ def handle_append_success(S, r, n, row):
     if was_held_up and replica.commit.index == known:
         request_append(S, r, row)
     if replica.handing and peer.match.index == replica.last.index:
-        signal_control(S, codes.SIGNAL_CAUGHT_UP, r, 0, note.sender, 0)
+        signal_control(S, codes.SIGNAL_CAUGHT_UP, r, 0, message.sender, 0)
 
 
 @kernel(void, STATE, i8, i8, i8)
 def handle_append_response(S, r, n, row):
     """Handle a follower's acceptance or rejection of entries at the leader."""
-    replica, note, peer = S.replica[r], S.note[n], S.peer[row]
-    if note.ack == codes.TAKEN:
+    replica, message, peer = S.replica[r], S.peer_message[n], S.peer[row]
+    if message.ack == codes.TAKEN:
         handle_append_success(S, r, n, row)
     elif peer.probing:
-        if note.refused == peer.next.index:
-            find_common_prefix(S, peer.next, replica.last, note.acked)
+        if message.refused == peer.next.index:
+            find_common_prefix(S, peer.next, replica.last, message.acked)
             peer.probed = 0
             request_append(S, r, row)
-    elif note.refused > peer.match.index:
+    elif message.refused > peer.match.index:
         copy_position(peer.next, peer.match)
         peer.probing = 1
         peer.probed = 0
         request_append(S, r, row)
-    peer.seen = max(peer.seen, note.ack_number)
+    peer.seen = max(peer.seen, message.ack_number)
 
 
 @kernel(void, STATE, i8)

@@ -37,83 +37,83 @@ from sim.kernel.state.tables import STATE
 def add_entries(S, n, row):
     """Add the leader's entries for a peer to a message. Return 1, or 0 if there are none or flow control blocks
     them."""
-    note, peer = S.note[n], S.peer[row]
-    replica = S.replica[note.sender]
+    message, peer = S.peer_message[n], S.peer[row]
+    replica = S.replica[message.sender]
     if replica.commit.index > peer.told_commit and (
-        S.replica[note.receiver].pending_head != NONE or peer.told_commit < S.group[replica.group].commanded
+        S.replica[message.receiver].pending_head != NONE or peer.told_commit < S.group[replica.group].commanded
     ):
-        proposals.request_append(S, note.sender, row)
+        proposals.request_append(S, message.sender, row)
     if peer.probe:
-        copy_position(note.last, peer.upto)
+        copy_position(message.last, peer.upto)
     elif append_entries.may_send(S, row) and (peer.force or peer.next.index < replica.last.index):
-        copy_position(note.last, replica.last)
+        copy_position(message.last, replica.last)
     else:
         return 0
-    note.append = 1
-    copy_position(note.previous, peer.next)
-    copy_position(note.commit, replica.commit)
-    note.bytes += max(note.last.offset - peer.next.offset, 0.0)
+    message.append = 1
+    copy_position(message.previous, peer.next)
+    copy_position(message.commit, replica.commit)
+    message.bytes += max(message.last.offset - peer.next.offset, 0.0)
     peer.force = 0
     peer.probe = 0
     peer.told_commit = replica.commit.index
     peer.sent += 1
-    note.number = peer.sent
+    message.number = peer.sent
     if peer.probing == 0:
-        copy_position(peer.next, note.last)
+        copy_position(peer.next, message.last)
     return 1
 
 
 @kernel(i8, STATE, i8, i8)
 def add_leader_fields(S, n, row):
     """Add everything that the leader has to send to a peer to a message, and return the number of parts added."""
-    note, peer = S.note[n], S.peer[row]
+    message, peer = S.peer_message[n], S.peer[row]
     parts = add_entries(S, n, row)
-    if peer.beat:
-        peer.beat = 0
-        note.beat = 1
-        note.context = S.replica[note.sender].context
+    if peer.heartbeat:
+        peer.heartbeat = 0
+        message.heartbeat = 1
+        message.context = S.replica[message.sender].context
         parts += 1
     if peer.answer:
         peer.answer = 0
-        note.answer = 1
-        note.answer_round = peer.asked_round
-        note.answer_index = peer.asked_index
+        message.answer = 1
+        message.answer_round = peer.asked_round
+        message.answer_index = peer.asked_index
         parts += 1
     if parts:
-        replicas.schedule_heartbeat(S, note.sender)
+        replicas.schedule_heartbeat(S, message.sender)
     return parts
 
 
 @kernel(i8, STATE, i8, i8)
 def add_follower_fields(S, n, row):
     """Add a member's responses to a message, and its requests if the peer is the leader. Return the number of parts."""
-    note, peer, parts = S.note[n], S.peer[row], 0
+    message, peer, parts = S.peer_message[n], S.peer[row], 0
     if peer.ack:
-        note.ack = peer.ack
-        copy_position(note.acked, peer.acked)
-        note.refused = peer.refused
-        note.ack_number = peer.ack_number
+        message.ack = peer.ack
+        copy_position(message.acked, peer.acked)
+        message.refused = peer.refused
+        message.ack_number = peer.ack_number
         peer.ack = 0
         parts += 1
     if peer.echo:
         peer.echo = 0
-        note.echo = 1
-        note.echoed = peer.echoed
+        message.echo = 1
+        message.echoed = peer.echoed
         parts += 1
-    replica = S.replica[note.sender]
-    if replica.leader != note.receiver:
+    replica = S.replica[message.sender]
+    if replica.leader != message.receiver:
         return parts
     if replica.asking:
         replica.asking = 0
-        note.ask = 1
-        note.ask_round = replica.round_number
+        message.ask = 1
+        message.ask_round = replica.round_number
         parts += 1
     if replica.outgoing_head != NONE:
-        note.forwarded = replica.outgoing_head
+        message.forwarded = replica.outgoing_head
         replica.outgoing_head = NONE
-        p = note.forwarded
+        p = message.forwarded
         while p != NONE:
-            note.bytes += S.proposal[p].bytes
+            message.bytes += S.proposal[p].bytes
             p = S.proposal[p].next
         parts += 1
     return parts
@@ -132,7 +132,7 @@ def fill_outbox(S, r):
         if replica.leading:
             parts += add_leader_fields(S, n, row)
         if parts:
-            S.note[n].next = replica.outbox
+            S.peer_message[n].next = replica.outbox
             replica.outbox = n
         else:
             messages.free_peer_message(S, n)
@@ -143,8 +143,8 @@ def send_outbox(S, r):
     replica = S.replica[r]
     while replica.outbox != NONE:
         n = replica.outbox
-        replica.outbox = S.note[n].next
-        S.note[n].next = NONE
+        replica.outbox = S.peer_message[n].next
+        S.peer_message[n].next = NONE
         messages.send_peer_message(S, n)
 
 
@@ -260,7 +260,7 @@ def send_heartbeats(S, r):
     for other in range(group.first, group.first + group.count):
         peer = S.peer[messages.peer_row(S, r, other)]
         if other != r and (peer.match.index < replica.last.index or reads):
-            peer.beat = 1
+            peer.heartbeat = 1
             proposals.schedule_member_loop(S, r)
 
 
@@ -270,30 +270,30 @@ def send_heartbeats(S, r):
 @kernel(void, STATE, i8, i8)
 def receive_from_leader(S, r, n):
     """Handle entries, a heartbeat or a read index from the leader of the member's term."""
-    note = S.note[n]
-    row = messages.peer_row(S, r, note.sender)
-    replicas.set_leader(S, r, note.sender)
+    message = S.peer_message[n]
+    row = messages.peer_row(S, r, message.sender)
+    replicas.set_leader(S, r, message.sender)
     replica = S.replica[r]
-    if note.append:
+    if message.append:
         append_entries.handle_append(S, r, n, row)
-    if note.beat:
+    if message.heartbeat:
         S.peer[row].echo = 1
-        S.peer[row].echoed = max(S.peer[row].echoed, note.context)
-    if note.answer and replica.reading == codes.ASKED and note.answer_round == replica.round_number:
+        S.peer[row].echoed = max(S.peer[row].echoed, message.context)
+    if message.answer and replica.reading == codes.ASKED and message.answer_round == replica.round_number:
         replica.reading = codes.CONFIRMED
-        replica.read_index = note.answer_index
+        replica.read_index = message.answer_index
 
 
 @kernel(void, STATE, i8, i8)
 def receive_from_follower(S, r, n):
     """Handle a follower's append or heartbeat response at the leader."""
-    note = S.note[n]
-    row = messages.peer_row(S, r, note.sender)
-    if note.ack:
+    message = S.peer_message[n]
+    row = messages.peer_row(S, r, message.sender)
+    if message.ack:
         append_entries.handle_append_response(S, r, n, row)
-    if note.echo:
+    if message.echo:
         peer = S.peer[row]
-        peer.heard = max(peer.heard, note.echoed)
+        peer.heard = max(peer.heard, message.echoed)
         append_entries.free_inflight_slot(S, row)
         if peer.match.index < S.replica[r].last.index:
             proposals.request_append(S, r, row)
@@ -303,24 +303,24 @@ def receive_from_follower(S, r, n):
 @kernel(void, STATE, i8, i8)
 def receive_peer_message(S, r, n):
     """Handle a message at a live member. Parts from an earlier term are ignored; client requests have no term."""
-    note, replica = S.note[n], S.replica[r]
-    if note.term > replica.term:
-        leader = note.sender if note.append or note.beat or note.answer else NONE
-        signal_control(S, codes.SIGNAL_TERM, r, leader, note.term, 0)
-    replicas.adopt_term(S, r, note.term)
-    if note.term == replica.term:
-        if note.append or note.beat or note.answer:
+    message, replica = S.peer_message[n], S.replica[r]
+    if message.term > replica.term:
+        leader = message.sender if message.append or message.heartbeat or message.answer else NONE
+        signal_control(S, codes.SIGNAL_TERM, r, leader, message.term, 0)
+    replicas.adopt_term(S, r, message.term)
+    if message.term == replica.term:
+        if message.append or message.heartbeat or message.answer:
             receive_from_leader(S, r, n)
-        if replica.leading and (note.ack or note.echo):
+        if replica.leading and (message.ack or message.echo):
             receive_from_follower(S, r, n)
-    if note.ask and replica.leading:
-        row = messages.peer_row(S, r, note.sender)
-        S.peer[row].asked_round = note.ask_round
+    if message.ask and replica.leading:
+        row = messages.peer_row(S, r, message.sender)
+        S.peer[row].asked_round = message.ask_round
         replicas.start_read_index(S, r, row)
         replicas.confirm_read_indexes(S, r)
-    if note.forwarded != NONE:
-        proposals.propose_forwarded(S, r, note.forwarded)
-        note.forwarded = NONE
+    if message.forwarded != NONE:
+        proposals.propose_forwarded(S, r, message.forwarded)
+        message.forwarded = NONE
     proposals.schedule_member_loop(S, r)
 
 
@@ -331,32 +331,32 @@ def handle_lost_message(S, n):
     A leader goes back to the receiver's match index. Read index requests and responses are resent, if the system does
     so.
     """
-    note = S.note[n]
-    replica, peer = S.replica[note.sender], S.peer[messages.peer_row(S, note.sender, note.receiver)]
-    if replica.deaths != note.deaths:
+    message = S.peer_message[n]
+    replica, peer = S.replica[message.sender], S.peer[messages.peer_row(S, message.sender, message.receiver)]
+    if replica.deaths != message.deaths:
         return
-    if replica.leading and note.append and peer.probing == 0:
+    if replica.leading and message.append and peer.probing == 0:
         copy_position(peer.next, peer.match)
         peer.probing = 1
         peer.probed = 0
     if S.group[replica.group].asks_again:
-        if note.ask and note.ask_round == replica.round_number and replica.reading == codes.ASKED:
+        if message.ask and message.ask_round == replica.round_number and replica.reading == codes.ASKED:
             replica.asking = 1
-            proposals.schedule_member_loop(S, note.sender)
-        if note.answer and note.answer_round == peer.asked_round:
+            proposals.schedule_member_loop(S, message.sender)
+        if message.answer and message.answer_round == peer.asked_round:
             peer.answer = 1
-            proposals.schedule_member_loop(S, note.sender)
+            proposals.schedule_member_loop(S, message.sender)
 
 
 @kernel(void, STATE, i8)
 def deliver_peer_message(S, n):
-    r = S.note[n].receiver
-    if S.note[n].void:
+    r = S.peer_message[n].receiver
+    if S.peer_message[n].void:
         handle_lost_message(S, n)
     elif is_up(S, S.replica[r].instance):
         replicas.reset_if_crashed(S, r)
         receive_peer_message(S, r, n)
-    messages.unlink_proposals(S, S.note[n].forwarded)
+    messages.unlink_proposals(S, S.peer_message[n].forwarded)
     messages.free_peer_message(S, n)
 
 
@@ -391,7 +391,7 @@ def handle_raft_log(address, row, key, value, bytes_, what):
     if what == codes.PEER_MESSAGE:
         n = messages.deliverable_messages(S, row)
         while n != NONE:
-            following = S.note[n].next
+            following = S.peer_message[n].next
             deliver_peer_message(S, n)
             n = following
         return 0

@@ -47,48 +47,48 @@ def next_random_key(S, r):
 @kernel(i8, STATE, i8, i8)
 def new_peer_message(S, sender, receiver):
     """Allocate an empty peer message."""
-    n = allocate_row(S.notes, S.note)
-    note = S.note[n]
-    note.sender = sender
-    note.receiver = receiver
-    note.deaths = S.replica[sender].deaths
-    note.term = S.replica[sender].term
-    note.next = NONE
-    note.behind = NONE
-    note.wired = 0
-    note.here = 0
-    note.void = 0
-    note.bytes = HEADER_BYTES
-    note.append = 0
-    note.ack = 0
-    note.beat = 0
-    note.echo = 0
-    note.ask = 0
-    note.answer = 0
-    note.forwarded = NONE
+    n = allocate_row(S.peer_messages, S.peer_message)
+    message = S.peer_message[n]
+    message.sender = sender
+    message.receiver = receiver
+    message.deaths = S.replica[sender].deaths
+    message.term = S.replica[sender].term
+    message.next = NONE
+    message.behind = NONE
+    message.in_transport = 0
+    message.here = 0
+    message.void = 0
+    message.bytes = HEADER_BYTES
+    message.append = 0
+    message.ack = 0
+    message.heartbeat = 0
+    message.echo = 0
+    message.ask = 0
+    message.answer = 0
+    message.forwarded = NONE
     return n
 
 
 @kernel(void, STATE, i8)
 def free_peer_message(S, n):
-    S.note[n].generation += 1
-    free_row(S.notes, S.note, n)
+    S.peer_message[n].generation += 1
+    free_row(S.peer_messages, S.peer_message, n)
 
 
 @kernel(void, STATE, i8)
 def send_peer_message(S, n):
-    note = S.note[n]
-    note.key = derive(next_random_key(S, note.sender), MESSAGE_SALT)
-    note.sent = S.now
-    stream = S.peer[peer_row(S, note.sender, note.receiver)]
-    if S.wire:
-        note.wired = 1
-        append_in_flight(stream, S.note, n)
-        call_unit(S, S.wire, SEND_PEER_MESSAGE, n, 0)
+    message = S.peer_message[n]
+    message.key = derive(next_random_key(S, message.sender), MESSAGE_SALT)
+    message.sent = S.now
+    stream = S.peer[peer_row(S, message.sender, message.receiver)]
+    if S.transport_unit:
+        message.in_transport = 1
+        append_in_flight(stream, S.peer_message, n)
+        call_unit(S, S.transport_unit, SEND_PEER_MESSAGE, n, 0)
     else:
-        sender, receiver = S.replica[note.sender].instance, S.replica[note.receiver].instance
-        stream.arrives = max(S.now + instance_latency(S, sender, receiver, note.key), stream.arrives)
-        schedule(S, stream.arrives, DATA, PEER_MESSAGE, n, note.generation)
+        sender, receiver = S.replica[message.sender].instance, S.replica[message.receiver].instance
+        stream.arrives = max(S.now + instance_latency(S, sender, receiver, message.key), stream.arrives)
+        schedule(S, stream.arrives, DATA, PEER_MESSAGE, n, message.generation)
 
 
 @kernel(i8, STATE, i8)
@@ -97,21 +97,21 @@ def abort_stream(S, n):
 
     Return the messages that have already arrived, linked by `next` and followed by `n`.
     """
-    stream = S.peer[peer_row(S, S.note[n].sender, S.note[n].receiver)]
+    stream = S.peer[peer_row(S, S.peer_message[n].sender, S.peer_message[n].receiver)]
     other, head, tail = stream.first, n, NONE
     stream.first = NONE
     while other != NONE:
-        note = S.note[other]
-        note.void = 1
-        note.wired = 0
-        if note.here:
+        message = S.peer_message[other]
+        message.void = 1
+        message.in_transport = 0
+        if message.here:
             if tail == NONE:
                 head = other
             else:
-                S.note[tail].next = other
+                S.peer_message[tail].next = other
             tail = other
-            note.next = n
-        other = note.behind
+            message.next = n
+        other = message.behind
     return head
 
 
@@ -125,12 +125,12 @@ def close_stream(S, r, other):
     n = stream.first
     stream.first = NONE
     while n != NONE:
-        note = S.note[n]
-        following = note.behind
-        note.void = 1
-        note.wired = 0
-        note.deaths = NONE
-        if note.here:
+        message = S.peer_message[n]
+        following = message.behind
+        message.void = 1
+        message.in_transport = 0
+        message.deaths = NONE
+        if message.here:
             free_peer_message(S, n)
         n = following
 
@@ -141,22 +141,22 @@ def deliverable_messages(S, n):
 
     The result is the head of a list linked by `next`, or -1 if earlier messages are still missing.
     """
-    note = S.note[n]
-    note.next = NONE
-    if note.wired == 0:
+    message = S.peer_message[n]
+    message.next = NONE
+    if message.in_transport == 0:
         return n
-    if note.void:
+    if message.void:
         return abort_stream(S, n)
-    note.here = 1
-    stream = S.peer[peer_row(S, note.sender, note.receiver)]
+    message.here = 1
+    stream = S.peer[peer_row(S, message.sender, message.receiver)]
     head, tail = stream.first, NONE
-    while stream.first != NONE and S.note[stream.first].here:
+    while stream.first != NONE and S.peer_message[stream.first].here:
         tail = stream.first
-        stream.first = S.note[tail].behind
-        S.note[tail].next = stream.first
+        stream.first = S.peer_message[tail].behind
+        S.peer_message[tail].next = stream.first
     if tail == NONE:
         return NONE
-    S.note[tail].next = NONE
+    S.peer_message[tail].next = NONE
     return head
 
 

@@ -97,7 +97,7 @@ def clear_pending_responses(S, r):
         peer.ack = 0
         peer.acked.index = 0
         peer.echo = 0
-        peer.beat = 0
+        peer.heartbeat = 0
         peer.force = 0
         peer.probe = 0
         peer.answer = 0
@@ -162,8 +162,8 @@ def reset_after_crash(S, r, now_dead):
     clear_pending_responses(S, r)
     while replica.outbox != NONE:
         n = replica.outbox
-        replica.outbox = S.note[n].next
-        unlink_proposals(S, S.note[n].forwarded)
+        replica.outbox = S.peer_message[n].next
+        unlink_proposals(S, S.peer_message[n].forwarded)
         free_peer_message(S, n)
     while replica.pending_head != NONE:
         release_proposal(S, replica.pending_head)
@@ -275,7 +275,7 @@ def start_read_index(S, r, row):
     peer.asked_context = replica.context
     peer.asked_index = replica.commit.index
     for other in range(replica.peers, replica.peers + S.group[replica.group].count):
-        S.peer[other].beat = 1
+        S.peer[other].heartbeat = 1
 
 
 @kernel(void, STATE, i8)

@@ -67,7 +67,7 @@ def finish_io_job(S, row):
     elif io_job.pc == QUEUE_PC:
         call_unit(S, S.queues, WRITTEN, io_job.carries, io_job.carries_generation)
     elif S.step[io_job.pc].a:
-        call_unit(S, S.wire, TRANSMITTED, io_job.carries, io_job.carries_generation)
+        call_unit(S, S.transport_unit, TRANSMITTED, io_job.carries, io_job.carries_generation)
     elif S.task[io_job.carries].generation == io_job.carries_generation:
         wake(S, io_job.carries)
     free_task(S, row)

@@ -49,7 +49,7 @@ def targets_paused_process(S, kind, slot, generation):
     if kind >= codes.LAPSED:
         return False
     if kind >= PEER_MESSAGE:
-        return is_paused(S, S.replica[S.note[slot].receiver if kind == PEER_MESSAGE else slot].instance)
+        return is_paused(S, S.replica[S.peer_message[slot].receiver if kind == PEER_MESSAGE else slot].instance)
     if kind in (ARRIVE, THINK, EXPIRE) or kind >= HOP:
         return False
     if kind == RETRY:
@@ -111,8 +111,8 @@ def update_core_cap(S, host):
     instance = S.instance[host]
     before = core_demand(S, host)
     instance.cores = instance.own_cores
-    if instance.scheduled and S.turns[host].quota > 0.0:
-        instance.cores = 0.0 if S.turns[host].throttled else S.turns[host].width
+    if instance.scheduled and S.scheduler[host].quota > 0.0:
+        instance.cores = 0.0 if S.scheduler[host].throttled else S.scheduler[host].width
     if is_paused(S, host):
         instance.cores = 0.0
     update_demand(S, host, before)

@@ -154,23 +154,26 @@ def apply_cpu_quota(S, row, end):
     That is the end of its next burst (`end`; inf for none), or an earlier time at which the quota runs out or is
     refilled.
     """
-    turns, share = S.turns[row], S.instance[row].share
-    if turns.quota == 0.0:
+    scheduler, share = S.scheduler[row], S.instance[row].share
+    if scheduler.quota == 0.0:
         return end
-    if S.now >= turns.period_end:
-        turns.period_end += turns.period * (np.floor((S.now - turns.period_end) / turns.period) + 1.0)
-        turns.used, turns.charged = 0.0, turns.period_end - turns.period
-    turns.used += turns.share * (S.now - turns.charged)
-    turns.charged, turns.share, turns.is_due = S.now, share, 1
-    if turns.throttled:
-        return turns.free_at
+    if S.now >= scheduler.period_end:
+        scheduler.period_end += scheduler.period * (np.floor((S.now - scheduler.period_end) / scheduler.period) + 1.0)
+        scheduler.used, scheduler.charged = 0.0, scheduler.period_end - scheduler.period
+    scheduler.used += scheduler.share * (S.now - scheduler.charged)
+    scheduler.charged, scheduler.share, scheduler.is_due = S.now, share, 1
+    if scheduler.throttled:
+        return scheduler.free_at
     if share > 0.0:
-        used_up, turns.free_at = S.now + max(turns.quota - turns.used, 0.0) / share, turns.period_end
-        if used_up + PREEMPTION_SLACK_S >= turns.free_at:
-            used_up, turns.free_at = turns.period_end + turns.quota / share, turns.period_end + turns.period
-        if used_up + PREEMPTION_SLACK_S < min(turns.free_at, end):
+        used_up, scheduler.free_at = S.now + max(scheduler.quota - scheduler.used, 0.0) / share, scheduler.period_end
+        if used_up + PREEMPTION_SLACK_S >= scheduler.free_at:
+            used_up, scheduler.free_at = (
+                scheduler.period_end + scheduler.quota / share,
+                scheduler.period_end + scheduler.period,
+            )
+        if used_up + PREEMPTION_SLACK_S < min(scheduler.free_at, end):
             return used_up
-    turns.is_due = 0
+    scheduler.is_due = 0
     return end
 
 
@@ -347,14 +350,14 @@ def time_slice(S, row):
     (a Weyl sequence), so that bursts of exactly one tick do not resonate with it. A burst that leaves another core free
     is then not preempted at all, which saves the events of most bursts that nobody waits for.
     """
-    turns, instance = S.turns[row], S.instance[row]
-    if turns.tick == 0.0:
-        return turns.slice
-    if instance.running + 1 < instance.seats:
+    scheduler, instance = S.scheduler[row], S.instance[row]
+    if scheduler.tick == 0.0:
+        return scheduler.slice
+    if instance.running + 1 < instance.burst_slots:
         return 0.0
-    turns.tick_phase += GOLDEN_STEP
-    turns.tick_phase -= np.floor(turns.tick_phase)
-    return turns.slice + turns.tick_phase * turns.tick
+    scheduler.tick_phase += GOLDEN_STEP
+    scheduler.tick_phase -= np.floor(scheduler.tick_phase)
+    return scheduler.slice + scheduler.tick_phase * scheduler.tick
 
 
 @kernel(void, STATE, i8, inline=True)
@@ -381,7 +384,7 @@ def start_burst(S, row, work):
     task = S.task[row]
     task.finish = work
     instance = S.instance[task.instance]
-    if instance.seats > 0 and instance.running >= instance.seats:
+    if instance.burst_slots > 0 and instance.running >= instance.burst_slots:
         update_accounting(S, task.instance)
         task.state = CPU_WAIT
         enqueue_task(S, task.instance, row)
@@ -398,7 +401,7 @@ def leave_processor(S, row):
     update_accounting(S, host)
     instance.top = remove_from_heap(S, instance.top, row)
     adjust_running_bursts(S, host, -1)
-    if instance.running < instance.seats:
+    if instance.running < instance.burst_slots:
         following = instance.loop_head if instance.workers > 0 else instance.queue_head
         if following != NONE:
             dequeue_task(S, host, following)

@@ -19,10 +19,10 @@ from sim.kernel.state.tables import STATE
 @kernel(i8, STATE, i8)
 def handle_scheduler_event(S, row):
     """Handle a CPU event of an instance with a quota or time slice. Return the task whose burst ended, or -1."""
-    turns = S.turns[row]
-    if turns.is_due:
-        turns.throttled = 1 if S.now < turns.free_at else 0
-        turns.throttled_area += max(turns.free_at - S.now, 0.0)
+    scheduler = S.scheduler[row]
+    if scheduler.is_due:
+        scheduler.throttled = 1 if S.now < scheduler.free_at else 0
+        scheduler.throttled_area += max(scheduler.free_at - S.now, 0.0)
         update_core_cap(S, row)
         return NONE
     done = finish_burst(S, row)

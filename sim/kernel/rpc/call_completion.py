@@ -49,12 +49,12 @@ def detach_attempt(S, row, outcome):
         stop_timer(S, timer_list_of(S, task.edge, row), row)
     elif task.timed == codes.BOUND:
         stop_deadline_timer(S, row)
-    if S.wire and S.edge[task.edge].way == codes.BY_NETWORK:
-        call_unit(S, S.wire, codes.RELEASE_CONNECTION, row, outcome)
+    if S.transport_unit and S.edge[task.edge].route == codes.BY_NETWORK:
+        call_unit(S, S.transport_unit, codes.RELEASE_CONNECTION, row, outcome)
     call = S.call[task.call]
     S.channel[call.channel].active -= 1
     call.first_attempt = remove_from_chain(call.first_attempt, S.task, row)
-    if S.edge[task.edge].line != NONE:
+    if S.edge[task.edge].client_queue != NONE:
         count_ended(S, task.call, filters.endpoint_of(S, row))
     task.call = NONE
 
@@ -115,7 +115,7 @@ def finish_call(S, call_row, outcome):
     """Count a call's outcome, resume whatever waits for it, and free its row."""
     call = S.call[call_row]
     edge = S.edge[call.edge]
-    if edge.line != NONE:
+    if edge.client_queue != NONE:
         leave_client_queue(S, call_row)
     if edge.cache != NONE:
         caches.finish_cached_call(S, call_row, outcome)
@@ -137,11 +137,11 @@ def finish_call(S, call_row, outcome):
 @kernel(void, STATE, i8)
 def send_cancellation(S, row):
     """Send a cancel message for an abandoned attempt, unless its response is already in flight."""
-    if S.task[row].state == codes.REPLYING or S.edge[S.task[row].edge].way != codes.BY_NETWORK:
+    if S.task[row].state == codes.REPLYING or S.edge[S.task[row].edge].route != codes.BY_NETWORK:
         return
     S.unchecked = 0
-    if S.wire:
-        call_unit(S, S.wire, codes.SEND_CANCEL, row, OK)
+    if S.transport_unit:
+        call_unit(S, S.transport_unit, codes.SEND_CANCEL, row, OK)
     else:
         schedule(S, S.now + attempt_latency(S, row, 0), DATA, codes.CANCEL, row, S.task[row].generation)
 
@@ -185,7 +185,7 @@ def end_attempt(S, call_row, row, failure):
         if outcome != OK and wait_s != filters.CANCEL_OTHERS and call.first_attempt != NONE:
             if wait_s != filters.AS_PLANNED:
                 call.generation += 1
-                if edge.line != NONE:
+                if edge.client_queue != NONE:
                     leave_client_queue(S, call_row)
             count_retry(S, call_row, was_retrying)
             return
@@ -201,7 +201,7 @@ def cancel_call(S, call_row, notify):
     call = S.call[call_row]
     edge = S.edge[call.edge]
     cancel_attempts(S, call_row, notify)
-    if edge.line != NONE:
+    if edge.client_queue != NONE:
         leave_client_queue(S, call_row)
     if edge.cache != NONE:
         caches.finish_cached_call(S, call_row, codes.CANCELLED)
@@ -226,7 +226,7 @@ def reset_connections_to(S, channel, instance):
         if task.state == codes.FREE or task.call == NONE or task.instance != instance:
             continue
         if S.call[task.call].channel == channel:
-            if S.wire:
-                call_unit(S, S.wire, codes.CUT_OFF, row, 0)
+            if S.transport_unit:
+                call_unit(S, S.transport_unit, codes.CUT_OFF, row, 0)
             else:
                 schedule_disconnect(S, row)

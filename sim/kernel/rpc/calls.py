@@ -56,7 +56,7 @@ def deliver_in_process(S, row):
     """Deliver an attempt inside its client's process, to a local handler or to a broker's client library."""
     task = S.task[row]
     task.connection = NONE
-    if S.edge[task.edge].way == codes.IN_PROCESS:
+    if S.edge[task.edge].route == codes.IN_PROCESS:
         schedule(S, S.now, DATA, codes.DELIVER, row, task.generation)
     else:
         call_unit(S, S.queues, codes.PUBLISH, row, 0)
@@ -101,7 +101,7 @@ def send_attempt(S, call_row, endpoint, attempt_key):
     task.kept = derive(call.kept, _ZERO)
     call_unit(S, S.tracer, traces.SENT, row, call_row)
     S.channel[call.channel].active += 1
-    if edge.line != NONE:
+    if edge.client_queue != NONE:
         count_sent(S, call_row)
     hook = S.policy[S.channel[call.channel].policy].on_send
     if hook:
@@ -110,10 +110,10 @@ def send_attempt(S, call_row, endpoint, attempt_key):
         filters.notify_send(S, row, NONE)
     if edge.hooks & filters.AVOIDS:
         filters.remember_tried(S, call_row, endpoint)
-    if edge.way != codes.BY_NETWORK:
+    if edge.route != codes.BY_NETWORK:
         deliver_in_process(S, row)
-    elif S.wire:
-        call_unit(S, S.wire, codes.SEND_REQUEST, row, OK)
+    elif S.transport_unit:
+        call_unit(S, S.transport_unit, codes.SEND_REQUEST, row, OK)
         S.sequence += 1  # for the timer: the transport may have created no event, or several
     else:
         schedule(S, S.now + attempt_latency(S, row, 0), DATA, codes.DELIVER, row, task.generation)
@@ -138,7 +138,7 @@ def choose_server(S, call_row, attempt_key):
         return call.endpoint
     endpoint = NONE
     if S.edge[call.edge].by_connection:
-        endpoint = invoke(S.wire, address_of(S), call_row, _ZERO, NONE, 0.0, codes.FIND_CONNECTED)
+        endpoint = invoke(S.transport_unit, address_of(S), call_row, _ZERO, NONE, 0.0, codes.FIND_CONNECTED)
     return pick_server(S, call_row, attempt_key) if endpoint == NONE else endpoint
 
 
@@ -180,12 +180,12 @@ def start_attempt(S, call_row):
             if edge.hooks & filters.KEYED or (edge.hooks & filters.STICKS and is_only):
                 wanted = endpoint
     if answer > 0.0:
-        if edge.line == NONE:
+        if edge.client_queue == NONE:
             schedule_attempt(S, call_row, answer)
         else:
             wait_in_client_queue(S, call_row, answer, wanted)
         return
-    if edge.line != NONE:
+    if edge.client_queue != NONE:
         leave_client_queue(S, call_row)
     edge.started += 1
     call.attempt += 1

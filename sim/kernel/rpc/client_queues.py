@@ -60,7 +60,7 @@ def cold_start_wait(S, call_row):
 @kernel(i8, STATE, i8)
 def client_queue_of(S, call_row):
     """Return the cell that holds a call's client-side queue."""
-    return cells_of(S, call_row) + S.edge[S.call[call_row].edge].line
+    return cells_of(S, call_row) + S.edge[S.call[call_row].edge].client_queue
 
 
 @kernel(void, STATE, i8)
@@ -80,8 +80,8 @@ def count_ended(S, call_row, server):
 @kernel(void, STATE, i8, i8)
 def wake_next_waiter(S, row, server):
     """Wake the first queued call, starting at `row`, that is not waiting for a server other than `server`."""
-    while row != NONE and server != NONE and S.place[row].server not in (NONE, server):
-        row = S.place[row].after
+    while row != NONE and server != NONE and S.waiter[row].server not in (NONE, server):
+        row = S.waiter[row].after
     if row != NONE:
         schedule_attempt(S, row, 0.0)
 
@@ -92,12 +92,12 @@ def wait_in_client_queue(S, call_row, wait_s, server):
 
     It tries again after `wait_s` seconds, or when it is first in the queue and an attempt ends.
     """
-    waiter = S.place[call_row]
+    waiter = S.waiter[call_row]
     if waiter.since == 0.0:
         queue = S.cell[client_queue_of(S, call_row)]
         waiter.since = max(S.now, 1e-300)
         queue.waiting += 1
-        append(queue, S.place, call_row)
+        append(queue, S.waiter, call_row)
     elif waiter.server not in (NONE, server):  # its session has moved, so others may have too
         wake_next_waiter(S, waiter.after, waiter.server)
     waiter.server = server
@@ -107,7 +107,7 @@ def wait_in_client_queue(S, call_row, wait_s, server):
 @kernel(void, STATE, i8)
 def leave_client_queue(S, call_row):
     """Remove a call from its client-side queue, if queued. Wake the next if it was first or waited for one server."""
-    waiter = S.place[call_row]
+    waiter = S.waiter[call_row]
     if waiter.since == 0.0:
         return
     queue = S.cell[client_queue_of(S, call_row)]
@@ -115,7 +115,7 @@ def leave_client_queue(S, call_row):
         wake_next_waiter(S, waiter.after, waiter.server)
     waiter.since = 0.0
     queue.waiting -= 1
-    remove(queue, S.place, call_row)
+    remove(queue, S.waiter, call_row)
 
 
 @kernel(i8, STATE, i8)
@@ -127,24 +127,24 @@ def count_in_flight(S, call_row):
 @kernel(i8, STATE, i8)
 def count_queued_ahead(S, call_row):
     """Return the number of calls queued ahead of this one."""
-    if S.place[call_row].since == 0.0:
+    if S.waiter[call_row].since == 0.0:
         return S.cell[client_queue_of(S, call_row)].waiting
-    count, row = 0, S.place[call_row].before
+    count, row = 0, S.waiter[call_row].before
     while row != NONE:
         count += 1
-        row = S.place[row].before
+        row = S.waiter[row].before
     return count
 
 
 @kernel(i8, STATE, i8)
 def count_other_waiters(S, call_row):
     """Return the number of calls in this call's queue, excluding itself."""
-    return S.cell[client_queue_of(S, call_row)].waiting - (S.place[call_row].since > 0.0)
+    return S.cell[client_queue_of(S, call_row)].waiting - (S.waiter[call_row].since > 0.0)
 
 
 @kernel(f8, STATE, i8)
 def time_queued_s(S, call_row):
     """Return the seconds that a call has been queued, by its client's clock."""
-    if S.place[call_row].since == 0.0:
+    if S.waiter[call_row].since == 0.0:
         return 0.0
-    return (S.now - S.place[call_row].since) / apply_clock_drift(S, S.call[call_row].client, 1.0)
+    return (S.now - S.waiter[call_row].since) / apply_clock_drift(S, S.call[call_row].client, 1.0)

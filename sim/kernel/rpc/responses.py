@@ -21,10 +21,10 @@ def respond(S, row, outcome):
         return
     task.state = codes.REPLYING
     task.result = outcome
-    if S.edge[task.edge].way != codes.BY_NETWORK:
+    if S.edge[task.edge].route != codes.BY_NETWORK:
         schedule(S, S.now, DATA, codes.REPLY, row, task.generation)
-    elif S.wire:
-        call_unit(S, S.wire, codes.SEND_RESPONSE, row, outcome)
+    elif S.transport_unit:
+        call_unit(S, S.transport_unit, codes.SEND_RESPONSE, row, outcome)
     else:
         schedule(S, S.now + attempt_latency(S, row, 1), DATA, codes.REPLY, row, task.generation)
 

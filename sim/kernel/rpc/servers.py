@@ -75,7 +75,7 @@ def cancel_current_step(S, row):
     elif task.state == codes.IN_BEHAVIOUR:
         signal_behaviour(S, codes.SIGNAL_GONE, row, codes.CANCELLED)
     elif task.state == codes.AT_CHANNEL:
-        call_unit(S, S.pipes, codes.WITHDRAW, row, 0)
+        call_unit(S, S.go_channels, codes.WITHDRAW, row, 0)
 
 
 @kernel(void, STATE, i8)
@@ -155,7 +155,7 @@ def end_branch(S, row, succeeded):
     channel work item has no parent and releases its worker instead.
     """
     if S.task[row].holds_worker:
-        call_unit(S, S.pipes, codes.WORK_DONE, row, succeeded)
+        call_unit(S, S.go_channels, codes.WORK_DONE, row, succeeded)
         return
     parent, operation = S.task[row].parent, S.task[row].operation
     detach_from_instance(S, row)
@@ -257,6 +257,6 @@ def crash_instance(S, host, silent):
     for cell in range(instance.cells, instance.cells + S.service[instance.service].cell_count):
         reset_cell(S, cell)
     clear_caches(S, host)
-    call_unit(S, S.wire, codes.DIED, host, silent)
-    if S.service[instance.service].pipe_count:
-        call_unit(S, S.pipes, codes.CLEAR_CHANNELS, host, 0)
+    call_unit(S, S.transport_unit, codes.DIED, host, silent)
+    if S.service[instance.service].go_channel_count:
+        call_unit(S, S.go_channels, codes.CLEAR_CHANNELS, host, 0)

@@ -97,7 +97,7 @@ def group_of(S, what, row):
     """Return the replica group that an event or a task's request belongs to."""
     if what in (PROPOSE, READ_INDEX):
         return S.service[S.instance[S.task[row].instance].service].group
-    return S.replica[S.note[row].receiver if what == PEER_MESSAGE else row].group
+    return S.replica[S.peer_message[row].receiver if what == PEER_MESSAGE else row].group
 
 
 @kernel(void, STATE, i8, i8, i8)

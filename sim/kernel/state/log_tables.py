@@ -93,7 +93,7 @@ PEER = row(
     ("seen", "i8"),  # number of the last append message that was answered
     ("told_commit", "i8"),
     ("force", "i4"),  # send a message for entries, even without any
-    ("beat", "i4"),  # send a heartbeat
+    ("heartbeat", "i4"),  # send a heartbeat
     ("heard", "i8"),  # the last round of heartbeats for reads that it answered
     ("heard_at", "f8"),  # s, time of a standby's last progress report
     ("counts", "i4"),  # 1: a standby that may confirm commits
@@ -113,14 +113,14 @@ PEER = row(
     ("last", "i4"),
 )
 
-NOTE = row(
+PEER_MESSAGE = row(
     ("generation", "i4"),
     ("sender", "i4"),  # replica rows
     ("receiver", "i4"),
     ("deaths", "i4"),  # sender's crash count at the time of sending
     ("next", "i4"),  # free list; outbox
     ("behind", "i4"),  # next message in flight on the same connection
-    ("wired", "i4"),
+    ("in_transport", "i4"),
     ("here", "i4"),  # 1: arrived, and waits for earlier messages
     ("void", "i4"),  # 1: dropped
     ("term", "i8"),
@@ -136,7 +136,7 @@ NOTE = row(
     ("ack", "i4"),  # codes.TAKEN, REJECTED
     ("refused", "i8"),
     ("ack_number", "i8"),
-    ("beat", "i4"),
+    ("heartbeat", "i4"),
     ("context", "i8"),
     ("echo", "i4"),
     ("echoed", "i8"),

@@ -121,13 +121,13 @@ EDGE = row(
     ("other_bins", "i4"),  # histogram row for ok requests outside the cohort (roots only); -1
     ("filters", "i4"),  # first row in filter, outermost first
     ("filter_count", "i4"),
-    ("line", "i4"),  # ordinal of the client's cell that holds the client-side queue; -1: calls are not queued
+    ("client_queue", "i4"),  # ordinal of the client's cell that holds the client-side queue; -1: calls are not queued
     ("hooks", "i4"),  # kinds of hooks that its filters have: bits of `sim.kernel.rpc.filters`
     ("cache", "i4"),  # first row of its clients' caches, one for each instance of the caller; -1: none
     ("mirror", "i4"),  # edge along which copies of its calls go; -1: none do
     ("mirror_share", "f8"),  # of the calls that are copied
     ("by_connection", "i4"),  # 1: a server is picked for each connection, not for each attempt
-    ("way", "i4"),  # codes.BY_NETWORK …
+    ("route", "i4"),  # codes.BY_NETWORK …
     ("recalls", "i4"),  # 1: a cancel message follows an attempt that has timed out
     ("about", "i4"),  # calls to a shared cache: the edge whose responses they read or write; -1: none
     ("asks", "i4"),  # 1: these calls read the cache

@@ -22,7 +22,7 @@ INSTANCE = row(
     ("stats", "i4"),  # stat row of its service's first endpoint
     ("top", "i4"),  # pairing heap of running bursts
     ("running", "i4"),  # bursts in it
-    ("seats", "i4"),  # bursts that may run at once; 0: all
+    ("burst_slots", "i4"),  # bursts that may run at once; 0: all
     ("scheduled", "i4"),  # 1: it has a quota or a slice
     ("first_resident", "i4"),  # tasks and branches present, in order of admission
     ("last_resident", "i4"),
@@ -61,7 +61,7 @@ INSTANCE = row(
     ("paused", "i4"),  # pauses in force on the process
     ("deaths", "i4"),  # crashes of the process alone, so far
     ("silent_deaths", "i4"),  # crashes together with its host
-    ("pipes", "i4"),  # first row in go_channel
+    ("go_channels", "i4"),  # first row in go_channel
     ("connections", "i4"),  # connections from all clients, including those being opened
 )
 
@@ -112,7 +112,7 @@ SERVICE = row(
     ("canary_labels", "i8"),  # requests with one of these labels go to the canaries
     ("canary_share", "f8"),  # of the other requests that go there too
     ("cache", "i4"),  # shared caches: first row of its instances' caches
-    ("pipe_count", "i4"),  # Go channels per instance
+    ("go_channel_count", "i4"),  # Go channels per instance
     ("limits", "i4"),  # first row in limit, in the order in which they are asked
     ("limit_count", "i4"),
     ("hearers", "i4"),  # arena offset of the (channel, client) pairs that subscribe to idle notifications

@@ -17,7 +17,7 @@ from sim.core.compiled.addresses import record_behind
 from sim.core.compiled.row_types import record_type, row
 from sim.core.distributions import DISTRIBUTION
 from sim.kernel.state.codes import PENDING
-from sim.kernel.state.log_tables import EPOCH, GROUP, NOTE, PEER, PROPOSAL, REPLICA
+from sim.kernel.state.log_tables import EPOCH, GROUP, PEER, PEER_MESSAGE, PROPOSAL, REPLICA
 from sim.kernel.state.metric_tables import LOAD_STATS, RANGES, RECENT, RECORD, REPORT, SIGNAL, STAT  # noqa: F401 (re-exported)
 from sim.kernel.state.queue_tables import BROKER, CONSUMER, MESSAGE, ORIGIN, QUEUE
 from sim.kernel.state.request_tables import (  # noqa: F401 (re-exported)
@@ -95,7 +95,7 @@ STATE_FIELDS = (
     ("outbox_length", "i8"),
     ("spool_length", "i8"),
     ("arena_used", "i8"),
-    ("wire", "u8"),  # address of `sim.kernel.transport.entry.handle_transport`; 0: latency-only network
+    ("transport_unit", "u8"),  # address of `sim.kernel.transport.entry.handle_transport`; 0: latency-only network
     ("sites", "i8"),
     ("impairments", "i8"),  # rows in use, and below the highest in use
     ("packets", ROWS),
@@ -118,13 +118,13 @@ STATE_FIELDS = (
     ("last_event", "i8"),  # number of events at which the present `advance` ends
     ("bad_policy", "i8"),  # row + 1 of a policy that picked an endpoint that does not exist
     ("bad_pick", "i8"),
-    ("pipes", "u8"),  # address of `sim.kernel.messaging.go_channels.handle_go_channels`; 0: there are none
+    ("go_channels", "u8"),  # address of `sim.kernel.messaging.go_channels.handle_go_channels`; 0: there are none
     ("reports", "u8"),  # address of `sim.kernel.transport.load_reports.handle_load_reports`; 0: no policy asks for any
     ("reported_address", "u8"),  # of hooks.reported_of's
     ("reported_length", "i8"),
     ("vitals_address", "u8"),  # of hooks.vitals_of's
     ("vitals_length", "i8"),
-    ("notes", ROWS),
+    ("peer_messages", ROWS),
     ("proposals", ROWS),
     ("epochs", "i8"),
     ("queues", "u8"),  # address of `sim.kernel.messaging.queues.handle_queues`; 0: there are none
@@ -143,7 +143,7 @@ STATE_FIELDS = (
     ("lookup_words", "i8"),  # of each of these tables
     ("lookup_key", "u8"),  # from which the hashes of all servers come
     (
-        "book",
+        "time_series",
         "u8",
     ),  # address of the record of the time series' windows (`sim.kernel.metrics.windows.TIME_SERIES`); 0: there is none
 )
@@ -164,7 +164,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "distribution": (DISTRIBUTION, 1 << 16),
     "service": (SERVICE, 1 << 14),
     "instance": (INSTANCE, ATTEMPTS),
-    "turns": (SCHEDULER, ATTEMPTS),
+    "scheduler": (SCHEDULER, ATTEMPTS),
     "rest": ("f8", TASKS),  # core-s of each task's burst that come after its slice
     "position": ("i4", ATTEMPTS + TASKS),  # of each instance, and attempt, in `armed`; -1: not armed
     "node": (NODE, NODES),
@@ -174,7 +174,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "policy": (POLICY, 1 << 10),
     "filter": (FILTER, 1 << 16),
     "cell": (CELL, 1 << 20),
-    "place": (WAITER, 1 << 20),
+    "waiter": (WAITER, 1 << 20),
     "limit": (LIMIT, 1 << 14),
     "cache": (CACHE, 1 << 16),
     "flight": (FLIGHT, 1 << 20),
@@ -193,7 +193,7 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "group": (GROUP, 1 << 10),
     "replica": (REPLICA, 1 << 14),
     "peer": (PEER, 1 << 16),
-    "note": (NOTE, 1 << 18),
+    "peer_message": (PEER_MESSAGE, 1 << 18),
     "proposal": (PROPOSAL, 1 << 20),
     "epoch": (EPOCH, 1 << 16),
     "broker": (BROKER, 1 << 10),
@@ -202,8 +202,8 @@ TABLES: dict[str, tuple[Any, Any]] = {
     "message": (MESSAGE, 1 << 20),
     "origin": (ORIGIN, 1 << 20),
     "bucket": ("i4", 1 << 20),  # origins by a hash of their source and number: row + 1, 0 for none
-    "pipe": (GO_CHANNEL, 1 << 17),
-    "door": (LISTENER, ATTEMPTS),
+    "go_channel": (GO_CHANNEL, 1 << 17),
+    "listener": (LISTENER, ATTEMPTS),
     "resolver": (RESOLVER, 1 << 18),
 }
 """Row type and capacity of each table."""
@@ -273,6 +273,6 @@ def _allocate_state() -> np.ndarray:
 def new_state() -> np.record:
     """Return an empty state. Memory pages are allocated on first use."""
     state: np.record = _allocate_state()[0]
-    for table in ("tasks", "calls", "packets", "connections", "notes", "proposals", "messages", "origins"):
+    for table in ("tasks", "calls", "packets", "connections", "peer_messages", "proposals", "messages", "origins"):
         state[table]["free"] = -1
     return state

@@ -134,7 +134,7 @@ CONNECTION = row(
     ("rounds", "i4"),  # of its handshake, done
     ("probes", "i4"),  # sent since something was heard
     ("caller", "i4"),  # instance; -1: a source
-    ("seat", "i4"),  # how its server counts it: `sim.kernel.transport.listeners.UNCOUNTED` …
+    ("slot_state", "i4"),  # how its server counts it: `sim.kernel.transport.listeners.UNCOUNTED` …
     ("cause", "i4"),  # why it ends (`codes.CAUSES`); -1
     ("requests", "i4"),  # so far
     ("retired", "i4"),  # 1: it takes no more requests, and closes after its last one
@@ -155,7 +155,7 @@ PACKET = row(
     ("what", "i4"),  # codes.REQUEST …
     ("task", "i4"),  # whose message it is (part of)
     ("task_generation", "i4"),
-    ("note", "i4"),  # peer message that a PEER_PACKET carries
+    ("peer_message", "i4"),  # peer message that a PEER_PACKET carries
     ("transport", "i4"),
     ("connection", "i4"),  # -1
     ("at", "i4"),  # site

@@ -76,7 +76,10 @@ def use_connection(S, c, row):
         call_unit(S, S.tracer, traces.MOVED, row, task.instance)
     bind_attempt(S, c, row)
     connection.requests += 1
-    if connection.requests in (S.transport[connection.transport].most_requests, S.door[task.instance].most_requests):
+    if connection.requests in (
+        S.transport[connection.transport].most_requests,
+        S.listener[task.instance].most_requests,
+    ):
         retire_connection(S, c)
 
 
@@ -183,7 +186,7 @@ def timeout_cause(S, pool_row, row):
     if task.state == codes.DIALLING:
         if S.now < S.resolver[S.pool[pool_row].resolver].stalled_until:
             return codes.SLOW_LOOKUP
-        return codes.NO_SESSION if S.pool[pool_row].dialling > 0 and S.door[task.instance].first != NONE else NONE
+        return codes.NO_SESSION if S.pool[pool_row].dialling > 0 and S.listener[task.instance].first != NONE else NONE
     if task.connection < 0 or S.transport[channel.transport].streams == 1:
         return NONE
     return (

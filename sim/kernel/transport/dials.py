@@ -65,7 +65,7 @@ def new_connection(S, pool_row, transport, row, server):
     connection.transport = transport
     connection.server = server
     connection.caller = task.client_instance
-    connection.seat = listeners.DIALLED
+    connection.slot_state = listeners.DIALLED
     S.instance[server].connections += 1
     connection.cause = NONE
     connection.requests = 0

@@ -109,11 +109,11 @@ def handle_partial_loss(S, p):
 @kernel(void, STATE, i8)
 def send_peer_packet(S, n):
     """Send a message between members of a replica group as one packet."""
-    note = S.note[n]
-    sender, receiver = S.instance[S.replica[note.sender].instance], S.instance[S.replica[note.receiver].instance]
-    p = packets.new_packet(S, codes.PEER_PACKET, 0, sender.node, receiver.node, note.key, 0)
-    S.packet[p].note = n
-    S.packet[p].bytes = np.ceil(note.bytes)
+    message = S.peer_message[n]
+    sender, receiver = S.instance[S.replica[message.sender].instance], S.instance[S.replica[message.receiver].instance]
+    p = packets.new_packet(S, codes.PEER_PACKET, 0, sender.node, receiver.node, message.key, 0)
+    S.packet[p].peer_message = n
+    S.packet[p].bytes = np.ceil(message.bytes)
     packets.count_segments(S, p, 0)
     packets.send_packet(S, p)
 
@@ -127,7 +127,9 @@ def receive_peer_packet(S, p):
     elif packet.lost > 0:
         handle_partial_loss(S, p)
     else:
-        schedule(S, S.now, DATA, codes.PEER_MESSAGE, packet.note, S.note[packet.note].generation)
+        schedule(
+            S, S.now, DATA, codes.PEER_MESSAGE, packet.peer_message, S.peer_message[packet.peer_message].generation
+        )
         packets.free_packet(S, p)
 
 
@@ -135,12 +137,12 @@ def receive_peer_packet(S, p):
 def resend_peer_packet(S, p):
     """Retransmit a peer message, unless its sender has crashed or its connection has timed out."""
     packet = S.packet[p]
-    note = S.note[packet.note]
-    replica = S.replica[note.sender]
-    has_died = crash_count(S, replica.instance) != note.deaths
-    if has_died or note.void or S.now - note.sent >= S.group[replica.group].broken_after:
-        note.void = 1
-        schedule(S, S.now, DATA, codes.PEER_MESSAGE, packet.note, note.generation)
+    message = S.peer_message[packet.peer_message]
+    replica = S.replica[message.sender]
+    has_died = crash_count(S, replica.instance) != message.deaths
+    if has_died or message.void or S.now - message.sent >= S.group[replica.group].broken_after:
+        message.void = 1
+        schedule(S, S.now, DATA, codes.PEER_MESSAGE, packet.peer_message, message.generation)
         packets.free_packet(S, p)
     else:
         packet.tries += 1

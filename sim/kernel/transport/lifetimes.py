@@ -101,7 +101,7 @@ def schedule_lifetime_check(S, c, due):
 def start_lifetime_timers(S, c):
     """Initialize the lifetime limits of a newly opened connection, and schedule a check if any applies."""
     connection = annex(S).connection[c]
-    rules, listener, pool = S.transport[connection.transport], S.door[connection.server], S.pool[connection.pool]
+    rules, listener, pool = S.transport[connection.transport], S.listener[connection.server], S.pool[connection.pool]
     age = listener.most_age * (1.0 + AGE_JITTER * (2.0 * uniform(derive(connection.key, AGE_SALT), 0) - 1.0))
     connection.dismissed = S.now if listener.stopping and pool.pinned else S.now + age if age > 0.0 else NEVER
     connection.ends = S.now + rules.most_age if rules.most_age > 0.0 else NEVER
@@ -117,7 +117,7 @@ def drain_connections(S, server):
 
     Clients that balance per request rely on their server lists instead.
     """
-    S.door[server].stopping = 1
+    S.listener[server].stopping = 1
     for c in range(S.connections.length):
         connection = annex(S).connection[c]
         is_watched = connection.alarm < NEVER and S.pool[connection.pool].pinned > 0
@@ -134,7 +134,7 @@ def check_server_timeouts(S, c):
         return NEVER
     if is_paused(S, connection.server):
         return S.now + PAUSED_CHECK_INTERVAL_S
-    idle_for, back = S.door[connection.server].idle_for, connection.flow[BACK]
+    idle_for, back = S.listener[connection.server].idle_for, connection.flow[BACK]
     is_shared = S.transport[connection.transport].streams > 1
     is_busy = back.flight > 0.0 or (connection.streams if is_shared else connection.asked) > 0
     idle_until = (S.now if is_busy else back.busy) + idle_for if idle_for > 0.0 else NEVER

@@ -40,15 +40,15 @@ def send_syn_ack(S, p, is_taken):
 @kernel(void, STATE, i8)
 def assign_free_sessions(S, server):
     """Give a server's free sessions to the connections that wait for one."""
-    listener = S.door[server]
+    listener = S.listener[server]
     while listener.first != NONE and (listener.most_sessions == 0 or listener.sessions < listener.most_sessions):
         p = take_handshake(listener, S.packet)
         connection = annex(S).connection[S.packet[p].connection]
         if connection.state == codes.CLOSING:
             packets.free_packet(S, p)
             continue
-        if connection.seat == ACCEPTED:
-            connection.seat = SERVED
+        if connection.slot_state == ACCEPTED:
+            connection.slot_state = SERVED
             listener.sessions += 1
         connection.cause = NONE
         send_syn_ack(S, p, 1)
@@ -59,12 +59,12 @@ def accept_connection(S, p):
     """Accept, queue or refuse a connection whose SYN has reached a live host."""
     c = S.packet[p].connection
     connection = annex(S).connection[c]
-    server, listener = S.instance[connection.server], S.door[connection.server]
+    server, listener = S.instance[connection.server], S.listener[connection.server]
     connection.server_deaths = server.deaths
     connection.server_silent = server.silent_deaths
     if server.down > 0:
         send_syn_ack(S, p, 0)
-    elif connection.seat != DIALLED or crash_count(S, connection.caller) != connection.client_deaths:
+    elif connection.slot_state != DIALLED or crash_count(S, connection.caller) != connection.client_deaths:
         send_syn_ack(S, p, 1)
     elif 0 < listener.most_accepted <= listener.accepted:
         if is_paused(S, connection.server):  # a paused process cannot refuse
@@ -73,7 +73,7 @@ def accept_connection(S, p):
             connection.cause = codes.TOO_MANY
             send_syn_ack(S, p, 0)
     else:
-        connection.seat = ACCEPTED
+        connection.slot_state = ACCEPTED
         listener.accepted += 1
         listener.peak = max(listener.peak, listener.accepted)
         if 0 < listener.most_sessions <= listener.sessions:
@@ -87,11 +87,11 @@ def accept_connection(S, p):
 @kernel(void, STATE, i8)
 def uncount_connection(S, c):
     connection = annex(S).connection[c]
-    listener = S.door[connection.server]
-    S.instance[connection.server].connections -= connection.seat >= DIALLED
-    listener.accepted -= connection.seat >= ACCEPTED
-    listener.sessions -= connection.seat == SERVED
-    connection.seat = UNCOUNTED
+    listener = S.listener[connection.server]
+    S.instance[connection.server].connections -= connection.slot_state >= DIALLED
+    listener.accepted -= connection.slot_state >= ACCEPTED
+    listener.sessions -= connection.slot_state == SERVED
+    connection.slot_state = UNCOUNTED
 
 
 @kernel(void, STATE, i8)
@@ -108,7 +108,7 @@ def handle_crash(S, host, silent):
     As a server, it forgets its connections, and waiting clients dial again. As a client, it frees its slots, unless its
     host is down too, in which case no server notices.
     """
-    listener = S.door[host]
+    listener = S.listener[host]
     listener.stopping = 0
     while listener.first != NONE:
         p = take_handshake(listener, S.packet)
@@ -116,10 +116,10 @@ def handle_crash(S, host, silent):
         packets.schedule_retransmission(S, p)
     for c in range(S.connections.length):
         connection = annex(S).connection[c]
-        if connection.server == host and connection.seat >= ACCEPTED:
+        if connection.server == host and connection.slot_state >= ACCEPTED:
             uncount_connection(S, c)
             if connection.state == codes.OPENING:
-                connection.seat = DIALLED
+                connection.slot_state = DIALLED
                 S.instance[host].connections += 1
-        elif connection.caller == host and connection.seat != UNCOUNTED and not silent:
+        elif connection.caller == host and connection.slot_state != UNCOUNTED and not silent:
             release_slot(S, c)

@@ -180,7 +180,7 @@ def is_link_down(S, link):
 @kernel(b1, STATE, i8, i8)
 def is_reachable(S, sender, receiver):
     """Return whether a message from one node to another has any chance of arriving now."""
-    if S.wire == 0 or sender == receiver:
+    if S.transport_unit == 0 or sender == receiver:
         return True
     if is_partitioned(S, sender, receiver):
         return False
@@ -390,7 +390,7 @@ def transit_time(S, sender, receiver, bytes_, key, index):
     at, goal = site_of(S, sender), site_of(S, receiver)
     if at == NONE or goal == NONE:
         return 0.0
-    if S.wire == 0 or sender == receiver:
+    if S.transport_unit == 0 or sender == receiver:
         return plain_latency(S, at, goal, sender == receiver, key, index)
     if is_partitioned(S, sender, receiver):
         return -1.0

@@ -83,7 +83,7 @@ def enter(S, row):
     """Returns whether the task waits. A client library may block it, so that first gets SEND_OFF with the task, and
     1 + its own row as value."""
     edge = S.step[S.task[row].pc].a
-    by_library = S.edge[edge].way == BY_LIBRARY
+    by_library = S.edge[edge].route == BY_LIBRARY
     if by_library:
         b, S.task[row].state = broker_of(S, edge), READY
         call_unit(S, S.broker[b].rules, PUBLISH_ASYNC, row, 1 + b)

@@ -133,4 +133,4 @@ def lower(step: Send, program: Program, path: str, level: int) -> None:
 
 @kernel(void, STATE, i8, inline=True)
 def enter(S, row):
-    call_unit(S, S.pipes, SEND, row, 0)
+    call_unit(S, S.go_channels, SEND, row, 0)

@@ -11,28 +11,33 @@ from tests.validation.reference.kernel_mutants import Mutant
 PROCESSORS = "sim.kernel.resources.processors"
 MUTANTS = {
     "the quota counts time, not cores": (
-        Mutant(PROCESSORS, "with_quota", "max(turns.quota - turns.used, 0.0) / share", "turns.quota - turns.used"),
+        Mutant(
+            PROCESSORS,
+            "apply_cpu_quota",
+            "max(scheduler.quota - scheduler.used, 0.0) / share",
+            "scheduler.quota - scheduler.used",
+        ),
         stories.test_bursts_side_by_side_use_the_quota_up_sooner,
     ),
     "a period begins with the first request": (
         Mutant(
             PROCESSORS,
-            "with_quota",
-            "np.floor((S.now - turns.period_end) / turns.period)",
-            "(S.now - turns.period_end) / turns.period",
+            "apply_cpu_quota",
+            "np.floor((S.now - scheduler.period_end) / scheduler.period)",
+            "(S.now - scheduler.period_end) / scheduler.period",
         ),
         stories.test_quota_that_was_not_used_is_lost,
     ),
     "earlier bursts are not counted": (
-        Mutant(PROCESSORS, "with_quota", "turns.used += ", "turns.used = 0 * "),
+        Mutant(PROCESSORS, "apply_cpu_quota", "scheduler.used += ", "scheduler.used = 0 * "),
         stories.test_each_request_ends_as_by_the_rule_step_by_step,
     ),
     "requests weigh nothing": (
-        Mutant(PROCESSORS, "reshare", "level * S.instance[row].weight", "0.5"),
+        Mutant(PROCESSORS, "redistribute_cores", "level * S.instance[row].weight", "0.5"),
         stories.test_requests_divide_a_full_node,
     ),
     "nobody waits for a turn": (
-        Mutant(PROCESSORS, "start_burst", "instance.running >= instance.seats", "False"),
+        Mutant(PROCESSORS, "start_burst", "instance.running >= instance.burst_slots", "False"),
         stories.test_more_at_once_than_cores_share_them,
     ),
 }

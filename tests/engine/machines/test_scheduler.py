@@ -38,7 +38,7 @@ def limited(work_s: float, arrivals: list[float], *faults: object) -> Model:
 def first_period_end_s() -> float:
     model = limited(1.0, [0.0])
     simulation = Simulation(replace(model, run=replace(model.run, record="none")))
-    return float(simulation.tables.state["turns"][0]["period_end"])
+    return float(simulation.tables.state["scheduler"][0]["period_end"])
 
 
 def after_a_period_began(work_s: float, arrivals: list[float], faults: object = lambda at_s: ()) -> list[object]:

@@ -47,7 +47,10 @@ MUTANTS = {
         "sim.model.filters.retry", "Retry.next_attempt", "(1.0 * (sent - 1))", "(1.0 * sent)"
     ),
     "fair shares are not given back": Mutant(
-        "sim.kernel.resources.processors", "max_min_fair_level", "level = left / hungry", "return left / hungry"
+        "sim.kernel.resources.processors",
+        "max_min_fair_level",
+        "level = left / unmet_weight",
+        "return left / unmet_weight",
     ),
     "paused processes compute on": Mutant(
         "sim.kernel.resources.pauses", "update_core_cap", "is_paused(S, host)", "False"
@@ -58,12 +61,14 @@ MUTANTS = {
         "    if kind == REPLY:",
         "    if kind == 4:\n        return False\n    if kind == REPLY:",
     ),
-    "timeouts that strike in a pause are lost": Mutant("sim.engine.dispatch", "strike", "== codes.STRUCK", "== 9"),
+    "timeouts that strike in a pause are lost": Mutant(
+        "sim.engine.dispatch", "strike", "== codes.EXPIRED_IN_PAUSE", "== 9"
+    ),
     "a crash forgets who waits at the door": Mutant(
         "sim.kernel.resources.pauses", "targets_paused_process", "(instance.down > 0 and node.paused == 0)", "False"
     ),
     "running bursts do not notice a slowdown": Mutant(
-        "sim.kernel.resources.processors", "update_speed", "grant(S, row, instance.share)", "pass"
+        "sim.kernel.resources.processors", "update_speed", "grant_cores(S, row, instance.share)", "pass"
     ),
     "speed is ignored": Mutant("sim.kernel.resources.processors", "grant_cores", " * instance.speed", ""),
     "a dead host answers": Mutant("sim.kernel.rpc.servers", "kill_task", "if silent:", "if False:"),
@@ -71,7 +76,7 @@ MUTANTS = {
         "sim.engine.dispatch",
         "time_out",
         "    if S.task[row].state == codes.SILENT",
-        "    cancel(S, row)\n    if S.task[row].state == codes.SILENT",
+        "    handle_cancel(S, row)\n    if S.task[row].state == codes.SILENT",
     ),
     "a join fails late": Mutant(
         "sim.kernel.rpc.servers", "end_branch", "waiting.join_open < waiting.join_needed", "waiting.join_open == 0"

@@ -31,14 +31,14 @@ def limit_of(seed: int) -> tuple[Use, ...]:
 
 def line_of(t: Snapshot, call: int) -> int:
     """The cell that has the line of a call; -1: its edge has none."""
-    client, line = t.call.client[call], t.edge.line[t.call.edge[call]]
+    client, line = t.call.client[call], t.edge.client_queue[t.call.edge[call]]
     cells = t.state["source"]["cells"][t.call.source[call]] if client == NONE else t.instance.cells[client]
     return NONE if line == NONE else int(cells + line)
 
 
 def lines(t: Snapshot) -> Iterator[str]:
     """Each call that waits stands in its client's line, once."""
-    place, listed = Rows(t.state["place"], t.call.count), list[int]()
+    place, listed = Rows(t.state["waiter"], t.call.count), list[int]()
     for cell in {line_of(t, call) for call in t.call.where(t.is_call)} - {NONE}:
         line = t.state["cell"][cell]
         rows = chain(place.after, int(line["first"]), t.call.count)

@@ -99,7 +99,9 @@ def drivers_of_packets(t: Snapshot) -> Iterator[str]:
             pending[p] += 1
     in_turn = set(queued(t, "backlog_head"))
     in_turn |= {p for p in queued(t, "first") if t.packet.here[p] and t.packet.known[p]}
-    in_turn |= {p for host in servers(t) for p in chain(t.packet.next, int(t.state["door"]["first"][host]), 1 << 20)}
+    in_turn |= {
+        p for host in servers(t) for p in chain(t.packet.next, int(t.state["listener"]["first"][host]), 1 << 20)
+    }
     for p in used_packets(t):
         if pending[p] != (p not in in_turn):
             yield f"packet {p}: {pending[p]} things will happen to it, in its turn: {p in in_turn}"
@@ -183,11 +185,11 @@ def is_replaced(t: Snapshot, c: int) -> bool:
 def doors(t: Snapshot) -> Iterator[str]:
     """Servers count the connections that they have, and keep their bounds. Nobody waits for a session that is free."""
     for host in servers(t):
-        door = t.state["door"][host]
-        mine = [c for c in range(t.connection.count) if t.connection.server[c] == host and t.connection.seat[c]]
+        door = t.state["listener"][host]
+        mine = [c for c in range(t.connection.count) if t.connection.server[c] == host and t.connection.slot_state[c]]
         if any(t.connection.state[c] in (CLOSING, CLOSED) for c in mine):
             yield f"instance {host}: counts a connection that is closed"
-        found = [sum(t.connection.seat[c] >= seat for c in mine) for seat in (DIALLED, ACCEPTED, SERVED)]
+        found = [sum(t.connection.slot_state[c] >= seat for c in mine) for seat in (DIALLED, ACCEPTED, SERVED)]
         if found != [t.instance.connections[host], door["accepted"], door["sessions"]]:
             yield f"instance {host}: has {found} connections, knows of others"
         if 0 < door["most_accepted"] < door["accepted"] or 0 < door["most_sessions"] < door["sessions"]:

@@ -44,9 +44,12 @@ class Chronicle:
         S = self._tables.state
         due = [float(S["now"])] * bool(S["ready_length"])
         due += [float(S[name][0]["time"]) for name in ("heap", "armed") if S[f"{name}_length"]]
-        book, S["book"] = int(S["book"]), 0  # at the end of a window the kernel would go on to the next event
+        book, S["time_series"] = (
+            int(S["time_series"]),
+            0,
+        )  # at the end of a window the kernel would go on to the next event
         is_through = self._run_kernel(horizon)
-        S["book"] = book
+        S["time_series"] = book
         if min(due, default=np.inf) < horizon:
             self.look(min(due))
         return is_through

@@ -50,12 +50,12 @@ MUTANTS = {
             "sim.kernel.transport.streams",
             "receive_data_packet",
             "        packet.here = 1\n",
-            "        packet.here = 1\n        hand_over(S, p)\n",
+            "        packet.here = 1\n        deliver_message(S, p)\n",
         ),
         "tcp-a-lost-answer-holds-up-the-next",
     ),
     "a dead host answers": (
-        Mutant("sim.kernel.transport.packets", "is_host_down", "S.node[place].down > 0", "False"),
+        Mutant("sim.kernel.transport.packets", "is_host_down", "S.node[location].down > 0", "False"),
         "crash-of-a-host",
     ),
     "a host that was away knows its connections": (
@@ -85,7 +85,12 @@ MUTANTS = {
         "partition-one-way",
     ),
     "a cut spares what is on its way": (
-        Mutant("sim.kernel.transport.packets", "arrive_at_hop", "is_cut(S, packet.sender, packet.receiver)", "False"),
+        Mutant(
+            "sim.kernel.transport.packets",
+            "arrive_at_hop",
+            "is_partitioned(S, packet.sender, packet.receiver)",
+            "False",
+        ),
         "partition-cuts-what-is-on-its-way",
     ),
     "a link that goes down spares what is on it": (
@@ -108,8 +113,8 @@ MUTANTS = {
         Mutant(
             "sim.kernel.transport.connections",
             "release_connection",
-            "        cut_off(S, c)\n        dial_for_waiting(S, pool_row)\n",
-            "        cut_off(S, c)\n",
+            "        abort_connection(S, c)\n        dial_for_waiting(S, pool_row)\n",
+            "        abort_connection(S, c)\n",
         ),
         "crash-of-a-process-others-wait-for",
     ),

@@ -86,7 +86,7 @@ def runs(S, instance):
 @kernel(b1, STATE, i8, i8)
 def are_linked(S, one, other):
     """Do messages pass both ways between two places?"""
-    if S.wire == 0 or site_of(S, one) == NONE or site_of(S, other) == NONE:
+    if S.transport_unit == 0 or site_of(S, one) == NONE or site_of(S, other) == NONE:
         return True
     return is_reachable(S, one, other) and is_reachable(S, other, one)
 

@@ -38,7 +38,11 @@ def narrow_link(S, site, goal):
 @kernel(i8, STATE, i8, i8)
 def first_link(S, sender, receiver):
     """The same between two places."""
-    return NONE if S.wire == 0 or sender == receiver else narrow_link(S, site_of(S, sender), site_of(S, receiver))
+    return (
+        NONE
+        if S.transport_unit == 0 or sender == receiver
+        else narrow_link(S, site_of(S, sender), site_of(S, receiver))
+    )
 
 
 @kernel(void, STATE, KAFKA, f8, i8, i8, f8, i8, i8, i8)

@@ -80,13 +80,13 @@ def stream(S, r):
         if other == r or peer.probing or not (is_behind or peer.force):
             continue
         n = messages.new_peer_message(S, r, other)
-        note = S.note[n]
+        note = S.peer_message[n]
         note.append = 1
         copy_position(note.previous, peer.next)
         copy_position(note.last, replica.stable)
         note.bytes += max(replica.stable.offset - peer.next.offset, 0.0)
         copy_position(peer.next, replica.stable)
-        note.beat = peer.force
+        note.heartbeat = peer.force
         peer.force = 0
         messages.send_peer_message(S, n)
 
@@ -100,8 +100,8 @@ def say(S, r, what):
     if what == CONNECT:
         messages.close_stream(S, r, replica.leader)
     n = messages.new_peer_message(S, r, replica.leader)
-    S.note[n].ask = what
-    copy_position(S.note[n].previous, replica.last)
+    S.peer_message[n].ask = what
+    copy_position(S.peer_message[n].previous, replica.last)
     messages.send_peer_message(S, n)
 
 
@@ -121,8 +121,8 @@ def confirm(S, r):
         return
     copy_position(peer.acked, reached)
     n = messages.new_peer_message(S, r, replica.leader)
-    S.note[n].ack = codes.TAKEN
-    copy_position(S.note[n].acked, reached)
+    S.peer_message[n].ack = codes.TAKEN
+    copy_position(S.peer_message[n].acked, reached)
     messages.send_peer_message(S, n)
 
 
@@ -209,7 +209,7 @@ def look(S, r):
 @kernel(void, STATE, i8, i8)
 def hear_standby(S, r, n):
     """What a standby says lets commits go on at once, whatever the primary's disk does."""
-    note = S.note[n]
+    note = S.peer_message[n]
     replica, peer = S.replica[r], S.peer[messages.peer_row(S, r, note.sender)]
     peer.heard_at = S.now
     if note.ask == CONNECT or (note.ask and peer.probing):
@@ -230,12 +230,12 @@ def hear_standby(S, r, n):
 def take_wal(S, r, n):
     """A standby writes WAL behind what it has in common with its primary, and forgets what else it has. The first of a
     connection (`beat`) makes it say anew how far it is."""
-    replica, note = S.replica[r], S.note[n]
+    replica, note = S.replica[r], S.peer_message[n]
     if not contains_entry(S, replica.last, note.previous.epoch, note.previous.index):
         replica.asking = 1
         return
     replica.asking = 0
-    if note.beat:
+    if note.heartbeat:
         S.peer[messages.peer_row(S, r, note.sender)].acked.index = NONE
     if not contains_entry(S, replica.last, note.last.epoch, note.last.index):
         copy_position(replica.last, note.last)
@@ -246,7 +246,7 @@ def take_wal(S, r, n):
 @kernel(void, STATE, i8)
 def lose(S, n):
     """A note did not get through: its connection is gone."""
-    note = S.note[n]
+    note = S.peer_message[n]
     replica = S.replica[note.sender]
     if replica.deaths != note.deaths or replica.term != note.term:
         return
@@ -259,7 +259,7 @@ def lose(S, n):
 @kernel(void, STATE, i8)
 def take_note(S, n):
     """Of those who are in another term, nothing is taken; a living host resets connections to a dead process."""
-    note = S.note[n]
+    note = S.peer_message[n]
     r = note.receiver
     if note.void:
         lose(S, n)
@@ -361,7 +361,7 @@ def wal(address, row, key, value, unused, what):
     if what == codes.PEER_MESSAGE:
         n = messages.deliverable_messages(S, row)
         while n != NONE:
-            following = S.note[n].next
+            following = S.peer_message[n].next
             take_note(S, n)
             n = following
         return 0
