@@ -120,9 +120,9 @@ STATE_FIELDS = (
     ("bad_pick", "i8"),
     ("go_channels", "u8"),  # address of `sim.kernel.messaging.go_channels.handle_go_channels`; 0: there are none
     ("reports", "u8"),  # address of `sim.kernel.transport.load_reports.handle_load_reports`; 0: no policy asks for any
-    ("reported_address", "u8"),  # of hooks.reported_of's
+    ("reported_address", "u8"),  # of hooks.load_reports_of's
     ("reported_length", "i8"),
-    ("vitals_address", "u8"),  # of hooks.vitals_of's
+    ("vitals_address", "u8"),  # of hooks.load_stats_of's
     ("vitals_length", "i8"),
     ("peer_messages", ROWS),
     ("proposals", ROWS),

@@ -58,7 +58,7 @@ class Policy(Hooked):
     }
     request = "S.call[place]"
     found = COMMON_ARGUMENTS | {
-        "client_number": "number_of(S, S.call[place].client)",
+        "client_number": "client_ordinal(S, S.call[place].client)",
         "client": "records(S, S.channel[row].client, 1, client_type)[0]",
         "servers": "records(S, S.channel[row].servers, S.service[S.channel[row].service].instance_count, server_type)",
         "view": "view_of(S, S.channel[row].listing)",
@@ -67,10 +67,10 @@ class Policy(Hooked):
         "started": "seconds",
         "outcome": "code",
         "number": "place",
-        "report": "reported_of(S)[np.int64(seed) if code <= ERROR else S.reported_length - 1]",
-        "table": "part_of(lookups_of(S), find_table(S, row) + 1, S.lookup_words - 1)",
-        "fill.table": "part_of(lookups_of(S), place + 1, S.lookup_words - 1)",
-        "fill.view": "servers_in(S, row, place)",
+        "report": "load_reports_of(S)[np.int64(seed) if code <= ERROR else S.reported_length - 1]",
+        "table": "array_slice(lookup_tables(S), find_table(S, row) + 1, S.lookup_words - 1)",
+        "fill.table": "array_slice(lookup_tables(S), place + 1, S.lookup_words - 1)",
+        "fill.view": "table_servers(S, row, place)",
     }
 
     perfect_knowledge: ClassVar[bool] = False

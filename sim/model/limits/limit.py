@@ -56,7 +56,7 @@ class Limit(Hooked):
     request = "S.task[row]"
     found = COMMON_ARGUMENTS | {
         "seed": "derive(S.task[row].fresh, LIMIT + np.uint64(place - S.instance[S.task[row].instance].cells))",
-        "caller": "caller_of(S, row)",
+        "caller": "caller_id(S, row)",
         "present": "S.instance[S.task[row].instance].in_system",
         "waiting": "S.instance[S.task[row].instance].queue_length",
         "oldest_s": "seconds",
