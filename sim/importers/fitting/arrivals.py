@@ -11,8 +11,8 @@ from sim.core.numbers import write
 from sim.importers.fitting.counts import percentages
 from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.measured import MetricsHandlerFitter
-from sim.importers.fitting.traffic import duration_for, length_text, rate_text
-from sim.importers.fitting.yaml_text import Said
+from sim.importers.fitting.traffic import length_text, rate_text, run_duration_s
+from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import Basis, Fact, MeasuredLoad
 from sim.importers.monitoring.loads import Course, size_of
 
@@ -72,12 +72,12 @@ class TrafficBuilder:
         if self.logged_s:
             whole_s = math.floor(self.logged_s) + 1.0
             if whole_s < 2.0 * most_s:
-                return Said({"duration": f"{whole_s:.0f}s", "warmup": "0s"}, "as long as the log")
+                return Commented({"duration": f"{whole_s:.0f}s", "warmup": "0s"}, "as long as the log")
             notes.append(
                 f"A run replays the first {length_text(most_s)} of the log. "
                 f"For all of it: --set run.duration={whole_s:.0f}s."
             )
-            return Said({"duration": f"{math.ceil(most_s)}s", "warmup": "0s"}, f"the log has {whole_s:.0f}s")
+            return Commented({"duration": f"{math.ceil(most_s)}s", "warmup": "0s"}, f"the log has {whole_s:.0f}s")
         if self.profiles:
             short_s = max((length_s for length_s in LENGTHS_S if length_s <= most_s), default=LENGTHS_S[0])
             self.speedup = max(self.length_s / short_s, 1.0) if self.length_s > most_s else 1.0
@@ -88,9 +88,9 @@ class TrafficBuilder:
                     f"To keep runs short, {why}. Slow mechanisms, such as an autoscaler, "
                     "then appear slower than they are."
                 )
-            return Said({"duration": _offset_text(self.length_s / self.speedup), "warmup": "0s"}, why)
+            return Commented({"duration": _offset_text(self.length_s / self.speedup), "warmup": "0s"}, why)
         if self.flows.basis:
-            return {"duration": time_text(duration_for(sum(self.flows.users.values()), self.visits_per_s))}
+            return {"duration": time_text(run_duration_s(sum(self.flows.users.values()), self.visits_per_s))}
         return {"duration": "5min" if len(self.flows.rates) < 50 else "1min"}
 
     def _source(self, entry: str) -> Fact:
@@ -113,7 +113,7 @@ class TrafficBuilder:
             self.flows.graph.known.notes.append(peak_note(peak))
         elif not basis and not self.flows.graph.parts[entry].is_entry:
             why += "; it has no known caller"
-        to = Said(to, is_block=True) if len(routes) > 3 else to
+        to = Commented(to, is_block=True) if len(routes) > 3 else to
         known = (
             Basis.CONFIGURED if self.is_given else Basis.OBSERVED if basis and self.flows.has_rates else Basis.ASSUMED
         )

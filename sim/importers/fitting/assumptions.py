@@ -12,7 +12,7 @@ from sim.importers.fitting.capacities import ObservedCapacity, ObservedLimits
 from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.cpu_range import percentage
 from sim.importers.fitting.policies import InferredPolicy
-from sim.importers.fitting.traffic import Traffic
+from sim.importers.fitting.traffic import TracedTraffic
 from sim.importers.fitting.yaml_text import Path
 from sim.importers.known import UncertainRange
 
@@ -74,7 +74,7 @@ def list_assumptions(
     services: Mapping[str, str],
     waiting: ObservedLimits,
     calls: Mapping[tuple[str, str], InferredPolicy],
-    traffic: Traffic,
+    traffic: TracedTraffic,
     unpooled_services: Container[str] = (),
 ) -> list[Assumption]:
     """Return the assumptions, ordered by the load at which they start to matter.
@@ -110,7 +110,7 @@ def list_assumptions(
     return sorted(found, key=lambda question: (question.from_load, question.path))
 
 
-def peak_concurrency(capacity: ObservedCapacity, traffic: Traffic) -> int:
+def peak_concurrency(capacity: ObservedCapacity, traffic: TracedTraffic) -> int:
     """Return the peak number of concurrent requests in one instance, extrapolated if the traces are sampled."""
     is_incomplete = traffic.is_sampled or capacity.mean > capacity.most  # as a few traces with a given rate are
     return max(capacity.most, likely_peak(capacity.mean * traffic.scale)) if is_incomplete else capacity.most
@@ -145,7 +145,9 @@ def cpu_question(name: str, plan: CpuPlan) -> Iterator[Assumption]:
         )
 
 
-def _worker_limit_question(name: str, role: str, capacity: ObservedCapacity, traffic: Traffic) -> Iterator[Assumption]:
+def _worker_limit_question(
+    name: str, role: str, capacity: ObservedCapacity, traffic: TracedTraffic
+) -> Iterator[Assumption]:
     mean, path = capacity.mean * traffic.scale, ("services", name)
     if capacity.workers is None and role != "job" and mean > 0.0:
         most = peak_concurrency(capacity, traffic)

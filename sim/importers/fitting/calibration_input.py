@@ -11,7 +11,7 @@ from sim.core.errors import DsimError
 from sim.core.words import first_few
 from sim.importers.fitting.sources import HEAD_BYTES, files_in, is_load_test, read_sources
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
-from sim.importers.loadtests.reading import distinct, read_load_test
+from sim.importers.loadtests.reading import distinct_stages, read_load_test
 from sim.importers.loadtests.stage import Stage
 from sim.importers.manifests.documents import decoded
 from sim.importers.monitoring.server import ADDRESS
@@ -59,7 +59,7 @@ def read_calibration_input(locations: Iterable[str | Path]) -> CalibrationInput 
                 if not location.is_dir():
                     raise
                 left_out += [] if file in scenarios else [str(error).removesuffix(f"; {LOAD_TESTS}")]
-    reasons, stages = "; ".join(first_few(left_out, 3)), distinct(tests)
+    reasons, stages = "; ".join(first_few(left_out, 3)), distinct_stages(tests)
     if not stages:
         raise DsimError(reasons or f"{others[0]}: only lists errors; give Locust's _stats_history.csv")
     return CalibrationInput(next(iter(scenarios), None), stages, [f"Left out: {reasons}."] if reasons else [])

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.importers.fitting.yaml_text import Said, so_many
+from sim.importers.fitting.yaml_text import Commented, count_with_noun
 from sim.model.steps.parallel import MOST_TIMES
 from sim.model.steps.repeat import MOST_NUMBERS
 
@@ -24,9 +24,9 @@ def percentages(sizes: Sequence[float] | np.ndarray) -> list[str]:
     return [f"{round(share, 6):.8g}%" for share in rounded]
 
 
-def choose_step(sizes: np.ndarray, branches: list[list[Any]]) -> Said:
+def choose_step(sizes: np.ndarray, branches: list[list[Any]]) -> Commented:
     options = [{"weight": weight, "steps": steps} for weight, steps in zip(percentages(sizes), branches, strict=True)]
-    return Said({"choose": options}, f"as in {so_many(int(sizes.sum()), 'case')}")
+    return Commented({"choose": options}, f"as in {count_with_noun(int(sizes.sum()), 'case')}")
 
 
 def dependent_runs(present: np.ndarray) -> Iterator[slice]:
@@ -82,7 +82,7 @@ def _unevenness(sizes: np.ndarray) -> float:
     return max(float(np.abs(sizes - even).sum() - 0.6 * np.ptp(sizes) * np.sqrt(len(sizes))), 0.0)
 
 
-def fan_out_step(sizes: np.ndarray, step: Any, need: int) -> Said:
+def fan_out_step(sizes: np.ndarray, step: Any, need: int) -> Commented:
     """Return a step with `sizes` parallel calls, of which the request waits for `need` (0 means all)."""
     sizes = np.minimum(sizes, MOST_TIMES)
     widths, cases = np.unique(sizes, return_counts=True)
@@ -101,5 +101,5 @@ def fan_out_step(sizes: np.ndarray, step: Any, need: int) -> Said:
 
     order = [at for at in np.argsort(-cases, kind="stable") if cases[at] >= 0.005 * len(sizes)]
     if len(order) == 1:
-        return Said(parallel_step(int(widths[order[0]])), f"in {so_many(cases[order[0]], 'case')}")
+        return Commented(parallel_step(int(widths[order[0]])), f"in {count_with_noun(cases[order[0]], 'case')}")
     return choose_step(cases[order], [[parallel_step(int(widths[at]))] for at in order])

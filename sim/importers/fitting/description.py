@@ -24,11 +24,16 @@ from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.replicas import group_processes
 from sim.importers.fitting.scenario import TraceDraft
 from sim.importers.fitting.sketch import MetricsDraft
-from sim.importers.fitting.trace_supplements import counted_requests, disagreements, is_better, with_counted_mix
-from sim.importers.fitting.traffic import Traffic, length_text, rate_text, traffic_of
-from sim.importers.fitting.waiting import waiting_of
-from sim.importers.fitting.writer import Service, Writer, Written
-from sim.importers.fitting.yaml_text import so_many
+from sim.importers.fitting.trace_supplements import (
+    counted_requests,
+    counter_beats_traces,
+    disagreement_warnings,
+    with_counted_mix,
+)
+from sim.importers.fitting.traffic import TracedTraffic, estimate_traffic, length_text, rate_text
+from sim.importers.fitting.waiting import find_limits
+from sim.importers.fitting.writer import ScenarioWriter, Service, WrittenScenario
+from sim.importers.fitting.yaml_text import count_with_noun
 from sim.importers.known import Basis, Fact, SystemFacts
 from sim.importers.loadtests.stage import Stage
 from sim.importers.telemetry.spans import Spans
@@ -63,7 +68,7 @@ class SystemDescription:
     """The order of the table of services, with the rows of those that are built-in stores."""
 
     def __post_init__(self) -> None:
-        self.writer = Writer(self.name, self.system, SettingsMerger(self.system, self.known).settings)
+        self.writer = ScenarioWriter(self.name, self.system, SettingsMerger(self.system, self.known).settings)
 
     @property
     def recorded(self) -> str:
@@ -77,7 +82,7 @@ class SystemDescription:
     def notes(self) -> list[str]:
         return [*self.system.notes, *self.known.notes]
 
-    def write(self, file: str, folder: Path | None = None) -> Written:
+    def write(self, file: str, folder: Path | None = None) -> WrittenScenario:
         above = [
             f"Written by dsim fit from {self.recorded}.",
             "Correct any value that you know; comments give the evidence.",
@@ -131,28 +136,28 @@ def describe_traces(
         spans, {one: other for one, other in options.same.items() if one in written or one not in named}
     )
     is_tail = any(label.is_tail_sampled for label in spans.labels)
-    traffic = traffic_of(recording, options.sampled, options.per_s, is_tail)
+    traffic = estimate_traffic(recording, options.sampled, options.per_s, is_tail)
     entries = [recording.endpoints[entry.endpoint].service for entry in traffic.entries]
     services = dict.fromkeys([*entries, *recording.services()[0]])
     known = join_sources(sources, services, options.same, recording.stores)
     counted = counted_requests(known, recording, traffic)
     rate: tuple[float | None, str] = options.per_s, "--rate"
-    if counted and options.per_s is None and is_better(counted[0], traffic):
+    if counted and options.per_s is None and counter_beats_traces(counted[0], traffic):
         rate = counted[0], counted[1].why
-        traffic = traffic_of(recording, None, rate[0], is_tail, rate[1])
+        traffic = estimate_traffic(recording, None, rate[0], is_tail, rate[1])
     replicas, process = group_processes(recording, known, traffic.is_sampled)
     split_slow_instances(recording)
-    traffic = traffic_of(recording, None if rate[0] else options.sampled, rate[0], is_tail, rate[1])
+    traffic = estimate_traffic(recording, None if rate[0] else options.sampled, rate[0], is_tail, rate[1])
     traffic = with_counted_mix(known, recording, traffic) if traffic.is_sampled else traffic
     periods = steady_periods(recording, traffic)
     recording.notes += clocks.clock_skew_notes(recording)
     event_loops = {name for name, service in replicas.items() if service.server.is_event_loop}
-    waiting = waiting_of(recording, traffic.length_s, traffic.is_sampled, event_loops)
+    waiting = find_limits(recording, traffic.length_s, traffic.is_sampled, event_loops)
     draft = TraceDraft(recording, traffic, waiting, known, replicas, process)
     system, per_s = draft.described, sum(entry.per_s for entry in traffic.entries)
-    requests = f"{so_many(len(spans), 'span')} of {so_many(len(recording.entries), 'request')}"
+    requests = f"{count_with_noun(len(spans), 'span')} of {count_with_noun(len(recording.entries), 'request')}"
     system.read.append(f"{requests} in {length_text(traffic.length_s)}")
-    system.warnings += [*_warnings(recording, traffic), *disagreements(known, system)]
+    system.warnings += [*_warnings(recording, traffic), *disagreement_warnings(known, system)]
     system.notes += [*_notes(traffic, bool(counted)), *dict.fromkeys(recording.notes)]
     if draft.cpu.unseen_s:
         system.notes.append("Simulated latencies exclude the CPU time and queueing that precede the spans.")
@@ -174,7 +179,7 @@ def _add_recorded_load(system: SystemFacts, per_s: float, peak_per_s: float) -> 
     system.sections[("recorded",)] = Fact(rates, "results report how far they extrapolate from this", Basis.OBSERVED)
 
 
-def _warnings(recording: Recording, traffic: Traffic) -> list[str]:
+def _warnings(recording: Recording, traffic: TracedTraffic) -> list[str]:
     found = []
     if traffic.tail:
         found.append(
@@ -188,7 +193,7 @@ def _warnings(recording: Recording, traffic: Traffic) -> list[str]:
     return found
 
 
-def _notes(traffic: Traffic, is_counted: bool) -> list[str]:
+def _notes(traffic: TracedTraffic, is_counted: bool) -> list[str]:
     found = []
     if traffic.how:
         kept = write(min(1.0 / traffic.scale, 1.0), "share", 2)

@@ -15,7 +15,7 @@ from sim.importers.fitting import clocks, names
 from sim.importers.fitting.recording import Attempts, RecordedEndpoint, Recording, Role, Visits, group_rows
 from sim.importers.fitting.roles import classify_spans
 from sim.importers.fitting.splitting import split_by_shape
-from sim.importers.fitting.yaml_text import so_many
+from sim.importers.fitting.yaml_text import count_with_noun
 from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, Label
 from sim.importers.telemetry.processes import Process
 from sim.importers.telemetry.spans import NONE, Spans
@@ -66,7 +66,7 @@ class _RecordingBuilder:
             return np.zeros(len(self.spans), bool)
         operations = sorted({self.labels[number].operation for number in np.unique(self.spans.label[is_probe & first])})
         self.notes.append(
-            f"Left out: {so_many((is_probe & first).sum(), 'health check')} ({listed(first_few(operations, 3))})."
+            f"Left out: {count_with_noun((is_probe & first).sum(), 'health check')} ({listed(first_few(operations, 3))})."
         )
         return np.isin(self.spans.trace, self.spans.trace[is_probe & first])
 
@@ -362,7 +362,7 @@ class _RecordingBuilder:
             visits.is_whole &= (visits.start_s >= self.spans.end_s.min()) & (visits.end_s <= until_s)
         if len(broken):
             self.notes.append(
-                f"Spans are missing in {so_many(len(broken), 'trace')}, so no steps were taken from them."
+                f"Spans are missing in {count_with_noun(len(broken), 'trace')}, so no steps were taken from them."
             )
         return entries, len(np.setdiff1d(broken, trace[entries]))
 

@@ -14,8 +14,8 @@ from sim.importers.fitting.policies import InferredPolicies
 from sim.importers.fitting.recording import Recording, group_rows
 from sim.importers.fitting.self_time import CpuSplit
 from sim.importers.fitting.shapes import Calls, ControlFlowMiner, RecordedCall
-from sim.importers.fitting.waiting import outside_s
-from sim.importers.fitting.yaml_text import Said, so_many
+from sim.importers.fitting.waiting import time_outside_server_s
+from sim.importers.fitting.yaml_text import Commented, count_with_noun
 
 MAX_CALLS = 150_000
 """Maximum number of calls to analyse. Beyond it, an evenly spread subset of the requests is used."""
@@ -44,7 +44,11 @@ class HandlerFitter:
         )
         uses_network = np.array([endpoint.role not in ("untraced", "pool") for endpoint in endpoints])
         travels = uses_network[attempts.callee] & uses_network[visits.endpoint[attempts.visit]] & (attempts.visit >= 0)
-        away_s = outside_s(recording) - visits.waited_s[attempts.served] - np.maximum(self.lag_s, 0.0)[attempts.callee]
+        away_s = (
+            time_outside_server_s(recording)
+            - visits.waited_s[attempts.served]
+            - np.maximum(self.lag_s, 0.0)[attempts.callee]
+        )
         usual_s = [
             np.median(away_s[rows]) for _, rows in group_rows(attempts.callee, among=travels & ~np.isnan(away_s))
         ]
@@ -104,17 +108,20 @@ class HandlerFitter:
         steps = self._main_steps(endpoint, self._unbiased(usual, calls, optional), optional) if len(usual) else []
         if failed.any() and not is_apart:
             share = counts.percentages([failed.sum(), len(usual) - failed.sum()])[0]
-            steps.append(Said({"fail": share}, f"{failed.sum():,} of {len(usual):,} failed here"))
+            steps.append(Commented({"fail": share}, f"{failed.sum():,} of {len(usual):,} failed here"))
         odd: list[tuple[int, list[Any]]] = []
         if is_apart:
             odd.append(
                 (
                     failed.sum(),
-                    [{"io": fit_distribution(length_s[rows[failed]])}, Said({"fail": "100%"}, "these failed here")],
+                    [
+                        {"io": fit_distribution(length_s[rows[failed]])},
+                        Commented({"fail": "100%"}, "these failed here"),
+                    ],
                 )
             )
         if censored.any():
-            never = Said(
+            never = Commented(
                 {"io": time_text(2.0 * length_s[rows[censored]].max(), 2)}, "no response before the timeout; estimated"
             )
             odd.append((censored.sum(), [never]))
@@ -166,7 +173,7 @@ class HandlerFitter:
 
     def _main_steps(self, endpoint: int, rows: np.ndarray, optional: set[int]) -> list[Any]:
         about = self.recording.endpoints[endpoint]
-        sample_note = f"of {so_many(len(rows), 'message' if about.role == 'consumes' else 'request')}"
+        sample_note = f"of {count_with_noun(len(rows), 'message' if about.role == 'consumes' else 'request')}"
         work = self.work.get(endpoint, CpuSplit())
         has_calls = bool((self.begins[rows + 1] > self.begins[rows]).any())
         if has_calls and len(rows) > (most := max(MIN_ANALYSED, int(self.analysed_share * len(rows)))):
@@ -175,7 +182,7 @@ class HandlerFitter:
         self.called[endpoint] = set()
         if not has_calls:
             comment = (
-                f"as callers saw {so_many(len(rows), 'call')}"
+                f"as callers saw {count_with_noun(len(rows), 'call')}"
                 if about.role == "untraced"
                 else f"self time {sample_note}"
             )
@@ -187,7 +194,11 @@ class HandlerFitter:
             step = (
                 {"publish": f"{self.broker}.{target.service}"} if target.role == "consumes" else {"call": str(target)}
             )
-            return Said(step | {"optional": True}, "requests continued when it failed") if callee in optional else step
+            return (
+                Commented(step | {"optional": True}, "requests continued when it failed")
+                if callee in optional
+                else step
+            )
 
         shapes = ControlFlowMiner(call, work, float(length_s.mean()), self._mean_speed(rows))
         waited_for, left_behind = self._calls_by_request(rows)
@@ -195,7 +206,7 @@ class HandlerFitter:
         if any(left_behind):
             spans_s = np.array([sum(late_call.spent_s for late_call in calls) for calls in left_behind])
             behind = {"need": 1, "of": [{"io": "1us"}, shapes.block(left_behind, 0.0 * spans_s, "")]}
-            steps.append(Said({"parallel": behind}, "the response does not wait for these"))
+            steps.append(Commented({"parallel": behind}, "the response does not wait for these"))
         return [*steps, *work.background()]
 
     def _mean_speed(self, rows: np.ndarray) -> float:

@@ -17,7 +17,7 @@ from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.flows import RequestFlows
 from sim.importers.fitting.names import endpoint_name, unique_name
 from sim.importers.fitting.self_time import CpuSplit, deconvolve, resample_sorted, sample_distribution, without_queueing
-from sim.importers.fitting.yaml_text import Said
+from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import MeasuredLoad, ServiceLink, SystemPart
 from sim.importers.monitoring.latency import SIZE, Draws
 from sim.importers.monitoring.loads import size_of
@@ -48,7 +48,10 @@ class MetricsHandlerFitter:
     """
 
     def __init__(
-        self, flows: RequestFlows, call: Callable[[ServiceLink], list[Said]], work: Callable[[SystemPart], Said]
+        self,
+        flows: RequestFlows,
+        call: Callable[[ServiceLink], list[Commented]],
+        work: Callable[[SystemPart], Commented],
     ) -> None:
         self.flows, self.graph, self.call, self.work = flows, flows.graph, call, work
         self.draws = Draws()
@@ -94,7 +97,7 @@ class MetricsHandlerFitter:
         """Return the steps of a route. `factor` is its CPU demand relative to the service's, where that is known."""
         (sample_s, calls), load = self.parts[part.name, route], self.endpoints[part.name][route][1]
         if not load or not load.latency:
-            cpu = Said({"cpu": f"exponential({time_text(plan.cpu_s * (factor or 1.0))})"}, plan.why)
+            cpu = Commented({"cpu": f"exponential({time_text(plan.cpu_s * (factor or 1.0))})"}, plan.why)
             return [cpu if plan.is_known else self.work(part), *calls]
         work = CpuSplit()
         if plan.is_known:
@@ -115,7 +118,7 @@ class MetricsHandlerFitter:
             to = route if route and route in self.endpoints[link.callee] else next(iter(self.endpoints[link.callee]))
             named = f"{link.callee}.{self.endpoints[link.callee][to][0]}"
             if each > 0.0:
-                steps = [Said({"call": named}, link.why)] if to else self.call(link)
+                steps = [Commented({"call": named}, link.why)] if to else self.call(link)
                 found.append(MeasuredCall(link, steps, min(each, MOST_TIMES - 1.0), *self.outcomes[link.callee, to]))
         return found
 
@@ -192,12 +195,14 @@ class MetricsHandlerFitter:
             left = kept - lost if is_one else kept * (1.0 - lost)
             if errors is not None and 1.0 - left > 1.5 * errors + 1e-3:
                 why = "it fails more often than its caller"
-                calls[number] = replace(call, steps=[Said(step.value | {"optional": True}, why) for step in call.steps])
+                calls[number] = replace(
+                    call, steps=[Commented(step.value | {"optional": True}, why) for step in call.steps]
+                )
             elif call.link.is_awaited:
                 kept = left
         steps = self._one_of(part, calls) if is_one else _steps_for_all_calls(calls, mode)
         if load and errors and kept > 0.0 and (own := 1.0 - (1.0 - errors) / kept) > max(1e-5, 0.05 * errors):
-            steps.append(Said({"fail": f"{plain_number(100 * own, most_decimals=6)}%"}, load.why))
+            steps.append(Commented({"fail": f"{plain_number(100 * own, most_decimals=6)}%"}, load.why))
         return steps, 1.0 - kept if errors is None else errors
 
     def _one_of(self, part: SystemPart, calls: list[MeasuredCall]) -> list[Any]:
@@ -239,9 +244,9 @@ def _steps_for_all_calls(calls: list[MeasuredCall], mode: int) -> list[Any]:
     awaited = [_repeated_call_steps(call, mode) for call in calls if call.link.is_awaited]
     steps = [step for branch in awaited for step in branch]
     if mode != SEQUENTIAL and len(awaited) > 1:
-        steps = [Said({"parallel": awaited}, "guessed: sequential calls would take longer than their caller")]
+        steps = [Commented({"parallel": awaited}, "guessed: sequential calls would take longer than their caller")]
     if sent := [step for call in calls if not call.link.is_awaited for step in _repeated_call_steps(call, SEQUENTIAL)]:
-        steps.append(Said({"parallel": {"need": 1, "of": [{"io": "1us"}, sent]}}, "messages: sent asynchronously"))
+        steps.append(Commented({"parallel": {"need": 1, "of": [{"io": "1us"}, sent]}}, "messages: sent asynchronously"))
     return steps
 
 

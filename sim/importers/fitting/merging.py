@@ -13,7 +13,7 @@ from sim.core.words import bare as plain_name
 from sim.core.words import first_few, listed
 from sim.importers.fitting.database_times import BUSY_CORES
 from sim.importers.fitting.joining import best_supported
-from sim.importers.fitting.yaml_text import Path, Said, bare, so_many
+from sim.importers.fitting.yaml_text import Commented, Path, count_with_noun, without_comments
 from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
 from sim.importers.manifests.calls import duration_of
 from sim.model.forms.scalar import written
@@ -75,7 +75,7 @@ class SettingsMerger:
             if is_open and (key, fact.value) != ("instances", 1):
                 self._set(service.keys, ("services", service.name, key), fact, seen is not None)
                 service.unknowns.pop(key, None)
-        probes = [bare(service.keys[key].value) for key in PROBES if key in service.keys]
+        probes = [without_comments(service.keys[key].value) for key in PROBES if key in service.keys]
         if any(probe != "none" and probe.get("endpoint") != "none" for probe in probes):
             health = FittedHandler(
                 [{"cpu": "100us"}], Basis.ASSUMED, "assumed: the endpoint for health probes", is_block=False
@@ -97,7 +97,7 @@ class SettingsMerger:
                 service.keys["concurrency"] = Fact(each, why, threads.basis)
             return True
         if seen != fact.value and "autoscale" not in configured.keys:
-            self._disagree(service.name, so_many(seen, "instance"), str(fact.value), fact)
+            self._disagree(service.name, count_with_noun(seen, "instance"), str(fact.value), fact)
         return bool(seen == fact.value)
 
     def _threads(self, service: SystemPart, seen: Fact | None, fact: Fact) -> bool:
@@ -107,7 +107,7 @@ class SettingsMerger:
         if observed is not None and observed != workers:
             self._disagree(service.name, f"{observed} threads", str(workers or "an event loop"), fact)
         elif observed is None and workers is not None and most > workers + 1:
-            self._disagree(service.name, f"{most} requests at once", so_many(workers, "thread"), fact)
+            self._disagree(service.name, f"{most} requests at once", count_with_noun(workers, "thread"), fact)
         else:
             return True
         return False
@@ -163,12 +163,12 @@ class SettingsMerger:
         """Give user traffic the call policy of the load generator that calls the same service, if there is one."""
         loads = [part for part in self.known.parts.values() if part.role == "load"]
         for name, source in self.described.traffic.items():
-            to = bare(source.value["to"])
+            to = without_comments(source.value["to"])
             callee = Endpoint.read(to if isinstance(to, str) else next(iter(to))).service
             caller = next((part for part in loads if (part.name, callee) in self.links), SystemPart("", ""))
             for key, fact in self._policy(caller, callee).items():
                 if key not in source.value:
-                    source.value[key] = Said(fact.value, fact.why, basis=fact.basis)
+                    source.value[key] = Commented(fact.value, fact.why, basis=fact.basis)
                     self.settings["traffic", name, key] = fact
 
     def _sections(self) -> None:

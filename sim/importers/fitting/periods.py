@@ -9,7 +9,7 @@ import numpy as np
 
 from sim.core.numbers import write
 from sim.importers.fitting.recording import Recording
-from sim.importers.fitting.traffic import LEAST_PAUSE_S, PAUSE, Traffic
+from sim.importers.fitting.traffic import MIN_PAUSE_S, PAUSE_FACTOR, TracedTraffic
 from sim.importers.loadtests.stage import Stage
 
 MIN_REQUESTS = 100
@@ -51,12 +51,12 @@ class Period:
         )
 
 
-def steady_periods(recording: Recording, traffic: Traffic) -> list[Period]:
+def steady_periods(recording: Recording, traffic: TracedTraffic) -> list[Period]:
     """Return the periods in the order of time. Pauses separate periods, and so do changes of the rate."""
     visits = recording.visits
     order = np.argsort(visits.start_s[recording.entries], kind="stable")
     rows, start_s = recording.entries[order], visits.start_s[recording.entries][order]
-    pause_s = max(PAUSE * traffic.length_s / len(rows), LEAST_PAUSE_S)
+    pause_s = max(PAUSE_FACTOR * traffic.length_s / len(rows), MIN_PAUSE_S)
     runs = np.split(np.arange(len(rows)), np.flatnonzero(np.diff(start_s) >= pause_s) + 1)
     parts = [
         part for run in runs for part in _split(run, start_s, 0) if len(part) >= MIN_REQUESTS and np.ptp(start_s[part])

@@ -12,7 +12,7 @@ from scipy import special
 from sim.importers.fitting.distributions import time_text
 from sim.importers.fitting.limits import MAX_P_VALUE
 from sim.importers.fitting.recording import Recording, group_rows
-from sim.importers.fitting.yaml_text import so_many
+from sim.importers.fitting.yaml_text import count_with_noun
 
 TIMEOUT_SPREAD = 0.08
 """Largest relative difference between the durations of attempts that hit the same timeout."""
@@ -89,7 +89,7 @@ def _infer_timeout(recording: Recording, rows: np.ndarray, policy: InferredPolic
     policy.timeout_s = next(
         (time_s for time_s in rounded if 0.97 * least_s - 0.002 <= time_s <= 1.003 * least_s), least_s
     )
-    policy.why["timeout"] = f"{so_many(late.sum(), 'attempt')} failed after that time"
+    policy.why["timeout"] = f"{count_with_noun(late.sum(), 'attempt')} failed after that time"
     timed_out[rows[late]] = True
 
 
@@ -128,7 +128,7 @@ def _infer_retry(recording: Recording, rows: np.ndarray, policy: InferredPolicy,
     policy.retry["attempts"], policy.observed_attempts = allowed, most
     if any(mask.sum() >= 3 and kind not in on for kind, mask in kinds.items()):
         policy.retry["on"] = on
-    policy.why["retry"] = f"seen in {so_many(len(waits_s[1]), 'call')}"
+    policy.why["retry"] = f"seen in {count_with_noun(len(waits_s[1]), 'call')}"
     if allowed > most:
         policy.why["retry"] += f"; none needed more than {most} attempts, and {allowed} are assumed so that as few fail"
     elif not gave_up:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from sim.core.names import Endpoint
 from sim.importers.fitting.distributions import fit_distribution
 from sim.importers.fitting.names import unique_name
-from sim.importers.fitting.yaml_text import Said
+from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import Basis, Fact, FittedHandler, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import mixed
 from sim.importers.monitoring.loads import size_of
@@ -37,9 +37,9 @@ def add_proxies(described: SystemFacts, known: SystemFacts) -> None:
     described.parts = proxies | described.parts
 
 
-def _self_time(proxy: SystemPart) -> tuple[Said, Basis]:
+def _self_time(proxy: SystemPart) -> tuple[Commented, Basis]:
     timed = [load for load in proxy.routes.values() if load.own]
     if not timed:
-        return Said({"io": "200us"}, "assumed"), Basis.ASSUMED
+        return Commented({"io": "200us"}, "assumed"), Basis.ASSUMED
     own = mixed([load.own for load in timed if load.own], [size_of(load) for load in timed])
-    return Said({"io": fit_distribution(own.sample_s, 0.02)}, timed[0].why), Basis.OBSERVED
+    return Commented({"io": fit_distribution(own.sample_s, 0.02)}, timed[0].why), Basis.OBSERVED

@@ -28,11 +28,11 @@ from sim.importers.fitting.names import unique_name
 from sim.importers.fitting.policies import InferredPolicy, infer_policies
 from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.replicas import Replicas
-from sim.importers.fitting.suspicions import suspicion
-from sim.importers.fitting.trace_cpu import TraceCpu
-from sim.importers.fitting.traffic import Traffic, duration_for
+from sim.importers.fitting.suspicions import likely_mismatch_cause
+from sim.importers.fitting.trace_cpu import TraceCpuModel
+from sim.importers.fitting.traffic import TracedTraffic, run_duration_s
 from sim.importers.fitting.writer import Service
-from sim.importers.fitting.yaml_text import so_many
+from sim.importers.fitting.yaml_text import count_with_noun
 from sim.importers.known import (
     Basis,
     Fact,
@@ -47,7 +47,7 @@ from sim.importers.known import (
 )
 from sim.systems.stores import BrokerStore, usual
 
-__all__ = ["MAX_QUESTIONS", "Service", "TraceDraft", "duration_for"]
+__all__ = ["MAX_QUESTIONS", "Service", "TraceDraft", "run_duration_s"]
 
 ZONES_WITHOUT_NETWORK = {"untraced": "untraced", "pool": "inside"}
 """Zones, by role, for services whose times include the network. No link leads to them, so messages take no time."""
@@ -68,7 +68,7 @@ class TraceDraft:
     def __init__(
         self,
         recording: Recording,
-        traffic: Traffic,
+        traffic: TracedTraffic,
         waiting: ObservedLimits,
         known: SystemFacts,
         replicas: Mapping[str, Replicas],
@@ -79,7 +79,7 @@ class TraceDraft:
         self.broker = unique_name("broker", {endpoint.service for endpoint in recording.endpoints})
         self.policies = infer_policies(recording)
         self.handlers = HandlerFitter(recording, waiting, self.policies, self.broker)
-        self.cpu = TraceCpu(known, self.handlers, traffic, replicas, process, self.described)
+        self.cpu = TraceCpuModel(known, self.handlers, traffic, replicas, process, self.described)
         self.steps = self._reachable_steps()
         """The steps of each endpoint, with callers before their callees."""
         self.endpoints: dict[str, list[int]] = defaultdict(list)
@@ -139,7 +139,7 @@ class TraceDraft:
         """Return the service's limit in words, and whether it has one."""
         capacity, plan = self._capacity(service), self._plan(service)
         places = WORKER_NOUNS.get(self.roles[service], "threads").removesuffix("s")
-        sizes = [so_many(capacity.workers, places)] if capacity.workers else []
+        sizes = [count_with_noun(capacity.workers, places)] if capacity.workers else []
         if plan.is_known:
             sizes.append(f"{plan.cores.count:g} core{'' if plan.cores.count == 1 else 's'}")
         if sizes:
@@ -152,7 +152,7 @@ class TraceDraft:
 
     def _describe(self) -> None:
         sections, per_s = self.described.sections, sum(entry.per_s for entry in self.traffic.entries)
-        duration = time_text(duration_for(per_s, sum(map(self.per_s, self.endpoints))))
+        duration = time_text(run_duration_s(per_s, sum(map(self.per_s, self.endpoints))))
         sections[("run",)] = Fact({"duration": duration}, "", Basis.ASSUMED)
         if one_way_s := self.handlers.round_trip_s / 2.0:
             why = "half the time that the fastest calls spent outside their servers"
@@ -264,7 +264,7 @@ class TraceDraft:
             length_s = np.sort(self.handlers.length_s[good] + visits.waited_s[good] + self.handlers.lag_s[number])
             latency = LatencySample(length_s, (-math.inf, math.inf)) if len(good) else None
             handler.recorded = MeasuredLoad("the traces", len(rows), None, latency, 1.0 - len(good) / len(rows))
-            handler.suspicion = suspicion(self.handlers, self.traffic, plan, number)
+            handler.suspicion = likely_mismatch_cause(self.handlers, self.traffic, plan, number)
         return handler
 
     def _policies(self, caller: str) -> dict[str, Keys]:

@@ -10,7 +10,7 @@ import numpy as np
 from scipy import special
 
 from sim.importers.fitting.distributions import fit_distribution, time_text
-from sim.importers.fitting.yaml_text import Said
+from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import Basis, Fact, Keys, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import SHARES, SIZE, Draws
 from sim.model.forms.declared import DISTRIBUTION, read_declared
@@ -81,13 +81,13 @@ class CpuSplit:
         foreground_s = min(cpu_s, (1.0 + MAX_OUTSIDE) * self_s)
         return CpuSplit(1.0, why, foreground_s / max(self_s, 1e-9), cpu_s - foreground_s)
 
-    def steps(self, self_s: np.ndarray, comment: str, scale_s: float = 0.0) -> list[Said]:
+    def steps(self, self_s: np.ndarray, comment: str, scale_s: float = 0.0) -> list[Commented]:
         """Return the steps for a sample of self times. `scale_s` is as for `fit_distribution`."""
         if self.cpu_share < NO_CPU:
-            return [Said({"io": fit_distribution(self_s, scale_s)}, comment)]
+            return [Commented({"io": fit_distribution(self_s, scale_s)}, comment)]
         if self.cpu_share > ALL_CPU:
             return [
-                Said(
+                Commented(
                     {"cpu": fit_distribution(self.scale * self_s, scale_s)}, f"{comment}; all of it CPU, by {self.why}"
                 )
             ]
@@ -96,15 +96,15 @@ class CpuSplit:
         cpu_s = self.cpu_share * self_s
         if cpu_s.mean() < self_s[SIZE // 10]:  # Nearly all requests were long enough for it, so the longer ones waited.
             cpu_s = np.full(SIZE, cpu_s.mean())
-        waiting = Said({"io": fit_distribution(deconvolve(self_s, cpu_s), scale_s)}, f"{comment}, less the CPU")
-        return [Said({"cpu": fit_distribution(cpu_s, scale_s)}, f"by {self.why}"), waiting]
+        waiting = Commented({"io": fit_distribution(deconvolve(self_s, cpu_s), scale_s)}, f"{comment}, less the CPU")
+        return [Commented({"cpu": fit_distribution(cpu_s, scale_s)}, f"by {self.why}"), waiting]
 
-    def background(self) -> list[Said]:
+    def background(self) -> list[Commented]:
         """Return the step for the background work, if there is any."""
         if self.background_s < 1e-6:
             return []
         branches = [{"io": "1us"}, {"cpu": f"exponential({time_text(self.background_s)})"}]
-        return [Said({"parallel": {"need": 1, "of": branches}}, f"more CPU than the requests took, by {self.why}")]
+        return [Commented({"parallel": {"need": 1, "of": branches}}, f"more CPU than the requests took, by {self.why}")]
 
 
 def sample_distribution(distribution: Any) -> np.ndarray:

@@ -19,7 +19,7 @@ import numpy as np
 from sim.importers.fitting import counts
 from sim.importers.fitting.limits import SIGNIFICANCE
 from sim.importers.fitting.self_time import CpuSplit
-from sim.importers.fitting.yaml_text import Said, so_many
+from sim.importers.fitting.yaml_text import Commented, count_with_noun
 from sim.model.steps.parallel import MOST_TIMES
 
 ORDER_TOLERANCE = 0.1
@@ -196,7 +196,7 @@ class ControlFlowMiner:
             spent_s = np.maximum.reduceat(found.spent_s, np.cumsum(widths) - widths)
             branch = found.steps[0] if len(found.steps) == 1 else found.steps
             return FittedBlock(
-                [Said({"parallel": {"times": width, "of": [branch]}}, f"never more than {width} at once")], spent_s
+                [Commented({"parallel": {"times": width, "of": [branch]}}, f"never more than {width} at once")], spent_s
             )
         in_time = np.array([sum(not call.is_late for call in calls) for calls in requests])
         need = max(int(np.quantile(in_time, 0.1, method="lower")), 1) if np.mean(in_time < sizes) > 0.5 else 0
@@ -221,8 +221,12 @@ class ControlFlowMiner:
         spent_s = np.add.reduceat(np.array(length_s), np.cumsum(sizes) - sizes)
         if sizes.max() == 1:
             return FittedBlock(steps, spent_s)
-        comment = f"{sizes.mean():.3g} times on average" if np.ptp(sizes) else f"in {so_many(len(sizes), 'case')}"
-        return FittedBlock([Said({"repeat": {"times": counts.loop_counts(sizes), "steps": steps}}, comment)], spent_s)
+        comment = (
+            f"{sizes.mean():.3g} times on average" if np.ptp(sizes) else f"in {count_with_noun(len(sizes), 'case')}"
+        )
+        return FittedBlock(
+            [Commented({"repeat": {"times": counts.loop_counts(sizes), "steps": steps}}, comment)], spent_s
+        )
 
 
 def sequential_groups(requests: Sequence[Calls]) -> list[set[CallKind]]:

@@ -23,8 +23,8 @@ from sim.importers.fitting.flows import DEFAULT_PER_S, RequestFlows
 from sim.importers.fitting.graph import CallGraph
 from sim.importers.fitting.measured import MetricsHandlerFitter
 from sim.importers.fitting.self_time import assumed_cores, sample_distribution
-from sim.importers.fitting.suspicions import FEW
-from sim.importers.fitting.yaml_text import Said
+from sim.importers.fitting.suspicions import FEW_REQUESTS
+from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import (
     Basis,
     Fact,
@@ -84,8 +84,10 @@ class MetricsDraft:
         unrelated = [name for name in self.graph.entries if name in self.workloads and self.workloads[name].measured]
         if len(unrelated) > 1 and not known.links:
             known.warnings.append(
-                f"The input does not show whether {listed(first_few(unrelated, 4))} call each other or share a machine. Each got "
-                "users and cores of its own, so the capacity may be several times too high; add manifests or traces."
+                f"The input does not show whether {listed(first_few(unrelated, 4))} call each other or share a machine. "
+                "Each got "
+                "its own users and cores, so the capacity may be several times too high; "
+                "add manifests or traces."
             )
         if unused := [part_name for part_name in self.graph.parts if part_name not in self.parts]:
             known.notes.append(f"No caller is known for {listed(first_few(unused, 6))}; left out.")
@@ -96,7 +98,8 @@ class MetricsDraft:
         if part.name in self.queues:
             kind = self._kind(part) or usual(BrokerStore)
             assert issubclass(kind, BrokerStore)
-            why = f"{part.origin}: a queue for each consumer" + (", in a built-in broker" if part.store is None else "")
+            why = f"{part.origin}: a queue for each consumer"
+            why += ", in a built-in broker" if part.store is None else ""
             return self._sized_store(part, kind.stand_in(self.queues[part.name], is_busy=False), why)
         if (
             part.store is None
@@ -211,7 +214,7 @@ class MetricsDraft:
             return "Metrics do not say which requests make which calls, or in which order; traces do."
         return (
             "Few requests were recorded; record for longer."
-            if load.count < FEW
+            if load.count < FEW_REQUESTS
             else "Its times fit no simple distribution."
         )
 
@@ -225,12 +228,12 @@ class MetricsDraft:
         )
         return float(work_s * self.flows.rates[part.name] * self.arrivals.peak / _instance_count(part))
 
-    def _call(self, link: ServiceLink) -> list[Said]:
+    def _call(self, link: ServiceLink) -> list[Commented]:
         why = f"guessed: {link.why}" if link.basis < Basis.CONFIGURED else link.why
         if link.callee in self.queues:
-            return [Said({"publish": f"{link.callee}.{queue}"}, why) for queue in self.queues[link.callee]]
+            return [Commented({"publish": f"{link.callee}.{queue}"}, why) for queue in self.queues[link.callee]]
         kind = self._kind(self.parts[link.callee]) if link.callee in self.stores else None
-        return [Said({"call": f"{link.callee}.{kind.usual_call}" if kind else link.callee}, why)]
+        return [Commented({"call": f"{link.callee}.{kind.usual_call}" if kind else link.callee}, why)]
 
     def _assumptions(self) -> Iterator[Assumption]:
         first = self.graph.entries[0]
@@ -301,8 +304,8 @@ class MetricsDraft:
                 yield replace(cpu, from_load=0.0)
 
 
-def _assumed_step(part: SystemPart) -> Said:
-    return Said(WORK[part.role], "only a name" if part.role == "split" else "assumed")
+def _assumed_step(part: SystemPart) -> Commented:
+    return Commented(WORK[part.role], "only a name" if part.role == "split" else "assumed")
 
 
 def _instance_count(part: SystemPart) -> int:

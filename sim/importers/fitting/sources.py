@@ -12,7 +12,7 @@ from sim.core.words import first_few
 from sim.importers.fitting.names import routes
 from sim.importers.known import SystemFacts
 from sim.importers.loadtests.reading import NEEDED as LOAD_TESTS
-from sim.importers.loadtests.reading import distinct, format_of, read_load_test
+from sim.importers.loadtests.reading import distinct_stages, format_of, read_load_test
 from sim.importers.loadtests.stage import Stage
 from sim.importers.manifests.compose import read_compose
 from sim.importers.manifests.compose_files import is_compose
@@ -213,7 +213,7 @@ class _SourceClassifier:
         if self.nginx and not self.compose:
             raise DsimError(f"{self.nginx[0]}: is an nginx configuration; also give the Compose file with its services")
         known = [read_compose(self.compose, self.nginx)] if self.compose else []
-        stages = distinct(self.load_tests)
+        stages = distinct_stages(self.load_tests)
         known = [
             *self._kubernetes_facts(is_alone=not (known or self.traces or stages or self.monitoring.has_read)),
             *known,

@@ -13,10 +13,10 @@ import numpy as np
 
 from sim.importers.telemetry.labels import Label
 
-MOST_SPLITS = 6
-"""Endpoints that may be split from one."""
-LEAST_SAMPLES = 5
-LEAST_LOG_RATIO = 0.2
+MAX_SPLITS = 6
+"""Maximum number of endpoints that may be split off from one."""
+MIN_SAMPLES = 5
+MIN_LOG_RATIO = 0.2
 """Median latencies must differ by this logarithm, about 22 %, plus three standard errors."""
 
 
@@ -35,7 +35,7 @@ def split_by_shape(parts: Sequence[tuple[Label, np.ndarray]], length_s: np.ndarr
     outliers = _outliers(logs)
     for shape in outliers:
         name = shape[0] or "variant"
-        suffixes = (f" {name}" if number == 1 else f" {name} {number}" for number in range(1, MOST_SPLITS + 1))
+        suffixes = (f" {name}" if number == 1 else f" {name} {number}" for number in range(1, MAX_SPLITS + 1))
         found[next(suffix for suffix in suffixes if suffix not in found)] = shapes.pop(shape)
     return {"": [rows for remaining in shapes.values() for rows in remaining], **found}
 
@@ -46,7 +46,7 @@ def _outliers(logs: Mapping[tuple[str, int], np.ndarray]) -> list[tuple[str, int
 
     def differs(sample: np.ndarray) -> bool:
         error = np.sqrt(sample.var() / len(sample) + usual.var() / len(usual))
-        return bool(abs(np.median(sample) - np.median(usual)) > LEAST_LOG_RATIO + 3.0 * error)
+        return bool(abs(np.median(sample) - np.median(usual)) > MIN_LOG_RATIO + 3.0 * error)
 
-    different = [shape for shape in sorted(logs) if len(logs[shape]) >= LEAST_SAMPLES and differs(logs[shape])]
-    return sorted(different, key=lambda shape: -np.exp(logs[shape]).sum())[:MOST_SPLITS]
+    different = [shape for shape in sorted(logs) if len(logs[shape]) >= MIN_SAMPLES and differs(logs[shape])]
+    return sorted(different, key=lambda shape: -np.exp(logs[shape]).sum())[:MAX_SPLITS]

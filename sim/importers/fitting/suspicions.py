@@ -6,14 +6,14 @@ import numpy as np
 
 from sim.importers.fitting.cpu_plan import CpuPlan
 from sim.importers.fitting.handlers import HandlerFitter
-from sim.importers.fitting.traffic import Traffic
+from sim.importers.fitting.traffic import TracedTraffic
 
-FEW = 100
-"""Requests below which an endpoint's figures are rough."""
+FEW_REQUESTS = 100
+"""Number of requests below which an endpoint's statistics are imprecise."""
 
 
-def suspicion(handlers: HandlerFitter, traffic: Traffic, plan: CpuPlan, number: int) -> str:
-    """Return the reason for this endpoint as a sentence. `plan` is the CPU model of its service."""
+def likely_mismatch_cause(handlers: HandlerFitter, traffic: TracedTraffic, plan: CpuPlan, number: int) -> str:
+    """Return the most likely cause of a mismatch in this endpoint, as a sentence. `plan` is its service's CPU model."""
     service, rows = handlers.recording.endpoints[number].service, handlers.visits_of[number]
     capacity = handlers.waiting.capacities.get(service)
     if traffic.tail:
@@ -24,7 +24,7 @@ def suspicion(handlers: HandlerFitter, traffic: Traffic, plan: CpuPlan, number: 
         return f"One instance of {failing} failed much more often than the others; in the scenario all fail alike."
     if traffic.swing:
         return f"Perhaps because {traffic.swing}."
-    if len(rows) < FEW:
+    if len(rows) < FEW_REQUESTS:
         return "Few requests were recorded; record for longer."
     if plan.utilization > 0.15 and plan.share:
         return f"The CPU demand of {service} is only assumed, and so is the wait for its CPU."
@@ -32,8 +32,8 @@ def suspicion(handlers: HandlerFitter, traffic: Traffic, plan: CpuPlan, number: 
         return f"Requests compete for the CPU of {service}, and the real scheduler shares it less evenly than this one."
     if handlers.called.get(number):
         return (
-            "Its calls may be slow together, as for large requests or during a stall, or depend on who asks; the "
-            "simulation draws each by itself."
+            "Its calls may be slow together, as for large requests or during a stall, or depend on the caller; the "
+            "simulation draws each independently."
         )
     return "Its requests may come in bursts, or have been slow for a part of the recording only."
 

@@ -1,4 +1,4 @@
-"""Apply the CPU model to traces: collect each service's workload, and take the queueing out of its visits."""
+"""Apply the CPU model to traces: collect each service's workload, and subtract CPU queueing from its visits."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from sim.importers.fitting.replicas import Replicas
 from sim.importers.fitting.segments import SelfTimeSegments
 from sim.importers.fitting.self_time import CpuSplit, without_queueing
 from sim.importers.fitting.trace_supplements import counted_requests, matching_route
-from sim.importers.fitting.traffic import Traffic
+from sim.importers.fitting.traffic import TracedTraffic
 from sim.importers.known import Basis, Fact, ServerRuntime, SystemFacts, SystemPart
 from sim.importers.monitoring.latency import SHARES
 from sim.systems.stores.store import store_named
@@ -25,8 +25,8 @@ from sim.systems.stores.store import store_named
 SINGLE_THREADED = ServerRuntime("server", Fact(1, "it runs commands on one thread", Basis.GUESSED), is_event_loop=True)
 
 
-class TraceCpu:
-    """Sets `speed` and `work` of the handlers.
+class TraceCpuModel:
+    """Applies the CPU model to a `HandlerFitter`, by setting its `speed` and `work`.
 
     `plans` has the CPU model of each service. `unseen_s` has, by endpoint, a sample of the time that the model adds
     outside of the spans. Shared machines are added to `result`.
@@ -36,7 +36,7 @@ class TraceCpu:
         self,
         known: SystemFacts,
         handlers: HandlerFitter,
-        traffic: Traffic,
+        traffic: TracedTraffic,
         replicas: Mapping[str, Replicas],
         process: np.ndarray,
         result: SystemFacts,
@@ -49,11 +49,11 @@ class TraceCpu:
         self.counted = counted_requests(known, recording, traffic)
         self.analysis = self._analysis(process)
         inner_s = np.bincount(self.segments.visit, self.segments.intervals.length_s, len(recording.visits))
-        away_s = self._away_s(inner_s)
+        away_s = self._unexplained_call_time_s(inner_s)
         handlers.self_s = np.maximum(inner_s + away_s + handlers.lag_s[recording.visits.endpoint], 0.0)
         self.work_s = np.maximum(handlers.self_s - self.analysis.lost_s, 0.0)
         """Each visit's self time, without the queueing that has been removed so far."""
-        self._trim(away_s)
+        self._remove_cpu_waits_around_calls(away_s)
         self.workloads = {name: self._workload(name) for name in self.rows if self.roles[name] != "pool"}
         self._shorten_store_calls()
         self.plans = plan_cpu(known, list(self.workloads.values()), result)
@@ -64,7 +64,7 @@ class TraceCpu:
         handlers.speed = np.divide(self.work_s, handlers.self_s, np.ones(len(inner_s)), where=handlers.self_s > 0.0)
 
     def _analysis(self, process: np.ndarray) -> ContentionAnalysis:
-        """Spans show who ran together only if all are there, and if they tell replicas apart."""
+        """Analyse CPU contention, which requires complete traces that identify the replicas."""
         configured = (part for part in self.known.parts.values() if "instances" in part.keys)
         blurred = {part.name for part in configured if part.keys["instances"].value > 1} & self.recording.nameless
         skipped = set(self.rows) if self.traffic.is_sampled or self.traffic.tail else blurred
@@ -75,7 +75,7 @@ class TraceCpu:
             self.recording, self.segments, process, slacks_s, hosts, servers, skipped, self.known.parts
         )
 
-    def _away_s(self, inner_s: np.ndarray) -> np.ndarray:
+    def _unexplained_call_time_s(self, inner_s: np.ndarray) -> np.ndarray:
         """Return the time inside each visit's client spans that neither the network nor the callee accounts for."""
         handlers, count = self.handlers, len(inner_s)
         calls_s = np.bincount(handlers.owner, handlers.end_s - handlers.start_s, count)
@@ -83,7 +83,7 @@ class TraceCpu:
         in_turn = np.clip((handlers.length_s - inner_s) / np.maximum(calls_s, 1e-9), 0.0, 1.0)
         return np.asarray(unspent_s * in_turn)
 
-    def _trim(self, away_s: np.ndarray) -> None:
+    def _remove_cpu_waits_around_calls(self, away_s: np.ndarray) -> None:
         """Where requests compete for a CPU, unusually long times around traced calls were spent waiting for it."""
         contended = [name for name, contention in self.analysis.found.items() if contention.is_observed]
         if not contended:

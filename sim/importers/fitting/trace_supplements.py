@@ -11,15 +11,17 @@ import numpy as np
 
 from sim.core.numbers import write
 from sim.importers.fitting.recording import Recording
-from sim.importers.fitting.traffic import Traffic, rate_text
+from sim.importers.fitting.traffic import TracedTraffic, rate_text
 from sim.importers.known import MeasuredLoad, SystemFacts, SystemPart
 from sim.importers.monitoring.loads import together
 
-APART = 1.3
-"""Factor between two rates or latencies from which they disagree."""
+MAX_RATIO = 1.3
+"""Ratio between two rates or latencies above which they disagree."""
 
 
-def counted_requests(known: SystemFacts, recording: Recording, traffic: Traffic) -> tuple[float, MeasuredLoad] | None:
+def counted_requests(
+    known: SystemFacts, recording: Recording, traffic: TracedTraffic
+) -> tuple[float, MeasuredLoad] | None:
     """Return the rate of user requests according to the counter that is nearest to the users, and that counter."""
     endpoints, sizes = np.unique(recording.visits.endpoint, return_counts=True)
     visits: Counter[str] = Counter()
@@ -34,14 +36,14 @@ def counted_requests(known: SystemFacts, recording: Recording, traffic: Traffic)
     return None
 
 
-def is_better(counted_per_s: float, traffic: Traffic) -> bool:
+def counter_beats_traces(counted_per_s: float, traffic: TracedTraffic) -> bool:
     """Return whether a counter should replace the rate of the traces.
 
     It beats an estimate from a sample, and it reveals sampling that the traces do not declare. A counter that has no
     more requests than the traces themselves was derived from the same sample, or is from another time.
     """
     per_s = sum(entry.per_s for entry in traffic.entries)
-    return counted_per_s > APART * per_s / traffic.scale
+    return counted_per_s > MAX_RATIO * per_s / traffic.scale
 
 
 def route_key(route: str) -> tuple[str, str]:
@@ -57,20 +59,20 @@ def matching_route(shown: str, part: SystemPart) -> str | None:
     return found[0] if len(found) == 1 else None
 
 
-def with_counted_mix(known: SystemFacts, recording: Recording, traffic: Traffic) -> Traffic:
+def with_counted_mix(known: SystemFacts, recording: Recording, traffic: TracedTraffic) -> TracedTraffic:
     """Take each route's share of sampled requests from a counter where one has it. The others share the rest."""
     entries = list(traffic.entries)
     for service in dict.fromkeys(recording.endpoints[entry.endpoint].service for entry in entries):
         part = known.parts.get(service, SystemPart(service, ""))
-        places = [at for at, entry in enumerate(entries) if recording.endpoints[entry.endpoint].service == service]
-        routes = {at: matching_route(recording.endpoints[entries[at].endpoint].shown, part) for at in places}
-        total, per_s = sum(load.count for load in part.routes.values()), sum(entries[at].per_s for at in places)
+        indices = [at for at, entry in enumerate(entries) if recording.endpoints[entry.endpoint].service == service]
+        routes = {at: matching_route(recording.endpoints[entries[at].endpoint].shown, part) for at in indices}
+        total, per_s = sum(load.count for load in part.routes.values()), sum(entries[at].per_s for at in indices)
         counted = {at: part.routes[route] for at, route in routes.items() if route and total}
         rest = 1.0 - sum(load.count for load in counted.values()) / (total or 1.0)
-        sampled_rest = sum(entries[at].per_s for at in places if at not in counted) / per_s
+        sampled_rest = sum(entries[at].per_s for at in indices if at not in counted) / per_s
         if not counted or abs(rest - sampled_rest) > 0.2:
             continue
-        for at in places:
+        for at in indices:
             share = counted[at].count / total if at in counted else entries[at].per_s / per_s * rest / sampled_rest
             rate = per_s * (max(share, 1e-4) if sampled_rest else share / (1.0 - rest))
             source = counted[at].why if at in counted else ""
@@ -78,18 +80,24 @@ def with_counted_mix(known: SystemFacts, recording: Recording, traffic: Traffic)
     return replace(traffic, entries=entries)
 
 
-def disagreements(known: SystemFacts, traced: SystemFacts) -> Iterator[str]:
+def disagreement_warnings(known: SystemFacts, traced: SystemFacts) -> Iterator[str]:
     """Yield a warning for each rate or mean latency that differs between the traces and the metrics or logs."""
     for name, part in traced.parts.items():
         if name not in known.parts or not known.parts[name].routes or not part.observed:
             continue
-        load, told = together(list(known.parts[name].routes.values())), []
+        load, conflicts = together(list(known.parts[name].routes.values())), []
         timed = [handler.recorded for handler in part.handlers.values() if handler.recorded]
         samples_s = [recorded.latency.sample_s for recorded in timed if recorded.latency]
         lengths_s = np.concatenate([np.zeros(0), *samples_s])
-        if load.per_s and not 1.0 / APART < part.per_s / load.per_s < APART:
-            told.append((write(part.per_s, "rate"), write(load.per_s, "rate")))
-        if load.latency and len(lengths_s) >= 100 and not 1.0 / APART < lengths_s.mean() / load.latency.mean_s < APART:
-            told.append((f"a mean of {write(float(lengths_s.mean()), 'time')}", write(load.latency.mean_s, "time")))
-        for traces, other in told:
+        if load.per_s and not 1.0 / MAX_RATIO < part.per_s / load.per_s < MAX_RATIO:
+            conflicts.append((write(part.per_s, "rate"), write(load.per_s, "rate")))
+        if (
+            load.latency
+            and len(lengths_s) >= 100
+            and not 1.0 / MAX_RATIO < lengths_s.mean() / load.latency.mean_s < MAX_RATIO
+        ):
+            conflicts.append(
+                (f"a mean of {write(float(lengths_s.mean()), 'time')}", write(load.latency.mean_s, "time"))
+            )
+        for traces, other in conflicts:
             yield f"{name}: {traces} in the traces, {other} in {load.why}. The scenario uses the first."

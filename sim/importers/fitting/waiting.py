@@ -1,6 +1,6 @@
-"""Where requests waited, and for what: threads of a service, or a pool of its callers.
+"""Find where requests waited for a thread of a service, or for a connection pool of its callers.
 
-Waits that a limit explains are taken out of the recording, since the simulation makes them anew.
+Waits that a limit explains are subtracted from the recording, because the simulation reproduces them.
 """
 
 from __future__ import annotations
@@ -18,30 +18,32 @@ from sim.importers.fitting.limits import DetectedLimit, Parts
 from sim.importers.fitting.pools import find_pools, gaps_before_attempts
 from sim.importers.fitting.recording import Recording, group_rows, rows_by_group
 
-BETTER = 1.15
-"""Pools of callers are taken instead of the server's threads if they explain so many times as much."""
+MIN_IMPROVEMENT = 1.15
+"""Factor by which callers' pools must explain more waiting than the server's threads in order to be preferred."""
 
 
-def waiting_of(
+def find_limits(
     recording: Recording, length_s: float, is_sampled: bool, event_loops: Container[str] = ()
 ) -> ObservedLimits:
-    """Find limits and take their waits out of the recording. Sampled traces do not show how many were at work.
+    """Find limits and subtract their waits from the recording. Sampled traces do not show concurrency.
 
     `event_loops` are services without threads: their requests wait for the loop, which looks like a single worker.
     """
-    return _Search(recording, length_s).waiting(is_sampled, event_loops)
+    return _LimitSearch(recording, length_s).waiting(is_sampled, event_loops)
 
 
-def outside_s(recording: Recording) -> np.ndarray:
-    """Of each attempt: how much longer it took than its visit. Lengths are right even where clocks differ. nan where
-    there is no visit, or where the caller gave up before its end."""
+def time_outside_server_s(recording: Recording) -> np.ndarray:
+    """Return how much longer each attempt took than its visit, which is immune to clock skew.
+
+    The result is NaN if there is no visit, or if the caller gave up before its end.
+    """
     attempts, visits = recording.attempts, recording.visits
     more_s = attempts.length_s - visits.length_s[attempts.served]
     is_known = (attempts.served >= 0) & ~(attempts.failed & ~visits.failed[attempts.served]) & (more_s > -1e-3)
     return np.where(is_known & (visits.instance[attempts.served] >= 0), np.maximum(more_s, 0.0), np.nan)
 
 
-class _Connections(NamedTuple):
+class _ConnectionPool(NamedTuple):
     """A pool that a caller waits for within its spans."""
 
     caller: int
@@ -50,34 +52,34 @@ class _Connections(NamedTuple):
     is_per_server: bool
 
 
-class _Search:
+class _LimitSearch:
     def __init__(self, recording: Recording, length_s: float) -> None:
         self.recording, self.length_s, self.found = recording, length_s, ObservedLimits(length_s)
         self.names, self.service_of = recording.services()
         visits, attempts = recording.visits, recording.attempts
-        self.excess_s = outside_s(recording)
-        """Of each attempt: how much longer it was outside its server than the quickest of its kind."""
+        self.excess_s = time_outside_server_s(recording)
+        """For each attempt, its time outside the server beyond that of the fastest attempts of its kind."""
         for _, rows in group_rows(visits.endpoint[attempts.visit], attempts.callee, among=~np.isnan(self.excess_s)):
             self.excess_s[rows] -= np.quantile(self.excess_s[rows], 0.1) if self.excess_s[rows].any() else np.nan
         self.made_by = np.full(len(visits) + 1, -1)
         self.made_by[attempts.served] = np.arange(len(attempts))
         self.into: dict[int, list[tuple[int, np.ndarray]]] = {}
-        """By service: each of its callers, with the attempts."""
-        is_call = np.array([of.role != "consumes" for of in recording.endpoints])[attempts.callee] & (
+        """The callers of each service, each with its attempts."""
+        is_call = np.array([endpoint.role != "consumes" for endpoint in recording.endpoints])[attempts.callee] & (
             attempts.visit >= 0
         )
         ends = self.service_of[visits.endpoint[attempts.visit]], self.service_of[attempts.callee]
         for (caller, callee), rows in group_rows(*ends, among=is_call):
             self.into.setdefault(callee, []).append((caller, rows))
         self.slacks_s = dict.fromkeys(self.names, clocks.FINE_S)
-        """By service: of the clocks that gave the times of its visits."""
+        """The resolution of the clocks that timed each service's visits."""
         for (service,), rows in group_rows(self.service_of[visits.endpoint], among=visits.instance >= 0):
             self.slacks_s[self.names[service]] = clocks.clock_resolution_s(visits.start_s[rows])
         for service, callers in self.into.items():
             if self._is_untraced(callers[0][1]):
-                self.slacks_s[self.names[service]] = max(self.slacks_s[self.names[of]] for of, _ in callers)
+                self.slacks_s[self.names[service]] = max(self.slacks_s[self.names[caller]] for caller, _ in callers)
         self.slack_s = clocks.FINE_S
-        """Of the service that is being searched."""
+        """The clock resolution of the service that is being searched."""
 
     def waiting(self, is_sampled: bool, event_loops: Container[str]) -> ObservedLimits:
         recording, visits = self.recording, self.recording.visits
@@ -85,15 +87,15 @@ class _Search:
         for (service,), rows in served.items():
             count = count_instances(recording, [rows[part] for part in rows_by_group(visits.instance[rows])])
             self.found.capacities[self.names[service]] = ObservedCapacity(count, 0, 0.0)
-        callers = {caller for of in self.into.values() for caller, _ in of}
+        callers = {caller for incoming in self.into.values() for caller, _ in incoming}
         for (service,), rows in served.items():
             parts, capacity = rows_by_group(visits.instance[rows]), self.found.capacities[self.names[service]]
             role = recording.endpoints[visits.endpoint[rows[0]]].role
             self.slack_s = self.slacks_s[self.names[service]]
             if not is_sampled and role != "job" and self.names[service] not in event_loops:
-                is_found = role != "untraced" and self._threads(service, rows, parts, capacity)
+                is_found = role != "untraced" and self._search_before_spans(service, rows, parts, capacity)
                 if not is_found and role != "consumes" and service not in callers:
-                    self._inside(service, rows, parts, capacity)
+                    self._search_inside_spans(service, rows, parts, capacity)
             capacity.most = int(
                 limits.concurrency_at_starts(visits.start_s[rows], visits.end_s[rows], parts, self.slack_s)[0].max()
             )
@@ -103,16 +105,18 @@ class _Search:
         self.found.slacks_s = self.slacks_s
         return self.found
 
-    def _threads(self, service: int, rows: np.ndarray, parts: Parts, capacity: ObservedCapacity) -> bool:
-        """A wait before the server's span: for its threads, or within the client's span for a connection."""
+    def _search_before_spans(self, service: int, rows: np.ndarray, parts: Parts, capacity: ObservedCapacity) -> bool:
+        """Search for waits before the server span, for a thread or a connection. Return whether a limit was found."""
         visits, excess_s = self.recording.visits, np.append(self.excess_s, np.nan)[self.made_by[rows]]
         times, gap_s = (visits.start_s[rows], visits.end_s[rows]), np.maximum(np.nan_to_num(excess_s), 0.0)
         is_unknown = np.isnan(excess_s)
-        limit = _if_longer(limits.limit_from_delayed_starts(*times, gap_s, 1 * is_unknown, parts, self.slack_s), gap_s)
+        limit = _if_waits_are_real(
+            limits.limit_from_delayed_starts(*times, gap_s, 1 * is_unknown, parts, self.slack_s), gap_s
+        )
         if pools := self._pools(service, self._connections, limit):
             for pool in pools:
                 visits.waited_s[self.recording.attempts.served[pool.calls]] = pool.limit.waited_s
-                self._keep(service, pool)
+                self._add_pool(service, pool)
             return True
         if limit is None and np.mean(is_unknown & (self.made_by[rows] >= 0)) > 0.5:
             limit = self._without_clients(rows, parts)
@@ -133,9 +137,10 @@ class _Search:
         return gaps_before_attempts(self.recording)
 
     def _without_clients(self, rows: np.ndarray, parts: Parts) -> DetectedLimit | None:
-        """Where no client writes a span, the wait for a thread looks like its own time. It becomes part of the call."""
+        """Detect a thread limit without client spans. The wait looks like the caller's self time, and is moved into the
+        call."""
         visits, calls = self.recording.visits, self.made_by[rows]
-        gap_s, kind = (np.where(calls >= 0, of[calls], 0) for of in self._gaps[:2])
+        gap_s, kind = (np.where(calls >= 0, column[calls], 0) for column in self._gaps[:2])
         if limit := limits.limit_from_delayed_starts(
             visits.start_s[rows], visits.end_s[rows], gap_s, kind, parts, self.slack_s
         ):
@@ -150,10 +155,11 @@ class _Search:
             2.0 * float(np.abs(np.quantile(excess_s, [0.01, 0.3])).max()),
         )
         times = attempts.start_s[calls] + gap_s, attempts.end_s[calls]
-        return _if_longer(limits.limit_from_delayed_starts(*times, gap_s, 0 * calls, parts, slack_s), gap_s)
+        return _if_waits_are_real(limits.limit_from_delayed_starts(*times, gap_s, 0 * calls, parts, slack_s), gap_s)
 
-    def _inside(self, service: int, rows: np.ndarray, parts: Parts, capacity: ObservedCapacity) -> None:
-        """A wait within the spans of a service that calls nobody. If only its clients write spans, it may be theirs."""
+    def _search_inside_spans(self, service: int, rows: np.ndarray, parts: Parts, capacity: ObservedCapacity) -> None:
+        """Search for waits within the spans of a service without callees. If it is untraced, they may be for callers'
+        pools."""
         visits, served = self.recording.visits, self.recording.attempts.served
 
         def search(rows: np.ndarray, parts: Parts) -> DetectedLimit | None:
@@ -169,7 +175,7 @@ class _Search:
             pools = self._pools(service, lambda calls, parts: search(served[calls], parts), limit)
         for pool in pools:
             take_out(served[pool.calls], pool.limit)
-            self._keep(service, pool)
+            self._add_pool(service, pool)
         if limit is not None and not pools:
             take_out(rows, limit)
             capacity.workers, capacity.waits, capacity.is_inside = limit.size, limit.waits, True
@@ -177,29 +183,35 @@ class _Search:
 
     def _pools(
         self, service: int, search: Callable[[np.ndarray, Parts], DetectedLimit | None], threads: DetectedLimit | None
-    ) -> list[_Connections]:
-        """Of each caller one pool, or one for each server; nothing if the threads explain as much."""
+    ) -> list[_ConnectionPool]:
+        """Return each caller's pool (shared, or per server), or an empty list if the threads explain as much
+        waiting."""
         visits, attempts, found = self.recording.visits, self.recording.attempts, []
         for caller, calls in self.into.get(service, ()):
             calls = calls[~np.isnan(self.excess_s[calls]) | self._is_untraced(calls)]
             ends, best = (visits.instance[attempts.visit[calls]], visits.instance[attempts.served[calls]]), None
             for count in range(1, 2 + bool(np.ptp(ends[1]))) if len(calls) >= MIN_STARTS else ():
                 limit = search(calls, rows_by_group(*ends[:count]))
-                if limit and limit.explains > (BETTER * best.limit.explains if best else 0.0):
-                    best = _Connections(caller, calls, limit, count == 2)
+                if limit and limit.explains > (MIN_IMPROVEMENT * best.limit.explains if best else 0.0):
+                    best = _ConnectionPool(caller, calls, limit, count == 2)
             found += [best] if best else []
-        return found if sum(of.limit.explains for of in found) > (BETTER * threads.explains if threads else 0.0) else []
+        return (
+            found
+            if sum(pool.limit.explains for pool in found) > (MIN_IMPROVEMENT * threads.explains if threads else 0.0)
+            else []
+        )
 
     def _is_untraced(self, calls: np.ndarray) -> bool:
         return self.recording.endpoints[int(self.recording.attempts.callee[calls[0]])].role == "untraced"
 
-    def _keep(self, service: int, pool: _Connections) -> None:
+    def _add_pool(self, service: int, pool: _ConnectionPool) -> None:
         held_s = float(self.recording.visits.length_s[self.recording.attempts.served[pool.calls]].sum())
         self.found.add_pool(self.names[pool.caller], self.names[service], pool.limit, held_s, pool.is_per_server)
 
 
-def _if_longer(limit: DetectedLimit | None, gap_s: np.ndarray) -> DetectedLimit | None:
-    """A slow way back looks like a wait too. Real waits are longer than nearly all other ways."""
+def _if_waits_are_real(limit: DetectedLimit | None, gap_s: np.ndarray) -> DetectedLimit | None:
+    """Return the limit if its waits exceed nearly all other gaps, else None. A slow response path looks like a wait
+    too."""
     if limit is None or not (waited := limit.waited_s > 0.0).any():
         return None
     is_longer = np.median(gap_s[waited]) > np.quantile(gap_s[~waited], 0.9) if not waited.all() else True

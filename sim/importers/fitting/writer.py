@@ -9,7 +9,7 @@ from pathlib import Path as FilePath
 from typing import Any
 
 from sim.core.errors import ScenarioErrors
-from sim.importers.fitting.yaml_text import Path, Said, inside, so_many, text_of
+from sim.importers.fitting.yaml_text import Commented, Path, count_with_noun, format_yaml, unwrapped
 from sim.importers.known import Fact, SystemFacts, SystemPart, UncertainRange
 from sim.scenario import Scenario, load_text
 
@@ -32,14 +32,14 @@ class Service:
 
 
 @dataclass(frozen=True)
-class Written:
+class WrittenScenario:
     text: str
     scenario: Scenario
     lines: dict[Path, int]
-    """The line of each key that has one of its own."""
+    """The line number of each key that has its own line."""
 
 
-class Writer:
+class ScenarioWriter:
     """Builds the document of a scenario.
 
     Args:
@@ -51,75 +51,88 @@ class Writer:
         self.system, self.settings, self.warnings = system, dict(settings), list[str]()
         tree: dict[str, Any] = {"scenario": name}
         if any(path[0] == "variants" for path in system.sections):
-            tree["variants"] = Said({"as_it_is": {}}, is_block=True)
+            tree["variants"] = Commented({"as_it_is": {}}, is_block=True)
         if any(path[0] == "stores" for path in system.sections):
-            tree["stores"] = Said({}, is_block=True)
+            tree["stores"] = Commented({}, is_block=True)
         for path, fact in system.sections.items():
             parent = tree
             for key in path[:-1]:
-                parent = inside(parent.setdefault(key, {}))
-            parent[path[-1]] = _said(fact)
-        tree["services"] = Said({name: self._service(part) for name, part in system.parts.items()}, is_block=True)
-        tree["traffic"] = Said({name: _said(fact) for name, fact in system.traffic.items()}, is_block=True)
+                parent = unwrapped(parent.setdefault(key, {}))
+            parent[path[-1]] = _annotated(fact)
+        tree["services"] = Commented({name: self._service(part) for name, part in system.parts.items()}, is_block=True)
+        tree["traffic"] = Commented({name: _annotated(fact) for name, fact in system.traffic.items()}, is_block=True)
         order = [*FIRST, *(key for key in tree if key not in FIRST + LAST), *LAST]
         self.tree = {key: tree[key] for key in order if key in tree}
 
-    def _service(self, part: SystemPart) -> Said:
-        keys = {key: _said(part.keys[key]) for key in sorted(part.keys, key=_rank)}
-        calls = {callee: {key: _said(fact) for key, fact in policy.items()} for callee, policy in part.calls.items()}
+    def _service(self, part: SystemPart) -> Commented:
+        keys = {key: _annotated(part.keys[key]) for key in sorted(part.keys, key=_rank)}
+        calls = {
+            callee: {key: _annotated(fact) for key, fact in policy.items()} for callee, policy in part.calls.items()
+        }
         if calls := {callee: policy for callee, policy in calls.items() if policy}:
-            keys["calls"] = Said(calls, is_block=True)
+            keys["calls"] = Commented(calls, is_block=True)
         endpoints = {
-            name: Said(handler.steps, handler.comment, handler.is_block, handler.basis)
+            name: Commented(handler.steps, handler.comment, handler.is_block, handler.basis)
             for name, handler in part.handlers.items()
         }
         keys |= (
-            {"steps": endpoints["main"]} if list(endpoints) == ["main"] else {"endpoints": Said(endpoints, "", True)}
+            {"steps": endpoints["main"]}
+            if list(endpoints) == ["main"]
+            else {"endpoints": Commented(endpoints, "", True)}
         )
         source, remarks = "; ".join(filter(None, (part.origin, *part.remarks))), list[str]()
         if part.observed and (part.observed.has_limit or "concurrency" not in part.keys):
             remarks.append(f"limit: {part.observed.limit}")
         basis = max(handler.basis for handler in part.handlers.values())
-        return Said(keys, "; ".join(filter(None, (source, *remarks))), True, basis, source if part.origin else "")
+        return Commented(keys, "; ".join(filter(None, (source, *remarks))), True, basis, source if part.origin else "")
 
-    def write(self, above: list[str], file: str, folder: FilePath | None) -> Written:
-        """Return the text below these comment lines, and the scenario that it reads as. Raises: ScenarioErrors."""
+    def write(self, above: list[str], file: str, folder: FilePath | None) -> WrittenScenario:
+        """Return the scenario's text, headed by the comment lines `above`, and the loaded scenario. Raises:
+        ScenarioErrors."""
         while True:
-            text, lines = text_of(self.tree | self._appendix(), above)
+            text, lines = format_yaml(self.tree | self._unknowns_and_origins(), above)
             try:
-                return Written(text, load_text(text, file, folder=folder, tries_play=not self.settings), lines)
+                return WrittenScenario(text, load_text(text, file, folder=folder, tries_play=not self.settings), lines)
             except ScenarioErrors as errors:
-                blamed = {path: message for message in errors.messages for path in islice(self._blamed(message), 1)}
+                blamed = {
+                    path: message for message in errors.messages for path in islice(self._suspect_settings(message), 1)
+                }
                 if not blamed:
                     raise
                 for path, message in blamed.items():
                     self._drop(path, message.split(": ", 2)[-1].partition("; ")[0])
 
-    def _appendix(self) -> dict[str, Said]:
+    def _unknowns_and_origins(self) -> dict[str, Commented]:
         unknowns = dict(self.system.unknowns)
         for name, part in self.system.parts.items():
             unknowns |= {("services", name, key): unknown for key, unknown in part.unknowns.items()}
-        ranges = {_key(path): Said(_given(unknown), is_line=True) for path, unknown in unknowns.items()}
+        ranges = {
+            _dotted_key(path): Commented(_set_fields(unknown), is_line=True) for path, unknown in unknowns.items()
+        }
         sections = (
             origin for key, value in self.tree.items() if key not in UNLABELLED for origin in _origins(value, (key,))
         )
-        found = {"unknowns": Said(ranges, "what the data cannot decide; delete a line once you know", is_block=True)}
-        return (found if ranges else {}) | {"origins": Said(dict(sections), "how each value is known", is_block=True)}
+        found = {
+            "unknowns": Commented(ranges, "what the data cannot decide; delete a line once you know", is_block=True)
+        }
+        return (found if ranges else {}) | {
+            "origins": Commented(dict(sections), "how each value is known", is_block=True)
+        }
 
-    def _blamed(self, message: str) -> Iterator[Path]:
+    def _suspect_settings(self, message: str) -> Iterator[Path]:
         """Yield the settings that an error of the scenario may be about, the nearest first."""
-        place = next((word for word in message.split(": ") if word.split(".")[0] in self.tree), "")
+        location = next((word for word in message.split(": ") if word.split(".")[0] in self.tree), "")
         for path in self.settings:
-            if f"{place}.".startswith(f"{_key(path)}.") or place.startswith(f"{_key(path)}["):
+            if f"{location}.".startswith(f"{_dotted_key(path)}.") or location.startswith(f"{_dotted_key(path)}["):
                 yield path
-        yield from (path for path in reversed(self.settings) if _key(path[:-1]) == place)
+        yield from (path for path in reversed(self.settings) if _dotted_key(path[:-1]) == location)
 
     def _drop(self, path: Path, reason: str) -> None:
-        what = f"{path[-1]} of {path[1]}" if len(path) > 2 else path[-1]
-        self.warnings.append(f"Left out: {what} ({self.settings.pop(path).why}): {reason}.")
+        setting = f"{path[-1]} of {path[1]}" if len(path) > 2 else path[-1]
+        self.warnings.append(f"Left out: {setting} ({self.settings.pop(path).why}): {reason}.")
         parent = self.tree
         for key in path[:-1]:
-            parent = inside(parent[str(key)])
+            parent = unwrapped(parent[str(key)])
         del parent[str(path[-1])]
 
     def summary(self, part: SystemPart) -> Service:
@@ -129,7 +142,7 @@ class Writer:
         )
         limits = [f"{cores.value['limit']} CPU"] if cores and "limit" in cores.value else []
         if serving and isinstance(serving.value, dict):
-            limits.append(so_many(serving.value["threads"]["workers"], "thread"))
+            limits.append(count_with_noun(serving.value["threads"]["workers"], "thread"))
         limit, pools = ", ".join([*limits, *(["autoscaled"] if scaler else [])]), dict[str, str]()
         callees = [callee for callee in part.calls if "." not in callee]
         if observed := part.observed:
@@ -140,29 +153,29 @@ class Writer:
         return Service(part.name, instances, part.per_s, limit, calls)
 
 
-def _said(fact: Fact) -> Said:
-    return Said(fact.value, fact.why, fact.is_block, fact.basis)
+def _annotated(fact: Fact) -> Commented:
+    return Commented(fact.value, fact.why, fact.is_block, fact.basis)
 
 
 def _rank(key: str) -> int:
     return {"instances": -1, "consume": 1}.get(key, 0)
 
 
-def _key(path: Path) -> str:
+def _dotted_key(path: Path) -> str:
     return ".".join(map(str, path))
 
 
-def _given(unknown: UncertainRange) -> dict[str, Any]:
+def _set_fields(unknown: UncertainRange) -> dict[str, Any]:
     return {key: value for key, value in asdict(unknown).items() if value is not None}
 
 
 def _origins(value: Any, path: Path, inherited: str = "") -> Iterator[tuple[str, Any]]:
-    """Yield the origin of each value that has another one than the mapping that it is in."""
-    if isinstance(value, Said) and value.basis is not None:
+    """Yield the origin of each value whose basis differs from that of its parent mapping."""
+    if isinstance(value, Commented) and value.basis is not None:
         if value.source:
-            yield _key(path), Said({"basis": value.basis.label, "source": value.source}, is_line=True)
+            yield _dotted_key(path), Commented({"basis": value.basis.label, "source": value.source}, is_line=True)
         elif value.basis.label != inherited:
-            yield _key(path), value.basis.label
+            yield _dotted_key(path), value.basis.label
         inherited = value.basis.label
-    for key, item in inside(value).items() if isinstance(inside(value), dict) else ():
+    for key, item in unwrapped(value).items() if isinstance(unwrapped(value), dict) else ():
         yield from _origins(item, (*path, key), inherited)

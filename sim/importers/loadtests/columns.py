@@ -1,4 +1,4 @@
-"""What the columns of a plain CSV file mean, judged by their names."""
+"""Identify the columns of a plain CSV file by their names."""
 
 from __future__ import annotations
 
@@ -27,14 +27,14 @@ def split_unit(key: str) -> tuple[str, float | None]:
     return key, None
 
 
-def matching(keys: Iterable[str], pattern: str, *, has_unit: bool = False) -> list[str]:
+def matching_columns(keys: Iterable[str], pattern: str, *, has_unit: bool = False) -> list[str]:
     """Return the keys that match the pattern; with `has_unit`, a unit of time may follow."""
     return [key for key in keys if key and re.fullmatch(pattern, split_unit(key)[0] if has_unit else key)]
 
 
 def only_column(table: Table, pattern: str, meaning: str, *, has_unit: bool = False) -> str | None:
     """Return the column with this meaning, or None. Raises: DsimError if there are several."""
-    keys = matching(table.names, pattern, has_unit=has_unit)
+    keys = matching_columns(table.names, pattern, has_unit=has_unit)
     if len(keys) > 1:
         first, second = (table.names[key] for key in keys[:2])
         raise DsimError(f"columns {first} and {second}: both may be {meaning}; remove or rename one of them")

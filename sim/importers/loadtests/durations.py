@@ -10,7 +10,7 @@ _SECONDS = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "μs": 1e-6, "ms": 1e-3, "s": 1
 _PART = re.compile(r"(\d+(?:\.\d+)?)(ns|[uµμm]s|[smh])")
 
 
-def seconds(text: str) -> float:
+def parse_seconds(text: str) -> float:
     """Parse a duration such as `685.2µs`, `1.50m` or `1m30s`. Raises: DsimError."""
     if not text or _PART.sub("", text):
         raise DsimError(f"got {text[:20] or 'nothing'} as a duration; must be such as 12.5ms or 1m30s")

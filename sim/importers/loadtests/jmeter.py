@@ -22,12 +22,12 @@ _TRANSACTION = "Number of samples in transaction"
 
 
 def is_csv(head: str) -> bool:
-    """Tell whether a file begins like a JTL file in CSV."""
+    """Return whether a file begins like a JTL file in CSV."""
     return find_header(head, _is_header) is not None
 
 
 def is_xml(head: str) -> bool:
-    """Tell whether a file begins like a JTL file in XML."""
+    """Return whether a file begins like a JTL file in XML."""
     return head.lstrip().startswith("<") and "<testResults" in head[:1000]
 
 

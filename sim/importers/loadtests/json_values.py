@@ -1,4 +1,4 @@
-"""JSON values that follow each other in a text, on single lines or indented."""
+"""Parse a sequence of concatenated JSON values, on single lines or indented."""
 
 from __future__ import annotations
 

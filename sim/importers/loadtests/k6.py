@@ -29,13 +29,13 @@ Samples = dict[str, np.ndarray]
 
 
 def is_json(head: str) -> bool:
-    """Tell whether a file begins like the output of `--out json`."""
+    """Return whether a file begins like the output of `--out json`."""
     first = head.lstrip().partition("\n")[0]
     return first.startswith("{") and bool(re.search(r'"type"\s*:\s*"(Metric|Point)"', first)) and '"metric"' in first
 
 
 def is_csv(head: str) -> bool:
-    """Tell whether a file begins like the output of `--out csv`."""
+    """Return whether a file begins like the output of `--out csv`."""
     return find_header(head, _is_header) is not None
 
 
@@ -88,7 +88,7 @@ def _stages(samples: Samples, source: str) -> list[Stage]:
         raise DsimError(NO_REQUESTS)
     is_coarse = bool((durations[:, 0] == np.round(durations[:, 0])).all())
     latency_s = durations[:, 1] / 1000.0
-    start_s = (_spread(durations[:, 0]) if is_coarse else durations[:, 0]) - latency_s
+    start_s = (_spread_within_seconds(durations[:, 0]) if is_coarse else durations[:, 0]) - latency_s
     requests = Requests(start_s, latency_s, durations[:, 2] > 0.0)
     dropped = samples["dropped_iterations"]
     if not len(dropped) and _is_closed(vus):
@@ -96,7 +96,7 @@ def _stages(samples: Samples, source: str) -> list[Stage]:
         latest = np.clip(np.searchsorted(vus[:, 0], start_s), 0, len(vus) - 1)
         return cut_into_stages(replace(requests, users=np.maximum(vus[latest, 1], 1.0)), source)
     per_iteration = len(durations) / max(samples["iterations"][:, 1].sum(), 1.0) if len(samples["iterations"]) else 1.0
-    dropped_s = _spread(dropped[:, 0]) if is_coarse else dropped[:, 0]
+    dropped_s = _spread_within_seconds(dropped[:, 0]) if is_coarse else dropped[:, 0]
     repeats = np.diff(np.round(np.cumsum(dropped[:, 1] * per_iteration)), prepend=0.0).astype(np.int64)
     workers = round(vus[:, 1].max()) if len(vus) else 0
     requests = replace(requests, dropped_s=np.repeat(dropped_s, repeats), max_in_flight=workers or None)
@@ -104,7 +104,7 @@ def _stages(samples: Samples, source: str) -> list[Stage]:
     return cut_into_stages(replace(requests, paced=True if per_iteration < 1.05 else None), source)
 
 
-def _spread(times_s: np.ndarray) -> np.ndarray:
+def _spread_within_seconds(times_s: np.ndarray) -> np.ndarray:
     """Spread the samples of each whole second evenly over that second, in the order of the file."""
     order = np.argsort(times_s, kind="stable")
     _, first, inverse, counts = np.unique(times_s[order], return_index=True, return_inverse=True, return_counts=True)
@@ -118,7 +118,7 @@ def _spread(times_s: np.ndarray) -> np.ndarray:
 
 
 def _is_closed(vus: np.ndarray) -> bool:
-    """Tell whether the active VUs follow a plan. With an arrival rate, their number goes up and down at random."""
+    """Return whether the active VUs follow a plan. With an arrival rate, their number goes up and down at random."""
     active = vus[np.argsort(vus[:, 0], kind="stable"), 1]
     if not len(active) or np.mean(active == 0.0) > 0.2:
         return False

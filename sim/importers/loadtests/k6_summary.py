@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests.durations import seconds
+from sim.importers.loadtests.durations import parse_seconds
 from sim.importers.loadtests.json_values import json_values
 from sim.importers.loadtests.k6 import NO_REQUESTS
 from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s, with_mixed_latencies
@@ -19,7 +19,7 @@ Metrics = Mapping[str, Mapping[str, float]]
 """The statistics of each metric. Times are in milliseconds."""
 
 STEADY = 0.7
-"""A test counts as one steady load if this share of its most VUs was active on average."""
+"""A test counts as one steady load if this share of its maximum VUs was active on average."""
 _SUCCESSFUL = "http_req_duration{expected_response:true}"
 _COLOR = re.compile(r"\x1b\[[0-9;]*m")
 _LINE = re.compile(r"^[ ✓✗]*(\w+|\{ expected_response:true \})\.{2,}: *(.*)$", re.MULTILINE)
@@ -27,13 +27,13 @@ _SAMPLES = "run k6 with --out json=FILE and give that file"
 
 
 def is_json(head: str) -> bool:
-    """Tell whether a file begins like a summary in JSON."""
+    """Return whether a file begins like a summary in JSON."""
     is_summary = '"root_group"' in head or re.search(r'"http_req_\w+"\s*:\s*\{', head)
     return head.lstrip().startswith("{") and bool(is_summary)
 
 
 def is_text(head: str) -> bool:
-    """Tell whether a file begins like what k6 prints on the terminal."""
+    """Return whether a file begins like what k6 prints on the terminal."""
     return bool(re.search(r"^[ ✓✗]*http_req_duration\.{2,}:|^ +execution: local$", _COLOR.sub("", head), re.MULTILINE))
 
 
@@ -59,7 +59,7 @@ def read_text(text: str, source: str) -> list[Stage]:
 def _statistics(name: str, text: str) -> dict[str, float]:
     pairs = re.findall(r"([\w().]+)=(\S+)", text)
     if name in ("http_req_duration", _SUCCESSFUL, "iteration_duration"):
-        return {key: 1000.0 * seconds(value) for key, value in pairs if key != "count"}
+        return {key: 1000.0 * parse_seconds(value) for key, value in pairs if key != "count"}
     if name == "vus" or name == "vus_max":
         return {key: float(value) for key, value in pairs}
     if name == "http_req_failed":

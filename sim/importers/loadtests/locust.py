@@ -22,17 +22,17 @@ TOTALS_ONLY = "does not say how many users ran, so it is taken as one steady rat
 
 
 def is_history(head: str) -> bool:
-    """Tell whether a file begins like `_stats_history.csv`."""
+    """Return whether a file begins like `_stats_history.csv`."""
     return find_header(head, _is_history_header) is not None
 
 
 def is_statistics(head: str) -> bool:
-    """Tell whether a file begins like `_stats.csv`."""
+    """Return whether a file begins like `_stats.csv`."""
     return find_header(head, _is_statistics_header) is not None
 
 
 def is_error_list(head: str) -> bool:
-    """Tell whether a file begins like `_failures.csv` or `_exceptions.csv`, which have no stages."""
+    """Return whether a file begins like `_failures.csv` or `_exceptions.csv`, which have no stages."""
     return head.startswith(("Method,Name,Error,Occurrences", "Count,Message,Traceback,Nodes"))
 
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from sim.importers.loadtests.columns import durations_s, matching, only_column, split_unit, unread_columns
+from sim.importers.loadtests.columns import durations_s, matching_columns, only_column, split_unit, unread_columns
 from sim.importers.loadtests.plain_stages import USERS, is_header_of_stages
 from sim.importers.loadtests.requests import Requests, cut_into_stages
 from sim.importers.loadtests.stage import Stage
@@ -23,13 +23,13 @@ _FAILURES = ("", "false", "no", "error", "err", "fail", "failed", "failure", "ti
 
 
 def is_csv(head: str) -> bool:
-    """Tell whether a file begins like a table of requests."""
+    """Return whether a file begins like a table of requests."""
     return find_header(head, _is_header) is not None
 
 
 def _is_header(keys: Sequence[str]) -> bool:
-    has_time = matching(keys, f"{_START}|{_END}", has_unit=True)
-    return bool(has_time and matching(keys, _LATENCY, has_unit=True)) and not is_header_of_stages(keys)
+    has_time = matching_columns(keys, f"{_START}|{_END}", has_unit=True)
+    return bool(has_time and matching_columns(keys, _LATENCY, has_unit=True)) and not is_header_of_stages(keys)
 
 
 def read_csv(text: str, source: str) -> list[Stage]:
@@ -39,7 +39,7 @@ def read_csv(text: str, source: str) -> list[Stage]:
     time = start or only_column(table, _END, "the end of a request", has_unit=True)
     latency = only_column(table, _LATENCY, "the latency", has_unit=True)
     assert time is not None and latency is not None
-    statuses, users = matching(table.names, _STATUS), only_column(table, USERS, "the number of users")
+    statuses, users = matching_columns(table.names, _STATUS), only_column(table, USERS, "the number of users")
     is_ok = np.ones(len(table.rows), np.bool_)
     for status in statuses:
         is_ok &= _successes(table, status)

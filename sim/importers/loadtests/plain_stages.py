@@ -11,7 +11,7 @@ from itertools import pairwise
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests.columns import durations_s, matching, only_column, split_unit, unread_columns
+from sim.importers.loadtests.columns import durations_s, matching_columns, only_column, split_unit, unread_columns
 from sim.importers.loadtests.stage import Stage, think_time_s
 from sim.importers.loadtests.table import Table, find_header, read_table
 
@@ -27,7 +27,7 @@ _SUCCESSES = r"(success|successes)(_(rate|ratio|share))?(_(pct|percent))?"
 _COUNT = r"n|count|requests|samples|total_requests|request_count"
 _OTHER_TIMES = {"duration_s": "duration|length|test_duration", "think_s": "think|think_time", "timeout_s": "timeout"}
 _MEAN = 0.0
-"""Stands for the mean among the quantiles."""
+"""Sentinel that selects the mean where a quantile is expected."""
 
 
 def _statistic(key: str) -> float | None:
@@ -44,16 +44,16 @@ def _statistic(key: str) -> float | None:
 
 
 def is_header_of_stages(keys: Sequence[str]) -> bool:
-    """Tell whether the columns have a load, and a statistic that was measured under it."""
-    rates, users = matching(keys, f"{_RATE}|{_THROUGHPUT}"), matching(keys, f"{USERS}|threads")
+    """Return whether the columns have a load, and a statistic that was measured under it."""
+    rates, users = matching_columns(keys, f"{_RATE}|{_THROUGHPUT}"), matching_columns(keys, f"{USERS}|threads")
     has_latency = any(_statistic(key) is not None for key in keys)
-    if rates and (matching(keys, _LATENCY_WORDS, has_unit=True) or matching(keys, _ERRORS)):
-        return has_latency or not matching(keys, "status|code|status_code")
+    if rates and (matching_columns(keys, _LATENCY_WORDS, has_unit=True) or matching_columns(keys, _ERRORS)):
+        return has_latency or not matching_columns(keys, "status|code|status_code")
     return bool((rates or users) and has_latency) or len(rates) + min(len(users), 1) > 1
 
 
 def is_csv(head: str) -> bool:
-    """Tell whether a file begins like a table of stages."""
+    """Return whether a file begins like a table of stages."""
     return find_header(head, is_header_of_stages) is not None
 
 
@@ -74,7 +74,7 @@ class _Columns:
         self.notes: list[str] = []
         self.nothing: np.ndarray = np.full(len(table.rows), np.nan)
         # "load" and "threads" also mean other things, so they only count where nothing else gives the load.
-        has_other_load = any(key != "load" for key in matching(table.names, f"{_RATE}|{USERS}"))
+        has_other_load = any(key != "load" for key in matching_columns(table.names, f"{_RATE}|{USERS}"))
         self.rate_key = self._find(rf"(?!load$)({_RATE})" if has_other_load else _RATE, "the offered rate")
         self.users_key = self._find(USERS if self.rate_key else f"{USERS}|threads", "the number of users")
         self.rate_per_s = self._rates(self.rate_key)
@@ -118,7 +118,7 @@ class _Columns:
             if (statistic := _statistic(key)) is not None and keys.setdefault(statistic, key) != key:
                 first = self.table.names[keys[statistic]]
                 raise DsimError(f"columns {first} and {name}: are the same statistic; remove one of them")
-        if not keys and (vague := matching(self.table.names, _LATENCY_WORDS, has_unit=True)):
+        if not keys and (vague := matching_columns(self.table.names, _LATENCY_WORDS, has_unit=True)):
             name = self.table.names[vague[0]]
             raise DsimError(f"column {name}: may be a mean or a percentile; rename it to mean_ms, p50_ms or p99_ms")
         self.used += keys.values()
@@ -131,8 +131,10 @@ class _Columns:
         return found
 
     def _error_shares(self) -> np.ndarray:
-        errors = matching(self.table.names, _ERRORS)
-        key = min(errors or matching(self.table.names, _SUCCESSES), key=lambda key: "pct" not in key, default=None)
+        errors = matching_columns(self.table.names, _ERRORS)
+        key = min(
+            errors or matching_columns(self.table.names, _SUCCESSES), key=lambda key: "pct" not in key, default=None
+        )
         if key is None:
             return self.nothing
         self.used.append(key)

@@ -20,7 +20,7 @@ NEEDED = (
 )
 
 
-class Format(NamedTuple):
+class LoadTestFormat(NamedTuple):
     """A file format. `recognizes` gets the start of a file, and `read` its whole text and its name for messages."""
 
     name: str
@@ -29,28 +29,28 @@ class Format(NamedTuple):
 
 
 FORMATS = (
-    Format("k6 JSON", k6.is_json, k6.read_json),
-    Format("k6 summary", k6_summary.is_json, k6_summary.read_json),
-    Format("vegeta JSON", vegeta.is_json, vegeta.read_json),
-    Format("vegeta report", vegeta.is_json_report, vegeta.read_json_report),
-    Format("vegeta results", vegeta.is_binary, vegeta.refuse_binary),
-    Format("JMeter XML", jmeter.is_xml, jmeter.read_xml),
-    Format("k6 summary", k6_summary.is_text, k6_summary.read_text),
-    Format("wrk", wrk.is_text, wrk.read_text),
-    Format("vegeta report", vegeta.is_text_report, vegeta.read_text_report),
-    Format("vegeta CSV", vegeta.is_csv, vegeta.read_csv),
-    Format("k6 CSV", k6.is_csv, k6.read_csv),
-    Format("Locust history", locust.is_history, locust.read_history),
-    Format("Locust statistics", locust.is_statistics, locust.read_statistics),
-    Format("Locust errors", locust.is_error_list, lambda text, source: []),
-    Format("JMeter CSV", jmeter.is_csv, jmeter.read_csv),
-    Format("CSV of stages", plain_stages.is_csv, plain_stages.read_csv),
-    Format("CSV of requests", plain_requests.is_csv, plain_requests.read_csv),
+    LoadTestFormat("k6 JSON", k6.is_json, k6.read_json),
+    LoadTestFormat("k6 summary", k6_summary.is_json, k6_summary.read_json),
+    LoadTestFormat("vegeta JSON", vegeta.is_json, vegeta.read_json),
+    LoadTestFormat("vegeta report", vegeta.is_json_report, vegeta.read_json_report),
+    LoadTestFormat("vegeta results", vegeta.is_binary, vegeta.refuse_binary),
+    LoadTestFormat("JMeter XML", jmeter.is_xml, jmeter.read_xml),
+    LoadTestFormat("k6 summary", k6_summary.is_text, k6_summary.read_text),
+    LoadTestFormat("wrk", wrk.is_text, wrk.read_text),
+    LoadTestFormat("vegeta report", vegeta.is_text_report, vegeta.read_text_report),
+    LoadTestFormat("vegeta CSV", vegeta.is_csv, vegeta.read_csv),
+    LoadTestFormat("k6 CSV", k6.is_csv, k6.read_csv),
+    LoadTestFormat("Locust history", locust.is_history, locust.read_history),
+    LoadTestFormat("Locust statistics", locust.is_statistics, locust.read_statistics),
+    LoadTestFormat("Locust errors", locust.is_error_list, lambda text, source: []),
+    LoadTestFormat("JMeter CSV", jmeter.is_csv, jmeter.read_csv),
+    LoadTestFormat("CSV of stages", plain_stages.is_csv, plain_stages.read_csv),
+    LoadTestFormat("CSV of requests", plain_requests.is_csv, plain_requests.read_csv),
 )
 """The first format that recognizes a file reads it."""
 
 
-def format_of(file: Path) -> Format | None:
+def format_of(file: Path) -> LoadTestFormat | None:
     """Return the format of a load test's result, or None for any other file. Raises: DsimError."""
     data = first_bytes(file, HEAD_BYTES)
     head = data.decode(encoding_of(data), "replace").replace("\r\n", "\n").replace("\r", "\n")
@@ -81,10 +81,10 @@ def read_load_test(file: str | Path) -> list[Stage]:
 
 def read_load_tests(files: Iterable[str | Path]) -> list[Stage]:
     """Return the distinct stages of several files. Raises: DsimError."""
-    return distinct([read_load_test(file) for file in dict.fromkeys(files)])
+    return distinct_stages([read_load_test(file) for file in dict.fromkeys(files)])
 
 
-def distinct(tests: Sequence[Sequence[Stage]]) -> list[Stage]:
+def distinct_stages(tests: Sequence[Sequence[Stage]]) -> list[Stage]:
     """Return the stages of all tests. A test that was saved in several formats counts once, in its most detailed."""
     has_history = any(not stage.is_open for test in tests for stage in test)
     kept: list[Sequence[Stage]] = []

@@ -13,7 +13,7 @@ from dataclasses import replace
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests.durations import seconds
+from sim.importers.loadtests.durations import parse_seconds
 from sim.importers.loadtests.json_values import json_values, timestamp_s
 from sim.importers.loadtests.requests import Requests, cut_into_stages
 from sim.importers.loadtests.stage import QUANTILES, Stage, with_mixed_latencies
@@ -28,27 +28,27 @@ def _has_keys(head: str, *keys: str) -> bool:
 
 
 def is_json(head: str) -> bool:
-    """Tell whether a file begins like results in JSON."""
+    """Return whether a file begins like results in JSON."""
     return _has_keys(head, "seq", "code", "timestamp", "latency", "bytes_out")
 
 
 def is_csv(head: str) -> bool:
-    """Tell whether a file begins like results in CSV, which have no header."""
+    """Return whether a file begins like results in CSV, which have no header."""
     return bool(_CSV_ROW.match(head.lstrip()))
 
 
 def is_binary(head: str) -> bool:
-    """Tell whether a file begins like results in Go's gob encoding, which starts with the names of the fields."""
+    """Return whether a file begins like results in Go's gob encoding, which starts with the names of the fields."""
     return "\0" in head[:200] and all(name in head[:300] for name in ("Result", "Timestamp", "Latency", "BytesOut"))
 
 
 def is_json_report(head: str) -> bool:
-    """Tell whether a file begins like the output of `vegeta report -type=json`."""
+    """Return whether a file begins like the output of `vegeta report -type=json`."""
     return _has_keys(head, "latencies", "50th", "requests", "success")
 
 
 def is_text_report(head: str) -> bool:
-    """Tell whether a file begins like the output of `vegeta report`."""
+    """Return whether a file begins like the output of `vegeta report`."""
     return bool(_REPORT_START.search(head))
 
 
@@ -97,8 +97,10 @@ def read_text_report(text: str, source: str) -> list[Stage]:
         }
         count, rate_per_s = int(lines["Requests"]["total"]), float(lines["Requests"]["rate"])
         success = float(lines["Success"]["ratio"].rstrip("%")) / 100.0
-        latencies_s = {name: seconds(value) for name, value in lines["Latencies"].items()}
-        stages.append(_stage(source, count, rate_per_s, success, seconds(lines["Duration"]["total"]), latencies_s))
+        latencies_s = {name: parse_seconds(value) for name, value in lines["Latencies"].items()}
+        stages.append(
+            _stage(source, count, rate_per_s, success, parse_seconds(lines["Duration"]["total"]), latencies_s)
+        )
     return _numbered(stages)
 
 

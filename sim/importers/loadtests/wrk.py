@@ -9,7 +9,7 @@ import re
 from dataclasses import replace
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests.durations import seconds
+from sim.importers.loadtests.durations import parse_seconds
 from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s, with_mixed_latencies
 
 _START = re.compile(r"^\s*Running \S+ test @ .*\n\s*(\d+) threads and (\d+) connections", re.MULTILINE)
@@ -20,7 +20,7 @@ _RATE_OPTION = re.compile(r"\bwrk2?\b.*\s(?:-R\s*|--rate[=\s]\s*)(\d+)([kM]?)\b"
 
 
 def is_text(head: str) -> bool:
-    """Tell whether a file begins like the output of wrk or wrk2."""
+    """Return whether a file begins like the output of wrk or wrk2."""
     return bool(_START.search(head))
 
 
@@ -43,12 +43,12 @@ def _stage(report: str, source: str, connections: int, rate_option: re.Match[str
         raise DsimError("has a run without completed requests; was it interrupted, or was the server down?")
     responses = int(total[1])
     printed_rate = re.search(r"Requests/sec:\s*([\d.]+)", report)
-    per_s = (float(printed_rate[1]) if printed_rate else 0.0) or responses / seconds(total[2])
+    per_s = (float(printed_rate[1]) if printed_rate else 0.0) or responses / parse_seconds(total[2])
     *broken, timeouts = map(int, match.groups()) if (match := _SOCKET_ERRORS.search(report)) else (0, 0)
     bad_status = int(match[1]) if (match := re.search(r"Non-2xx or 3xx responses: (\d+)", report)) else 0
     recorded = report.partition("Uncorrected Latency")[0]
     percentiles = {round(float(percent) / 100.0, 6): value for percent, value in _PERCENTILE.findall(recorded)}
-    count, mean_s = responses + sum(broken), seconds(latency[1])
+    count, mean_s = responses + sum(broken), parse_seconds(latency[1])
     think_s = think_time_s(connections, per_s, mean_s)
     stage = Stage(
         source=source,
@@ -58,7 +58,7 @@ def _stage(report: str, source: str, connections: int, rate_option: re.Match[str
         throughput_per_s=per_s * (1.0 - bad_status / responses),
         count=count,
         mean_s=mean_s,
-        quantiles_s={q: seconds(percentiles[q]) for q in QUANTILES if q in percentiles},
+        quantiles_s={q: parse_seconds(percentiles[q]) for q in QUANTILES if q in percentiles},
         error_share=(bad_status + sum(broken)) / count,
     )
     if rate_option or "Thread calibration" in report or "HdrHistogram" in report:
