@@ -15,7 +15,7 @@ from sim.importers.fitting.database_times import BUSY_CORES
 from sim.importers.fitting.joining import best_supported
 from sim.importers.fitting.yaml_text import Commented, Path, count_with_noun, without_comments
 from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
-from sim.importers.manifests.calls import duration_of
+from sim.importers.manifests.calls import parse_manifest_duration
 from sim.model.forms.scalar import written
 
 TIME_TOLERANCE = 0.15
@@ -146,7 +146,7 @@ class SettingsMerger:
         observed = caller.observed
         if seen == "none" or observed is None:
             slowest_s = observed.slowest_s[callee] if observed and key == "timeout" else 0.0
-            if not slowest_s or slowest_s <= (1.0 + TIME_TOLERANCE) * (duration_of(fact.value) or math.inf):
+            if not slowest_s or slowest_s <= (1.0 + TIME_TOLERANCE) * (parse_manifest_duration(fact.value) or math.inf):
                 return fact
             conflict = f"a response after {declared_time(slowest_s)}", f"a timeout of {fact.value}"
         elif key == "retry" and _attempts(fact.value) >= observed.attempts[callee] and fact.basis > Basis.ASSUMED:
@@ -234,7 +234,7 @@ def _values_agree(seen: Any, configured: Any) -> bool:
     if isinstance(seen, dict) and isinstance(configured, dict):
         shared = seen.keys() & configured.keys()
         return bool(shared) and all(_values_agree(seen[key], configured[key]) for key in shared)
-    times_s = [duration_of(value) if isinstance(value, str) else None for value in (seen, configured)]
+    times_s = [parse_manifest_duration(value) if isinstance(value, str) else None for value in (seen, configured)]
     if times_s[0] and times_s[1]:
         return math.isclose(times_s[0], times_s[1], rel_tol=TIME_TOLERANCE)
     return bool(seen == configured)

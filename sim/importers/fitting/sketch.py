@@ -84,9 +84,8 @@ class MetricsDraft:
         unrelated = [name for name in self.graph.entries if name in self.workloads and self.workloads[name].measured]
         if len(unrelated) > 1 and not known.links:
             known.warnings.append(
-                f"The input does not show whether {listed(first_few(unrelated, 4))} call each other or share a machine. "
-                "Each got "
-                "its own users and cores, so the capacity may be several times too high; "
+                f"The input does not show whether {listed(first_few(unrelated, 4))} call each other or share a "
+                "machine. Each got its own users and cores, so the capacity may be several times too high; "
                 "add manifests or traces."
             )
         if unused := [part_name for part_name in self.graph.parts if part_name not in self.parts]:

@@ -16,7 +16,7 @@ from sim.importers.loadtests.reading import distinct_stages, format_of, read_loa
 from sim.importers.loadtests.stage import Stage
 from sim.importers.manifests.compose import read_compose
 from sim.importers.manifests.compose_files import is_compose
-from sim.importers.manifests.documents import Map, decoded, documents, label_of, text_of
+from sim.importers.manifests.documents import ManifestMap, decoded, file_label, parse_documents, read_manifest_text
 from sim.importers.manifests.kubernetes.objects import is_object, tool_needed
 from sim.importers.manifests.kubernetes.reader import read_kubernetes
 from sim.importers.manifests.nginx_syntax import is_nginx_file
@@ -76,7 +76,7 @@ def files_in(folder: Path) -> list[Path]:
     return sorted(file for file in inside if NAMED.search(file.name) or IN_FOLDERS.search(file.name))
 
 
-def read_objects(locations: Iterable[str | Path]) -> list[Map]:
+def read_objects(locations: Iterable[str | Path]) -> list[ManifestMap]:
     """Return only the Kubernetes objects among the inputs. Raises: DsimError."""
     sorting = _SourceClassifier(Monitoring(None))
     for location in dict.fromkeys(locations):
@@ -98,10 +98,10 @@ class _SourceClassifier:
     def __init__(self, monitoring: Monitoring) -> None:
         self.monitoring = monitoring
         self.traces: list[Path] = []
-        self.compose: list[tuple[Path, Map]] = []
+        self.compose: list[tuple[Path, ManifestMap]] = []
         self.nginx: list[Path] = []
         """Configurations of nginx that were named; they belong to a service of the Compose files."""
-        self.objects: list[Map] = []
+        self.objects: list[ManifestMap] = []
         """The Kubernetes objects."""
         self.load_tests: list[list[Stage]] = []
         self.unbuilt: list[str] = []
@@ -152,7 +152,7 @@ class _SourceClassifier:
         if usual:
             self.compose[first:] = usual
             others = [entry[0] for entry in found if entry not in usual and "compose" in entry[0].name]
-            self.left_out += [f"{label_of(file)}: is only read if you name it" for file in others]
+            self.left_out += [f"{file_label(file)}: is only read if you name it" for file in others]
 
     def _add_file(self, file: Path, *, is_named: bool) -> None:
         if is_protobuf(first_bytes(file, 4096)):
@@ -176,12 +176,12 @@ class _SourceClassifier:
         return None
 
     def _add_manifests(self, file: Path, *, is_named: bool) -> None:
-        text = decoded(standard_input().read()) if str(file) == STANDARD_INPUT else text_of(file)
-        found = documents(text, label_of(file))
-        if needed := next(filter(None, (tool_needed(document, label_of(file.parent)) for document in found)), ""):
+        text = decoded(standard_input().read()) if str(file) == STANDARD_INPUT else read_manifest_text(file)
+        found = parse_documents(text, file_label(file))
+        if needed := next(filter(None, (tool_needed(document, file_label(file.parent)) for document in found)), ""):
             if is_named:
                 raise DsimError(f"{file}: {needed}")
-            return self.unbuilt.append(f"{label_of(file)}: {needed}")
+            return self.unbuilt.append(f"{file_label(file)}: {needed}")
         objects = [document for document in found if is_object(document)]
         compose = [(file, document) for document in found if not is_object(document) and is_compose(document)]
         self.compose += compose

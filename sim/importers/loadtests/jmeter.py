@@ -40,7 +40,7 @@ def read_csv(text: str, source: str) -> list[Stage]:
     table = _without_duplicates(read_table(text, _is_header))
     success = [cell.lower() for cell in table.cells("success")]
     if (wrong := next((row for row, cell in enumerate(success) if cell not in ("true", "false")), None)) is not None:
-        raise table.refusal("success", wrong, "must be true or false")
+        raise table.cell_error("success", wrong, "must be true or false")
     threads = next((key for key in ("all_threads", "allthreads") if key in table), None)
     users = table.numbers(threads, is_required=True) if threads else None
     requests = Requests(

@@ -13,8 +13,8 @@ from dataclasses import replace
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests.requests import FEWEST_REQUESTS
-from sim.importers.loadtests.segments import SHORTEST_BINS, periods_of_users
+from sim.importers.loadtests.requests import MIN_REQUESTS
+from sim.importers.loadtests.segments import MIN_BINS, periods_of_users
 from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s, with_mixed_latencies
 from sim.importers.loadtests.table import Table, find_header, read_table
 
@@ -93,7 +93,7 @@ def read_history(text: str, source: str) -> list[Stage]:
         last = end - 1
         first += int(np.argmin(count[first:end]))  # --reset-stats starts the totals again after the ramp-up
         requests, duration_s = count[last] - count[first], float(time_s[last] - time_s[first])
-        if last - first < SHORTEST_BINS or requests < FEWEST_REQUESTS or duration_s <= 0.0 or not users[last]:
+        if last - first < MIN_BINS or requests < MIN_REQUESTS or duration_s <= 0.0 or not users[last]:
             continue
         error_share = float(np.clip((failures[last] - failures[first]) / requests, 0.0, 1.0))
         mean_s = float(count[last] * mean_ms[last] - count[first] * mean_ms[first]) / requests / 1000.0
@@ -112,5 +112,5 @@ def read_history(text: str, source: str) -> list[Stage]:
             stage = replace(stage, quantiles_s=_percentiles_s(table, int(order[last])))
         stages.append(with_mixed_latencies(stage))
     if not stages:
-        raise DsimError(f"has no period of steady load with at least {FEWEST_REQUESTS} requests; test for longer")
+        raise DsimError(f"has no period of steady load with at least {MIN_REQUESTS} requests; test for longer")
     return stages

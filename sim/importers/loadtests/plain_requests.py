@@ -45,7 +45,7 @@ def read_csv(text: str, source: str) -> list[Stage]:
         is_ok &= _successes(table, status)
     latency_s = durations_s(table, latency)
     if (missing := np.isnan(latency_s) & is_ok).any():
-        raise table.refusal(latency, int(missing.argmax()), "must be the latency of this successful request")
+        raise table.cell_error(latency, int(missing.argmax()), "must be the latency of this successful request")
     latency_s, time_s = np.nan_to_num(latency_s), table.times_s(time, split_unit(time)[1])
     active = table.numbers(users, is_required=True) if users else None
     stages = cut_into_stages(Requests(time_s if start else time_s - latency_s, latency_s, is_ok, active), source)
@@ -65,9 +65,9 @@ def _successes(table: Table, key: str) -> np.ndarray:
         elif cell in _FAILURES or re.match(r"([145]\d\d|0+|-1)\b", cell):
             verdicts[cell] = False
         else:
-            raise table.refusal(key, cells.index(cell), "must be an HTTP status, ok, error or timeout")
+            raise table.cell_error(key, cells.index(cell), "must be an HTTP status, ok, error or timeout")
     if set(cells) == {""}:
-        raise table.refusal(key, 0, "the whole column is empty; fill it in or remove it")
+        raise table.cell_error(key, 0, "the whole column is empty; fill it in or remove it")
     if not is_flag and set(cells) == {"0"}:
-        raise table.refusal(key, 0, "0 may be gRPC's OK or a failed connection; write ok or error")
+        raise table.cell_error(key, 0, "0 may be gRPC's OK or a failed connection; write ok or error")
     return np.array([verdicts[cell] for cell in cells])

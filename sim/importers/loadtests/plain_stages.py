@@ -109,7 +109,7 @@ class _Columns:
         if (
             wrong := next((row for row, cell in enumerate(cells) if re.search(r"\d\s*[a-z]+$|:", cell)), None)
         ) is not None:
-            raise self.table.refusal(key, wrong, "must be a number of requests a second, such as 1500")
+            raise self.table.cell_error(key, wrong, "must be a number of requests a second, such as 1500")
         return np.asarray(self.table.parse(key, cells, 1.0) / np.where(per_minute, 60.0, 1.0))
 
     def _latencies_s(self) -> dict[float, np.ndarray]:
@@ -127,7 +127,7 @@ class _Columns:
         for lower, higher in pairwise(quantiles):
             if (wrong := found[higher] < found[lower]).any():
                 allowed = f"must be at least {self.table.names[keys[lower]]}; are the units of both columns right?"
-                raise self.table.refusal(keys[higher], int(wrong.argmax()), allowed)
+                raise self.table.cell_error(keys[higher], int(wrong.argmax()), allowed)
         return found
 
     def _error_shares(self) -> np.ndarray:
@@ -145,7 +145,7 @@ class _Columns:
         else:
             shares = self._shares_without_unit(key, values)
         if (shares > 1.0).any():
-            raise self.table.refusal(key, int((shares > 1.0).argmax()), "must not be more than all requests")
+            raise self.table.cell_error(key, int((shares > 1.0).argmax()), "must not be more than all requests")
         return np.asarray(shares if errors else 1.0 - shares)
 
     def _shares_without_unit(self, key: str, values: np.ndarray) -> np.ndarray:
@@ -172,9 +172,9 @@ class _Columns:
         rate_per_s, users, throughput_per_s = map(cell, (self.rate_per_s, self.users, self.throughput_per_s))
         if not users and not rate_per_s:
             key = self.rate_key or self.users_key or self.used[0]
-            raise self.table.refusal(key, row, "must be above 0; each row needs a rate or a number of users")
+            raise self.table.cell_error(key, row, "must be above 0; each row needs a rate or a number of users")
         if users and users != round(users):
-            raise self.table.refusal(self.users_key or "", row, "must be a whole number of users")
+            raise self.table.cell_error(self.users_key or "", row, "must be a whole number of users")
         latencies_s = {q: value for q, values in self.latencies_s.items() if (value := cell(values))}
         mean_s, error_share = latencies_s.pop(_MEAN, None), cell(self.error_share)
         think_s = cell(self.times_s["think_s"])

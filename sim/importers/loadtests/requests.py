@@ -9,13 +9,13 @@ from dataclasses import dataclass, field, replace
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.importers.loadtests.segments import SHORTEST_BINS, Period, periods_of_rate, periods_of_users
+from sim.importers.loadtests.segments import MIN_BINS, Period, periods_of_rate, periods_of_users
 from sim.importers.loadtests.stage import QUANTILES, Stage, think_time_s
 
-MOST_BINS = 900
-FEWEST_REQUESTS = 20
+MAX_BINS = 900
+MIN_REQUESTS = 20
 """A period with fewer requests is not a stage."""
-SHORTEST_STEP = 8
+MIN_STEP_BINS = 8
 """In a closed test, a change of the rate for fewer bins is a stall or the end of the test, and not a stage."""
 LONGEST_PAUSE_S = 30.0
 """A longer time without requests separates two runs in one file."""
@@ -47,17 +47,19 @@ class Requests:
 
 def cut_into_stages(requests: Requests, source: str) -> list[Stage]:
     """Return one stage for each period of steady load. Raises: DsimError if there are too few requests."""
-    if len(requests.start_s) < FEWEST_REQUESTS:
-        raise DsimError(f"has {len(requests.start_s)} requests; at least {FEWEST_REQUESTS} are needed")
+    if len(requests.start_s) < MIN_REQUESTS:
+        raise DsimError(f"has {len(requests.start_s)} requests; at least {MIN_REQUESTS} are needed")
     requests = requests.select(np.argsort(requests.start_s, kind="stable"))
     gaps_s = np.diff(requests.start_s)
     pause_s = max(LONGEST_PAUSE_S, 50.0 * float(np.median(gaps_s)), 2.0 * float(requests.latency_s.max()))
     stages: list[Stage] = []
     for rows in np.split(np.arange(len(requests.start_s)), np.flatnonzero(gaps_s > pause_s) + 1):
-        if len(rows) >= FEWEST_REQUESTS:
-            stages += _without_recoveries(list(_Run(requests.select(rows), source, requests.start_s[0]).stages()))
+        if len(rows) >= MIN_REQUESTS:
+            stages += _without_recoveries(
+                list(_ContinuousRun(requests.select(rows), source, requests.start_s[0]).stages())
+            )
     if not stages:
-        raise DsimError(f"has no period of steady load with at least {FEWEST_REQUESTS} requests; test for longer")
+        raise DsimError(f"has no period of steady load with at least {MIN_REQUESTS} requests; test for longer")
     return stages
 
 
@@ -67,10 +69,10 @@ def _without_recoveries(stages: list[Stage]) -> list[Stage]:
     for stage in stages:
         before = kept[-1] if kept else None
         if before and before.rate_per_s and stage.rate_per_s and stage.rate_per_s < before.rate_per_s:
-            calm = min(kept, key=lambda other: other.mean_s or math.inf)
+            fastest = min(kept, key=lambda other: other.mean_s or math.inf)
             was_overloaded = (before.throughput_per_s or 0.0) < 0.85 * before.rate_per_s
-            fails_more = (stage.error_share or 0.0) > (calm.error_share or 0.0) + 0.02
-            if was_overloaded and (fails_more or (stage.mean_s or math.inf) > 3.0 * (calm.mean_s or 0.0)):
+            fails_more = (stage.error_share or 0.0) > (fastest.error_share or 0.0) + 0.02
+            if was_overloaded and (fails_more or (stage.mean_s or math.inf) > 3.0 * (fastest.mean_s or 0.0)):
                 note = f"Left out {stage.source}: it began with the backlog of an overload."
                 kept[-1] = replace(before, notes=(*before.notes, note))
                 continue
@@ -78,21 +80,21 @@ def _without_recoveries(stages: list[Stage]) -> list[Stage]:
     return kept
 
 
-class _Run:
+class _ContinuousRun:
     """Requests without a long pause, sorted by their start."""
 
     def __init__(self, requests: Requests, source: str, origin_s: float) -> None:
         self.requests, self.source, self.origin_s = requests, source, origin_s
         start_s = requests.start_s
         self.end_s = start_s + requests.latency_s
-        self.timeout_s = _timeout_s(requests)
+        self.timeout_s = _infer_timeout_s(requests)
         length_s = float(start_s[-1] - start_s[0])
         if length_s <= 0.0:
             raise DsimError("all requests have the same time; must have the time at which each request was sent")
         # Times in whole seconds stand for the second that follows them.
         is_coarse = bool((start_s == np.round(start_s)).all())
         length_s += 1.0 if is_coarse else length_s / (len(start_s) - 1)
-        bin_s = float(math.ceil(length_s / MOST_BINS))
+        bin_s = float(math.ceil(length_s / MAX_BINS))
         self.edges_s = start_s[0] + bin_s * np.arange(max(round(length_s / bin_s), 1) + 1)
         self.edges_s[-1] = start_s[0] + length_s
         self.is_coarse = is_coarse
@@ -100,9 +102,9 @@ class _Run:
     def stages(self) -> Iterator[Stage]:
         periods = self._periods()
         for first, last in periods:
-            if last - first < SHORTEST_BINS and len(periods) > 1:
+            if last - first < MIN_BINS and len(periods) > 1:
                 continue
-            if last - first >= 2 * SHORTEST_BINS:  # the load may change anywhere within the bins at an edge
+            if last - first >= 2 * MIN_BINS:  # the load may change anywhere within the bins at an edge
                 first, last = first + (first > 0), last - (last < len(self.edges_s) - 1)
             if stage := self._stage(float(self.edges_s[first]), float(self.edges_s[last])):
                 yield stage
@@ -118,7 +120,7 @@ class _Run:
             return periods
         found = []
         for first, last in periods:  # with a fixed number of users, a timer may still change the rate
-            steps = [(first + a, first + b) for a, b in periods_of_rate(counts[first:last]) if b - a >= SHORTEST_STEP]
+            steps = [(first + a, first + b) for a, b in periods_of_rate(counts[first:last]) if b - a >= MIN_STEP_BINS]
             found += steps if len(steps) > 1 else [(first, last)]
         return found
 
@@ -126,7 +128,7 @@ class _Run:
         requests, duration_s = self.requests, to_s - from_s
         rows = slice(*np.searchsorted(requests.start_s, [from_s, to_s]))
         latency_s, is_ok = requests.latency_s[rows], requests.is_ok[rows]
-        if len(latency_s) < FEWEST_REQUESTS:
+        if len(latency_s) < MIN_REQUESTS:
             return None
         dropped = int(((requests.dropped_s >= from_s) & (requests.dropped_s < to_s)).sum())
         count, good_s = len(latency_s) + dropped, latency_s[is_ok]
@@ -165,7 +167,7 @@ class _Run:
         return most if is_full and self.timeout_s is None else None
 
 
-def _timeout_s(requests: Requests) -> float | None:
+def _infer_timeout_s(requests: Requests) -> float | None:
     """Return the time after which many requests failed, if no request succeeded much later."""
     failed_s, good_s = requests.latency_s[~requests.is_ok], requests.latency_s[requests.is_ok]
     if len(failed_s) < 5:

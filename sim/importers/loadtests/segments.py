@@ -10,26 +10,26 @@ from itertools import pairwise
 
 import numpy as np
 
-MOST_PERIODS = 12
-SHORTEST_BINS = 3
+MAX_PERIODS = 12
+MIN_BINS = 3
 SAME_LOAD = 0.12
 """Neighbouring periods are one if their loads differ by less than this share."""
 
 Period = tuple[int, int]
-"""The first bin, and the one after the last."""
+"""A range of bins: the first one, and the one after the last."""
 
 
 def periods_of_rate(counts: np.ndarray) -> list[Period]:
     """Return the periods of steady rate, given the number of requests in each of equally long bins."""
     size = len(counts)
-    if size < 2 * SHORTEST_BINS:
+    if size < 2 * MIN_BINS:
         return [(0, size)]
     total = np.concatenate([[0.0], np.cumsum(counts)])
     penalty = _dispersion(counts) * (np.log(size) + 4.0)
     best, previous = np.full(size + 1, np.inf), np.zeros(size + 1, np.int64)
     best[0] = 0.0
-    for end in range(SHORTEST_BINS, size + 1):
-        starts = np.arange(end - SHORTEST_BINS + 1)
+    for end in range(MIN_BINS, size + 1):
+        starts = np.arange(end - MIN_BINS + 1)
         requests = total[end] - total[starts]
         costs = best[starts] + penalty - requests * np.log(np.maximum(requests, 1e-9) / (end - starts))
         best[end], previous[end] = costs.min(), costs.argmin()
@@ -65,7 +65,7 @@ def _merged(periods: list[Period], loads: np.ndarray) -> list[Period]:
         gaps = np.abs(np.diff(means)) / np.maximum(np.maximum(means[1:], means[:-1]), 1e-9)
         shorter = np.minimum(lengths[1:], lengths[:-1])
         losses = np.diff(means) ** 2 * lengths[1:] * lengths[:-1] / (lengths[1:] + lengths[:-1])
-        if len(lengths) > MOST_PERIODS:
+        if len(lengths) > MAX_PERIODS:
             pair = losses.argmin()
         elif (mergeable := (gaps < SAME_LOAD) & ((shorter < 30) | (gaps < SAME_LOAD / 2))).any():
             pair = np.where(mergeable, gaps, np.inf).argmin()

@@ -46,7 +46,7 @@ class Stage:
     max_in_flight: int | None = None
     """The most requests that the tester of an open stage could have outstanding, if it reached that limit."""
     notes: tuple[str, ...] = ()
-    """What the reader had to assume, as full sentences."""
+    """The assumptions that the reader made, as full sentences."""
 
     def __post_init__(self) -> None:
         if (self.rate_per_s is None) == (self.users is None):
@@ -72,7 +72,7 @@ def think_time_s(users: float, requests_per_s: float, mean_latency_s: float) -> 
 
 
 def with_mixed_latencies(stage: Stage) -> Stage:
-    """Return a stage whose tester reports one latency for successful and failed requests, without it if many failed."""
+    """Drop a stage's latencies if many requests failed, for testers that mix successful and failed requests in them."""
     if (stage.error_share or 0.0) <= 1.0 - MOSTLY_SUCCESSFUL:
         return stage
     note = f"The latencies of {stage.source} include many failed requests, so only its throughput and errors are used."

@@ -16,21 +16,21 @@ from sim.core.distributions.cells import Unclear, read_cells
 from sim.core.distributions.layouts import SEPARATORS
 from sim.core.errors import DsimError
 
-MOST_TITLE_ROWS = 12
+MAX_TITLE_ROWS = 12
 MISSING = frozenset(("", "-", "–", "—", "n/a", "#n/a", "na", "nan", "null", "none"))
 """Cells that hold no value, in lower case."""
 _EPOCH_S = (6e8, 5e9)
-"""Unix times from 1989 to 2128, which tell their unit by their magnitude."""
+"""Unix times from 1989 to 2128, whose unit can be detected from their magnitude."""
 _TOTALS = frozenset(("total", "totals", "grand total", "sum", "average", "mean", "avg"))
 _COMMENT = re.compile(r"```|#(?![A-Z]+[/!?])")
 """A comment or a Markdown fence, but not an error of a spreadsheet such as #DIV/0!."""
 _LONGEST_TEST_S = 7 * 86400.0
 
 HeaderTest = Callable[[Sequence[str]], bool]
-"""Tells from the keys of a row's cells whether the row is the header of a format."""
+"""A predicate on the column keys of a row: whether the row is the header of a format."""
 
 
-def key_of(name: str) -> str:
+def column_key(name: str) -> str:
     """Return the name of a column in snake case: `Errors (%)` and `errorsPct` give `errors_pct`."""
     name = re.sub(r"(?<=[a-z])(?=[A-Z])", "_", name.strip()).lower()
     name = re.sub("[µμ]", "u", name).replace("%", " pct ").replace("/", " per ")
@@ -41,17 +41,17 @@ def find_header(text: str, is_header: HeaderTest) -> tuple[str, int] | None:
     """Return the separator and the number of lines above the header, or None if no early line is such a header."""
     if text[:100].lstrip().startswith(("{", "[")):  # JSON, whose lines may have thousands of commas
         return None
-    for number, line in enumerate(text[: 1 << 16].split("\n")[:MOST_TITLE_ROWS]):
+    for number, line in enumerate(text[: 1 << 16].split("\n")[:MAX_TITLE_ROWS]):
         for separator in sorted((sign for sign in SEPARATORS if sign in line), key=line.count, reverse=True):
             cells = next(csv.reader([line.replace("\r", "")], delimiter=separator, skipinitialspace=True))
-            if is_header([key_of(cell) for cell in cells]):
+            if is_header([column_key(cell) for cell in cells]):
                 return separator, number
     return None
 
 
 @dataclass(frozen=True)
 class Table:
-    """The rows below a header. Columns are addressed by their `key_of`, and `lines` counts from 1."""
+    """The rows below a header. Columns are addressed by their `column_key`, and `lines` counts from 1."""
 
     names: dict[str, str]
     """The name of each column as the file has it."""
@@ -74,7 +74,7 @@ class Table:
         lines = [line for line, is_kept in zip(self.lines, keep, strict=True) if is_kept]
         return Table(self.names, self.columns, rows, lines, self.separator)
 
-    def refusal(self, key: str, row: int, allowed: str) -> DsimError:
+    def cell_error(self, key: str, row: int, allowed: str) -> DsimError:
         """Return the error for one cell. Only the start of the cell is quoted, and never a URL."""
         cell = self.cells(key)[row]
         shown = "a URL" if re.search(r"://|[?@]", cell) else cell[:30] or "nothing"
@@ -95,10 +95,10 @@ class Table:
             values[rows] = self._values(filled, scale)
         except Unclear as error:
             allowed = str(error).replace("; or write unit: in the scenario", "")
-            raise self.refusal(key, rows[error.cell], allowed) from None
+            raise self.cell_error(key, rows[error.cell], allowed) from None
         wrong = (values < 0.0) | np.isinf(values) | (np.isnan(values) & is_required)
         if wrong.any():
-            raise self.refusal(key, int(wrong.argmax()), "must be a number of at least 0")
+            raise self.cell_error(key, int(wrong.argmax()), "must be a number of at least 0")
         return values
 
     def _values(self, cells: list[str], scale: float | None) -> np.ndarray:
@@ -117,7 +117,7 @@ class Table:
         if rounded := next(
             (row for row, cell in enumerate(cells, 1) if re.search(r"^\d[.,]\d{0,7}E\+(09|1)", cell)), 0
         ):
-            raise self.refusal(key, rounded - 1, "a spreadsheet has rounded these times; give the original file")
+            raise self.cell_error(key, rounded - 1, "a spreadsheet has rounded these times; give the original file")
         values = self.numbers(key, is_required=True)
         for unit_s in (1.0, 1e-3, 1e-6, 1e-9):
             if _EPOCH_S[0] < np.median(values) * unit_s < _EPOCH_S[1]:
@@ -136,14 +136,14 @@ class Table:
             if dates.isna().any():
                 dates = pd.to_datetime(cells, format="mixed", errors="coerce", utc=True)
         if dates.isna().any():
-            raise self.refusal(key, int(dates.isna().argmax()), "must be a time such as 2025-03-01T12:00:00.250Z")
+            raise self.cell_error(key, int(dates.isna().argmax()), "must be a time such as 2025-03-01T12:00:00.250Z")
         return self._within_one_test(key, np.asarray((dates - pd.Timestamp(0, tz="UTC")).total_seconds()))
 
     def _within_one_test(self, key: str, times_s: np.ndarray) -> np.ndarray:
         distance_s = np.abs(times_s - np.median(times_s))
         if distance_s.max() > _LONGEST_TEST_S:
             allowed = "must be within a week of the other times; write dates as 2025-03-01T12:00:00.250Z"
-            raise self.refusal(key, int(distance_s.argmax()), allowed)
+            raise self.cell_error(key, int(distance_s.argmax()), allowed)
         return times_s
 
 
@@ -172,7 +172,7 @@ def read_table(text: str, is_header: HeaderTest) -> Table:
         del rows[-1], lines[-1]  # the tester was still writing
     if not rows:
         raise DsimError("has a header but no rows; was the test stopped before its first request?")
-    keys = [key_of(name) for name in header]
+    keys = [column_key(name) for name in header]
     if repeated := next((name for name, key in zip(header, keys, strict=True) if key and keys.count(key) > 1), None):
         raise DsimError(f"has two columns named {repeated.strip()}; remove or rename one of them")
     names = {key: name.strip() for key, name in zip(keys, header, strict=True) if key}

@@ -53,7 +53,7 @@ def is_text_report(head: str) -> bool:
 
 
 def refuse_binary(text: str, source: str) -> list[Stage]:
-    """Say how to convert results in the binary encoding."""
+    """Raise an error that explains how to convert results in the binary encoding."""
     raise DsimError("is in vegeta's binary encoding; convert it with: vegeta encode FILE > results.json")
 
 

@@ -1,2 +1,1 @@
-"""Readers of files that say how a system is deployed. Each gives what it knows as a
-`sim.importers.known.SystemFacts`."""
+"""Readers of deployment manifests. Each returns the facts it finds as a `sim.importers.known.SystemFacts`."""

@@ -1,4 +1,4 @@
-"""What Compose files and Swarm's stacks tell about a system. By the Compose specification (2025)."""
+"""Read Compose files and Swarm stacks. Source: the Compose specification (2025)."""
 
 from __future__ import annotations
 
@@ -11,71 +11,72 @@ from sim.core.errors import DsimError
 from sim.core.units import format_duration
 from sim.core.words import first_few, listed
 from sim.importers.known import Fact, ServiceLink, SharedHost, SystemFacts, SystemPart
-from sim.importers.manifests.calls import Hosts, duration_of, links_of, own_stores
-from sim.importers.manifests.compose_files import Files, merged
-from sim.importers.manifests.containers import Container, Variable, describe, runs_nginx
-from sim.importers.manifests.documents import Map, label_of, text_of
+from sim.importers.manifests.calls import HostResolver, infer_links, links_to_own_stores, parse_manifest_duration
+from sim.importers.manifests.compose_files import ComposeFiles, merge_maps
+from sim.importers.manifests.containers import Container, Variable, describe_container, runs_nginx
+from sim.importers.manifests.documents import ManifestMap, file_label, read_manifest_text
 from sim.importers.manifests.mounts import mounted_files, unmounted_files
 from sim.importers.manifests.nginx import nginx_links
 from sim.importers.manifests.variables import interpolate, read_variables
 
 Value = TypeVar("Value")
-OF_SWARM = ("placement", "update_config", "endpoint_mode", "rollback_config", "mode")
+SWARM_KEYS = ("placement", "update_config", "endpoint_mode", "rollback_config", "mode")
 """Keys of `deploy` that only a Swarm reads."""
 RUNS_ONCE = re.compile(r"(.*[-_])?(init|migrate|migrations?|seed|seeder|setup|tests?)|(init|migrate|seed)[-_].*")
 IS_NOT_CALLED = re.compile(r"(.*[-_])?(consumer|worker)s?")
-"""They fetch their work. Who depends on one only wants it to run."""
+"""Names of services that pull their work. A `depends_on` on one only orders the startup, and implies no call."""
 
 
-def read_compose(files: Sequence[tuple[Path, Map]], nginx: Sequence[Path] = ()) -> SystemFacts:
-    """Read Compose files. Later files override earlier ones; `.env` stands beside the first. Raises: DsimError.
+def read_compose(files: Sequence[tuple[Path, ManifestMap]], nginx: Sequence[Path] = ()) -> SystemFacts:
+    """Read Compose files. Later files override earlier ones; `.env` is read from the first one's folder. Raises:
+    DsimError.
 
     `nginx` are configuration files that the user named; they are read as if the nginx service mounted them.
     """
-    return _Reader(files, nginx).known
+    return _ComposeReader(files, nginx).known
 
 
-class _Reader:
-    def __init__(self, files: Sequence[tuple[Path, Map]], nginx: Sequence[Path]) -> None:
+class _ComposeReader:
+    def __init__(self, files: Sequence[tuple[Path, ManifestMap]], nginx: Sequence[Path]) -> None:
         self.known = SystemFacts()
-        self.files = Files(self.known.notes)
+        self.files = ComposeFiles(self.known.notes)
         everything = self.files.services(files)
-        self.services = {name: of for name, of in everything.items() if isinstance(of, Map)}
+        self.services = {name: service for name, service in everything.items() if isinstance(service, ManifestMap)}
         self.outer = read_variables(files[0][0].parent / ".env", {})
-        self.values = {name: of.value or "" for name, of in self.outer.items()}
+        self.values = {name: variable.value or "" for name, variable in self.outer.items()}
         self.unknown: dict[str, None] = {}
-        """Variables without a value that stand where a number is needed."""
+        """Variables without a value that are used where a number is needed."""
         self.hosts: dict[str, SharedHost] = {}
-        containers = {name: self._container(of) for name, of in self.services.items()}
-        self.is_swarm = any(key in of.map("deploy") for of in self.services.values() for key in OF_SWARM)
-        self.heals = self.is_swarm or any(of.product == "autoheal" for of in containers.values())
-        self.once = self._run_once()
+        containers = {name: self._container(service) for name, service in self.services.items()}
+        self.is_swarm = any(key in service.map("deploy") for service in self.services.values() for key in SWARM_KEYS)
+        self.heals = self.is_swarm or any(container.product == "autoheal" for container in containers.values())
+        self.once = self._one_off_services()
         for name, service in self.services.items():
             self.known.parts[name] = self._part(name, service, everything.where(name), containers[name])
         self._mount_nginx(files, containers, nginx)
         self.names = self._join_brokers(containers)
         aliases = {host: part.name for part in self.known.parts.values() for host in part.also}
-        hosts = Hosts(self.known.parts, aliases | self.names)
+        hosts = HostResolver(self.known.parts, aliases | self.names)
         for name, part in self.known.parts.items():
-            guessed = links_of(part, containers[name], hosts, self._needed(self.services[name]))
+            guessed = infer_links(part, containers[name], hosts, self._startup_dependencies(self.services[name]))
             proxied = nginx_links(part, containers[name], hosts, self.known.notes, resolves_replicas=True)
             if part.role == "proxy" and proxied:
                 guessed = []
             self.known.links += {link.callee: link for link in (*guessed, *proxied)}.values()
-        self.known.links += own_stores(self.known.parts, self.known.links)
-        self._routed_by_labels(containers)
-        self.known.read.append(f"{len(self.services)} Compose service{'s' * (len(self.services) != 1)}")
+        self.known.links += links_to_own_stores(self.known.parts, self.known.links)
+        self._add_traefik_links(containers)
+        self.known.read.append(f"{len(self.services)} Compose service{'' if len(self.services) == 1 else 's'}")
         if self.unknown:
-            text = f"No value of {listed(first_few(list(self.unknown), 5))} is known, so what it sets was left out."
+            text = f"No value of {listed(first_few(list(self.unknown), 5))} is known, so the settings that use it were left out."
             self.known.warnings.append(f"{text} Write it into .env, beside {files[0][0].name}.")
 
     def _mount_nginx(
-        self, files: Sequence[tuple[Path, Map]], containers: dict[str, Container], named: Sequence[Path]
+        self, files: Sequence[tuple[Path, ManifestMap]], containers: dict[str, Container], named: Sequence[Path]
     ) -> None:
         """Give each container the texts of its nginx configuration."""
-        configs = Map()
+        configs = ManifestMap()
         for _, document in files:
-            configs = merged(configs, document.map("configs"))
+            configs = merge_maps(configs, document.map("configs"))
         paths = {
             name: list(mounted_files(service, configs, self.files.folders, self._text))
             for name, service in self.services.items()
@@ -96,17 +97,19 @@ class _Reader:
         for name, found in paths.items():
             for path in found:
                 if path.is_file():
-                    containers[name].files.append((text_of(path), label_of(path)))
+                    containers[name].files.append((read_manifest_text(path), file_label(path)))
                 else:
                     self.known.notes.append(f"{name} mounts {path.name}, which is not there, so calls may be missing.")
 
     def _join_brokers(self, containers: dict[str, Container]) -> dict[str, str]:
-        """`kafka-1` and `kafka-2` are one cluster. Gives the part of each service."""
+        """Merge brokers such as `kafka-1` and `kafka-2` into one cluster. Return the part name of each service."""
         names, firsts = {name: name for name in self.services}, dict[tuple[str, str], SystemPart]()
-        for part in [of for of in self.known.parts.values() if of.role == "broker"]:
+        for part in [candidate for candidate in self.known.parts.values() if candidate.role == "broker"]:
             first = firsts.setdefault((part.name.rstrip("-_0123456789"), containers[part.name].image), part)
             if first is not part:
-                count = sum(of.keys["instances"].value if "instances" in of.keys else 1 for of in (first, part))
+                count = sum(
+                    broker.keys["instances"].value if "instances" in broker.keys else 1 for broker in (first, part)
+                )
                 first.keys["instances"] = Fact(count, f"{first.origin} and the brokers of its name")
                 first.also += [part.name, *part.also]
                 names[self.known.parts.pop(part.name).name] = first.name
@@ -115,84 +118,100 @@ class _Reader:
     def _text(self, text: str) -> str:
         return interpolate(text, self.values, [])
 
-    def _value(self, of: Map, key: str, read: Callable[[str], Value | None], needed: str) -> Value | None:
-        """None where it is not there, or is a variable without a value. Raises: DsimError."""
+    def _value(self, mapping: ManifestMap, key: str, read: Callable[[str], Value | None], needed: str) -> Value | None:
+        """Parse the value of a key. Return None if it is absent or uses a variable without a value. Raises:
+        DsimError."""
         missing: list[str] = []
-        text = interpolate(of.text(key), self.values, missing).strip()
+        text = interpolate(mapping.text(key), self.values, missing).strip()
         self.unknown |= dict.fromkeys(missing)
-        if missing or of.get(key) is None:
+        if missing or mapping.get(key) is None:
             return None
         if (found := read(text)) is None:
-            raise DsimError(f"{of.where(key)}: {key} must be {needed}")
+            raise DsimError(f"{mapping.where(key)}: {key} must be {needed}")
         return found
 
-    def _count(self, of: Map, key: str) -> int | None:
-        return self._value(of, key, lambda text: int(text) if re.fullmatch("[0-9]{1,5}", text) else None, "a number")
+    def _count(self, mapping: ManifestMap, key: str) -> int | None:
+        return self._value(
+            mapping, key, lambda text: int(text) if re.fullmatch("[0-9]{1,5}", text) else None, "a number"
+        )
 
-    def _time(self, of: Map, key: str, usual_s: float) -> str:
-        return format_duration(self._value(of, key, duration_of, "a time, such as 1m30s") or usual_s)
+    def _time(self, mapping: ManifestMap, key: str, default_s: float) -> str:
+        return format_duration(self._value(mapping, key, parse_manifest_duration, "a time, such as 1m30s") or default_s)
 
-    def _container(self, service: Map) -> Container:
+    def _container(self, service: ManifestMap) -> Container:
         command = self._text(" ".join((*service.texts("entrypoint"), *service.texts("command"))))
         where = service.where(next((key for key in ("command", "entrypoint") if key in service), "image"))
         found = Container(self._text(service.text("image")), " ".join(command.split()), where)
         for item in service.list("env_file"):
-            name = self._text(item.text("path") if isinstance(item, Map) else item if isinstance(item, str) else "")
+            name = self._text(
+                item.text("path") if isinstance(item, ManifestMap) else item if isinstance(item, str) else ""
+            )
             folder = self.files.folders[service.places["env_file"][0]]
             found.variables |= read_variables(folder / name, self.values)
             note = f"The env_file {Path(name).name} is not there, so calls and settings may be missing."
-            self.known.notes += [note] * (not (folder / name).is_file() and note not in self.known.notes)
+            if not (folder / name).is_file() and note not in self.known.notes:
+                self.known.notes.append(note)
         given = service.map("environment")
         for name, value in given.items():
             own = Variable(self._text(value) or None if isinstance(value, str) else None, given.where(name))
             found.variables[name] = self.outer.get(name, own) if value is None else own
         return found
 
-    def _run_once(self) -> set[str]:
-        waits = [of.map("depends_on") for of in self.services.values()]
-        ended = {name for of in waits for name in of if "completed" in of.map(name).text("condition")}
+    def _one_off_services(self) -> set[str]:
+        waits = [service.map("depends_on") for service in self.services.values()]
+        ended = {
+            name
+            for dependencies in waits
+            for name in dependencies
+            if "completed" in dependencies.map(name).text("condition")
+        }
         return ended | {name for name in self.services if RUNS_ONCE.fullmatch(name)}
 
-    def _part(self, name: str, service: Map, where: str, container: Container) -> SystemPart:
+    def _part(self, name: str, service: ManifestMap, where: str, container: Container) -> SystemPart:
         part, deploy = SystemPart(name, where, is_entry=bool(service.list("ports"))), service.map("deploy")
         networks = service.map("networks")
         aliases = [alias for network in networks for alias in networks.map(network).texts("aliases")]
         part.also = [
             text
-            for of in (service.text("container_name"), service.text("hostname"), *aliases)
-            if (text := self._text(of))
+            for alias in (service.text("container_name"), service.text("hostname"), *aliases)
+            if (text := self._text(alias))
         ]
-        of, key = (deploy, "replicas") if deploy.text("replicas") else (service, "scale")
-        count = self._count(of, key)
-        if count or key not in of:
-            part.keys["instances"] = Fact(count or 1, of.where(key) if count else f"{where} has no replicas")
-        describe(part, container, needs_others=bool(service.map("depends_on")))
+        mapping, key = (deploy, "replicas") if deploy.text("replicas") else (service, "scale")
+        count = self._count(mapping, key)
+        if count or key not in mapping:
+            part.keys["instances"] = Fact(count or 1, mapping.where(key) if count else f"{where} has no replicas")
+        describe_container(part, container, needs_others=bool(service.map("depends_on")))
         if deploy.text("mode") == "global":
-            part.remarks.append("runs once on each node: write how many")
+            part.remarks.append("runs once on each node: enter the number of nodes")
         profiles = {self._text(profile) for profile in service.texts("profiles")} - {""}
         is_off = profiles and not profiles & {"*", *self.values.get("COMPOSE_PROFILES", "").split(",")}
         if count == 0 or is_off or name in self.once:
             part.role = "tool"
         self._resources(part, service)
         part.host = self._host(service)
-        self._life(part, service)
+        self._add_lifecycle(part, service)
         return part
 
-    def _resources(self, part: SystemPart, service: Map) -> None:
+    def _resources(self, part: SystemPart, service: ManifestMap) -> None:
         limits, reserved = (service.map("deploy", "resources", key) for key in ("limits", "reservations"))
-        of = limits if "cpus" in limits else service
-        limit, request = (self._value(place, "cpus", _cores, "a number of cores") for place in (of, reserved))
+        mapping = limits if "cpus" in limits else service
+        limit, request = (
+            self._value(place, "cpus", _parse_cores, "a number of cores") for place in (mapping, reserved)
+        )
         key = "cpus" if limit else "cpu_quota"
-        if not limit and service.text(key) != "-1" and (quota := self._value(service, key, _whole, "a number")):
-            of, limit = service, round(quota / (self._value(service, "cpu_period", _whole, "a number") or 100_000), 3)
-        place = of.where(key) if limit else reserved.where("cpus")
+        if not limit and service.text(key) != "-1" and (quota := self._value(service, key, _parse_integer, "a number")):
+            mapping, limit = (
+                service,
+                round(quota / (self._value(service, "cpu_period", _parse_integer, "a number") or 100_000), 3),
+            )
+        place = mapping.where(key) if limit else reserved.where("cpus")
         if cores := {key: value for key, value in (("request", request), ("limit", limit)) if value}:
             part.keys["cores"] = Fact(cores, place)
-        of, key = (limits, "memory") if "memory" in limits else (service, "mem_limit")
-        if size := self._value(of, key, _bytes, "a size, such as 300M"):
-            part.keys["memory"] = Fact({"limit": f"{size / 2**20:.10g}MiB"}, of.where(key))
+        mapping, key = (limits, "memory") if "memory" in limits else (service, "mem_limit")
+        if size := self._value(mapping, key, _parse_bytes, "a size, such as 300M"):
+            part.keys["memory"] = Fact({"limit": f"{size / 2**20:.10g}MiB"}, mapping.where(key))
 
-    def _host(self, service: Map) -> SharedHost | None:
+    def _host(self, service: ManifestMap) -> SharedHost | None:
         """Return the cores that a service runs on: those of its `cpuset`, or else the machine of all containers."""
         if not service.text("cpuset"):
             return None if self.is_swarm else SharedHost("host", "Compose runs all containers on one machine")
@@ -202,7 +221,7 @@ class _Reader:
         name = "cpus-" + "-".join(map(str, cpus))
         return self.hosts.setdefault(name, SharedHost(name, f"{service.where('cpuset')} cpuset", len(cpus)))
 
-    def _life(self, part: SystemPart, service: Map) -> None:
+    def _add_lifecycle(self, part: SystemPart, service: ManifestMap) -> None:
         if "stop_grace_period" in service:
             grace = self._time(service, "stop_grace_period", 10.0)
             part.keys["stop"] = Fact({"grace": grace}, service.where("stop_grace_period"))
@@ -212,27 +231,25 @@ class _Reader:
             probe |= {"timeout": self._time(check, "timeout", 30.0), "failures": self._count(check, "retries") or 3}
             probe |= {"initial_delay": self._time(check, "start_period", 0.0)} if "start_period" in check else {}
             if self.heals:
-                why = (
-                    f"{service.where('healthcheck')}: {'Swarm' if self.is_swarm else 'autoheal'} restarts who fails it"
-                )
+                why = f"{service.where('healthcheck')}: {'Swarm' if self.is_swarm else 'autoheal'} restarts containers that fail it"
                 part.keys["liveness_probe"] = Fact(probe, why)
             else:
-                part.remarks.append(f"its health check each {probe['period']} restarts nothing: only a Swarm would")
+                part.remarks.append(f"its health check every {probe['period']} restarts nothing: only a Swarm would")
         update = service.map("deploy", "update_config")
         if step := (self._count(update, "parallelism") or 1) if update else 0:
             surge, unavailable = (step, 0) if update.text("order") == "start-first" else (0, step)
             part.rollout = Fact({"kubernetes": {"surge": surge, "unavailable": unavailable}}, update.where())
 
-    def _needed(self, service: Map) -> dict[str, str]:
-        """Whom it waits for at its start."""
+    def _startup_dependencies(self, service: ManifestMap) -> dict[str, str]:
+        """Return the services that a service waits for at startup, each with its evidence."""
         awaited = (name for name in service.map("depends_on") if not IS_NOT_CALLED.fullmatch(name))
         named = {name: f"{service.where('depends_on')} depends_on" for name in awaited}
         named |= {text.partition(":")[0]: f"{service.where('links')} links" for text in service.texts("links")}
         return {self.names[name]: why for name, why in named.items() if name in self.services}
 
-    def _routed_by_labels(self, containers: dict[str, Container]) -> None:
-        """Traefik finds its servers by their labels."""
-        proxy = next((name for name, of in containers.items() if of.product == "traefik"), None)
+    def _add_traefik_links(self, containers: dict[str, Container]) -> None:
+        """Add links from a Traefik proxy to the services that have its labels."""
+        proxy = next((name for name, container in containers.items() if container.product == "traefik"), None)
         for name, service in self.services.items() if proxy else ():
             labels = service.map("labels") or service.map("deploy", "labels")
             texts = [*labels, *service.map("deploy").texts("labels")]
@@ -241,7 +258,7 @@ class _Reader:
                 self.known.links.append(ServiceLink(proxy, self.names[name], f"{service.where('labels')} its labels"))
 
 
-def _whole(text: str) -> int | None:
+def _parse_integer(text: str) -> int | None:
     return int(text) if re.fullmatch("[0-9]{1,9}", text) else None
 
 
@@ -256,11 +273,11 @@ def _cpu_numbers(text: str) -> list[int] | None:
     return sorted(cpus)
 
 
-def _cores(text: str) -> float | None:
+def _parse_cores(text: str) -> float | None:
     return float(text) if re.fullmatch(r"[0-9]{1,4}\.?[0-9]*|\.[0-9]+", text) else None
 
 
-def _bytes(text: str) -> float | None:
-    """Docker's units are powers of 1024."""
+def _parse_bytes(text: str) -> float | None:
+    """Parse a size in Docker's units, which are powers of 1024."""
     found = re.fullmatch(r"([0-9]{1,15}(?:\.[0-9]+)?) ?([kmgt]?)i?b?", text.lower())
     return found and float(found[1]) * 1024.0 ** " kmgt".index(found[2] or " ")

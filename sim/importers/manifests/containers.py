@@ -1,4 +1,5 @@
-"""What a container's image, command and variables tell, in any kind of manifest: what it is, and how it serves."""
+"""Infer the role and the concurrency of a container from its image, command and environment, in any kind of
+manifest."""
 
 from __future__ import annotations
 
@@ -16,7 +17,7 @@ class Container(CommandLine):
     """A container's image, command, variables and mounted configuration files."""
 
     files: list[tuple[str, str]] = field(default_factory=list)
-    """Texts of settings that are mounted into it, each with its place. They may hold secrets too."""
+    """The mounted configuration files as (text, location). They may hold secrets."""
 
 
 TOOLS = re.compile(
@@ -27,17 +28,19 @@ TOOLS = re.compile(
     r"|cp-zookeeper|consul|eureka.*|(config|discovery|admin|tracing)-server|kube-state-metrics|metrics-server"
     r"|flower|.*-backup-local|.*-cleanup"
 )
-"""They watch the system, or tell its parts where others are: no request waits for them."""
+"""Monitoring, administration and discovery products, which are not on the request path."""
 LOADS = re.compile(r".*load-?(gen|test).*|locust.*|k6|wrk2?|fortio|jmeter.*|gatling|vegeta|artillery|user-sim")
 DATABASES = re.compile(
     r"(mysql|mariadb|percona|mongo(db)?|cassandra|scylla|couchdb|couchbase|cockroach(db)?|clickhouse|elasticsearch"
     r"|opensearch|influxdb|neo4j|mssql|minio|etcd|solr|meilisearch|qdrant|dynamodb)(-server|-local|-community.*)?"
 )
-_OF_DATA = [
-    of.images for of in STORES.values() if issubclass(of, Store) and of.images and not issubclass(of, BrokerStore)
+_DATA_STORE_IMAGES = [
+    kind.images
+    for kind in STORES.values()
+    if issubclass(kind, Store) and kind.images and not issubclass(kind, BrokerStore)
 ]
-OWN_STORE = re.compile(rf"(?:(.+)[-_])?(?:db|database|mongo(?:db)?|mysql|mariadb|{'|'.join(_OF_DATA)})")
-"""The name of a server of data, after that of its owner."""
+OWN_STORE = re.compile(rf"(?:(.+)[-_])?(?:db|database|mongo(?:db)?|mysql|mariadb|{'|'.join(_DATA_STORE_IMAGES)})")
+"""Matches the name of a data store, optionally prefixed with the name of the service that owns it."""
 BROKERS = re.compile(r"redpanda|nats(-streaming)?|activemq.*|pulsar|(eclipse-)?mosquitto")
 PROXIES = {
     "nginx": {"balance": "nginx_round_robin", "timeout": "60s"},
@@ -48,30 +51,35 @@ PROXIES = {
     "caddy": {"balance": "random"},
     "kong": {"timeout": "60s"},
 }
-"""With their defaults: nginx' `proxy_read_timeout`, Envoy's `RouteAction.timeout`, Caddy's `lb_policy`, Kong's
-`read_timeout`. Only nginx's own configuration is read in full; of the others, only addresses are."""
+"""Known proxies with their default call policies.
+
+Sources: nginx's `proxy_read_timeout`, Envoy's `RouteAction.timeout`, Caddy's `lb_policy`, Kong's `read_timeout`. Only
+nginx's configuration is read in full; from the others, only addresses are.
+"""
 
 
 def is_tool(container: Container, name: str = "") -> bool:
     return any(TOOLS.fullmatch(text) for text in (container.product, name.lower()))
 
 
-def describe(part: SystemPart, container: Container, *, needs_others: bool = False) -> None:
-    """Give a part its role, and the keys that its main container tells. It has its `instances` already.
+def describe_container(part: SystemPart, container: Container, *, needs_others: bool = False) -> None:
+    """Set a part's role and the settings that its main container implies. The part has its `instances` already.
 
-    Where the image is the team's own, the part's name may tell the product: `nginx: {build: ./proxy}`. But a
-    `shop-mysql` that needs others is a program.
+    For a custom image, the part's name may identify the product: `nginx: {build: ./proxy}`. But a `shop-mysql` that
+    depends on other services is an application.
     """
     needs_others = needs_others or any(name.endswith(("_HOST", "_URL", "_URI")) for name in container.variables)
-    product = next(filter(_is_known, (container.product, part.name.lower())), container.product)
+    product = next(filter(_is_known_product, (container.product, part.name.lower())), container.product)
     part.also += [value for value, _ in [container.variables.get("OTEL_SERVICE_NAME", (None, ""))] if value]
     if is_tool(container, part.name):
         part.role = "tool"
     elif LOADS.fullmatch(product) or LOADS.fullmatch(part.name.lower()):
         part.role = "load"
-    elif kind := _store(product):
+    elif kind := _store_kind(product):
         part.role = "broker" if issubclass(kind, BrokerStore) else "database"
-        text = " ".join([container.command, *(f"{name}={of.value}" for name, of in container.variables.items())])
+        text = " ".join(
+            [container.command, *(f"{name}={variable.value}" for name, variable in container.variables.items())]
+        )
         count = part.keys["instances"].value if "instances" in part.keys else 1
         part.store = Fact({kind.kind: kind.deployed(count, text)}, container.where)
     elif DATABASES.fullmatch(product) or BROKERS.fullmatch(product):
@@ -90,7 +98,7 @@ def describe(part: SystemPart, container: Container, *, needs_others: bool = Fal
     elif OWN_STORE.fullmatch(part.name.lower()) and not needs_others:
         part.role = "database"
     else:
-        _serving(part, container)
+        _add_concurrency(part, container)
 
 
 def runs_nginx(part: SystemPart, container: Container) -> bool:
@@ -98,16 +106,18 @@ def runs_nginx(part: SystemPart, container: Container) -> bool:
     return part.role == "proxy" and bool(re.search("nginx|openresty", f"{container.image} {part.name}"))
 
 
-def _is_known(product: str) -> bool:
-    return bool(product in PROXIES or _store(product) or DATABASES.fullmatch(product) or BROKERS.fullmatch(product))
+def _is_known_product(product: str) -> bool:
+    return bool(
+        product in PROXIES or _store_kind(product) or DATABASES.fullmatch(product) or BROKERS.fullmatch(product)
+    )
 
 
-def _store(product: str) -> type[Store] | None:
+def _store_kind(product: str) -> type[Store] | None:
     kinds = (kind for kind in STORES.values() if issubclass(kind, Store) and kind.images)
     return next((kind for kind in kinds if re.fullmatch(kind.images, product)), None)
 
 
-def _serving(part: SystemPart, container: Container) -> None:
+def _add_concurrency(part: SystemPart, container: Container) -> None:
     part.server = server = infer_server(container)
     if server.language == "nodejs" and (server.processes is None or server.processes.value == 1):
         part.keys["concurrency"] = Fact("event_loop", f"{container.where} runs node")

@@ -1,7 +1,7 @@
-"""The YAML or JSON of other programs, as mappings that know their lines.
+"""Parse third-party YAML or JSON into mappings that record their line numbers.
 
-Scalars stay text, so `5000:80` is no number in base 60 and `no` is no flag; null is None. Messages name lines and never
-quote them, since these files hold secrets.
+Scalars remain text, so `5000:80` is not a base-60 number and `no` is not a boolean; null is None. Messages name lines
+and never quote them, since these files hold secrets.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ import yaml
 from sim.core.encodings import encoding_of
 from sim.core.errors import DsimError
 
-MOST_BYTES, DEEPEST = 64 << 20, 100
+MAX_BYTES, MAX_DEPTH = 64 << 20, 100
 _LOADER: Any = getattr(yaml, "CBaseLoader", yaml.BaseLoader)
 _NULL = ("", "~", "null", "Null", "NULL")
 _FENCE = re.compile(r"^```\w*[ \r]*$", re.MULTILINE)
@@ -27,8 +27,8 @@ _TEMPLATE = re.compile(
 )
 
 
-class Map(dict[str, Any]):
-    """A mapping of a file. Its methods give what is asked for, or nothing if something else stands there."""
+class ManifestMap(dict[str, Any]):
+    """A mapping with source locations. Its accessors return an empty value if a key is absent or has another type."""
 
     def __init__(self, file: str = "", line: int = 0) -> None:
         super().__init__()
@@ -36,48 +36,50 @@ class Map(dict[str, Any]):
         self.places: dict[str, tuple[str, int]] = {}
         """File and line of each key."""
         self.tags: dict[str, str] = {}
-        """Of values that have one, such as `!reset`."""
+        """The YAML tags of the values that have one, such as `!reset`."""
 
     def where(self, key: str = "") -> str:
-        """`cart.yaml:12`"""
+        """Return the location of a key, or of the mapping itself, such as `cart.yaml:12`."""
         return "{}:{}".format(*self.places.get(key, (self.file, self.line)))
 
-    def map(self, *path: str) -> Map:
+    def map(self, *path: str) -> ManifestMap:
         found: Any = self
         for key in path:
-            found = found.get(key) if isinstance(found, Map) else None
-        return found if isinstance(found, Map) else Map(self.file, self.line)
+            found = found.get(key) if isinstance(found, ManifestMap) else None
+        return found if isinstance(found, ManifestMap) else ManifestMap(self.file, self.line)
 
     def text(self, key: str) -> str:
         return found.strip() if isinstance(found := self.get(key), str) else ""
 
     def list(self, key: str) -> tuple[Any, ...]:
-        """A single text counts as a list of one."""
+        """Return a key's value as a tuple. A single string counts as a list of one."""
         found = self.get(key)
         return tuple(found) if isinstance(found, list) else (found,) if isinstance(found, str) else ()
 
-    def maps(self, key: str) -> tuple[Map, ...]:
-        return tuple(item for item in self.list(key) if isinstance(item, Map))
+    def maps(self, key: str) -> tuple[ManifestMap, ...]:
+        return tuple(item for item in self.list(key) if isinstance(item, ManifestMap))
 
     def texts(self, key: str) -> tuple[str, ...]:
         return tuple(item for item in self.list(key) if isinstance(item, str))
 
-    def take(self, key: str, other: Map) -> None:
-        """Another mapping's value, with its place."""
+    def take(self, key: str, other: ManifestMap) -> None:
+        """Copy a key's value and location from another mapping."""
         self[key], self.places[key] = other[key], other.places.get(key, (other.file, other.line))
 
 
-def label_of(file: Path) -> str:
-    """Its name in comments and messages: from the present folder if it is below, and never a whole path."""
+def file_label(file: Path) -> str:
+    """Return a file's name for comments and messages: relative to the working directory if possible, never absolute."""
     whole, here = Path(os.path.abspath(file)), Path.cwd()
     return str(whole.relative_to(here)) if whole.is_relative_to(here) else str(Path(*whole.parts[1:][-2:]))
 
 
-def text_of(file: Path) -> str:
-    """Raises: DsimError."""
+def read_manifest_text(file: Path) -> str:
+    """Return the decoded text of a file. Raises: DsimError if it is unreadable or too large."""
     try:
-        if file.stat().st_size > MOST_BYTES:
-            raise DsimError(f"{file}: has more than {MOST_BYTES >> 20} MiB; split it, or leave out what is no workload")
+        if file.stat().st_size > MAX_BYTES:
+            raise DsimError(
+                f"{file}: has more than {MAX_BYTES >> 20} MiB; split it, or remove the objects that are not workloads"
+            )
         data = file.read_bytes()
     except OSError as error:
         raise DsimError(f"{file}: cannot be read ({error.strerror})") from None
@@ -92,32 +94,39 @@ def decoded(data: bytes) -> str:
 
 
 def is_template(text: str) -> bool:
-    """Has it actions of Go's templates, outside quotes?"""
+    """Return whether a text has Go template actions outside of quotes."""
     return "{{" in text and bool(_TEMPLATE.search(text))
 
 
-def documents(text: str, file: str) -> list[Map]:
-    """Those that are mappings; anchors and `<<` are resolved. `file` is its name in messages. Raises: DsimError."""
+def parse_documents(text: str, file: str) -> list[ManifestMap]:
+    """Return the YAML documents that are mappings, with anchors and `<<` resolved. Raises: DsimError.
+
+    `file` is the name to use in messages.
+    """
     try:
-        return [found for found in _values(_as_meant(text), file) if isinstance(found, Map)]
+        return [found for found in _values(_without_paste_artifacts(text), file) if isinstance(found, ManifestMap)]
     except (yaml.YAMLError, ValueError) as error:
         if is_template(text):
             raise DsimError(f"{file}: is a template with {{{{ … }}}}; give the output of `helm template`") from None
         mark = getattr(error, "problem_mark", None)
         place = file if mark is None else f"{file}:{mark.line + 1}"
         tab = mark is not None and "\t" in "".join(text.splitlines()[mark.line : mark.line + 1])
-        raise DsimError(f"{place}: is no YAML; {'indent with spaces, not tabs' if tab else 'mend it there'}") from None
+        raise DsimError(
+            f"{place}: is not valid YAML; {'indent with spaces, not tabs' if tab else 'fix that line'}"
+        ) from None
 
 
-def _as_meant(text: str) -> str:
-    """Without what chats and web pages add, line for line; and without JSON's surrogates, which libyaml refuses."""
+def _without_paste_artifacts(text: str) -> str:
+    """Remove what pasting from chats and web pages adds, keeping line numbers, and JSON surrogates, which libyaml
+    rejects."""
     text = _FENCE.sub("", text.rstrip("\x1a\0").replace("\xa0", " "))
     text = text.partition("\nNOTES:")[0] if text.startswith("NAME: ") else text  # of `helm install --dry-run`
     return _SURROGATES.sub("\ufffd", text) if text.lstrip().startswith("{") else text
 
 
 def _values(text: str, file: str) -> Iterator[Any]:
-    """Without recursion. An alias is the anchor's own object, so aliases of aliases take no room."""
+    """Yield the value of each document, without recursion. An alias shares its anchor's object, so nesting costs no
+    memory."""
     open_: list[tuple[Any, list[Any], Any]] = []
     anchors: dict[str, Any] = {}
     event: Any
@@ -126,9 +135,11 @@ def _values(text: str, file: str) -> Iterator[Any]:
         if kind is yaml.ScalarEvent:
             value, start = None if not event.style and event.value in _NULL else event.value, event
         elif kind in (yaml.MappingStartEvent, yaml.SequenceStartEvent):
-            if len(open_) > DEEPEST:
+            if len(open_) > MAX_DEPTH:
                 raise yaml.MarkedYAMLError(problem_mark=event.start_mark)
-            open_.append((Map(file, event.start_mark.line + 1) if kind is yaml.MappingStartEvent else [], [], event))
+            open_.append(
+                (ManifestMap(file, event.start_mark.line + 1) if kind is yaml.MappingStartEvent else [], [], event)
+            )
             continue
         elif kind in (yaml.MappingEndEvent, yaml.SequenceEndEvent):
             value, _, start = open_.pop()
@@ -141,17 +152,17 @@ def _values(text: str, file: str) -> Iterator[Any]:
         if start.anchor:
             anchors[start.anchor] = value
         if open_:
-            _add(open_[-1][0], open_[-1][1], value, start)
+            _add_to_collection(open_[-1][0], open_[-1][1], value, start)
         else:
             yield value
 
 
-def _add(to: Any, key: list[Any], value: Any, event: Any) -> None:
-    """`key` holds a key and its line until its value comes."""
+def _add_to_collection(to: Any, key: list[Any], value: Any, event: Any) -> None:
+    """Add a value to a list or mapping. `key` holds a pending key and its line until the value arrives."""
     if isinstance(to, list):
         to.append(value)
     elif not key:
-        if isinstance(value, Map | list):
+        if isinstance(value, ManifestMap | list):
             raise yaml.MarkedYAMLError(problem_mark=event.start_mark)
         key += [value or "", event.start_mark.line + 1]
     else:
@@ -159,7 +170,9 @@ def _add(to: Any, key: list[Any], value: Any, event: Any) -> None:
         key.clear()
         if name == "<<":
             for other in value if isinstance(value, list) else [value]:
-                for inherited in [of for of in other if of not in to] if isinstance(other, Map) else ():
+                for inherited in (
+                    [other_key for other_key in other if other_key not in to] if isinstance(other, ManifestMap) else ()
+                ):
                     to.take(inherited, other)
             return
         to[name], to.places[name] = value, (to.file, line)

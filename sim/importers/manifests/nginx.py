@@ -13,7 +13,7 @@ from typing import Any
 from sim.core.errors import DsimError
 from sim.core.units import format_duration
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
-from sim.importers.manifests.calls import Hosts, duration_of
+from sim.importers.manifests.calls import HostResolver, parse_manifest_duration
 from sim.importers.manifests.containers import Container
 from sim.importers.manifests.nginx_syntax import Directive, is_nginx, parse
 
@@ -34,12 +34,12 @@ NOT_READ = ("limit_req", "limit_conn", "proxy_cache", "fastcgi_cache", "uwsgi_ca
 
 
 def nginx_links(
-    part: SystemPart, container: Container, hosts: Hosts, notes: list[str], *, resolves_replicas: bool
+    part: SystemPart, container: Container, hosts: HostResolver, notes: list[str], *, resolves_replicas: bool
 ) -> list[ServiceLink]:
     """Return the links that the mounted nginx files configure; none if there are no such files.
 
-    What cannot be read is added to `notes`. `resolves_replicas`: a service's name has one address for each replica, as
-    in Compose, and not the single address of a Kubernetes Service.
+    Directives that cannot be read are added to `notes`. `resolves_replicas`: a service's name has one address for each
+    replica, as in Compose, and not the single address of a Kubernetes Service.
     """
     root = Directive("", [], "")
     for text, place in container.files:
@@ -110,14 +110,14 @@ def _host(address: str, settings: Settings) -> str:
     return re.split(r"[:/$]", address.split("://", 1)[-1])[0]
 
 
-def _servers(upstream: Directive, hosts: Hosts, unread: list[Directive]) -> list[str]:
+def _servers(upstream: Directive, hosts: HostResolver, unread: list[Directive]) -> list[str]:
     """Return the service of each active `server` line. Lines that name no known service are added to `unread`."""
     found = []
     for server in (item for item in upstream.block if item.name == "server" and item.arguments):
         host = _host(server.arguments[0], {})
         if host in ("localhost", "127.0.0.1", "unix"):
             continue
-        callee = hosts.of_host(host)
+        callee = hosts.by_host(host)
         if callee is None or "backup" in server.arguments:
             unread.append(Directive("a backup server" if callee else "an unknown host", [], server.where))
         elif "down" not in server.arguments:
@@ -177,4 +177,4 @@ def _seconds(text: str) -> float | None:
     """Return an nginx time in seconds. A bare number is seconds."""
     if days := re.fullmatch("([0-9]{1,4})d", text):
         return 86400.0 * int(days[1])
-    return duration_of(f"{text}s" if text[-1:].isdigit() else text)
+    return parse_manifest_duration(f"{text}s" if text[-1:].isdigit() else text)

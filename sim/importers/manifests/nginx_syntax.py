@@ -13,7 +13,7 @@ from pathlib import Path
 
 from sim.core.errors import DsimError
 
-DEEPEST = 50
+MAX_DEPTH = 50
 _TOKEN = re.compile(
     r"""(?P<space>\s+|\#[^\n]*)|(?P<mark>[{};])|"(?P<double>(?:[^"\\]|\\.)*)"|'(?P<single>(?:[^'\\]|\\.)*)'"""
     r"""|(?P<word>(?:\$\{[^}\s]*\}|\\.|[^\s{;])+)""",
@@ -27,7 +27,7 @@ _IS_NGINX = re.compile(
 
 @dataclass
 class Directive:
-    """A directive with its arguments, its place as `file:line`, and the directives of its block."""
+    """A directive with its arguments, its location as `file:line`, and the directives of its block."""
 
     name: str
     arguments: list[str]
@@ -67,7 +67,7 @@ def parse(text: str, file: str, first_line: int = 1) -> list[Directive]:
             words = []
             if mark == "{":
                 stack.append(directive)
-            if len(stack) > DEEPEST:
+            if len(stack) > MAX_DEPTH:
                 raise _invalid(where, "blocks are nested too deeply")
         elif not token["space"]:
             where = where if words else f"{file}:{line}"

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from sim.importers.manifests.containers import Variable
-from sim.importers.manifests.documents import text_of
+from sim.importers.manifests.documents import read_manifest_text
 
 _START = re.compile(r"\$(?:(\$)|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(:?[-?+])?)")
 _LINE = re.compile(r"\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*[=:]\s*(.*)")
@@ -51,7 +51,7 @@ def _closed(text: str, at: int) -> int:
 def read_variables(file: Path, outer: Mapping[str, str]) -> dict[str, Variable]:
     """Nothing where there is no such file."""
     found, values = dict[str, Variable](), dict(outer)
-    for number, line in enumerate(text_of(file).splitlines() if file.is_file() else (), 1):
+    for number, line in enumerate(read_manifest_text(file).splitlines() if file.is_file() else (), 1):
         if said := _LINE.fullmatch(line):
             quoted = re.match(r"""'([^']*)'|"((?:[^"\\]|\\.)*)\"""", said[2])
             text = (quoted[2] or "") if quoted else re.sub(r"\s+#.*", "", said[2]).strip()

@@ -154,7 +154,7 @@ def test_circles_odd_names_and_wide_graphs_run(tmp_path) -> None:
     names = ["9.lives", "default", "no", *(f"s{n}" for n in range(14))]
     lines = [f'  "{name}": {{image: x, depends_on: {names[at + 1 :] or names[:1]}}}' for at, name in enumerate(names)]
     found = fitted(tmp_path, "services:\n" + "\n".join(lines))
-    assert "circle" in found.notes[0] and len(found.services) == len(names)
+    assert "cycle" in found.notes[0] and len(found.services) == len(names)
     assert sim.explain(found.scenario).sources[0].latency_s < 0.02
 
 

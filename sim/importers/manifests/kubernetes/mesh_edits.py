@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from sim.importers.manifests.documents import Map
+from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import Objects, given
 from sim.importers.manifests.kubernetes.origins import ROUTES, Edit, InexpressibleError, Name, Origin, differing
 from sim.importers.manifests.kubernetes.routes import BALANCERS, POOL, RETRIED, UNLIMITED, service_of, usual_rule
@@ -56,7 +56,7 @@ def _host(origin: Origin) -> str:
     return service.name
 
 
-def _rules(name: Name, section: str, objects: Objects) -> tuple[Map, ...]:
+def _rules(name: Name, section: str, objects: Objects) -> tuple[ManifestMap, ...]:
     same = [of for of in objects.of(name.kind) if of.name == name.name and name.namespace in ("", of.namespace)]
     if not same:
         raise InexpressibleError(
@@ -70,7 +70,7 @@ def _rules(name: Name, section: str, objects: Objects) -> tuple[Map, ...]:
     return rules
 
 
-def _targets(rule: Map) -> list[str]:
+def _targets(rule: ManifestMap) -> list[str]:
     hosts = [service_of(to.map("destination").text("host"), "")[1] for to in rule.maps("route")]
     return hosts + [to.text("name") for to in rule.maps("backendRefs")]
 

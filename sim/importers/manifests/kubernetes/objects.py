@@ -11,8 +11,8 @@ from typing import Any, TypeVar
 from sim.core.errors import DsimError
 from sim.core.units import format_duration
 from sim.core.words import first_few, listed
-from sim.importers.manifests.calls import duration_of
-from sim.importers.manifests.documents import Map
+from sim.importers.manifests.calls import parse_manifest_duration
+from sim.importers.manifests.documents import ManifestMap
 
 Value = TypeVar("Value")
 Key = tuple[str, str]
@@ -37,14 +37,14 @@ class Object:
     name: str
     namespace: str
     """That which it is taken to be in, where it names none."""
-    body: Map
+    body: ManifestMap
 
     @property
     def key(self) -> Key:
         return self.namespace, self.name
 
     @property
-    def spec(self) -> Map:
+    def spec(self) -> ManifestMap:
         return self.body.map("spec")
 
     @property
@@ -61,13 +61,13 @@ class Object:
         return f"{kind} {namespace}{'/' * bool(namespace)}{self.name}"
 
 
-def is_object(document: Map) -> bool:
+def is_object(document: ManifestMap) -> bool:
     """Also one that lacks its `kind`, so that this is told."""
     others = document.keys() & {"apiVersion", "metadata", "items"}
     return bool(document.text("kind") and others) or {"apiVersion", "metadata"} <= others
 
 
-def tool_needed(document: Map, folder: str) -> str:
+def tool_needed(document: ManifestMap, folder: str) -> str:
     """What to run first, if this is only the input of Kustomize or Helm."""
     kind, has = document.text("kind"), document.keys()
     is_ours = "kustomize.config" in document.text("apiVersion") or "spec" not in has
@@ -82,7 +82,7 @@ def tool_needed(document: Map, folder: str) -> str:
 class Objects:
     """An object that stands twice is patched by the later one. What cannot be read is left out, with a warning."""
 
-    def __init__(self, documents: Iterable[Map], warnings: list[str]) -> None:
+    def __init__(self, documents: Iterable[ManifestMap], warnings: list[str]) -> None:
         self.warnings, self._kinds = warnings, defaultdict[str, dict[Key, Object]](dict)
         found = [of for document in documents for of in _items(document) if "Secret" not in of.text("kind")]
         named = {of.map("metadata").text("namespace") for of in found if of.text("kind") in VERSIONS} - {""}
@@ -116,32 +116,34 @@ class Objects:
     def everything(self) -> list[Object]:
         return self.of(*self._kinds)
 
-    def _read(self, of: Map, key: str, read: Callable[[str], Value | None], needed: str) -> Value | None:
+    def _read(self, of: ManifestMap, key: str, read: Callable[[str], Value | None], needed: str) -> Value | None:
         if of.get(key) is None:
             return None
         if (found := read(of.text(key))) is None:
             self.warnings.append(f"{of.where(key)}: {key} must be {needed}; left out.")
         return found
 
-    def count(self, of: Map, key: str) -> int | None:
+    def count(self, of: ManifestMap, key: str) -> int | None:
         return self._read(of, key, _count, "a whole number")
 
-    def quantity(self, of: Map, key: str) -> float | None:
+    def quantity(self, of: ManifestMap, key: str) -> float | None:
         return self._read(of, key, quantity_of, "a quantity such as 500m or 128Mi")
 
-    def count_or_share(self, of: Map, key: str) -> int | str | None:
+    def count_or_share(self, of: ManifestMap, key: str) -> int | str | None:
         def read(text: str) -> int | str | None:
             return text if re.fullmatch("[0-9]{1,3}%", text) else _count(text)
 
         return self._read(of, key, read, "a whole number, or a share such as 25%")
 
-    def seconds(self, of: Map, key: str) -> str | None:
+    def seconds(self, of: ManifestMap, key: str) -> str | None:
         """Of a whole number of them."""
         return None if (count := self.count(of, key)) is None else format_duration(count)
 
-    def time(self, of: Map, key: str) -> str | None:
+    def time(self, of: ManifestMap, key: str) -> str | None:
         """Of `0.5s`. None also where it is 0, which switches a timeout off."""
-        found = self._read(of, key, lambda text: 0.0 if text == "0" else duration_of(text), "a time such as 0.5s")
+        found = self._read(
+            of, key, lambda text: 0.0 if text == "0" else parse_manifest_duration(text), "a time such as 0.5s"
+        )
         return format_duration(found) if found else None
 
 
@@ -160,11 +162,11 @@ def given(**values: Any) -> dict[str, Any]:
     return {key: value for key, value in values.items() if value is not None}
 
 
-def labels_of(labels: Map) -> dict[str, str]:
+def labels_of(labels: ManifestMap) -> dict[str, str]:
     return {key: labels.text(key) for key in labels}
 
 
-def selects(selector: Map, labels: Mapping[str, str]) -> bool:
+def selects(selector: ManifestMap, labels: Mapping[str, str]) -> bool:
     """By a `LabelSelector`; an empty one selects all."""
     for rule in selector.maps("matchExpressions"):
         key, operator = rule.text("key"), rule.text("operator")
@@ -174,7 +176,7 @@ def selects(selector: Map, labels: Mapping[str, str]) -> bool:
     return labels_of(selector.map("matchLabels")).items() <= labels.items()
 
 
-def _items(document: Map, depth: int = 0) -> Iterator[Map]:
+def _items(document: ManifestMap, depth: int = 0) -> Iterator[ManifestMap]:
     """Of a `List`, whose items have no `kind` if it is a `DeploymentList`, and of OpenShift's `Template`."""
     kind = document.text("kind")
     if not kind.endswith("List") and kind != "Template":
@@ -185,15 +187,15 @@ def _items(document: Map, depth: int = 0) -> Iterator[Map]:
         yield from _items(item, depth + 1)
 
 
-def _merged(old: Map, new: Map, depth: int = 0) -> Map:
+def _merged(old: ManifestMap, new: ManifestMap, depth: int = 0) -> ManifestMap:
     """A strategic merge patch: null deletes, and containers and variables are merged by their names."""
-    found = Map(old.file, old.line)
+    found = ManifestMap(old.file, old.line)
     for key in old:
         found.take(key, old)
     for key, value in new.items():
         if value is None:
             found.pop(key, None)
-        elif isinstance(value, Map) and isinstance(old.get(key), Map) and depth < 12:
+        elif isinstance(value, ManifestMap) and isinstance(old.get(key), ManifestMap) and depth < 12:
             found[key] = _merged(old[key], value, depth + 1)
         elif key in ("containers", "initContainers", "env"):
             items = {item.text("name"): item for item in old.maps(key)}

@@ -9,7 +9,7 @@ from typing import Any
 import yaml
 
 from sim.core.errors import DsimError
-from sim.importers.manifests.documents import Map
+from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.kubernetes import mesh_edits, pod_edits
 from sim.importers.manifests.kubernetes.objects import Objects
 from sim.importers.manifests.kubernetes.origins import Edit, InexpressibleError, Name, Origin, origins
@@ -43,7 +43,7 @@ class Patch:
         manifests: those with the routes that are there.
     """
 
-    def __init__(self, old: Side, new: Side, manifests: Sequence[Map] = ()) -> None:
+    def __init__(self, old: Side, new: Side, manifests: Sequence[ManifestMap] = ()) -> None:
         self.old, self.new, self.origins = old, new, origins_of(old, new)
         self.edits: dict[Name, Edit] = {}
         self.left: list[str] = []

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from sim.importers.known import Basis, Fact, Role, SystemPart
-from sim.importers.manifests.containers import Container, Variable, describe, is_tool
-from sim.importers.manifests.documents import Map
+from sim.importers.manifests.containers import Container, Variable, describe_container, is_tool
+from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import Object, Objects, given, labels_of
 from sim.importers.manifests.kubernetes.origins import ROUTES
 from sim.systems.stores import names_of
@@ -34,8 +34,8 @@ class Workload:
     """`containers` has the main one first, then sidecars, then those that run before them; `main` is its manifest."""
 
     of: Object
-    template: Map
-    main: Map
+    template: ManifestMap
+    main: ManifestMap
     containers: list[Container]
     part: SystemPart
     labels: dict[str, str]
@@ -43,7 +43,7 @@ class Workload:
     """Its Service, autoscaler and so on."""
 
     @property
-    def pod(self) -> Map:
+    def pod(self) -> ManifestMap:
         return self.template.map("spec")
 
     @property
@@ -116,7 +116,7 @@ def _workload(of: Object, name: str, objects: Objects, notes: list[str]) -> Work
         of, template, pairs[0][0], [pair[1] for pair in pairs] + first, part, labels_of(meta.map("labels"))
     )
     count = _instances(found, objects)
-    describe(part, found.containers[0])
+    describe_container(part, found.containers[0])
     if part.role == "service":
         part.role = next((role for role, names in BY_NAME.items() if re.fullmatch(names, of.name)), "service")
     if count == 0 and not _is_scaled(of, objects):
@@ -144,12 +144,12 @@ def _is_scaled(of: Object, objects: Objects) -> bool:
     )
 
 
-def _is_sidecar(body: Map, container: Container) -> bool:
+def _is_sidecar(body: ManifestMap, container: Container) -> bool:
     names = (body.text("name"), container.product)
     return is_tool(container) or any(SIDECARS.fullmatch(name) or name in ("envoy", "nginx") for name in names)
 
 
-def _container(body: Map, pod: Map, of: Object, objects: Objects, notes: list[str]) -> Container:
+def _container(body: ManifestMap, pod: ManifestMap, of: Object, objects: Objects, notes: list[str]) -> Container:
     variables: dict[str, Variable] = dict(_from_maps(body, of, objects, notes))
     for entry in body.maps("env"):
         value, where = _expanded(entry.text("value"), variables) or None, entry.where("name")
@@ -165,7 +165,7 @@ def _container(body: Map, pod: Map, of: Object, objects: Objects, notes: list[st
     )
 
 
-def _mounted(body: Map, pod: Map, of: Object, objects: Objects) -> Iterator[tuple[str, str]]:
+def _mounted(body: ManifestMap, pod: ManifestMap, of: Object, objects: Objects) -> Iterator[tuple[str, str]]:
     """Yield the text and the place of each file that is mounted from a ConfigMap."""
     volumes = {volume.text("name"): volume.map("configMap").text("name") for volume in pod.maps("volumes")}
     for mount in body.maps("volumeMounts"):
@@ -175,7 +175,7 @@ def _mounted(body: Map, pod: Map, of: Object, objects: Objects) -> Iterator[tupl
                 yield data.text(key), data.where(key)
 
 
-def _from_maps(body: Map, of: Object, objects: Objects, notes: list[str]) -> Iterator[tuple[str, Variable]]:
+def _from_maps(body: ManifestMap, of: Object, objects: Objects, notes: list[str]) -> Iterator[tuple[str, Variable]]:
     for source in body.maps("envFrom"):
         name = source.map("configMapRef").text("name")
         if found := objects.named("ConfigMap", of.namespace, name):
@@ -245,7 +245,7 @@ def _life(workload: Workload, objects: Objects) -> None:
         workload.part.remarks.append("its preStop is no sleep: write stop.pre_stop")
 
 
-def _probe(body: Map, objects: Objects, *, is_readiness: bool) -> dict[str, Any]:
+def _probe(body: ManifestMap, objects: Objects, *, is_readiness: bool) -> dict[str, Any]:
     """To Kubernetes a 0 is the default."""
     times = {"period": "periodSeconds", "timeout": "timeoutSeconds", "initial_delay": "initialDelaySeconds"}
     counts = {"failures": "failureThreshold"} | ({"successes": "successThreshold"} if is_readiness else {})

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Sequence
 from sim.core.errors import DsimError
 from sim.core.words import first_few, listed
 from sim.importers.known import Basis, Fact, ServiceLink, SystemFacts, SystemPart
-from sim.importers.manifests.calls import Hosts, links_of, lost_addresses, own_stores
-from sim.importers.manifests.documents import Map
+from sim.importers.manifests.calls import HostResolver, infer_links, links_to_own_stores, unresolved_addresses
+from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import VERSIONS, Objects
 from sim.importers.manifests.kubernetes.pods import JOBS, Workload, workloads
 from sim.importers.manifests.kubernetes.scalers import budget, scale
@@ -28,7 +28,7 @@ NOT_READ = re.compile(
 """Kinds that run servers, or that change calls or limits."""
 
 
-def read_kubernetes(documents: Sequence[Map]) -> SystemFacts:
+def read_kubernetes(documents: Sequence[ManifestMap]) -> SystemFacts:
     """Raises: DsimError where nothing runs in them."""
     known, missing = SystemFacts(), list[str]()
     objects = Objects(documents, known.warnings)
@@ -41,7 +41,9 @@ def read_kubernetes(documents: Sequence[Map]) -> SystemFacts:
     services = Services(found, objects, known)
     lost = _calls(found, services, known)
     for namespace in dict.fromkeys(of.of.namespace for of in found):
-        known.links += own_stores({of.of.name: of.part for of in found if of.of.namespace == namespace}, known.links)
+        known.links += links_to_own_stores(
+            {of.of.name: of.part for of in found if of.of.namespace == namespace}, known.links
+        )
     _leave_out(found, services, known)
     place(found, known)
     _registry(found, known)
@@ -63,7 +65,7 @@ def read_kubernetes(documents: Sequence[Map]) -> SystemFacts:
     return known
 
 
-def _nothing_runs(documents: Sequence[Map], objects: Objects) -> str:
+def _nothing_runs(documents: Sequence[ManifestMap], objects: Objects) -> str:
     files = listed(first_few(list(dict.fromkeys(of.file for of in documents)), 3))
     kinds = Counter(of.kind for of in objects.everything())
     ranked = sorted(kinds, key=lambda kind: kind not in VERSIONS)
@@ -76,22 +78,24 @@ def _nothing_runs(documents: Sequence[Map], objects: Objects) -> str:
 def _calls(found: Sequence[Workload], services: Services, known: SystemFacts) -> list[str]:
     """Gives the variables whose addresses lead nowhere. A bare name is one of the caller's namespace."""
     anywhere = {f"{name}.{namespace}": part for (namespace, name), part in services.names.items()}
-    lost, hosts = list[str](), dict[str, Hosts]()
+    lost, hosts = list[str](), dict[str, HostResolver]()
     for of in found:
         if (here := of.of.namespace) not in hosts:
             near = {other.of.name: other.part.name for other in found if other.of.namespace == here}
             near |= {name: part for (namespace, name), part in services.names.items() if namespace == here}
-            hosts[here] = Hosts(known.parts, near | anywhere)
+            hosts[here] = HostResolver(known.parts, near | anywhere)
         links: dict[str, ServiceLink] = {}
         for container in of.containers:
             part = of.part if container is of.containers[0] else SystemPart(of.part.name, "")
-            links = {link.callee: link for link in links_of(part, container, hosts[here])} | links
+            links = {link.callee: link for link in infer_links(part, container, hosts[here])} | links
             proxied = nginx_links(part, container, hosts[here], known.notes, resolves_replicas=False)
             links |= {link.callee: link for link in proxied}
         own = [link for link in links.values() if of.part.name not in known.parts[link.callee].weights]
         known.links += sorted(own, key=lambda link: _line(link.why))
         known.warnings += _doubled(own, known)
-        lost += [f"{name} of {of.part.name}" for name in lost_addresses(of.containers[0], hosts[here]) if of.serves]
+        lost += [
+            f"{name} of {of.part.name}" for name in unresolved_addresses(of.containers[0], hosts[here]) if of.serves
+        ]
     return lost
 
 

@@ -12,8 +12,8 @@ from typing import Any, NamedTuple
 
 from sim.core.units import format_duration
 from sim.importers.known import Basis, Fact, Keys
-from sim.importers.manifests.calls import duration_of
-from sim.importers.manifests.documents import Map
+from sim.importers.manifests.calls import parse_manifest_duration
+from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import Key, Object, Objects, given
 
 OUTCOMES = ("error", "timeout", "refused", "reset", "shed", "connect_timeout")
@@ -69,7 +69,7 @@ def service_of(host: str, namespace: str) -> Key:
     return (rest[0], name) if len(rest) == 1 or rest[1:2] == ["svc"] else (namespace, host)
 
 
-def usual_rule(rules: tuple[Map, ...], matches: str = "match") -> Map | None:
+def usual_rule(rules: tuple[ManifestMap, ...], matches: str = "match") -> ManifestMap | None:
     """The one for most requests: the first without conditions, else the last."""
     return next((rule for rule in rules if not rule.list(matches)), rules[-1] if rules else None)
 
@@ -153,13 +153,13 @@ def _gateway(of: Object, objects: Objects, notes: list[str]) -> Iterator[Route]:
             for to, weight in zip(rule.maps("backendRefs"), weights, strict=True)
         ]
         keys = _timeouts(objects, (rule.map("timeouts"), "request"), (rule.map("timeouts"), "backendRequest"))
-        if isinstance(retry := rule.get("retry"), Map):
+        if isinstance(retry := rule.get("retry"), ManifestMap):
             count, words = objects.count(retry, "attempts"), ["connect-failure", "reset", *retry.texts("codes")]
             keys["retry"] = _retry(retry, 1 if count is None else count, words, objects)
         yield Route(of, hosts if rule is usual else [], is_entry, targets, _ends_with_timeout(keys, rule))
 
 
-def _ends_with_timeout(keys: Keys, rule: Map) -> Keys:
+def _ends_with_timeout(keys: Keys, rule: ManifestMap) -> Keys:
     """A request whose whole time is over is not tried again."""
     retry = keys.get("retry")
     has_own = "perTryTimeout" in rule.map("retries") or "backendRequest" in rule.map("timeouts")
@@ -169,22 +169,22 @@ def _ends_with_timeout(keys: Keys, rule: Map) -> Keys:
     return keys
 
 
-def _timeouts(objects: Objects, whole: tuple[Map, str], each: tuple[Map, str]) -> Keys:
+def _timeouts(objects: Objects, whole: tuple[ManifestMap, str], each: tuple[ManifestMap, str]) -> Keys:
     found = [Fact(time, of.where(key)) for of, key in (each, whole) if (time := objects.time(of, key))]
     return dict(zip(("timeout", "deadline"), found, strict=False))
 
 
-def _retry(body: Map, retries: int, words: list[str], objects: Objects) -> Fact:
+def _retry(body: ManifestMap, retries: int, words: list[str], objects: Objects) -> Fact:
     if not retries:
         return Fact("none", body.where("attempts"))
     on = [of for of in OUTCOMES if any(of in RETRIED.get(word, ()) for word in words)]
     first = objects.time(body, "backoff")
-    backoff = first and {"initial": first, "max": format_duration(10 * (duration_of(first) or 0.0))}
+    backoff = first and {"initial": first, "max": format_duration(10 * (parse_manifest_duration(first) or 0.0))}
     found = given(attempts=retries + 1, on=on or None, backoff=backoff)
     return Fact({"istio": found}, f"{body.where('attempts')}, and the first attempt")
 
 
-def traffic_policy(policy: Map, objects: Objects) -> Keys:
+def traffic_policy(policy: ManifestMap, objects: Objects) -> Keys:
     """Of a DestinationRule, or of one of its subsets."""
     keys: Keys = {}
     balancer, pool = policy.map("loadBalancer"), policy.map("connectionPool")
@@ -196,7 +196,7 @@ def traffic_policy(policy: Map, objects: Objects) -> Keys:
         keys["limit"] = Fact({"envoy": limits}, policy.where("connectionPool"))
     outliers, near = policy.get("outlierDetection"), balancer.map("localityLbSetting")
     is_local = "localityLbSetting" in balancer and near.text("enabled").lower() != "false"
-    if isinstance(outliers, Map) and (eject := _ejection(outliers, objects)) is not None:
+    if isinstance(outliers, ManifestMap) and (eject := _ejection(outliers, objects)) is not None:
         keys["eject"] = Fact({"envoy": eject}, policy.where("outlierDetection"))
         if is_local and "distribute" not in near:
             keys["locality"] = Fact("envoy", balancer.where("localityLbSetting"))
@@ -214,12 +214,12 @@ POOL = {
 }
 
 
-def _pool(pool: Map, objects: Objects) -> dict[str, int]:
+def _pool(pool: ManifestMap, objects: Objects) -> dict[str, int]:
     found = {key: min(n, UNLIMITED) for key, (at, name) in POOL.items() if (n := objects.count(pool.map(at), name))}
     return dict.fromkeys(POOL, UNLIMITED) | found if found else {}
 
 
-def _ejection(outliers: Map, objects: Objects) -> dict[str, Any] | None:
+def _ejection(outliers: ManifestMap, objects: Objects) -> dict[str, Any] | None:
     """Istio ejects only for errors in a row, and has no panic unless `minHealthPercent` asks for it."""
     names = ("consecutive5xxErrors", "consecutiveGatewayErrors", "consecutiveErrors")
     counts = [objects.count(outliers, name) for name in names]

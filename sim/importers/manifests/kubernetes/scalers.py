@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from sim.importers.known import Fact
-from sim.importers.manifests.documents import Map
+from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import Object, Objects, given, selects
 from sim.importers.manifests.kubernetes.pods import Workload
 
@@ -71,7 +71,7 @@ def _horizontal(scaler: Object, workload: Workload, objects: Objects) -> dict[st
     return {"kubernetes": found | targets | _behavior(spec, objects)}
 
 
-def _target(metric: Map, workload: Workload, objects: Objects) -> dict[str, Any]:
+def _target(metric: ManifestMap, workload: Workload, objects: Objects) -> dict[str, Any]:
     """Of `autoscaling/v2`, and of `v2beta1`, which has `targetAverageUtilization` for `target.averageUtilization`."""
     kind = metric.text("type")
     body = metric.map(kind[:1].lower() + kind[1:])
@@ -91,7 +91,7 @@ def _target(metric: Map, workload: Workload, objects: Objects) -> dict[str, Any]
     return {}
 
 
-def _behavior(spec: Map, objects: Objects) -> dict[str, Any]:
+def _behavior(spec: ManifestMap, objects: Objects) -> dict[str, Any]:
     found = {}
     for key, name in (("scale_up", "scaleUp"), ("scale_down", "scaleDown")):
         rules = spec.map("behavior", name)
@@ -167,7 +167,9 @@ def budget(workloads: Sequence[Workload], objects: Objects) -> None:
     for of in objects.of("PodDisruptionBudget"):
         selector = of.spec.get("selector")
         near = (workload for workload in workloads if workload.of.namespace == of.namespace)
-        covered = [workload for workload in near if isinstance(selector, Map) and selects(selector, workload.labels)]
+        covered = [
+            workload for workload in near if isinstance(selector, ManifestMap) and selects(selector, workload.labels)
+        ]
         least, most = (objects.count_or_share(of.spec, key) for key in ("minAvailable", "maxUnavailable"))
         if not covered:
             objects.warnings.append(f"{of.where}: {of.title} selects no pod of these files.")

@@ -9,7 +9,7 @@ import math
 from collections.abc import Sequence
 
 from sim.importers.known import Basis, Fact, SystemFacts
-from sim.importers.manifests.documents import Map
+from sim.importers.manifests.documents import ManifestMap
 from sim.importers.manifests.kubernetes.objects import quantity_of
 from sim.importers.manifests.kubernetes.pods import USUAL_NODES, Workload
 
@@ -49,7 +49,7 @@ def place(workloads: Sequence[Workload], known: SystemFacts) -> None:
         known.sections["variants", "drain"] = Fact(drain, "what the budgets are for", Basis.ASSUMED)
 
 
-def _allowed(pod: Map) -> tuple[str, ...]:
+def _allowed(pod: ManifestMap) -> tuple[str, ...]:
     if zone := next(filter(None, map(pod.map("nodeSelector").text, ZONE_KEYS)), ""):
         return (zone,)
     terms = pod.map("affinity", "nodeAffinity", REQUIRED).maps("nodeSelectorTerms")
@@ -57,7 +57,7 @@ def _allowed(pod: Map) -> tuple[str, ...]:
     return tuple(sorted({zone for rule in rules if rule.text("operator") == "In" for zone in rule.texts("values")}))
 
 
-def _spread(pod: Map) -> str:
+def _spread(pod: ManifestMap) -> str:
     """Where it says that its pods stand in different zones. Instances are on different nodes in any case."""
     apart = pod.map("affinity", "podAntiAffinity")
     terms = (*apart.maps(REQUIRED), *(of.map("podAffinityTerm") for of in apart.maps(PREFERRED)))
