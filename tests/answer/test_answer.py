@@ -172,7 +172,7 @@ def test_a_system_that_never_recovers_says_so_first() -> None:
 
 
 def test_a_busy_moment_at_the_end_is_no_outage() -> None:
-    """One server that is at 96 % utilization: users wait for long now and then, in one of these runs during its last 9 s."""
+    """One server at 96 % utilization: users wait long now and then, in one of these runs during its last 9 s."""
     busy = """
     services: {api: {concurrency: {threads: {workers: 1}}, cpu: exponential(8ms)}}
     traffic: {users: {to: api, arrivals: poisson(120/s), slo: {latency: 100ms}}}

@@ -9,8 +9,8 @@ from sim.answer import answer
 from sim.answer.verdicts import verdicts
 from sim.core.errors import ScenarioErrors
 from sim.experiment.store import save
-from sim.ui.page.difference import changed
-from sim.ui.page.headline import Look, headline
+from sim.ui.page.difference import change_verdict
+from sim.ui.page.headline import StateResults, headline
 
 JOB = """
 judge_by: %s
@@ -30,9 +30,9 @@ def test_verdicts_the_answer_the_page_and_stored_results_go_by_it(tmp_path) -> N
     (verdict,) = verdicts(results.compare())
     assert verdict.meaning == "worse" and verdict.text.startswith("time of a job 2.0")
     assert answer(results, "slow").lines["Answer"].startswith("time of a job 2.0")
-    plain, slow = (Look(results.only([name])) for name in results.variants)
+    plain, slow = (StateResults(results.only([name])) for name in results.variants)
     assert headline(slow)["text"].startswith("Time of a job 2.0")
-    told = changed(plain, slow, "slower")
+    told = change_verdict(plain, slow, "slower")
     assert told["verdict"] == "worse" and told["text"].startswith("time of a job 2.0")
     save(results, tmp_path)
     assert verdicts(sim.load_results(tmp_path).compare()) == (verdict,)
@@ -42,7 +42,7 @@ def test_verdicts_the_answer_the_page_and_stored_results_go_by_it(tmp_path) -> N
 def test_every_kind_of_measure_can_be_the_one(measure: str) -> None:
     results = results_by(measure)
     assert answer(results, "slow").lines["Answer"] and verdicts(results.compare())
-    assert changed(*(Look(results.only([name])) for name in results.variants), "slower")["text"]
+    assert change_verdict(*(StateResults(results.only([name])) for name in results.variants), "slower")["text"]
 
 
 def test_a_mistake_is_told() -> None:

@@ -15,8 +15,8 @@ from sim.answer import answer, verdicts
 from sim.answer.verdicts import verdict_words
 from sim.experiment import Results
 from sim.experiment.robustness import verdict_on
-from sim.ui.page.difference import changed
-from sim.ui.page.headline import Look, headline
+from sim.ui.page.difference import change_verdict
+from sim.ui.page.headline import StateResults, headline
 from sim.ui.report import comparison_document, print_comparison, print_summary, results_html
 from sim.ui.report.sweep import sweep_grid, sweep_sentences
 
@@ -89,7 +89,7 @@ def test_a_run_names_the_endpoint_first_wherever_it_is_shown() -> None:
     assert re.fullmatch(r"fans → web.buy \(0\.\d+ % of requests\): \S+ % failed and \S+ % were late, against .*", text)
     assert "web.buy" in printed(lambda console: print_summary(results, console))[1]
     assert text in results_html(results)
-    assert headline(Look(results))["aside"].startswith("fans → web.buy: ")
+    assert headline(StateResults(results))["aside"].startswith("fans → web.buy: ")
 
 
 def test_an_endpoint_without_an_objective_is_named_if_the_percentiles_hide_it() -> None:
@@ -113,7 +113,9 @@ def test_a_fair_queue_is_a_trade_off_and_a_lower_percentile_shows_its_gain() -> 
     assert times and float(times[1]) == pytest.approx(3.3, rel=0.3) and float(times[2]) == pytest.approx(221, rel=0.15)
     assert verdict_words(comparison)["fair"] == verdict_on(comparison, "fair") == "trade-off"
     assert comparison_document(results, comparison)["comparison"]["verdicts"][0]["meaning"] == "trade-off"
-    on_page = changed(Look(results.only(["fifo"])), Look(results.only(["fair"])), "fair queueing")
+    on_page = change_verdict(
+        StateResults(results.only(["fifo"])), StateResults(results.only(["fair"])), "fair queueing"
+    )
     assert (on_page["verdict"], on_page["text"]) == (first.meaning, first.text)
     assert on_page["interval"].startswith(times[0])
 
@@ -123,7 +125,10 @@ def test_a_trade_off_between_endpoints_is_found_though_the_total_stays() -> None
     lines = printed(lambda console: print_comparison(results, results.compare(), console))
     assert lines[1].startswith("Worst hit     In before, users → web.write")
     assert "trade-off after   better for users → web.write, worse for users → web.read" in lines
-    assert changed(Look(results.only(["before"])), Look(results.only(["after"])), "")["verdict"] == "trade-off"
+    assert (
+        change_verdict(StateResults(results.only(["before"])), StateResults(results.only(["after"])), "")["verdict"]
+        == "trade-off"
+    )
 
 
 def test_tables_show_the_latency_of_successful_requests_beside_the_failures() -> None:

@@ -21,7 +21,7 @@ from sim.ui.page.spawn import spawned_ahead
 if TYPE_CHECKING:
     from socket import socket
 
-    from sim.ui.page.link import Linked
+    from sim.ui.page.link import LinkedSource
     from sim.ui.page.source_file import Opened
 
 HOST = "127.0.0.1"
@@ -53,10 +53,10 @@ def play(
             _serve(opened, listener, _token(port), fragment, not no_browser)
 
 
-def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[Opened | Linked, str]:
+def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[Opened | LinkedSource, str]:
     """Return the scenario source for the page, and the URL fragment. Raises: DsimError."""
     from sim.core.errors import DsimError
-    from sim.ui.page.link import MARK, Linked, read_link
+    from sim.ui.page.link import MARK, LinkedSource, read_link
     from sim.ui.page.source_file import Opened
 
     if MARK not in str(file):
@@ -64,7 +64,7 @@ def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[
     if changes or plugins:
         raise DsimError(f"{'--set' if changes else '--plugin'}: a link opens as it is; leave this option out")
     carried, fragment = read_link(str(file))
-    return Linked(carried), fragment
+    return LinkedSource(carried), fragment
 
 
 def _token(port: int | None) -> str:
@@ -96,7 +96,7 @@ def listen(port: int | None) -> socket:
     return listener
 
 
-def _serve(opened: Opened | Linked, listener: socket, token: str, fragment: str, browser: bool) -> None:
+def _serve(opened: Opened | LinkedSource, listener: socket, token: str, fragment: str, browser: bool) -> None:
     """Serve the page until Ctrl-C."""
     from sim.ui.page.server import Server
     from sim.ui.page.session import Session

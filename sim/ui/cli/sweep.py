@@ -1,4 +1,4 @@
-"""`dsim sweep`: a scenario along one or more ranges."""
+"""`dsim sweep`: run a scenario over one or more ranges of values."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def sweep(
     out: options.Out = None,
     as_json: options.AsJson = False,
 ) -> None:
-    """Run a scenario along a range: how latency and availability change, and where the objective is no longer met."""
+    """Run a scenario over a range of values, to see how latency and availability change and where the SLO is missed."""
     with exit_status() as stage:
         from sim.experiment.folder import check_free
         from sim.experiment.sweep import run_sweep
@@ -63,7 +63,7 @@ def _document(sweep: Sweep) -> object:
 
     return {
         "title": sweep.title,
-        "over": {of.key: list(of.values) for of in sweep.ranges},
+        "over": {span.key: list(span.values) for span in sweep.ranges},
         "answer": sweep_sentences(sweep),
         "points": sweep.to_frame().to_dict("records"),
     }
@@ -79,11 +79,12 @@ def _print(sweep: Sweep, out: Path | None, console: Console) -> None:
     console.print()
     console.print(to_rich(sweep_grid(sweep), console.width))
     if out is not None:
-        console.print(f"The table and the pictures are in {out}.", highlight=False, markup=False)
+        console.print(f"The table and the plots are in {out}.", highlight=False, markup=False)
 
 
 def _write(sweep: Sweep, out: Path) -> None:
-    """points.csv, points.parquet and a picture of each measure that is told; all is made before the folder is."""
+    """Write points.csv, points.parquet and a plot of each reported measure. All are rendered before the folder is
+    made."""
     from sim.engine.measures import MEASURES
     from sim.experiment.folder import new_folder
     from sim.ui.report.pictures import drawn

@@ -1,4 +1,4 @@
-"""`dsim trace`: simulated requests as traces."""
+"""`dsim trace`: export simulated requests as OpenTelemetry traces."""
 
 from __future__ import annotations
 
@@ -18,7 +18,8 @@ MOST_CALLS = 500_000
 def trace(
     file: options.ScenarioFile,
     out: Annotated[
-        Path, typer.Option(help="The file to write: .json, or .jsonl for a message a line; also .gz.", metavar="FILE")
+        Path,
+        typer.Option(help="The file to write: .json, or .jsonl for one message per line; also .gz.", metavar="FILE"),
     ] = Path("traces.json"),
     sampled: Annotated[str, typer.Option(help="Keep only this share of the traces.", metavar="SHARE")] = "100%",
     variant: Annotated[
@@ -38,12 +39,14 @@ def trace(
         from sim.ui.cli.progress import announce_compilation
 
         check_file(out)
-        one_in = _one_in(sampled)
+        one_in = _sampling_ratio(sampled)
         scenario = options.read(
-            file, [*(changes or ()), *[f"run.seed={seed}"] * (seed is not None)], plugins, strict=False
+            file, [*(changes or ()), *([] if seed is None else [f"run.seed={seed}"])], plugins, strict=False
         )
         model = scenario.resolve(variant or scenario.baseline)
-        calls = sum(of.attempts_per_s for of in explain_scenario(scenario, model.variant).calls) * model.run.duration_s
+        calls = (
+            sum(call.attempts_per_s for call in explain_scenario(scenario, model.variant).calls) * model.run.duration_s
+        )
         if calls > MOST_CALLS * one_in:
             advice = f"write --sampled {100.0 / 10 ** len(str(int(calls / MOST_CALLS))):g}%, or a shorter run.duration"
             raise DsimError(f"{file}: makes about {calls:,.0f} calls; at most {MOST_CALLS:,} can be traced; {advice}")
@@ -56,7 +59,7 @@ def trace(
             print(printable(f"Open it in Jaeger (Search, Upload), or get the scenario back: dsim fit {out}"))
 
 
-def _one_in(sampled: str) -> int:
+def _sampling_ratio(sampled: str) -> int:
     from sim.core.units import UnitError, parse_share
 
     try:
@@ -64,5 +67,5 @@ def _one_in(sampled: str) -> int:
     except UnitError as error:
         raise DsimError(f"--sampled: {error}") from None
     if not 1e-9 < share <= 1.0 or abs(round(1.0 / share) * share - 1.0) > 0.02:
-        raise DsimError(f"--sampled: got {sampled}; must be one in so many, such as 50%, 25%, 10% or 1%")
+        raise DsimError(f"--sampled: got {sampled}; must be 1/N for a whole N, such as 50%, 25%, 10% or 1%")
     return round(1.0 / share)

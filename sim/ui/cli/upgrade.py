@@ -1,4 +1,4 @@
-"""`dsim upgrade` and `dsim format`: scenario files in today's words, and in the usual spelling."""
+"""`dsim upgrade` and `dsim format`: rewrite scenario files with current names and standard spellings."""
 
 from __future__ import annotations
 
@@ -17,20 +17,20 @@ def upgrade(
     files: Annotated[list[Path], typer.Argument(help="Scenario files, or parts that others include.", metavar="FILE…")],
     check: Annotated[bool, typer.Option("--check", help="Write nothing; exit with 1 if a file has old names.")] = False,
 ) -> None:
-    """Write today's names into scenario files of older versions.
+    """Replace outdated names in scenario files with the current ones.
 
-    Old names work as ever. Comments and layout stay as they are, and a file
-    that is up to date is not touched.
+    Old names keep working. Comments and layout are preserved, and a file that
+    is up to date is not touched.
     """
     with exit_status("nothing was written"):
         from sim.core.encodings import encode_like
         from sim.scenario.renames import upgraded
 
         def rewrite(text: str, file: Path) -> tuple[bytes, list[str]]:
-            new, told = upgraded(text, str(file))
-            return encode_like(file.read_bytes(), new), told
+            new, changes = upgraded(text, str(file))
+            return encode_like(file.read_bytes(), new), changes
 
-        _rewrite(files, rewrite, check, "old names, which still work. dsim upgrade writes today's.")
+        _rewrite(files, rewrite, check, "old names, which still work. dsim upgrade writes the current ones.")
 
 
 def format_(
@@ -38,9 +38,9 @@ def format_(
     check: Annotated[bool, typer.Option("--check", help="Write nothing; exit with 1 if a file would change.")] = False,
     plugins: options.Plugins = None,
 ) -> None:
-    """Write numbers and names in their usual spelling: 90s for 1m30s.
+    """Rewrite numbers and names in their standard spelling: 90s for 1m30s.
 
-    Comments and layout stay as they are, and so does what the file means.
+    Comments, layout and the meaning of the file are preserved.
     """
     with exit_status("nothing was written"):
         from sim.core.plugins import load_plugin
@@ -50,25 +50,25 @@ def format_(
         def rewrite(text: str, file: Path) -> tuple[bytes, list[str]]:
             for plugin in (*plugins_of(file), *(plugins or ())):
                 load_plugin(plugin)
-            new, told = formatted(text, file)
-            return new.encode(), told
+            new, changes = formatted(text, file)
+            return new.encode(), changes
 
         _rewrite(files, rewrite, check, "other spellings, which work too. dsim format writes the usual ones.")
 
 
 def _rewrite(files: list[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool, has: str) -> None:
-    """`rewrite` gives the new content of a file, and a sentence for each change."""
+    """Rewrite or check files. `rewrite` returns a file's new content, and a sentence for each change."""
     from sim.experiment.folder import check_file, write_atomically
     from sim.scenario.files import read_scenario
 
     found = {file: rewrite(read_scenario(file), file) for file in dict.fromkeys(files)}
-    old = {file: content for file, (content, told) in found.items() if told}
+    old = {file: content for file, (content, changes) in found.items() if changes}
     for file in () if check else old:
         check_file(file)
     for file in () if check else old:
         write_atomically(file, old[file])
-    for _, told in found.values():
-        for sentence in told:
+    for _, changes in found.values():
+        for sentence in changes:
             print(printable(sentence))
     count = f"{len(found)} file{'s' if len(found) > 1 else ''}"
     print(f"{len(old)} of {count}: {has if check else 'changed.'}" if old else f"{count}: up to date.")

@@ -1,1 +1,1 @@
-"""The page: a scenario in the browser, simulated anew at each change."""
+"""The interactive page (`dsim play`, `dsim report`): a scenario in the browser, simulated again at each change."""

@@ -1,6 +1,6 @@
-"""The page as one script and one style sheet, for a file that opens without a server.
+"""Bundle the page into one script and one style sheet, for an HTML file that works without a server.
 
-The browser's modules stay as they are: each becomes a function that returns what it exports.
+The JavaScript modules are not transformed: each is wrapped in a function that returns its exports.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ _SHEET = re.compile(r'<link rel="stylesheet" href="web/([\w-]+\.css)">')
 
 
 def script(entry: str) -> str:
-    """All that a module needs, as text for one `<script type="module">`."""
+    """Return a module with all its dependencies, as the text of one `<script type="module">`."""
     written: dict[str, str] = {}
 
     def write(name: str) -> None:
@@ -25,25 +25,25 @@ def script(entry: str) -> str:
         for _, needed in _IMPORT.findall(source):
             write(needed)
         exported = ", ".join(found for _, found in _EXPORT.findall(source))
-        body = _EXPORT.sub(r"\1 \2", _IMPORT.sub(_taken, source))
+        body = _EXPORT.sub(r"\1 \2", _IMPORT.sub(_import_as_destructuring, source))
         written[name] = f"const ${name} = (() => {{\n{body}\nreturn {{ {exported} }};\n}})();\n"
 
     write(entry)
     return "".join(written.values())
 
 
-def _taken(found: re.Match[str]) -> str:
+def _import_as_destructuring(found: re.Match[str]) -> str:
     names = found[1].strip().replace(" as ", ": ")
     return f"const {{ {names} }} = ${found[2]};"
 
 
 def sheets() -> str:
-    """The style sheets of the page, in its order, and that of reports."""
+    """Return the page's style sheets in order, followed by the one for reports."""
     page = (WEB / "index.html").read_text("utf-8")
     return "".join((WEB / name).read_text("utf-8") for name in (*_SHEET.findall(page), "report.css"))
 
 
 def body() -> str:
-    """The places of the page's parts."""
+    """Return the HTML body with the placeholders for the page's components."""
     page = (WEB / "index.html").read_text("utf-8")
     return page.partition("<body>\n")[2].partition("</body>")[0]

@@ -1,7 +1,7 @@
-"""What can be changed on the page: keys of the scenario, with a list of positions each.
+"""The page's controls (knobs): scenario keys that the user can change, each with a list of positions.
 
-First those that the file declares (`play:`), then the load, then the keys in which the variants differ, then those that
-a probe found to matter.
+They are offered in this order: those declared under `play:`, the load, the keys in which variants differ, and those
+that a sensitivity probe found to matter.
 """
 
 from __future__ import annotations
@@ -24,37 +24,38 @@ from sim.scenario.ranges import Range, amount, read_range
 from sim.scenario.tree import Map, Seq
 from sim.ui.page.labels import AS_IT_IS, label_of, plain_value, short_labels, value_label, value_labels
 
-MOST = 6
-LEAST_OF_A_SLIDER = 6
-"""Fewer positions are better shown as a choice."""
+MAX_KNOBS = 6
+MIN_SLIDER_POSITIONS = 6
+"""A knob with fewer positions is shown as a choice, not as a slider."""
 MOST_CHOICES = 8
 LOAD = "run.load"
 LOADS = "10%..300%"
 Why = Literal["declared", "load", "variants", "matters", "added"]
 Knob = dict[str, Any]
-"""`key`, `label`, `kind` (slider or choice), `why`, `at` (the number of the file's own position) and `positions`."""
+"""A control as JSON: `key`, `label`, `kind` (slider or choice), `why`, `positions`, and `at`, the index of the file's
+value."""
 DEFAULTS = {"run.load": "100%", "services.instances": "1", "nodes.count": "1", "nodes.cores": "1"}
-"""What holds where a file says nothing, by section and last part of the key."""
+"""Default values, by section and last part of the key."""
 POLICY = {"balance": DEFAULT_BALANCE, "retry": "none", "timeout": "none"}
-"""The same of calls."""
-UNSAID = (*TEXTS, "scenario", "run", "failures", "rollouts", "chaos", "invariants")
-"""Sections whose differences between variants make no knob."""
+"""Default values of call policies, by last part of the key."""
+IGNORED_SECTIONS = (*TEXTS, "scenario", "run", "failures", "rollouts", "chaos", "invariants")
+"""Sections whose differences between variants do not become knobs."""
 NAMED = ("services", "nodes", "traffic", "stores")
-"""Sections of which a variant may have other entries, which one key does not change."""
-HOLDERS = ("calls", "defaults", "network", "run")
-"""Mappings that mean nothing when they are empty: to lack one is to lack what is in it."""
-_kept: list[tuple[Scenario, str, list[Knob]]] = []
+"""Sections in which variants may have different entries, which a single key cannot switch."""
+CONTAINERS = ("calls", "defaults", "network", "run")
+"""Mappings that only group keys: an absent one is the same as an empty one."""
+_cache: list[tuple[Scenario, str, list[Knob]]] = []
 
 
 def knobs(scenario: Scenario, variant: str, found: Sequence[Knob] = ()) -> list[Knob]:
-    """The knobs of a variant of the file as it was loaded; `found` are those of a probe. The latest are remembered."""
-    known = next((of for kept, name, of in _kept if kept is scenario and name == variant), None)
+    """Return the knobs of a variant of the loaded file, plus those `found` by a probe. Recent results are cached."""
+    known = next((cached for kept, name, cached in _cache if kept is scenario and name == variant), None)
     if known is None:
-        known = list(_all(scenario, variant))
-        _kept.append((scenario, variant, known))
-        del _kept[:-20]
+        known = list(_static_knobs(scenario, variant))
+        _cache.append((scenario, variant, known))
+        del _cache[:-20]
     keys = [knob["key"] for knob in known]
-    together = [*known, *(knob for knob in found if not is_near(knob["key"], keys))][:MOST]
+    together = [*known, *(knob for knob in found if not overlaps_any(knob["key"], keys))][:MAX_KNOBS]
     labels = short_labels([knob["key"] for knob in together])
     return [
         {**knob, "label": label} if knob["label"] == label_of(knob["key"]) else knob
@@ -62,40 +63,42 @@ def knobs(scenario: Scenario, variant: str, found: Sequence[Knob] = ()) -> list[
     ]
 
 
-def is_near(key: str, keys: Iterable[str]) -> bool:
-    """Is a key one of these, or above or below one? Both together could not be set."""
-    return any(f"{one}.".startswith(f"{other}.") for of in keys for one, other in ((key, of), (of, key)))
+def overlaps_any(key: str, keys: Iterable[str]) -> bool:
+    """Return whether a key equals, contains or lies inside one of `keys`, so that both could not be set together."""
+    return any(
+        f"{one}.".startswith(f"{other}.") for existing in keys for one, other in ((key, existing), (existing, key))
+    )
 
 
-def _all(scenario: Scenario, variant: str) -> Iterator[Knob]:
+def _static_knobs(scenario: Scenario, variant: str) -> Iterator[Knob]:
     wanted: list[tuple[Range, str, Why]] = [(knob.range, knob.label, "declared") for knob in scenario.play]
     wanted.append((read_range(LOAD, LOADS, fine=True), "", "load"))
     wanted += [(range_, "", "variants") for range_ in _differences(scenario, variant)]
     seen: set[str] = set()
     for range_, label, why in wanted:
-        knob = None if is_near(range_.key, seen) else knob_of(scenario, variant, range_, why, label)
-        if knob is not None and len(seen) < MOST:
+        knob = None if overlaps_any(range_.key, seen) else knob_of(scenario, variant, range_, why, label)
+        if knob is not None and len(seen) < MAX_KNOBS:
             seen.add(range_.key)
             yield knob
 
 
 def knob_of(scenario: Scenario, variant: str, range_: Range, why: Why, label: str = "") -> Knob | None:
-    """A knob with those positions that can run; None where it would change nothing."""
+    """Return a knob with the positions of a range that are valid, or None if it would change nothing."""
     key, own = range_.key, own_value(scenario, variant, range_.key)
-    values, at = _with_own(range_, own)
-    runs = _Trial(scenario, variant, key)
-    is_slider = bool(range_.numbers) and len(values) >= LEAST_OF_A_SLIDER and why != "variants"
+    values, at = _insert_own_value(range_, own)
+    runs = _ValueChecker(scenario, variant, key)
+    is_slider = bool(range_.numbers) and len(values) >= MIN_SLIDER_POSITIONS and why != "variants"
     if key == LOAD:  # any load runs
-        values, at = _without_twins(scenario.resolve(variant), values, at)
+        values, at = _without_duplicates(scenario.resolve(variant), values, at)
     elif is_slider:
-        first, last = _edge(runs, values[at::-1]), _edge(runs, values[at:])
+        first, last = _last_valid(runs, values[at::-1]), _last_valid(runs, values[at:])
         values, at = values[at - first : at + last + 1], first
     else:
         values = [value for value in values[:MOST_CHOICES] if value == own or runs(value)]
         at = values.index(own) if own in values else -1
     if len(values) < 2 or at < 0 or not (key == LOAD or runs.matters(values[0]) or runs.matters(values[-1])):
         return None
-    labels = _loads(scenario.resolve(variant), values) if key == LOAD else value_labels(key, values)
+    labels = _load_labels(scenario.resolve(variant), values) if key == LOAD else value_labels(key, values)
     return {
         "key": key,
         "label": label or (_load_label(scenario.resolve(variant)) if key == LOAD else label_of(key)),
@@ -107,7 +110,7 @@ def knob_of(scenario: Scenario, variant: str, range_: Range, why: Why, label: st
 
 
 def own_value(scenario: Scenario, variant: str, key: str) -> str:
-    """What a variant has at a key, as `--set` would take it; `AS_IT_IS` where that cannot be said."""
+    """Return a variant's value at a key in `--set` syntax, or `AS_IT_IS` if it cannot be expressed."""
     tree = scenario.forms[variant].given
     assert isinstance(tree, Map)
     found = value_of(tree, key)
@@ -117,20 +120,20 @@ def own_value(scenario: Scenario, variant: str, key: str) -> str:
 
 
 def _default(key: str) -> str | None:
-    """What holds where a file says nothing, if it has a word."""
+    """Return the default value of a key, or None if it has no spelling."""
     last = key.rpartition(".")[2]
     return POLICY.get(last) or DEFAULTS.get(f"{key.partition('.')[0]}.{last}")
 
 
-class _Trial:
-    """Tries values of a key in a variant."""
+class _ValueChecker:
+    """Checks values of one key in a variant, and caches the resolved models."""
 
     def __init__(self, scenario: Scenario, variant: str, key: str) -> None:
         self.scenario, self.variant, self.key = scenario, variant, key
         self.found: dict[str, Model | None] = {AS_IT_IS: scenario.resolve(variant)}
 
     def __call__(self, value: str) -> bool:
-        """Can it run, and does the key mean anything?"""
+        """Return whether the value is valid and the setting has an effect."""
         if value not in self.found:
             try:
                 changed = self.scenario.changed({self.key: value}, [self.variant])
@@ -142,18 +145,18 @@ class _Trial:
         return self.found[value] is not None
 
     def matters(self, value: str) -> bool:
-        """Does it change anything?"""
+        """Return whether the value changes the simulated model."""
         found, own = self.found[value] if self(value) else None, self.found[AS_IT_IS]
         return found is not None and own is not None and _simulated(found) != _simulated(own)
 
 
 def _simulated(model: Model) -> Model:
-    """Without what only claims ask for."""
+    """Return the model without the measurement spans, which only claims need."""
     return replace(model, run=replace(model.run, spans=()))
 
 
-def _edge(runs: _Trial, values: Sequence[str]) -> int:
-    """How far one can go from the first value, which runs, before none does."""
+def _last_valid(runs: _ValueChecker, values: Sequence[str]) -> int:
+    """Return the index of the last valid value, by bisection. The first value must be valid."""
     good, bad = 0, len(values)
     at = bad - 1
     while bad - good > 1:
@@ -165,29 +168,29 @@ def _edge(runs: _Trial, values: Sequence[str]) -> int:
     return good
 
 
-def _with_own(range_: Range, own: str) -> tuple[list[str], int]:
-    """The values with the file's own among them, as the file has it, and its place."""
+def _insert_own_value(range_: Range, own: str) -> tuple[list[str], int]:
+    """Return the range's values including the file's own value in its own spelling, and the index of that value."""
     values, at_own = list(range_.values), amount(own, range_.unit)
-    for place, value in enumerate(values):
+    for index, value in enumerate(values):
         number = amount(value, range_.unit)
         is_close = None not in (number, at_own) and math.isclose(number or 0.0, at_own or 0.0, rel_tol=1e-9)
         if is_close or plain_value(value) == plain_value(own):
-            values[place] = own
-            return values, place
+            values[index] = own
+            return values, index
     if range_.numbers and at_own is not None:
-        place = sum(number < at_own for number in range_.numbers)
+        index = sum(number < at_own for number in range_.numbers)
     else:
-        place = len(values) if own == "none" else 0  # no timeout is the longest
-    return [*values[:place], own, *values[place:]], place
+        index = len(values) if own == "none" else 0  # no timeout is the longest
+    return [*values[:index], own, *values[index:]], index
 
 
 # Differences between variants ---------------------------------------------------------------------------------------
 
 
 def _differences(scenario: Scenario, variant: str) -> Iterator[Range]:
-    """The keys in which variants differ, with the value of each."""
+    """Yield a range for each key in which the variants differ, with their values."""
     names = list(scenario.forms)
-    for path, found in _apart([scenario.forms[name].given for name in names], ()):
+    for path, found in _differing_paths([scenario.forms[name].given for name in names], ()):
         key = ".".join(path)
         missing = _default(key) or (AS_IT_IS if found[names.index(variant)] is None else "null")
         values = list(dict.fromkeys(missing if value is None else written(value) for value in found))
@@ -197,27 +200,29 @@ def _differences(scenario: Scenario, variant: str) -> Iterator[Range]:
             yield Range(key, tuple(values))
 
 
-def _apart(values: Sequence[Any], path: tuple[str, ...]) -> Iterator[tuple[tuple[str, ...], Sequence[Any]]]:
-    """The places in which several trees differ, and what they have there: None where one has nothing."""
+def _differing_paths(values: Sequence[Any], path: tuple[str, ...]) -> Iterator[tuple[tuple[str, ...], Sequence[Any]]]:
+    """Yield each path at which the trees differ, with their values there (None where absent)."""
     there = [value for value in values if value is not None]
-    if all(value == values[0] for value in values) or _is_unsaid(path):
+    if all(value == values[0] for value in values) or _is_ignored(path):
         return
     if len(path) == 2 and path[0] in NAMED and len(there) < len(values):
         return
     if all(isinstance(value, Map) for value in there) and _is_one_mapping(there, len(there) == len(values), path):
         for key in dict.fromkeys(key for value in there for key in value):
-            yield from _apart([None if value is None else value.get(key) for value in values], (*path, key))
+            yield from _differing_paths([None if value is None else value.get(key) for value in values], (*path, key))
     elif not any(isinstance(value, Seq) for value in there):
         yield path, values
 
 
-def _is_unsaid(path: tuple[str, ...]) -> bool:
-    return path[:1] in [(section,) for section in UNSAID] or (path[:1] == ("traffic",) and path[2:3] == ("arrivals",))
+def _is_ignored(path: tuple[str, ...]) -> bool:
+    return path[:1] in [(section,) for section in IGNORED_SECTIONS] or (
+        path[:1] == ("traffic",) and path[2:3] == ("arrivals",)
+    )
 
 
 def _is_one_mapping(there: Sequence[Map], everywhere: bool, path: tuple[str, ...]) -> bool:
-    """Do these mappings differ in their entries, rather than being several kinds of things?"""
-    if not path or path[-1] in HOLDERS or path[-2:-1] == ("calls",):
+    """Return whether these mappings are of the same kind and differ only in their entries."""
+    if not path or path[-1] in CONTAINERS or path[-2:-1] == ("calls",):
         return True
     return everywhere and any(all(key in value for value in there) for key in there[0])
 
@@ -226,25 +231,28 @@ def _is_one_mapping(there: Sequence[Map], everywhere: bool, path: tuple[str, ...
 
 
 def _load_label(model: Model) -> str:
-    """Whose requests the load is."""
-    is_one = len(model.sources) == 1 and _amount_at(model, 1.0)
+    """Return the label of the load knob: the traffic class's name if there is only one."""
+    is_one = len(model.sources) == 1 and _load_text(model, 1.0)
     return model.sources[0].name.capitalize().replace("_", " ") if is_one else "Load"
 
 
-def _loads(model: Model, values: Iterable[str]) -> list[str]:
-    """Positions of the load as requests a second or as users, where one number says it."""
+def _load_labels(model: Model, values: Iterable[str]) -> list[str]:
+    """Return labels for the load's positions: requests per second or users if one number describes them, else a
+    share."""
     shares = [(amount(value, "%") or 0.0) / 100.0 for value in values]
-    return [_amount_at(model, share) or value_label(LOAD, f"{100.0 * share:g}%") for share in shares]
+    return [_load_text(model, share) or value_label(LOAD, f"{100.0 * share:g}%") for share in shares]
 
 
-def _without_twins(model: Model, values: Sequence[str], at: int) -> tuple[list[str], int]:
-    """Without those that make as many users as another."""
-    by_label = dict(zip(_loads(model, values), values, strict=True)) | {_loads(model, [values[at]])[0]: values[at]}
+def _without_duplicates(model: Model, values: Sequence[str], at: int) -> tuple[list[str], int]:
+    """Remove the load positions that round to the same number of users as another."""
+    by_label = dict(zip(_load_labels(model, values), values, strict=True)) | {
+        _load_labels(model, [values[at]])[0]: values[at]
+    }
     kept = list(by_label.values())
     return kept, kept.index(values[at])
 
 
-def _amount_at(model: Model, load: float) -> str:
+def _load_text(model: Model, load: float) -> str:
     if len(model.sources) > 1:
         return ""
     match model.sources[0].arrivals:

@@ -1,4 +1,4 @@
-"""Where the time of one request went: its critical path, from the end backwards, and a sentence about it."""
+"""The critical path of one traced request, found from its end backwards, and a sentence that describes it."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from sim.core.names import Endpoint
 from sim.core.numbers import write
 
 
-class Span(NamedTuple):
-    """An attempt, as in `Traced.spans`; its times are infinite for what did not happen."""
+class AttemptSpan(NamedTuple):
+    """One attempt of a call, as in `Traced.spans`. The times of events that did not happen are infinite."""
 
     parent: int
     call: int
@@ -29,36 +29,36 @@ class Span(NamedTuple):
     waited_s: float
 
 
-class Part(NamedTuple):
-    """What a part of the time was spent on, and where."""
+class PathSegment(NamedTuple):
+    """A share of a request's latency: the activity (a key of `SEGMENT_PHRASES`) and the instance where it happened."""
 
     what: str
     at: str
 
 
-PARTS = {
+SEGMENT_PHRASES = {
     "dead": "waiting for {}, which was dead",
-    "silent": "waiting for {}, which had not got the message",
-    "unheard": "waiting for an answer from {}, which got lost or was late",
-    "line": "waiting in line at {}",
-    "work": "at work in {}",
+    "silent": "waiting for {}, which had not received the request",
+    "unheard": "waiting for a response from {}, which was lost or late",
+    "line": "waiting in the queue at {}",
+    "work": "being processed in {}",
     "network": "on the network",
-    "pause": "waiting to try again",
-    "shared": "waiting for the same answer as another request",
+    "pause": "waiting to retry",
+    "shared": "waiting for the same response as another request",
 }
 MOST, LEAST = 0.9, 0.2
-"""Parts of the time: from the first on it is nearly all; what takes less than the other is not worth a word."""
+"""A segment with the first share of the latency is "nearly all" of it; those below the second are not mentioned."""
 
 
-class Way:
-    """The time from a request's start to its end, divided among what had to be waited for.
+class CriticalPath:
+    """The latency of one request, divided into the segments of its critical path.
 
-    It follows what ended last: of parallel calls the slowest, of tries all, one after the other. So the parts add up to
-    the request's latency.
+    The path follows whatever finished last: the slowest of parallel calls, and all sequential attempts. So the segments
+    add up to the request's latency.
     """
 
-    def __init__(self, spans: Sequence[Span], started_s: float, end_s: float) -> None:
-        self.spent: dict[Part, float] = {}
+    def __init__(self, spans: Sequence[AttemptSpan], started_s: float, end_s: float) -> None:
+        self.spent: dict[PathSegment, float] = {}
         self._calls: dict[int, dict[int, list[int]]] = {}
         self._spans = spans
         for number, span in enumerate(spans):
@@ -67,13 +67,13 @@ class Way:
             self._follow_call(tries, end_s)
             self._spend("pause", "", spans[tries[0]].sent_s - started_s)
 
-    def _spend(self, what: str, at: str, seconds: float) -> None:
+    def _spend(self, activity: str, at: str, seconds: float) -> None:
         if seconds > 0.0:
-            part = Part(what, at)
+            part = PathSegment(activity, at)
             self.spent[part] = self.spent.get(part, 0.0) + seconds
 
     def _follow_call(self, tries: Sequence[int], until_s: float) -> None:
-        """Of tries under way at the same time, the one that decided; before it was sent, the one before."""
+        """Follow a call's attempts backwards: of concurrent ones the deciding one, then the one before it was sent."""
         spans = self._spans
         while before := [n for n in tries if spans[n].sent_s < until_s]:
             last = max(before, key=lambda n: (min(spans[n].back_s, until_s), spans[n].outcome == "ok", n))
@@ -89,13 +89,13 @@ class Way:
             self._spend("shared", "", until_s - span.sent_s)
             return
         if span.ended_s < until_s:
-            is_silent = span.outcome == "timeout"  # else the answer was on its way
-            what = "network" if not is_silent else "dead" if span.at_server == "killed" else "unheard"
-            self._spend(what, at if is_silent else "", until_s - span.ended_s)
+            is_silent = span.outcome == "timeout"  # otherwise the response was in transit
+            activity = "network" if not is_silent else "dead" if span.at_server == "killed" else "unheard"
+            self._spend(activity, at if is_silent else "", until_s - span.ended_s)
             until_s = span.ended_s
         if span.arrived_s > until_s:
-            what = "dead" if span.at_server == "lost" else "silent"
-            self._spend(what, at, until_s - span.sent_s)
+            activity = "dead" if span.at_server == "lost" else "silent"
+            self._spend(activity, at, until_s - span.sent_s)
             return
         self._spend("network", "", span.arrived_s - span.sent_s)
         begun_s = min(span.begun_s, until_s)
@@ -106,7 +106,7 @@ class Way:
         self._spend("work", at, worked_s - waited_s)
 
     def _follow_work(self, number: int, begun_s: float, until_s: float) -> float:
-        """Follow the calls that a task waited for, the last one first. Returns how long it worked itself."""
+        """Follow the calls that a task waited for, the last one first, and return the task's self time in seconds."""
         spans = self._spans
         worked_s, was_cut = 0.0, spans[number].ended_s > until_s
         calls = [
@@ -122,39 +122,41 @@ class Way:
         return worked_s + until_s - begun_s
 
 
-def sentence(spans: Sequence[Span], outcome: str, took_s: float, spent: Mapping[Part, float]) -> str:
-    """`Answered after 262 ms: 200 ms of it waiting for gateway-2, which was dead. It was tried twice.`"""
-    how = "Answered" if outcome == "ok" else "Failed"
-    text = f"{how} after {write(took_s, 'time')}{_reason(spans, outcome)}"
-    told = _told(_largest(spent, took_s), took_s)
-    return f"{text}: {told}.{_tries(spans)}" if told else f"{text}.{_tries(spans)}"
+def sentence(spans: Sequence[AttemptSpan], outcome: str, took_s: float, spent: Mapping[PathSegment, float]) -> str:
+    """Return `Answered after 262 ms: 200 ms of it waiting for gateway-2, which was dead. It was tried twice.`"""
+    result = "Answered" if outcome == "ok" else "Failed"
+    text = f"{result} after {write(took_s, 'time')}{_failure_reason(spans, outcome)}"
+    phrases = _segments_text(_largest_segments(spent, took_s), took_s)
+    return f"{text}: {phrases}.{_retries_sentence(spans)}" if phrases else f"{text}.{_retries_sentence(spans)}"
 
 
-def _largest(spent: Mapping[Part, float], took_s: float) -> list[tuple[Part, float]]:
-    """The two largest parts; where all are small, those at different instances are one."""
+def _largest_segments(spent: Mapping[PathSegment, float], took_s: float) -> list[tuple[PathSegment, float]]:
+    """Return the two largest segments. If all are small, the same activity at different instances is merged."""
     if spent and max(spent.values()) < LEAST * took_s:
-        whole: dict[Part, float] = {}
-        for (what, at), seconds in spent.items():
-            part = Part(what, "many instances" if at else "")
+        whole: dict[PathSegment, float] = {}
+        for (activity, at), seconds in spent.items():
+            part = PathSegment(activity, "many instances" if at else "")
             whole[part] = whole.get(part, 0.0) + seconds
         spent = whole
     return sorted(spent.items(), key=lambda part: -part[1])[:2]
 
 
-def _told(parts: Sequence[tuple[Part, float]], took_s: float) -> str:
-    told = [(PARTS[part.what].format(part.at), seconds) for part, seconds in parts if seconds >= LEAST * took_s]
-    if len(told) > 1 and parts[0][0].at == (at := parts[1][0].at) != "":
-        told[1] = told[1][0].replace(f" at {at}", " there").replace(f" in {at}", " there"), told[1][1]
-    if told and told[0][1] >= MOST * took_s:
-        return f"nearly all of it {told[0][0]}"
-    both = ", and " if told and "," in told[0][0] else " and "
+def _segments_text(parts: Sequence[tuple[PathSegment, float]], took_s: float) -> str:
+    phrases = [
+        (SEGMENT_PHRASES[part.what].format(part.at), seconds) for part, seconds in parts if seconds >= LEAST * took_s
+    ]
+    if len(phrases) > 1 and parts[0][0].at == (at := parts[1][0].at) != "":
+        phrases[1] = phrases[1][0].replace(f" at {at}", " there").replace(f" in {at}", " there"), phrases[1][1]
+    if phrases and phrases[0][1] >= MOST * took_s:
+        return f"nearly all of it {phrases[0][0]}"
+    both = ", and " if phrases and "," in phrases[0][0] else " and "
     return both.join(
-        f"{write(round(s, 9), 'time')}{' of it' if not n else ''} {words}" for n, (words, s) in enumerate(told)
+        f"{write(round(s, 9), 'time')}{' of it' if not n else ''} {words}" for n, (words, s) in enumerate(phrases)
     )
 
 
-def _tries(spans: Sequence[Span]) -> str:
-    """Of the request itself, or else of the calls that it made."""
+def _retries_sentence(spans: Sequence[AttemptSpan]) -> str:
+    """Return a sentence about the retries of the request, or else of the calls that it made; "" without any."""
     most = max((span.attempt for span in spans if span.parent < 0), default=0)
     if most > 1:
         return f" It was tried {'twice' if most == 2 else f'{most} times'}."
@@ -162,19 +164,19 @@ def _tries(spans: Sequence[Span]) -> str:
     return "" if not again else " One call was tried again." if again == 1 else f" {again} calls were tried again."
 
 
-def _reason(spans: Sequence[Span], outcome: str) -> str:
-    """How the call failed that made a request fail, in the terminal's words."""
+def _failure_reason(spans: Sequence[AttemptSpan], outcome: str) -> str:
+    """Return how the call that caused the request's failure failed, in the wording of the terminal summary."""
     failed = _last_failed(spans, -1)
     while failed >= 0 and spans[failed].outcome == "error" and (below := _last_failed(spans, failed)) >= 0:
         failed = below
     if failed < 0 or outcome == "ok":
         return ""
     span = spans[failed]
-    how = "barred" if span.outcome == "shed" and not span.instance else span.outcome
-    return f" ({WORDS[how].format(Endpoint.read(span.endpoint).service)})" if how in WORDS else ""
+    result = "barred" if span.outcome == "shed" and not span.instance else span.outcome
+    return f" ({WORDS[result].format(Endpoint.read(span.endpoint).service)})" if result in WORDS else ""
 
 
-def _last_failed(spans: Sequence[Span], parent: int) -> int:
-    """The last try of the last call of a task's that failed; -1: none did."""
+def _last_failed(spans: Sequence[AttemptSpan], parent: int) -> int:
+    """Return the index of the last attempt of a task's last failed call, or -1 if no call failed."""
     last = {span.call: number for number, span in enumerate(spans) if span.parent == parent}
     return max((number for number in last.values() if spans[number].outcome not in ("ok", "cancelled", "")), default=-1)

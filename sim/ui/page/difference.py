@@ -1,4 +1,4 @@
-"""What was changed between two states, and what that did: both on the same random numbers, compared run by run."""
+"""Describe what changed between two page states and its effect, by comparing paired runs on the same random numbers."""
 
 from __future__ import annotations
 
@@ -29,51 +29,62 @@ from sim.experiment.differences import (
 from sim.experiment.estimates import Estimates
 from sim.experiment.groups import endpoint_groups
 from sim.experiment.replications import PrimaryMeasure
-from sim.ui.page.headline import Look
+from sim.ui.page.headline import StateResults
 from sim.ui.page.labels import AS_IT_IS, label_of, value_label
 
 Verdict = Literal["better", "worse", "trade-off", "no difference", "not sure yet", "first look"]
 WORDS: dict[Meaning, Verdict] = {"better": "better", "worse": "worse", "equal": "no difference"}
-TELLING = ("share", "time", "rate", "count")
-"""Measures are looked at in the order of their units."""
+UNIT_ORDER = ("share", "time", "rate", "count")
+"""The order in which measures are considered, by unit."""
 ORDER: tuple[Judgement, ...] = ("differs", "undecided", "equal")
-"""The first metric that differs is told; without one, the first of which nothing can be said yet."""
+"""The headline shows the first metric that differs, or else the first undecided one."""
 SAME_LOAD = 0.01
-"""Where loads differ by more than this share, more answers are not better."""
-MOST_TOLD = 3
+"""If the loads differ by more than this share, a higher throughput does not count as better."""
+MAX_LISTED_CHANGES = 3
 BOTH_STOP = "Both stop at a limit, so they cannot be compared"
 NOTHING_COMMON = "The two have no traffic in common"
 
 State = Mapping[str, Any]
 
 
-def changed(before: Look, now: Look, what: str, then: str = "before", confidence: float = CONFIDENCE) -> dict[str, Any]:
-    """Did it get better or worse? Both have the same replications; `then` says which the other is: `in the file`."""
-    verdict, text, interval = _troubles(before, now, then, confidence) or _numbers(before, now, then, confidence)
-    interval = "; ".join(filter(None, [interval, *_besides(before, now)]))
+def change_verdict(
+    before: StateResults, now: StateResults, description: str, then: str = "before", confidence: float = CONFIDENCE
+) -> dict[str, Any]:
+    """Return whether a change made things better or worse, as JSON for the page.
+
+    Both states must have the same replications. `then` names the earlier one, such as `in the file`.
+    """
+    verdict, text, interval = _compare_bad_runs(before, now, then, confidence) or _compare_metrics(
+        before, now, then, confidence
+    )
+    interval = "; ".join(filter(None, [interval, *_side_effects(before, now)]))
     first = len(now.results.runs) == 1
-    return {"what": what, "verdict": "first look" if first else verdict, "text": text, "interval": interval}
+    return {"what": description, "verdict": "first look" if first else verdict, "text": text, "interval": interval}
 
 
-def is_open(change: Mapping[str, Any]) -> bool:
-    """Could more runs bring a verdict?"""
+def is_undecided(change: Mapping[str, Any]) -> bool:
+    """Return whether more runs could bring a verdict."""
     return change["verdict"] in ("not sure yet", "first look") and change["text"] not in (BOTH_STOP, NOTHING_COMMON)
 
 
-def _besides(before: Look, now: Look) -> Iterator[str]:
-    """What else a change costs or saves: `33 % fewer instance-hours`, `1,869 acknowledged writes lost instead of 0`."""
+def _side_effects(before: StateResults, now: StateResults) -> Iterator[str]:
+    """Yield the other costs or savings of a change: `33 % fewer instance-hours`, `1,869 acknowledged writes lost
+    instead of 0`."""
     ends = [look.results.measured(look.variant) for look in (before, now)]
     for measure in measures_of("extra"):
-        is_told = any(measure.name in look.answer.extras for look in (before, now))
-        if is_told and (text := measure.aside(*(of.samples(measure.name) for of in ends))):
+        is_reported = any(measure.name in look.answer.extras for look in (before, now))
+        if is_reported and (text := measure.aside(*(estimates.samples(measure.name) for estimates in ends))):
             yield text
     base, own = (sum(len(run.violations) for run in look.results.runs) for look in (before, now))
     if (base > 0) != (own > 0):
         yield f"a rule broken {own} times instead of {base}"
 
 
-def _troubles(before: Look, now: Look, then: str, confidence: float) -> tuple[Verdict, str, str] | None:
-    """Where some runs went another way than others, their number tells more than any mean."""
+def _compare_bad_runs(
+    before: StateResults, now: StateResults, then: str, confidence: float
+) -> tuple[Verdict, str, str] | None:
+    """Compare the numbers of runs that stopped or collapsed, which says more than means do; None if that does not
+    apply."""
     stops = [any(run.stopped is not None for run in look.results.runs) for look in (before, now)]
     if all(stops):
         return "not sure yet", BOTH_STOP, ""
@@ -81,23 +92,25 @@ def _troubles(before: Look, now: Look, then: str, confidence: float) -> tuple[Ve
         return (
             ("worse", "It stops at a limit", "") if stops[1] else ("better", "It does not stop at a limit any more", "")
         )
-    told = now.trouble or before.trouble
+    problem = now.bad_runs or before.bad_runs
     runs = len(now.results.runs)
-    if told is None:
+    if problem is None:
         return None
     bad, bad_before = (
-        of.trouble.runs if of.trouble and of.trouble.many == told.many else frozenset[int]() for of in (now, before)
+        look.bad_runs.runs if look.bad_runs and look.bad_runs.many == problem.many else frozenset[int]()
+        for look in (now, before)
     )
-    if {len(bad), len(bad_before)} <= {0, runs}:  # all runs of a state went the same way: their numbers tell more
+    # all runs of each state had the same outcome, so their metrics say more
+    if {len(bad), len(bad_before)} <= {0, runs}:
         return None
-    text = f"{len(bad)} of {runs} runs {told.many}, {len(bad_before)} {then}"
+    text = f"{len(bad)} of {runs} runs {problem.many}, {len(bad_before)} {then}"
     if sign_test(len(bad - bad_before), len(bad_before - bad)) <= 1.0 - confidence:
         return "worse" if len(bad) > len(bad_before) else "better", text, ""
-    return _numbers(before, now, then, confidence)[0], text, _in_every_run(before, now)
+    return _compare_metrics(before, now, then, confidence)[0], text, _in_every_run(before, now)
 
 
-def _in_every_run(before: Look, now: Look) -> str:
-    """Where all runs fare worse, and some of them much worse: `fewer answered in time in each of 6 runs`."""
+def _in_every_run(before: StateResults, now: StateResults) -> str:
+    """Return `fewer answered in time in each of 6 runs` if all runs changed in the same direction, otherwise ""."""
     shares = [[good_share([run]) for run in look.results.runs] for look in (before, now)]
     signs = {(new > old) - (new < old) for old, new in zip(*shares, strict=True)}
     if signs not in ({1}, {-1}):
@@ -105,13 +118,13 @@ def _in_every_run(before: Look, now: Look) -> str:
     return f"{'more' if signs == {1} else 'fewer'} answered{_in_time(now)} in each of {len(shares[0])} runs"
 
 
-def _in_time(look: Look) -> str:
+def _in_time(look: StateResults) -> str:
     return " in time" if look.answer.all_traffic.has_slo else ""
 
 
-def _numbers(before: Look, now: Look, then: str, confidence: float) -> tuple[Verdict, str, str]:
-    """All traffic together, of the classes that both have."""
-    names = [{source.name: None for source in of.sources} for of in (before, now)]
+def _compare_metrics(before: StateResults, now: StateResults, then: str, confidence: float) -> tuple[Verdict, str, str]:
+    """Compare the metrics of all traffic together, over the classes that both states have."""
+    names = [{source.name: None for source in look.sources} for look in (before, now)]
     common = [name for name in names[1] if name in names[0]]
     if not common:
         return "not sure yet", NOTHING_COMMON, ""
@@ -126,22 +139,24 @@ def _numbers(before: Look, now: Look, then: str, confidence: float) -> tuple[Ver
     done = any(look.results.has_queues for look in (before, now))
     asked = now.results.judged
     judged = [
-        of
-        for of in _judged(*ends, done, asked, confidence)
-        if of.metric != "throughput_per_s" or of.verdict == "differs"
+        entry
+        for entry in _metric_differences(*ends, done, asked, confidence)
+        if entry.metric != "throughput_per_s" or entry.verdict == "differs"
     ]
     if groups and all(entry.verdict != "differs" for entry in judged):  # the total hides it
         worst = [entry for entry in groups if entry.meaning == "worse"] or groups
         return WORDS.get(worst[0].meaning, "not sure yet"), largest_difference(worst), ""
     if not judged:
         return "not sure yet", "There are too few requests to compare", ""
-    telling = min(judged, key=lambda of: (ORDER.index(of.verdict), reads_alike(of)))
-    opposite = [of for of in judged if {of.meaning, telling.meaning} == {"better", "worse"}]
-    text = ", but ".join(short_text(change, answered, then) for change in (telling, *opposite[:1]))
-    return WORDS.get(telling.meaning, "not sure yet"), text + whose, interval_text(telling)
+    main = min(judged, key=lambda entry: (ORDER.index(entry.verdict), reads_alike(entry)))
+    opposite = [entry for entry in judged if {entry.meaning, main.meaning} == {"better", "worse"}]
+    text = ", but ".join(short_text(change, answered, then) for change in (main, *opposite[:1]))
+    return WORDS.get(main.meaning, "not sure yet"), text + whose, interval_text(main)
 
 
-def _group_differences(before: Look, now: Look, common: Sequence[str], confidence: float) -> list[Difference]:
+def _group_differences(
+    before: StateResults, now: StateResults, common: Sequence[str], confidence: float
+) -> list[Difference]:
     """Return the decided differences of single traffic classes and endpoints, as `dsim compare` finds them."""
     sides = (before.results, before.variant), (now.results, now.variant)
     runs = len(now.results.runs)
@@ -154,9 +169,9 @@ def _group_differences(before: Look, now: Look, common: Sequence[str], confidenc
     ]
 
 
-def _runs_are_the_same(before: Look, now: Look) -> bool:
-    """Did every request fare as before? Then the change had no effect, however few requests there were."""
-    fared = [
+def _runs_are_the_same(before: StateResults, now: StateResults) -> bool:
+    """Return whether every request had the same outcome as before, so that the change had no effect at all."""
+    outcomes = [
         [
             (scope.name, scope.cohort, scope.latency.mean_s)
             for run in look.results.runs
@@ -165,43 +180,47 @@ def _runs_are_the_same(before: Look, now: Look) -> bool:
         ]
         for look in (before, now)
     ]
-    return fared[0] == fared[1]
+    return outcomes[0] == outcomes[1]
 
 
-def _judged(
+def _metric_differences(
     before: Estimates, now: Estimates, done: bool, asked: PrimaryMeasure | None, confidence: float
 ) -> Iterator[Difference]:
-    """Measure by measure. What has no value in one of the two is left out, and so is throughput where the load differs.
-    After one run, its difference stands for itself."""
-    measures = [of for of in measures_of("traffic", "done") if of.phrase and (done or not of.of_all_work)]
-    metrics = [of.name for of in sorted(measures, key=lambda of: TELLING.index(of.unit))]
-    load = [of["offered_per_s"].value for of in (before, now)]
+    """Yield the difference in each measure that both states have; throughput is omitted if the load differs.
+
+    With a single run, the observed difference is taken at face value.
+    """
+    measures = [
+        measure for measure in measures_of("traffic", "done") if measure.phrase and (done or not measure.of_all_work)
+    ]
+    metrics = [measure.name for measure in sorted(measures, key=lambda measure: UNIT_ORDER.index(measure.unit))]
+    load = [estimates["offered_per_s"].value for estimates in (before, now)]
     if abs(load[1] - load[0]) > SAME_LOAD * load[0]:
         metrics.remove("throughput_per_s")
     metrics = [asked.measure.name] if asked else metrics
     contrasts = {metric: now.samples(metric).minus(before.samples(metric)) for metric in metrics}
     known = {metric: contrast for metric, contrast in contrasts.items() if math.isfinite(contrast.value)}
-    for of in differences([Pair("now", "", before, now, known, asked)], len(now.seen.runs), confidence=confidence):
-        alone = Estimate(of.difference.value, of.difference.value, of.difference.value)
-        yield replace(of, verdict=decide(alone, of.margin, rejected=True)) if math.isnan(of.p_value) else of
+    for entry in differences([Pair("now", "", before, now, known, asked)], len(now.seen.runs), confidence=confidence):
+        alone = Estimate(entry.difference.value, entry.difference.value, entry.difference.value)
+        yield replace(entry, verdict=decide(alone, entry.margin, rejected=True)) if math.isnan(entry.p_value) else entry
 
 
 def what_changed(
     before: State, now: State, knobs: Sequence[Mapping[str, Any]], faults: Collection[str], faults_now: Collection[str]
 ) -> str:
-    """`Balancing: round robin → best of two`; `app-2 dies`.
+    """Describe the difference between two states: `Balancing: round robin → best of two`, or `app-2 dies`.
 
     Args:
-        knobs: of the state now, for their labels.
-        faults: names of what breaks in the state before, and `faults_now` in this one.
+        knobs: the knobs of the current state, for their labels.
+        faults, faults_now: the names of the faults in the earlier state and in the current one.
     """
     if before == now:
         return "The file was edited"
-    told = list(_changes(before, now, knobs))
+    parts = list(_changes(before, now, knobs))
     if before["variant"] == now["variant"]:  # another variant may have faults of its own
-        told += [name for name in faults_now if name not in faults]
-        told += [f"without “{name}”" for name in faults if name not in faults_now]
-    return ", ".join(first_few(told, MOST_TOLD))
+        parts += [name for name in faults_now if name not in faults]
+        parts += [f"without “{name}”" for name in faults if name not in faults_now]
+    return ", ".join(first_few(parts, MAX_LISTED_CHANGES))
 
 
 def _changes(before: State, now: State, knobs: Sequence[Mapping[str, Any]]) -> Iterator[str]:
@@ -210,15 +229,15 @@ def _changes(before: State, now: State, knobs: Sequence[Mapping[str, Any]]) -> I
     known = {knob["key"]: knob for knob in knobs}
     ends = before.get("set", {}), now.get("set", {})
     for key in dict.fromkeys([*ends[0], *ends[1]]):
-        old, new = (_position(key, known.get(key), end.get(key, AS_IT_IS)) for end in ends)
+        old, new = (_position_label(key, known.get(key), end.get(key, AS_IT_IS)) for end in ends)
         if old != new:
             yield f"{known[key]['label'] if key in known else label_of(key)}: {old} → {new}"
 
 
-def _position(key: str, knob: Mapping[str, Any] | None, value: str) -> str:
-    """In words. A key that was not changed stands where the file has it."""
+def _position_label(key: str, knob: Mapping[str, Any] | None, value: str) -> str:
+    """Return the label of a knob's position. An unchanged key has the file's value."""
     if knob is None:
         return "as in the file" if value == AS_IT_IS else value_label(key, value)
     positions = knob["positions"]
     own = positions[knob["at"]] if value == AS_IT_IS else {"label": value_label(key, value)}
-    return str(next((of for of in positions if of["value"] == value), own)["label"])
+    return str(next((position for position in positions if position["value"] == value), own)["label"])

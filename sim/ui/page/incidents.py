@@ -1,4 +1,4 @@
-"""What broke in a run, and what the control plane did about it."""
+"""The faults of a run and the control plane's reactions, for the page's timeline."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from sim.ui.page.structure import Structure
 
 MOST_EVENTS = 200
 DECIMALS = 2
-"""Of times in s."""
+"""Number of decimals for times in seconds."""
 BEGINS = {state: state for state in ("down", "off", "paused")}
 ENDS = {"down": ("paused",), "off": ("paused",), "up": ("down", "off"), "resumed": ("paused",)}
-"""Which states of an instance an event of the journal begins, and which it ends."""
+"""The instance states that each journal event begins, and those that it ends."""
 DECISIONS = {
     "elected": "{component}: {subject} leads",
     "promoted": "{component}: {subject} takes over",
@@ -42,8 +42,8 @@ DECISIONS = {
     "node_added": "{subject} is added",
     "node_removed": "{subject} is taken away",
 }
-"""Events of the journal that concern a whole service or registry, in words."""
-LISTS = {
+"""Sentence templates for journal events that concern a whole service or registry."""
+INSTANCE_EVENTS = {
     "expired": "{who} takes {subject} off its list",
     "evicted": "{who} takes {subject} off its list",
     "deregistered": "{who} takes {subject} off its list",
@@ -52,18 +52,18 @@ LISTS = {
     "starting": "{subject} is started",
     "stopping": "{subject} is told to stop",
 }
-"""Those that concern one instance: left out where there are too many."""
+"""Sentence templates for journal events that concern one instance; they are omitted if there are too many."""
 
 
 class Outages:
-    """When instances of a run did not serve: spans by instance."""
+    """The time spans in which each instance of a run was not serving."""
 
     def __init__(self, run: Run) -> None:
         self.spans: dict[str, list[Span]] = {}
         self.off: dict[str, list[Span]] = {}
-        """Those in which an autoscaler or a roll-out did not want it."""
-        self.of_machine: dict[str, list[Span]] = {}
-        """Those in which the whole machine was down."""
+        """The spans in which an autoscaler or a rollout had turned the instance off."""
+        self.machine_down: dict[str, list[Span]] = {}
+        """The spans in which the instance's whole machine was down."""
         lines = [line for line in run.journal if line.time_s < run.end_s]
         for instance, state, (start_s, end_s), detail in states(lines, BEGINS, ENDS, run.end_s):
             span = round(start_s, DECIMALS), round(end_s, DECIMALS)
@@ -71,10 +71,10 @@ class Outages:
             if state == "off":
                 self.off.setdefault(instance, []).append(span)
             if detail == "host":
-                self.of_machine.setdefault(instance, []).append(span)
+                self.machine_down.setdefault(instance, []).append(span)
 
-    def of_instances(self) -> list[tuple[str, float, float, str]]:
-        """(instance, from, to, down or off)"""
+    def instance_spans(self) -> list[tuple[str, float, float, str]]:
+        """Return (instance, from, to, "down" or "off") for each outage."""
         return [
             (name, *span, "off" if span in self.off.get(name, ()) else "down")
             for name, spans in self.spans.items()
@@ -82,83 +82,86 @@ class Outages:
         ]
 
     def in_rows(self, system: Structure) -> list[tuple[int, float, float]]:
-        """(row, from, to): all of its machines were down."""
+        """Return (row, from, to) for each span in which all machines of a row were down."""
         instances: list[list[str]] = [[] for _ in system.rows]
         for cell in system.cells:
             instances[cell.row] += cell.instances
-        return [(row, *span) for row, names in enumerate(instances) for span in _together(names, self.of_machine)]
+        return [(row, *span) for row, names in enumerate(instances) for span in _common_spans(names, self.machine_down)]
 
     def in_cells(self, system: Structure) -> list[tuple[int, float, float, str]]:
-        """(cell, from, to, down or off): none of its instances served, and not because its row was down."""
+        """Return (cell, from, to, "down" or "off") for each span in which a cell did not serve although its row was
+        up."""
         rows = set(self.in_rows(system))
         return [
-            (number, *span, "off" if span in _together(cell.instances, self.off) else "down")
+            (number, *span, "off" if span in _common_spans(cell.instances, self.off) else "down")
             for number, cell in enumerate(system.cells)
-            for span in _together(cell.instances, self.spans)
+            for span in _common_spans(cell.instances, self.spans)
             if (cell.row, *span) not in rows
         ]
 
 
-def _together(names: Iterable[str], spans: Mapping[str, Sequence[Span]]) -> Sequence[Span]:
-    """When all of these were in one of their spans."""
+def _common_spans(names: Iterable[str], spans: Mapping[str, Sequence[Span]]) -> Sequence[Span]:
+    """Return the spans in which all named instances were out at the same time."""
     if not all(name in spans for name in names):
         return []
     return reduce(common, (merged(spans[name]) for name in names))
 
 
-def hurt(run: Run, system: Structure, faults: Iterable[Fault]) -> list[tuple[int, float, float]]:
-    """(row, from, to): its machine was struck and went on, slowly for example."""
+def degraded_rows(run: Run, system: Structure, faults: Iterable[Fault]) -> list[tuple[int, float, float]]:
+    """Return (row, from, to) for each fault that degraded a row's machine without taking it down."""
     row_of = {name: cell.row for cell in system.cells for name in cell.instances if system.rows[cell.row].machines == 1}
     row_of |= {row.name: number for number, row in enumerate(system.rows) if row.machines == 1}
-    struck = {fault.name: [*fault.nodes, *fault.instances] for fault in faults if not fault.takes_down}
+    affected = {fault.name: [*fault.nodes, *fault.instances] for fault in faults if not fault.takes_down}
     return [
         (row_of[target], round(start_s, DECIMALS), round(min(end_s, run.end_s), DECIMALS))
         for name, start_s, end_s in run.faults
-        for target in struck.get(name, ())
+        for target in affected.get(name, ())
         if target in row_of
     ]
 
 
-def hurt_instances(run: Run, model: Model) -> list[tuple[str, float, float]]:
-    """(instance, from, to): it or its machine was struck and went on."""
+def degraded_instances(run: Run, model: Model) -> list[tuple[str, float, float]]:
+    """Return (instance, from, to) for each fault that degraded an instance or its machine without taking it down."""
     instances = [instance for service in model.services for instance in service.all_instances]
-    struck = {
-        fault.name: [of.name for of in instances if of.name in fault.instances or of.node in fault.nodes]
+    affected = {
+        fault.name: [
+            member.name for member in instances if member.name in fault.instances or member.node in fault.nodes
+        ]
         for fault in model.faults
         if not fault.takes_down
     }
     return [
         (instance, round(start_s, DECIMALS), round(min(end_s, run.end_s), DECIMALS))
         for name, start_s, end_s in run.faults
-        for instance in struck.get(name, ())
+        for instance in affected.get(name, ())
     ]
 
 
-def shaded(run: Run) -> list[dict[str, Any]]:
-    """Faults and roll-outs; what strikes several targets at once is one."""
+def fault_bands(run: Run) -> list[dict[str, Any]]:
+    """Return the time bands of faults and rollouts. A fault with several simultaneous targets is one band."""
     rollouts = {line.detail for line in release_events(run)}
-    struck = {}
+    affected = {}
     for name, start_s, end_s in run.faults:
         kind = "release" if name in rollouts else "fault"
         bare = name if name in rollouts else cause_of(name)
-        struck[bare, round(start_s, DECIMALS), round(min(end_s, run.end_s), DECIMALS)] = kind
+        affected[bare, round(start_s, DECIMALS), round(min(end_s, run.end_s), DECIMALS)] = kind
     return [
         {"name": name, "from_s": start_s, "to_s": end_s, "kind": kind}
-        for (name, start_s, end_s), kind in struck.items()
+        for (name, start_s, end_s), kind in affected.items()
         if start_s < run.end_s
     ]
 
 
 def events(run: Run) -> list[tuple[float, str]]:
-    """What the control plane did after the start, in words, in order of time."""
-    for words in (DECISIONS | LISTS, DECISIONS):
-        found = list(dict.fromkeys(_told(run, words)))
+    """Return the control plane's actions after time 0, as (time, sentence) in time order."""
+    for words in (DECISIONS | INSTANCE_EVENTS, DECISIONS):
+        found = list(dict.fromkeys(_event_sentences(run, words)))
         if len(found) <= MOST_EVENTS:
             break
     return found[:MOST_EVENTS]
 
 
-def _told(run: Run, words: Mapping[str, str]) -> Iterator[tuple[float, str]]:
+def _event_sentences(run: Run, words: Mapping[str, str]) -> Iterator[tuple[float, str]]:
     for line in run.journal:
         if line.event in words and 0.0 < line.time_s <= run.end_s and not line.is_of_lock:
             yield round(line.time_s, 1), words[line.event].format(**line._asdict(), who=line.decided_by).strip()

@@ -1,6 +1,6 @@
-"""Faults by hand: what a click on an instance, a machine, a zone or a call does, as entries of `failures`.
+"""Faults injected on the page: turn a click on an instance, machine, zone or call into an entry of `failures`.
 
-A state of the page is `{"variant": …, "set": {key: value}, "acts": [{"do", "target", "at_s", "for_s"}]}`.
+A page state is `{"variant": …, "set": {key: value}, "acts": [{"do", "target", "at_s", "for_s"}]}`.
 """
 
 from __future__ import annotations
@@ -25,56 +25,58 @@ MACHINE = {"crash": "dies", "pause": "stalls", "slow": "slows down"}
 ZONE = {**MACHINE, "cut": "is cut off"}
 CALL = {"cut": "is cut", "delay": "is slow"}
 INSTANCE = "instance "
-"""Before the name of a target that is an instance, since a machine may have the same name."""
+"""Prefix of a target that is an instance, since a machine may have the same name."""
 SLOW = 0.2
-"""Of its speed: what is left of a machine that slows down."""
+"""Speed factor of a machine that is slowed down."""
 DELAY = "100ms"
-"""Added to each message of a call that is slow."""
+"""Delay added to each message of a call that is slowed down."""
 State = Mapping[str, Any]
-Entry = dict[str, Any]
-"""What `failures` has under a name, but for the time."""
+FaultEntry = dict[str, Any]
+"""An entry of `failures` without its timing."""
 
 
-def acts(scenario: Scenario, variant: str) -> dict[str, list[dict[str, str]]]:
-    """What may be done to a machine, a zone and a call of a variant."""
+def available_faults(scenario: Scenario, variant: str) -> dict[str, list[dict[str, str]]]:
+    """Return the faults that can be injected into a machine, a zone and a call of a variant."""
     model = scenario.resolve(variant)
     zones = len({node.zone for node in model.nodes})
     offered = {"machine": MACHINE, "zone": ZONE if zones > 1 else MACHINE, "call": CALL}
-    return {what: [{"do": do, "label": label} for do, label in ways.items()] for what, ways in offered.items()}
+    return {kind: [{"do": do, "label": label} for do, label in labels.items()] for kind, labels in offered.items()}
 
 
-def changed(scenario: Scenario, state: State) -> Scenario:
-    """The scenario of a state: its variant alone, with everything that was changed.
+def scenario_of_state(scenario: Scenario, state: State) -> Scenario:
+    """Return the scenario of a page state: only its variant, with all changes applied.
 
-    Raises: DsimError with the sentence to show.
+    Raises: DsimError with the message to show on the page.
     """
     try:
-        settled, _ = _settled(scenario, state)
-        faults = _faults(settled, state)
+        settled, _ = _apply_knobs(scenario, state)
+        faults = _fault_overrides(settled, state)
         return settled.changed(faults, [state["variant"]]) if faults else settled
     except ScenarioErrors as error:
-        raise DsimError("\n".join(map(_plain, error.messages))) from None
+        raise DsimError("\n".join(map(_reword_for_page, error.messages))) from None
 
 
 def overrides(scenario: Scenario, state: State) -> dict[str, str]:
-    """All that was changed, as `--set` takes it. Raises: DsimError."""
-    settled, changes = _settled(scenario, state)
-    return {**changes, **_faults(settled, state)}
+    """Return all changes of a page state as `--set` overrides. Raises: DsimError."""
+    settled, changes = _apply_knobs(scenario, state)
+    return {**changes, **_fault_overrides(settled, state)}
 
 
-def _settled(scenario: Scenario, state: State) -> tuple[Scenario, dict[str, str]]:
-    """With the knobs as they stand, before any fault. Keys that only other variants know are left out: a reader may
-    change the variant after the knobs."""
+def _apply_knobs(scenario: Scenario, state: State) -> tuple[Scenario, dict[str, str]]:
+    """Return the scenario with the knobs applied but without injected faults, and the overrides that were used.
+
+    Keys that are valid only in other variants are dropped, since the user may switch variants after moving a knob.
+    """
     variant = state["variant"]
     scenario.resolve(variant)
     given = {key: value for key, value in state.get("set", {}).items() if value != AS_IT_IS}
     if not given:
         return scenario if list(scenario.models) == [variant] else scenario.changed({}, [variant]), given
     with only_files(scenario.named_files):
-        return _changed(scenario, variant, given)
+        return _apply_valid_changes(scenario, variant, given)
 
 
-def _changed(scenario: Scenario, variant: str, given: dict[str, str]) -> tuple[Scenario, dict[str, str]]:
+def _apply_valid_changes(scenario: Scenario, variant: str, given: dict[str, str]) -> tuple[Scenario, dict[str, str]]:
     try:
         return scenario.changed(given, [variant]), given
     except ScenarioErrors:
@@ -82,12 +84,13 @@ def _changed(scenario: Scenario, variant: str, given: dict[str, str]) -> tuple[S
         fitting = {
             key: value
             for key, value in given.items()
-            if _runs(scenario, variant, key, value) or not any(_runs(scenario, of, key, value) for of in others)
+            if _is_valid_change(scenario, variant, key, value)
+            or not any(_is_valid_change(scenario, other, key, value) for other in others)
         }
         return scenario.changed(fitting, [variant]), fitting
 
 
-def _runs(scenario: Scenario, variant: str, key: str, value: str) -> bool:
+def _is_valid_change(scenario: Scenario, variant: str, key: str, value: str) -> bool:
     try:
         scenario.changed({key: value}, [variant])
     except ScenarioErrors:
@@ -95,13 +98,13 @@ def _runs(scenario: Scenario, variant: str, key: str, value: str) -> bool:
     return True
 
 
-def _faults(scenario: Scenario, state: State) -> dict[str, str]:
-    """The acts as changes of `failures`, under names that are not taken."""
+def _fault_overrides(scenario: Scenario, state: State) -> dict[str, str]:
+    """Return the injected faults as overrides of `failures`, under unused names."""
     model = scenario.resolve(state["variant"])
     taken = {fault.cause for fault in model.faults}
     changes = {}
     for act in state.get("acts", ()):
-        name, entry = _entry(model, act["do"], act["target"])
+        name, entry = _fault_entry(model, act["do"], act["target"])
         numbered = (f"{name} ({number})" for number in range(2, len(taken) + 3))
         name = next(free for free in (name, *numbered) if free not in taken)
         taken.add(name)
@@ -112,55 +115,58 @@ def _faults(scenario: Scenario, state: State) -> dict[str, str]:
     return changes
 
 
-def _entry(model: Model, do: str, target: str) -> tuple[str, Entry]:
-    """The name of a fault, as charts show it, and what it does."""
+def _fault_entry(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:
+    """Return a fault's name, as charts show it, and its entry."""
     nodes = [node.name for node in model.nodes]
     zones = dict.fromkeys(node.zone for node in model.nodes)
     if " → " in target:
-        return _to_call(model, do, target)
+        return _call_fault(model, do, target)
     if target.startswith(INSTANCE) and do in MACHINE:
-        return _to_instance(model, do, target.removeprefix(INSTANCE))
-    if target in nodes and target not in _used(model):
+        return _instance_fault(model, do, target.removeprefix(INSTANCE))
+    if target in nodes and target not in _used_nodes(model):
         raise DsimError(f"Nothing runs on {target}, so nothing would change.")
     if target in nodes and do in MACHINE:
-        return f"{target} {MACHINE[do]}", _to_machines(model, do, [target])
+        return f"{target} {MACHINE[do]}", _machine_fault(model, do, [target])
     if target in zones and do in ZONE:
-        return f"zone {target} {ZONE[do]}", _to_zone(model, do, target)
+        return f"zone {target} {ZONE[do]}", _zone_fault(model, do, target)
     raise DsimError(f"{do}: {unknown('machine or zone', target, [*nodes, *zones])}")
 
 
-def _used(model: Model) -> set[str]:
-    """The machines on which something runs."""
+def _used_nodes(model: Model) -> set[str]:
+    """Return the names of the machines that host an instance."""
     return {instance.node for service in model.services for instance in service.all_instances}
 
 
-def _to_instance(model: Model, do: str, name: str) -> tuple[str, Entry]:
+def _instance_fault(model: Model, do: str, name: str) -> tuple[str, FaultEntry]:
     if not any(instance.name == name for service in model.services for instance in service.all_instances):
         raise DsimError(f"There is no instance {name} in this variant.")
     target = {"instance": name} if any(node.name == name for node in model.nodes) else name
     return f"{name} {MACHINE[do]}", {do: target, **({"factor": SLOW} if do == "slow" else {})}
 
 
-def _to_machines(model: Model, do: str, names: Sequence[str]) -> Entry:
+def _machine_fault(model: Model, do: str, names: Sequence[str]) -> FaultEntry:
     instances = {instance.name for service in model.services for instance in service.all_instances}
     targets = [{"node": name} if name in instances else name for name in names]
     return {do: targets if len(targets) > 1 else targets[0], **({"factor": SLOW} if do == "slow" else {})}
 
 
-def _to_zone(model: Model, do: str, zone: str) -> Entry:
+def _zone_fault(model: Model, do: str, zone: str) -> FaultEntry:
     if do == "crash":
         return {"outage": {"zone": zone}}
     if do == "cut":
         others = {node.zone for node in model.nodes} - {zone}
         return {"partition": [{"zone": zone}, {"zone": sorted(others)}]}
-    return _to_machines(
-        model, do, [node.name for node in model.nodes if node.zone == zone and node.name in _used(model)]
+    return _machine_fault(
+        model, do, [node.name for node in model.nodes if node.zone == zone and node.name in _used_nodes(model)]
     )
 
 
-def _to_call(model: Model, do: str, target: str) -> tuple[str, Entry]:
-    """Messages are lost or late between machines, since that is what networks do: other calls on the same way suffer
-    too, and then the fault is not named after this one."""
+def _call_fault(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:
+    """Return the name and entry of a network fault on a call.
+
+    Messages are lost or delayed between machines, as in a real network. If other calls share that route they suffer
+    too, and the fault is then named after the machines.
+    """
     try:
         call = Call.read(target)
     except ValueError:
@@ -187,13 +193,13 @@ def _to_call(model: Model, do: str, target: str) -> tuple[str, Entry]:
 
 def _from_source(source: Source, callee: str, hosts: Mapping[str, Sequence[str]]) -> list[dict[str, Any]]:
     if not source.sites:
-        where = f"give traffic.{source.name} a place in the file, such as from: {{zone: a}}"
+        where = f"give traffic.{source.name} a location in the file, such as from: {{zone: a}}"
         raise DsimError(f"There is no network between {source.name} and {callee} that could fail; {where}.")
     return [{"source": source.name}, {"node": list(dict.fromkeys(hosts[callee]))}]
 
 
 def _between(callers: Sequence[str], callees: Sequence[str], target: str) -> list[dict[str, Any]]:
-    """Two groups of machines; or each machine by itself, where both services run on the same ones."""
+    """Return the two groups of machines to separate, or one group per machine if both services share machines."""
     ends = [list(dict.fromkeys(names)) for names in (callers, callees)]
     if not set(ends[0]) & set(ends[1]):
         return [{"node": names if len(names) > 1 else names[0]} for names in ends]
@@ -210,8 +216,8 @@ def _names(group: Mapping[str, Any]) -> Iterator[str]:
         yield from [names] if isinstance(names, str) else names
 
 
-def _plain(message: str) -> str:
-    """A sentence about `--set KEY` as one about what the reader touched."""
+def _reword_for_page(message: str) -> str:
+    """Reword an error about `--set KEY` so that it names the control or fault that the user changed."""
     if not message.startswith(f"{OPTION} "):
         return message
     key, _, text = message.removeprefix(f"{OPTION} ").partition(": ")

@@ -1,4 +1,4 @@
-"""Keys and values of a scenario in plain words: `Timeout of calls` and `200 ms`, not `defaults.calls.timeout`."""
+"""Readable labels for scenario keys and values: `Timeout of calls` and `200 ms` for `defaults.calls.timeout`."""
 
 from __future__ import annotations
 
@@ -34,67 +34,67 @@ NOUNS = {
     "to": "Target",
     "workers": "Threads",
 }
-"""What a key is called, where its own name does not say it."""
+"""Labels for keys whose own names are not self-explanatory."""
 GROUPS = ("autoscale", "backoff", "slo")
-"""Mappings whose name their keys need: `Backoff factor`."""
+"""Mappings whose name is part of their keys' labels: `Backoff factor`."""
 TRIES = ("retry", "attempts")
 WORDS = {
     "power_of_two": "best of two",
     "least_outstanding": "fewest requests",
     "true": "yes",
     "false": "no",
-    "abandon": "goes on for nobody",
+    "abandon": "keeps working",
     "cancel": "cancels the work",
 }
 BETWEEN = {"same_node": "within a machine", "same_zone": "within a zone", "across_zones": "between zones"}
 BETWEEN |= {"same_rack": "within a rack", "across_racks": "between racks", "across_regions": "between regions"}
 AS_IT_IS = ""
-"""Instead of a value: as in the file, which says nothing there that could be written."""
-NOTHING = {
+"""A placeholder value meaning "as in the file", for keys whose value cannot be written."""
+ABSENT_LABELS = {
     "concurrency": "goroutines",
-    "on_timeout": "goes on for nobody",
+    "on_timeout": "keeps working",
     "queue": "no limit",
     "reserve": "no",
     "synchronous": "off",
 }
-"""What it means that a file has nothing at a key, by its last part; else `none`."""
+"""The label for an absent key, by its last part; the default is `none`."""
 _QUANTITY = re.compile(r"([+-]?[0-9][0-9_.]*)\s*([a-zA-Zµ%/][\w/%]*|)")
 
 
-_LAW = re.compile(r"(exponential|constant|poisson)\(([^(),]*)\)")
-"""Distributions and arrivals whose mean says enough."""
+_SIMPLE_DISTRIBUTION = re.compile(r"(exponential|constant|poisson)\(([^(),]*)\)")
+"""Matches distributions and arrival processes that are fully described by their mean."""
 
 
 def label_of(key: str) -> str:
-    """A dotted key in words."""
+    """Return the label of a dotted key."""
     section, *rest = key.split(".")
     parts = [part for part in rest if not part.isdecimal()]
     if section == "run" or not parts:
         return _noun([section, *parts])
     if section in ("registry", "chaos"):
-        return f"{_sentence(section)}: {_noun(parts).lower()}"
+        return f"{_capitalized(section)}: {_noun(parts).lower()}"
     if section == "defaults":
-        return _noun(parts) if parts[-1] == "balance" else _of_calls(_noun(parts), "")
+        return _noun(parts) if parts[-1] == "balance" else _call_label(_noun(parts), "")
     if section == "failures":
-        what = {"at": "begins", "for": "lasts"}.get(parts[-1], _noun(parts).lower())
-        return f"{parts[0]}: {what}"
+        label = {"at": "begins", "for": "lasts"}.get(parts[-1], _noun(parts).lower())
+        return f"{parts[0]}: {label}"
     if section == "network":
         return f"{_noun(parts)} {BETWEEN.get(parts[0], '')}".strip()
     if "calls" in parts[1:-1]:
-        return _of_calls(_noun(parts), parts[parts.index("calls", 1) + 1])
+        return _call_label(_noun(parts), parts[parts.index("calls", 1) + 1])
     if section == "traffic" and parts[-1] in TRIES:
         return "Tries per request"
     if parts[-1] == "reserve":
         return f"{parts[0]} in reserve"
     if parts[-3:-2] == ["workers"]:
-        return f"{_sentence(parts[-2])} of {parts[0]}"
+        return f"{_capitalized(parts[-2])} of {parts[0]}"
     owner = parts[-2] if parts[-3:-2] in (["channels"], ["endpoints"], ["queues"]) else parts[0]
-    return f"{_noun(parts)} of {owner}" if len(parts) > 1 else _sentence(parts[0])
+    return f"{_noun(parts)} of {owner}" if len(parts) > 1 else _capitalized(parts[0])
 
 
 def short_labels(keys: Sequence[str]) -> list[str]:
-    """The same for keys that stand side by side: whose calls a policy is for is said only where two are alike."""
-    parts = [_policy(key) for key in keys]
+    """Return labels for keys shown together. A policy's caller or callee is named only if two labels would be equal."""
+    parts = [_policy_label(key) for key in keys]
     nouns = [noun for noun, _ in parts]
     return [
         label_of(key) if not noun else noun if nouns.count(noun) == 1 else f"{noun} ({owner})"
@@ -102,8 +102,8 @@ def short_labels(keys: Sequence[str]) -> list[str]:
     ]
 
 
-def _policy(key: str) -> tuple[str, str]:
-    """What a key of a call policy is called, and whose calls it is for; both empty for other keys."""
+def _policy_label(key: str) -> tuple[str, str]:
+    """Return the label of a call-policy key and the calls that it applies to; both are "" for other keys."""
     section, *rest = key.split(".")
     if section == "defaults":
         return _noun(rest), "calls"
@@ -115,42 +115,46 @@ def _policy(key: str) -> tuple[str, str]:
 
 
 def value_label(key: str, value: str) -> str:
-    """A value as `--set` takes it, in words."""
+    """Return the label of a value given in `--set` syntax."""
     text, last = value.strip(), key.rpartition(".")[2]
     if last in TRIES:
-        return _tries(text)
+        return _attempts_label(text)
     if text in (AS_IT_IS, "null"):
-        return NOTHING.get(last, "default" if key.startswith("registry.") else "none")
-    if match := _LAW.fullmatch(text):
+        return ABSENT_LABELS.get(last, "default" if key.startswith("registry.") else "none")
+    if match := _SIMPLE_DISTRIBUTION.fullmatch(text):
         return value_label(key, match[2]) + (" on average" if match[1] == "exponential" else "")
     if match := _QUANTITY.fullmatch(text):
         return _quantity(match[1], match[2])
     if text.startswith(("{", "[")):
-        return _short(plain_value(text)) or text
+        return _short_label(plain_value(text)) or text
     return WORDS.get(text, text.replace("_", " ") if re.fullmatch(r"[a-z_]+", text) else text)
 
 
 def value_labels(key: str, values: Sequence[str]) -> list[str]:
-    """The same of several values, with what tells those apart that are of one kind."""
+    """Return the labels of several values, with enough detail to distinguish those of the same kind."""
     labels, given = [value_label(key, value) for value in values], list(map(plain_value, values))
     found = []
     for label, value in zip(labels, given, strict=True):
-        others = [of for of in given if isinstance(of, dict) and of != value]
+        others = [other for other in given if isinstance(other, dict) and other != value]
         tells_more = isinstance(value, dict) and (len(value) > 1 or labels.count(label) > 1)
-        found.append(_long(_own(value, others)) if tells_more else label)
+        found.append(_long_label(_distinguishing_part(value, others)) if tells_more else label)
     return found
 
 
-def _own(value: Any, others: Sequence[Any]) -> Any:
-    """A mapping without what all others have too."""
-    if not all(isinstance(of, dict) for of in (value, *others)):
+def _distinguishing_part(value: Any, others: Sequence[Any]) -> Any:
+    """Return a mapping without the entries that all `others` share."""
+    if not all(isinstance(other, dict) for other in (value, *others)):
         return value
-    theirs = {key: [of.get(key) for of in others] for key in value}
-    return {key: _own(value[key], of) for key, of in theirs.items() if any(item != value[key] for item in of)} or value
+    theirs = {key: [other.get(key) for other in others] for key in value}
+    return {
+        key: _distinguishing_part(value[key], other)
+        for key, other in theirs.items()
+        if any(item != value[key] for item in other)
+    } or value
 
 
 def _quantity(number: str, unit: str) -> str:
-    """`200 ms`, `50 %`, `1,200/s`."""
+    """Format a number with its unit: `200 ms`, `50 %`, `1,200/s`."""
     if unit in DURATIONS:
         match = _QUANTITY.fullmatch(format_duration(parse_duration(number + unit), 6))
         number, unit = (match[1], match[2]) if match else (number, unit)
@@ -162,22 +166,22 @@ def _quantity(number: str, unit: str) -> str:
 def _noun(parts: list[str]) -> str:
     group = next((part for part in parts[:-1] if part in GROUPS), "")
     if group:
-        return f"{_sentence(group)} {parts[-1].replace('_', ' ')}"
-    return NOUNS.get(parts[-1]) or _sentence(parts[-1])
+        return f"{_capitalized(group)} {parts[-1].replace('_', ' ')}"
+    return NOUNS.get(parts[-1]) or _capitalized(parts[-1])
 
 
-def _of_calls(noun: str, callee: str) -> str:
+def _call_label(noun: str, callee: str) -> str:
     if noun == NOUNS["retry"]:
         return f"{noun} per call" + (f" to {callee}" if callee else "")
     return f"{noun} of calls" + (f" to {callee}" if callee else "")
 
 
-def _sentence(name: str) -> str:
+def _capitalized(name: str) -> str:
     return name[:1].upper() + name[1:].replace("_", " ")
 
 
-def _tries(text: str) -> str:
-    """How often a call is tried."""
+def _attempts_label(text: str) -> str:
+    """Return the number of attempts in a retry setting."""
     given = plain_value(text)
     if isinstance(given, dict) and "attempts" in given:
         return str(given["attempts"])
@@ -185,22 +189,22 @@ def _tries(text: str) -> str:
 
 
 def plain_value(text: str) -> Any:
-    """A value as `--set` takes it, as data."""
+    """Parse a value in `--set` syntax, or return the text if it is not valid."""
     try:
         return parse(text, "value")[0]
     except ScenarioErrors:
         return text
 
 
-def _short(value: Any) -> str:
-    """`resilience4j` of `{resilience4j: {open_for: 5s}}`, `a, b` of a list."""
+def _short_label(value: Any) -> str:
+    """Return a short label: `resilience4j` for `{resilience4j: {open_for: 5s}}`, `a, b` for a list."""
     if isinstance(value, dict) and len(value) == 1:
         return str(next(iter(value))).replace("_", " ")
-    return _long(value)
+    return _long_label(value)
 
 
-def _long(value: Any) -> str:
-    """`after 30 ms, attempts 2`."""
+def _long_label(value: Any) -> str:
+    """Return a label with all entries: `after 30 ms, attempts 2`."""
     if isinstance(value, dict):
-        return ", ".join(f"{key.replace('_', ' ')} {_long(item)}" for key, item in value.items())
-    return ", ".join(map(_long, value)) if isinstance(value, list) else value_label("", str(value))
+        return ", ".join(f"{key.replace('_', ' ')} {_long_label(item)}" for key, item in value.items())
+    return ", ".join(map(_long_label, value)) if isinstance(value, list) else value_label("", str(value))

@@ -1,6 +1,6 @@
-"""A scenario in a link. It is somebody else's input: it runs no plugin, reads no file, and is never saved.
+"""Scenarios shared as links. They are untrusted input: they run no plugin, read no file, and are never saved.
 
-A link ends with `#link=` and JSON, packed by gzip, in base64 for addresses; `web/link.js` writes it and reads the rest.
+A link ends with `#link=` and gzipped JSON in URL-safe base64; `web/link.js` writes it and reads the other fields.
 """
 
 from __future__ import annotations
@@ -22,23 +22,23 @@ from sim.scenario.loader import load_foreign
 
 MARK = "#link="
 VERSION = 1
-LARGEST = 80_000
-"""Bytes of a link's JSON; `web/link.js` has the same number."""
-DAMAGED = "This link is damaged, perhaps cut off on its way. Ask for it again."
+MAX_BYTES = 80_000
+"""Maximum size of a link's JSON in bytes; `web/link.js` has the same number."""
+DAMAGED = "This link is damaged, perhaps truncated. Ask for it again."
 REFUSED = "The scenario of this link cannot be opened. A link runs no plugin and reads no file; ask for the files."
 
 
 @dataclass(frozen=True, slots=True)
-class Carried:
-    """What a link holds of a scenario: its text, and what `--set` changed."""
+class LinkContent:
+    """The scenario inside a link: its file name, its text and its `--set` overrides."""
 
     name: str
     text: str
     changes: tuple[str, ...]
 
     @classmethod
-    def of(cls, scenario: Scenario) -> Carried:
-        """Included files become one text. Of the file's path only the name is told."""
+    def of(cls, scenario: Scenario) -> LinkContent:
+        """Return the link content of a scenario. Includes are inlined, and the file's folder is not disclosed."""
         assert scenario.file is not None
         text = scenario.text
         if len(scenario.files) > 1:
@@ -47,24 +47,24 @@ class Carried:
         return cls(Path(scenario.file.name).name, text, scenario.overrides)
 
     @classmethod
-    def read(cls, given: Any) -> Carried:
-        """Raises: KeyError or TypeError for what no page writes."""
+    def read(cls, given: Any) -> LinkContent:
+        """Build the content from a link's JSON. Raises: KeyError or TypeError if it is malformed."""
         name = re.sub(r"[^\w. -]", "_", str(given["name"]))[:100]
         return cls(name, str(given["text"]), tuple(map(str, given["changes"])))
 
     def to_dict(self) -> dict[str, Any]:
-        """With an `id` by which a page knows its own scenario. More runs make no other scenario."""
+        """Return the content as JSON, with an `id` that identifies the scenario regardless of the number of runs."""
         changes = [change for change in self.changes if not change.startswith("run.replications=")]
         return {**asdict(self), "id": sha256(json.dumps([self.text, changes]).encode()).hexdigest()[:16]}
 
 
-class Linked:
-    """Stands for the file of a page that shows a link. It never changes."""
+class LinkedSource:
+    """The scenario source of a page that shows a link. Unlike a file, it never changes."""
 
     error, version = "", 0
 
-    def __init__(self, carried: Carried) -> None:
-        """Raises: DsimError."""
+    def __init__(self, carried: LinkContent) -> None:
+        """Load the link's scenario. Raises: DsimError."""
         if loaded_plugins():  # the scenario could name what they define
             raise DsimError("A link runs no plugin, and this dsim has loaded one. Open it with: dsim play 'LINK'")
         try:
@@ -76,14 +76,14 @@ class Linked:
         self.name = carried.name
 
 
-def read_link(link: str) -> tuple[Carried, str]:
-    """The scenario of a link, and the link's end from `#` on. Raises: DsimError."""
+def read_link(link: str) -> tuple[LinkContent, str]:
+    """Return the content of a link, and its URL fragment. Raises: DsimError."""
     packed = "".join(link.partition(MARK)[2].split())
     try:
         unpacker = zlib.decompressobj(wbits=31)
-        data = unpacker.decompress(base64.b64decode(packed + "=" * (-len(packed) % 4), b"-_", True), LARGEST + 1)
-        if len(data) > LARGEST:
-            raise DsimError(f"This link holds more than {LARGEST:,} bytes, which is too much. Ask for the file.")
+        data = unpacker.decompress(base64.b64decode(packed + "=" * (-len(packed) % 4), b"-_", True), MAX_BYTES + 1)
+        if len(data) > MAX_BYTES:
+            raise DsimError(f"This link holds more than {MAX_BYTES:,} bytes, which is too much. Ask for the file.")
         if not unpacker.eof:
             raise DsimError(DAMAGED)
         given = json.loads(data)
@@ -93,6 +93,6 @@ def read_link(link: str) -> tuple[Carried, str]:
             raise DsimError(
                 "The scenario was too large for this link. Ask for the file, and open the link in its page."
             )
-        return Carried.read(given["file"]), MARK + packed
+        return LinkContent.read(given["file"]), MARK + packed
     except (KeyError, RecursionError, TypeError, ValueError, zlib.error) as error:
         raise (error if isinstance(error, DsimError) else DsimError(DAMAGED)) from None

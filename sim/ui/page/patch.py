@@ -1,4 +1,4 @@
-"""What was changed on the page, as a variant of the file or as its faults: to be copied, or written into it."""
+"""Export the changes made on the page as a new variant or as faults: as text to copy, or written into the file."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from sim.scenario.layout import STEP, indent_step, lines_of, top, with_entries
 from sim.scenario.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants, usual_keys
 from sim.scenario.resolved import plain
 from sim.scenario.tree import Map, copy_tree, without
-from sim.ui.page.injected_faults import State, changed, overrides
+from sim.ui.page.injected_faults import State, overrides, scenario_of_state
 from sim.ui.page.labels import plain_value
 
 VARIANTS, FAILURES = "variants", "failures"
@@ -28,46 +28,52 @@ COPY = "copy the text and put it into the file by hand"
 
 
 def patch_text(scenario: Scenario, state: State) -> str:
-    """The state as a variant, to be pasted into the file. Raises: DsimError for a state that cannot run."""
-    useful = _useful(scenario, state)
+    """Return the state as the YAML of a variant, to be pasted into the file. Raises: DsimError for an invalid state."""
+    useful = _effective_changes(scenario, state)
     if not useful:
         return f"# Nothing is changed. This is the variant {state['variant']} as the file has it.\n"
     names = [f"{state['variant']}_changed", *(f"{state['variant']}_changed_{n}" for n in range(2, 200))]
     name = next(name for name in names if name not in scenario.variants)
     entries = _entries(scenario, name, _patch(scenario, state["variant"], useful))
-    return "\n".join([f"{VARIANTS}:", *(line for of in entries.items() for line in lines_of(*of, STEP, STEP)), ""])
+    return "\n".join(
+        [f"{VARIANTS}:", *(line for entry in entries.items() for line in lines_of(*entry, STEP, STEP)), ""]
+    )
 
 
 def save(scenario: Scenario, state: State, name: str) -> str:
     """Write the state into the scenario's file as a new variant, and return its name. Every other line stays.
 
     The new text is read and resolved before it is written: the new variant has to be exactly what was simulated, and
-    the others what they were. Raises: DsimError, and the file is as it was.
+    the others what they were. Raises: DsimError, and the file is unchanged.
     """
     _check_name(scenario, name)
     path, mark, text = _unchanged(scenario)
-    patch = _patch(scenario, state["variant"], _useful(scenario, state))
-    longer = _with_more(text, VARIANTS, _entries(scenario, name, patch))
-    _check(scenario, state, name, longer)
+    patch = _patch(scenario, state["variant"], _effective_changes(scenario, state))
+    longer = _append_entries(text, VARIANTS, _entries(scenario, name, patch))
+    _verify_saved_text(scenario, state, name, longer)
     write_atomically(path, mark + longer.encode())
     return name
 
 
 def save_faults(scenario: Scenario, state: State) -> list[str]:
-    """Write the faults that were added by hand under the file's `failures`, where they hold for all variants, and
-    return their names. Raises: DsimError, and the file is as it was."""
+    """Write the injected faults under the file's `failures`, where they apply to all variants, and return their names.
+
+    Raises: DsimError, and the file is unchanged.
+    """
     assert scenario.file is not None
     path, mark, text = _unchanged(scenario)
     alone, variant = {**state, "set": {}}, state["variant"]
     faults = {key.partition(".")[2]: plain_value(value) for key, value in overrides(scenario, alone).items()}
     if not faults:
         raise DsimError("There is no fault to write: click a machine or a call first.")
-    longer, instead = _with_more(text, FAILURES, faults), "Save them as a variant instead."
+    longer, instead = _append_entries(text, FAILURES, faults), "Save them as a variant instead."
     try:
         after = load_text(longer, scenario.file.name, scenario.overrides, folder=scenario.file.folder)
     except ScenarioErrors as error:
         raise DsimError(f"These faults do not fit the whole file. {instead} {error.messages[0]}") from None
-    found, wanted = (sorted(map(repr, of.models[variant].faults)) for of in (after, changed(scenario, alone)))
+    found, wanted = (
+        sorted(map(repr, version.models[variant].faults)) for version in (after, scenario_of_state(scenario, alone))
+    )
     if found != wanted:
         raise DsimError(f"The variant {variant} would not get these faults from the file. {instead}")
     write_atomically(path, mark + longer.encode())
@@ -75,7 +81,7 @@ def save_faults(scenario: Scenario, state: State) -> list[str]:
 
 
 def _unchanged(scenario: Scenario) -> tuple[Path, bytes, str]:
-    """The file, its byte order mark and its text. Raises: DsimError if it is not what was read."""
+    """Return the file's path, byte order mark and text. Raises: DsimError if it has changed since it was loaded."""
     assert scenario.file is not None
     path = Path(scenario.file.name)
     mark, text = _read(path)
@@ -94,7 +100,7 @@ def _check_name(scenario: Scenario, name: str) -> None:
 
 
 def _read(path: Path) -> tuple[bytes, str]:
-    """A file's byte order mark, if it has one, and its text."""
+    """Return a file's byte order mark (empty if it has none) and its text."""
     try:
         data = path.read_bytes()
     except OSError as error:
@@ -105,12 +111,12 @@ def _read(path: Path) -> tuple[bytes, str]:
 # The variant --------------------------------------------------------------------------------------------------------
 
 
-def _useful(scenario: Scenario, state: State) -> dict[str, str]:
-    """The changes that make a difference."""
+def _effective_changes(scenario: Scenario, state: State) -> dict[str, str]:
+    """Return the state's overrides without those that make no difference to the model."""
     given, variant = overrides(scenario, state), state["variant"]
     if not given:
         return given
-    whole = changed(scenario, state).models[variant]
+    whole = scenario_of_state(scenario, state).models[variant]
     for key in list(given):
         fewer = {other: value for other, value in given.items() if other != key}
         try:
@@ -138,17 +144,17 @@ def _patch(scenario: Scenario, variant: str, changes: Mapping[str, str]) -> dict
     sections = [name for name in ([replaced] if isinstance(replaced, str) else replaced) if name in target]
     base = copy_tree(without(document, *FILE_ONLY, *sections))
     whole = {"replace": sections, **{name: target[name] for name in sections}} if sections else {}
-    return {**whole, **_difference(base, target, kinds.scenario())}
+    return {**whole, **_merge_patch(base, target, kinds.scenario())}
 
 
-def _difference(base: Map, target: Map, place: kinds.Place) -> dict[str, Any]:
-    """The merge patch that turns one into the other. What its keys push out needs no null."""
+def _merge_patch(base: Map, target: Map, place: kinds.Place) -> dict[str, Any]:
+    """Return the merge patch from `base` to `target`. Keys that the patch displaces anyway get no explicit null."""
     usual_keys(base, place)
     usual_keys(target, place)
     patch: dict[str, Any] = {}
     for key, value in target.items():
         if isinstance(value, Map) and isinstance(base.get(key), Map) and base[key] != value:
-            patch[key] = _difference(base[key], value, place.below(key))
+            patch[key] = _merge_patch(base[key], value, place.below(key))
         elif key not in base or base[key] != value:
             patch[key] = value
     gone = [key for key in base if key not in target]
@@ -156,7 +162,7 @@ def _difference(base: Map, target: Map, place: kinds.Place) -> dict[str, Any]:
 
 
 def _entries(scenario: Scenario, name: str, patch: Mapping[str, Any]) -> dict[str, Any]:
-    """What `variants` gets. A file without any was one variant, which stays."""
+    """Return the entries to add to `variants`. A file without that section also gets its implicit baseline."""
     assert scenario.file is not None
     is_first = VARIANTS not in scenario.file.document.tree
     return {**({scenario.baseline: {}} if is_first else {}), name: patch}
@@ -165,31 +171,31 @@ def _entries(scenario: Scenario, name: str, patch: Mapping[str, Any]) -> dict[st
 # The file -----------------------------------------------------------------------------------------------------------
 
 
-def _with_more(text: str, section: str, entries: Mapping[str, Any]) -> str:
+def _append_entries(text: str, section: str, entries: Mapping[str, Any]) -> str:
     whole = top(text)
     if section not in whole.entries:
         return with_entries(text, whole, {section: entries}, indent_step(whole))
     place = whole.entries[section]
     if not place.entries:
-        raise DsimError(f"The {section} of this file stand in another place of it; {COPY}.")
+        raise DsimError(f"The {section} of this file are defined elsewhere; {COPY}.")
     return with_entries(text, place, entries, indent_step(whole))
 
 
-def _check(scenario: Scenario, state: State, name: str, text: str) -> None:
-    """Is the new variant what was simulated, and are the others what they were? Raises: DsimError."""
+def _verify_saved_text(scenario: Scenario, state: State, name: str, text: str) -> None:
+    """Check that the new variant equals what was simulated and that the others are unchanged. Raises: DsimError."""
     assert scenario.file is not None
     file = scenario.file
     try:
         before = load_text(scenario.text, file.name, folder=file.folder) if scenario.overrides else scenario
         after = load_text(text, file.name, folder=file.folder)
     except ScenarioErrors as error:
-        raise DsimError(f"Nothing was saved, since the file would have a mistake. {error.messages[0]}") from None
-    wanted = {of: _content(model) for of, model in before.models.items()}
-    wanted[name] = _content(changed(scenario, state).models[state["variant"]])
-    if {of: _content(model) for of, model in after.models.items()} != wanted:
+        raise DsimError(f"Nothing was saved, since the file would be invalid. {error.messages[0]}") from None
+    wanted = {variant: _simulated_content(model) for variant, model in before.models.items()}
+    wanted[name] = _simulated_content(scenario_of_state(scenario, state).models[state["variant"]])
+    if {variant: _simulated_content(model) for variant, model in after.models.items()} != wanted:
         raise DsimError(f"This change cannot be written as a variant of the file; {COPY}.")
 
 
-def _content(model: Model) -> dict[str, Any]:
-    """What is simulated: without names, and without what only claims ask for."""
+def _simulated_content(model: Model) -> dict[str, Any]:
+    """Return a model as plain data, without names and without the measurement spans that only claims need."""
     return plain(replace(model, variant="", title="", run=replace(model.run, spans=())))

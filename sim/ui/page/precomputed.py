@@ -24,7 +24,7 @@ from sim.model import Model
 from sim.scenario import Scenario, load
 from sim.scenario.ranges import Range
 from sim.ui.page.controls import Knob, knob_of
-from sim.ui.page.injected_faults import changed
+from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.patch import patch_text
 from sim.ui.page.request_path import journey, one_in_for
 from sim.ui.page.state_cache import for_page
@@ -151,7 +151,7 @@ class Baked:
         states = [self._moved[number] for number in order]
         groups, outlooks = [], []
         for state in states:
-            scenario = changed(self.scenario, state.to_dict())
+            scenario = scenario_of_state(self.scenario, state.to_dict())
             groups.append([for_page(scenario.resolve(state.variant))])
             outlooks.append(outlook_if_shown(scenario, state.variant))
         run_all(groups, take)

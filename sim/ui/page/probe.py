@@ -21,7 +21,7 @@ from sim.model.forms.policy import RETRY
 from sim.model.forms.scalar import written
 from sim.scenario import Scenario
 from sim.scenario.ranges import Range, amount, read_range
-from sim.ui.page.controls import LOAD, MOST, Knob, is_near, knob_of, knobs, own_value
+from sim.ui.page.controls import LOAD, MAX_KNOBS, Knob, knob_of, knobs, overlaps_any, own_value
 from sim.ui.page.labels import plain_value
 
 REQUESTS = 2500
@@ -58,14 +58,14 @@ async def probe(scenario: Scenario, variant: str, simulate: Simulate) -> list[Kn
     if len(scenario.resolve(variant).services) > MOST_SERVICES:
         return []
     known = [knob["key"] for knob in knobs(scenario, variant)]
-    usual = await _run(scenario, variant, {}, simulate) if len(known) < MOST else None
+    usual = await _run(scenario, variant, {}, simulate) if len(known) < MAX_KNOBS else None
     if usual is None or usual.wall_s > SLOW_S:
         return []
     load = {LOAD: _other_load(usual)}
     bases = [({}, usual), (load, await _run(scenario, variant, load, simulate))]
     spent_s, effects = 0.0, dict[Candidate, float]()
     for candidate in _candidates(scenario, variant, usual):
-        if is_near(candidate.range.key, known) or spent_s > PATIENCE_S:
+        if overlaps_any(candidate.range.key, known) or spent_s > PATIENCE_S:
             continue
         for changes, base in bases:
             run = await _run(scenario, variant, {**changes, candidate.range.key: candidate.value}, simulate)
@@ -74,7 +74,7 @@ async def probe(scenario: Scenario, variant: str, simulate: Simulate) -> list[Kn
                 effects[candidate] = max(effects.get(candidate, 0.0), _distance(base, run))
     strong = sorted((of for of in effects if effects[of] >= LEAST_EFFECT), key=lambda of: -effects[of])
     found = (knob_of(scenario, variant, candidate.range, "matters") for candidate in strong)
-    return [knob for knob in found if knob is not None][: MOST - len(known)]
+    return [knob for knob in found if knob is not None][: MAX_KNOBS - len(known)]
 
 
 def _other_load(usual: Run) -> str:

@@ -20,7 +20,7 @@ from sim.experiment.origin import versions
 from sim.scenario import Scenario
 from sim.scenario.resolved import as_yaml
 from sim.ui.page import bundle
-from sim.ui.page.link import Carried
+from sim.ui.page.link import LinkContent
 from sim.ui.page.precomputed import Baked
 from sim.ui.page.simplified import simplified
 from sim.ui.report.comparison import comparison_html
@@ -73,7 +73,7 @@ def _opening(baked: Baked, ask: bool) -> dict[str, Any]:
     return {
         "scenario": scenario.name,
         "path": next(iter(scenario.files)),
-        "file": Carried.of(scenario).to_dict(),
+        "file": LinkContent.of(scenario).to_dict(),
         "title": scenario.title,
         "question": scenario.texts.get("question", ""),
         "texts": {name: text for name, text in scenario.texts.items() if name not in hidden},

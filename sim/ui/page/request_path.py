@@ -12,7 +12,7 @@ from sim.core.names import Endpoint, cause_of
 from sim.engine.observed import blame
 from sim.engine.observed.traces import Sample, Traced, Tracing
 from sim.model import Model
-from sim.ui.page.critical_path import Span, Way, sentence
+from sim.ui.page.critical_path import AttemptSpan, CriticalPath, sentence
 from sim.ui.page.structure import Structure
 
 LOOKED_THROUGH = 10_000
@@ -45,7 +45,7 @@ def journey(traced: Traced, at_s: float, window_s: float, slow: bool) -> dict[st
     requests = {name: column[number] for name, column in traced.request_columns.items()}
     started_s, took_s = float(requests["intended_s"]), float(requests["latency_s"])
     spans = list(_spans(traced, number))
-    way = Way(spans, started_s, started_s + took_s)
+    way = CriticalPath(spans, started_s, started_s + took_s)
     return {
         "source": requests["source"],
         "started_s": round(started_s, 6),
@@ -71,22 +71,22 @@ def _chosen(traced: Traced, from_s: float, to_s: float, quantile: float) -> int 
     return max(found, key=lambda number: (ranked[number], of["latency_s"][number]), default=None)
 
 
-def _spans(traced: Traced, request: int) -> Iterator[Span]:
+def _spans(traced: Traced, request: int) -> Iterator[AttemptSpan]:
     """Those of a request, whose parents are numbered as they come."""
     columns = traced.span_columns
     rows = np.flatnonzero(columns["request"] == request)
     place = {int(row): number for number, row in enumerate(rows)} | {-1: -1}
     for row in rows.tolist():
-        values: dict[str, Any] = {name: columns[name][row] for name in Span._fields}
+        values: dict[str, Any] = {name: columns[name][row] for name in AttemptSpan._fields}
         values |= {name: _or_never(float(value)) for name, value in values.items() if name.endswith("_s")}
-        yield Span(**values)._replace(parent=place[int(values["parent"])])
+        yield AttemptSpan(**values)._replace(parent=place[int(values["parent"])])
 
 
 def _or_never(time_s: float) -> float:
     return math.inf if math.isnan(time_s) else time_s
 
 
-def _drawn(span: Span, started_s: float) -> dict[str, Any]:
+def _drawn(span: AttemptSpan, started_s: float) -> dict[str, Any]:
     times = {name: getattr(span, name) for name in ("sent_s", "arrived_s", "begun_s", "ended_s", "back_s")}
     return {
         "parent": span.parent,

@@ -32,7 +32,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from sim.core.errors import DsimError
 from sim.ui.page.bundle import script
-from sim.ui.page.link import Carried
+from sim.ui.page.link import LinkContent
 from sim.ui.page.session import BUG, Line, Session, Wish
 from sim.ui.page.source_file import Opened
 from sim.ui.page.state_cache import State
@@ -186,7 +186,7 @@ class Question:
     slow: bool
     name: str
     tab: str
-    file: Carried | None
+    file: LinkContent | None
     """The scenario of a link, if the tab shows one."""
 
     @property
@@ -209,7 +209,7 @@ class Question:
                 bool(given.get("slow")),
                 str(given.get("name", "")),
                 str(given.get("tab", "")),
-                Carried.read(given["file"]) if given.get("file") else None,
+                LinkContent.read(given["file"]) if given.get("file") else None,
             )
         except (AttributeError, KeyError, OverflowError, RecursionError, TypeError) as error:
             raise ValueError(f"not a question: {error}") from error

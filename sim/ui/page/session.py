@@ -23,8 +23,8 @@ from sim.engine.observed.blame import sample_of
 from sim.engine.observed.series import Series
 from sim.scenario import Scenario
 from sim.scenario.notes import MOST_TOLD
-from sim.ui.page.injected_faults import acts
-from sim.ui.page.link import Carried, Linked
+from sim.ui.page.injected_faults import available_faults
+from sim.ui.page.link import LinkContent, LinkedSource
 from sim.ui.page.patch import patch_text, save, save_faults
 from sim.ui.page.request_path import around, journey
 from sim.ui.page.sequential_comparison import looks, next_look
@@ -64,14 +64,14 @@ class Wish:
 class Session:
     """Answers all tabs of a browser. Each tab has one question at a time: a later one ends it."""
 
-    def __init__(self, opened: Opened | Linked, workers: Workers) -> None:
+    def __init__(self, opened: Opened | LinkedSource, workers: Workers) -> None:
         self.opened, self._workers = opened, workers
         self._read = Known(opened.scenario, workers)
         self.probed = 0
         """How often a probe has found more knobs."""
         self._asked: dict[str, asyncio.Task[None]] = {}
         self._saving = asyncio.Lock()
-        self._guests: dict[Carried, Session] = {}
+        self._guests: dict[LinkContent, Session] = {}
 
     def start(self) -> None:
         async def start_others() -> None:
@@ -94,9 +94,11 @@ class Session:
             task.cancel()
         self._workers.close()
 
-    async def of_link(self, carried: Carried) -> Session:
+    async def of_link(self, carried: LinkContent) -> Session:
         """The session of a link's scenario, with the same workers. Raises: DsimError."""
-        guest = self._guests.pop(carried, None) or Session(await asyncio.to_thread(Linked, carried), self._workers)
+        guest = self._guests.pop(carried, None) or Session(
+            await asyncio.to_thread(LinkedSource, carried), self._workers
+        )
         guest._ready, guest._asked, guest._ahead = self._ready, self._asked, ({}, self._ahead[1])
         self._guests = dict([*self._guests.items(), (carried, guest)][-MOST_GUESTS:])
         return guest
@@ -120,7 +122,7 @@ class Session:
         return {
             "scenario": scenario.name,
             "path": self.opened.name,
-            "file": Carried.of(scenario).to_dict(),
+            "file": LinkContent.of(scenario).to_dict(),
             "needs_files": bool(loaded_plugins() or scenario.named_files),
             "title": scenario.title,
             "texts": dict(scenario.texts),
@@ -129,7 +131,7 @@ class Session:
             "baseline": baseline,
             "replications": scenario.models[baseline].run.replications,
             "error": self.opened.error,
-            "acts": acts(scenario, baseline),
+            "acts": available_faults(scenario, baseline),
             "can": {"save": isinstance(self.opened, Opened), "act": True, "trace": True},
         }
 
@@ -184,7 +186,7 @@ class Session:
 
     async def _write(self, write: Callable[[Scenario], object]) -> object:
         opened = self.opened
-        if isinstance(opened, Linked):
+        if isinstance(opened, LinkedSource):
             raise DsimError("This scenario came in a link, and has no file here. Copy its text into one first.")
         if opened.is_of_gallery:
             copy = f"dsim new mine --from {opened.path.stem}"

@@ -14,8 +14,8 @@ from sim.experiment.outlooks import outlook_if_shown
 from sim.experiment.warmup import Warmup, final_plan, find_warmup, pilot_plan
 from sim.model import Model
 from sim.scenario import Scenario
-from sim.ui.page.controls import Knob, is_near, knobs
-from sim.ui.page.injected_faults import changed
+from sim.ui.page.controls import Knob, knobs, overlaps_any
+from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.probe import probe
 from sim.ui.page.values import slider
 from sim.ui.page.view_data import Seen
@@ -79,7 +79,7 @@ class Known:
             for of in sliders.items()
         ]
         added = {knob["key"]: knob for knob in made if knob}
-        return [*added.values(), *(knob for knob in known if not is_near(knob["key"], added))]
+        return [*added.values(), *(knob for knob in known if not overlaps_any(knob["key"], added))]
 
     async def probe(self, variant: str) -> bool:
         """Look for more knobs when all else is done, once for each variant; tells whether there are any."""
@@ -121,7 +121,7 @@ def _name(state: State) -> str:
 
 
 def _look_up(scenario: Scenario, state: State) -> Shared:
-    found, variant = changed(scenario, state), state["variant"]
+    found, variant = scenario_of_state(scenario, state), state["variant"]
     model, given = for_page(found.resolve(variant)), found.forms[variant].given
     return Shared(state, model, [], [], given=given, outlook=outlook_if_shown(found, variant))
 

@@ -20,9 +20,9 @@ from sim.experiment.warmup import Warmup
 from sim.model import Model
 from sim.scenario.analysis.outlook import Outlook
 from sim.scenario.resolved import plain
-from sim.ui.page.difference import MOST_TOLD, changed, is_open, what_changed
-from sim.ui.page.headline import Look, alerts, headline, squares
-from sim.ui.page.incidents import Outages, events, hurt, hurt_instances, shaded
+from sim.ui.page.difference import MAX_LISTED_CHANGES, change_verdict, is_undecided, what_changed
+from sim.ui.page.headline import StateResults, alerts, headline, run_markers
+from sim.ui.page.incidents import Outages, degraded_instances, degraded_rows, events, fault_bands
 from sim.ui.page.request_path import moving
 from sim.ui.page.structure import Structure, system
 from sim.ui.page.time_series import cells, course, flows, good
@@ -45,15 +45,17 @@ class Seen:
     """The variant as it is written, to tell what an edit of the file changed."""
     outlook: Outlook | None = None
     """The saturation range and the unknowns of the state."""
-    _looks: dict[int, Look] = field(default_factory=dict, init=False, repr=False)
+    _looks: dict[int, StateResults] = field(default_factory=dict, init=False, repr=False)
 
-    def look(self, replications: int) -> Look:
+    def look(self, replications: int) -> StateResults:
         """At the first runs. The file, and the state before a change, are compared again and again."""
         if replications not in self._looks:
             runs = self.runs[:replications]
             outlines = {self.model.variant: self.outline}
             outlooks = {self.model.variant: self.outlook} if self.outlook else {}
-            self._looks[replications] = Look(Results(outlines, runs, 0.0, warmup=self.warmup, outlooks=outlooks))
+            self._looks[replications] = StateResults(
+                Results(outlines, runs, 0.0, warmup=self.warmup, outlooks=outlooks)
+            )
         return self._looks[replications]
 
     @property
@@ -70,8 +72,8 @@ class Seen:
         return outline_of(plain(self.model))
 
 
-def _most_telling(found: Look) -> int:
-    return min(found.trouble.runs) if found.trouble else 0
+def _most_telling(found: StateResults) -> int:
+    return min(found.bad_runs.runs) if found.bad_runs else 0
 
 
 def point(
@@ -87,7 +89,7 @@ def point(
         confidence: of the comparisons.
     """
     found = now.look(min(len(now.runs), of))
-    runs, trouble = found.results.runs, found.trouble
+    runs, trouble = found.results.runs, found.bad_runs
     if view is None or view >= len(runs):
         view = _most_telling(found)
     fates_differ = trouble is not None and len(trouble.runs) < len(runs)
@@ -104,8 +106,8 @@ def point(
         "unfolded": _unfolded(now.system, found.answer.cause),
         "changed": change,
         "against_file": against_file,
-        "unsure": any(is_open(told) for told in (change, against_file) if told),
-        "squares": squares(found),
+        "unsure": any(is_undecided(told) for told in (change, against_file) if told),
+        "squares": run_markers(found),
         "lines": _lines(found, runs[view]) if fates_differ else _labelled(found.answer),
         "alerts": list(alerts(found, answer)),
         "others": [good(other) for other in runs if other is not runs[view]] if fates_differ else [],
@@ -124,9 +126,9 @@ def _unfolded(system: Structure, cause: Cause | None) -> list[int]:
     return sorted(system.folding().opened((*cause.chain, *cause.culprits) if cause else ()))
 
 
-def _lines(found: Look, run: Run) -> list[tuple[str, str]]:
+def _lines(found: StateResults, run: Run) -> list[tuple[str, str]]:
     """Of one run alone, where a mean would describe none."""
-    alone = Look(replace(found.results, runs=[run]))
+    alone = StateResults(replace(found.results, runs=[run]))
     return [("Shown", f"run {run.replication + 1} alone"), *_labelled(alone.answer)]
 
 
@@ -143,12 +145,12 @@ def through_time(seen: Seen, run: Run) -> Figures:
         "course": course(run.windows, seen.model.run.window_s),
         "cells": cells(run, seen.system, outages.spans),
         "flows": flows(run),
-        "out": outages.of_instances(),
+        "out": outages.instance_spans(),
         "down": outages.in_rows(seen.system),
         "down_cells": outages.in_cells(seen.system),
-        "hurt": hurt(run, seen.system, seen.model.faults),
-        "hurt_instances": hurt_instances(run, seen.model),
-        "shaded": shaded(run),
+        "hurt": degraded_rows(run, seen.system, seen.model.faults),
+        "hurt_instances": degraded_instances(run, seen.model),
+        "shaded": fault_bands(run),
         "events": events(run),
         "stopped": run.stopped or "",
         **moving(run.sample, seen.system),
@@ -161,8 +163,8 @@ def _compared(now: Seen, other: Seen | None, replications: int, then: str, confi
     faults = [dict.fromkeys(fault.cause for fault in seen.model.faults) for seen in (other, now)]
     what = what_changed(other.state, now.state, now.knobs, *faults)
     if other.state == now.state and (edited := list(edits(other.given, now.given))):
-        what = f"{what}. {', '.join(first_few(edited, MOST_TOLD))}"
-    return changed(other.look(replications), now.look(replications), what, then, confidence)
+        what = f"{what}. {', '.join(first_few(edited, MAX_LISTED_CHANGES))}"
+    return change_verdict(other.look(replications), now.look(replications), what, then, confidence)
 
 
 def growing(model: Model, windows: Series) -> Figures:

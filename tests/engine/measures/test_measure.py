@@ -13,8 +13,8 @@ from sim.core.errors import DsimError
 from sim.engine.measures import CLAIMED, Measure, Seen, register
 from sim.engine.observed.run import Run
 from sim.scenario import Scenario
-from sim.ui.page.difference import changed
-from sim.ui.page.headline import Look
+from sim.ui.page.difference import change_verdict
+from sim.ui.page.headline import StateResults
 from sim.ui.report import document
 from sim.ui.report.comparison import values_grid
 from sim.ui.report.sweep import sweep_html
@@ -56,7 +56,10 @@ def test_a_claim_brings_it_into_all_that_is_told() -> None:
     assert document(results)["variants"]["bad"]["answer"]["extras"]["mishaps"]["estimate"]["value"] == bad.value
     (told,) = (of for of in verdicts(results.compare()) if of.text.startswith("mishaps"))
     assert (told.meaning, told.variant) == ("better", "good")
-    assert told.text in changed(Look(results.only(["bad"])), Look(results.only(["good"])), "")["interval"]
+    assert (
+        told.text
+        in change_verdict(StateResults(results.only(["bad"])), StateResults(results.only(["good"])), "")["interval"]
+    )
 
 
 def test_without_a_claim_it_is_not_told() -> None:

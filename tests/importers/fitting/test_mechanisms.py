@@ -113,9 +113,9 @@ def limits(spans: Any) -> dict[str, str]:
     found = fit(spans)
     assert not found.agreements[0].difference
     pools = {
-        f"{of.name} → {call.partition(',')[0]})": "" for of in found.services for call in of.calls if "busy" in call
+        f"{of.name} → {call.partition(',')[0]})": "" for of in found.services for call in of.calls if "utilization" in call
     }
-    return {of.name: of.limit.partition(",")[0] for of in found.services if "busy" in of.limit} | pools
+    return {of.name: of.limit.partition(",")[0] for of in found.services if "utilization" in of.limit} | pools
 
 
 SLOW = "{io: exponential(50ms)}"
@@ -206,7 +206,7 @@ def test_no_limit_is_found_where_there_is_none(arrivals: str) -> None:
     assert not [
         of
         for of in fit(without(simulated(text, "30s"), lambda of: of.service == "users")).services
-        if "busy" in of.limit
+        if "utilization" in of.limit
     ]
 
 

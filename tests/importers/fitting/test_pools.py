@@ -66,7 +66,7 @@ def pools(found: Fit) -> dict[str, tuple[int, int]]:
 
 def busy(found: Fit) -> float:
     """In per cent, of the only limit."""
-    (text,) = (text for of in found.services for text in (of.limit, *of.calls) if "busy" in text)
+    (text,) = (text for of in found.services for text in (of.limit, *of.calls) if "utilization" in text)
     return float(text.partition(", ")[2].partition(" ")[0])
 
 
@@ -139,7 +139,7 @@ def test_starts_in_whole_milliseconds_make_no_calls_at_once() -> None:
 
 def test_long_own_work_before_short_calls_is_no_pool() -> None:
     found = fit(Program(lambda web: (web.work(80), web.loop(1)), 100).spans)
-    assert "busy" not in found.text and "fixed" not in found.text
+    assert "utilization" not in found.text and "fixed" not in found.text
 
 
 def test_a_queue_within_a_handler_and_the_part_that_needs_no_place() -> None:

@@ -9,7 +9,7 @@ import pytest
 from sim.core.errors import DsimError
 from sim.model import Once
 from sim.scenario import load_text
-from sim.ui.page.injected_faults import acts, changed, overrides
+from sim.ui.page.injected_faults import available_faults, overrides, scenario_of_state
 
 SHOP = load_text(
     """\
@@ -55,16 +55,16 @@ def state(*done: tuple[str, str], variant: str = "plain", **changes: str) -> dic
     ],
 )
 def test_each_act_is_a_fault_with_a_plain_name(do: str, target: str, names: list[str]) -> None:
-    _, *faults = changed(SHOP, state((do, target))).models["plain"].faults
+    _, *faults = scenario_of_state(SHOP, state((do, target))).models["plain"].faults
     assert [fault.name for fault in faults] == names
     assert {fault.when for fault in faults} == {Once(5.0, 1.5)}
 
 
 def test_every_act_that_is_offered_can_be_done() -> None:
     targets = {"machine": "app-2", "zone": "b", "call": "users → shop.main"}
-    for what, ways in acts(SHOP, "plain").items():
+    for what, ways in available_faults(SHOP, "plain").items():
         for way in ways:
-            assert len(changed(SHOP, state((way["do"], targets[what]))).models["plain"].faults) > 1
+            assert len(scenario_of_state(SHOP, state((way["do"], targets[what]))).models["plain"].faults) > 1
 
 
 @pytest.mark.parametrize(
@@ -79,17 +79,17 @@ def test_every_act_that_is_offered_can_be_done() -> None:
 )
 def test_what_cannot_be_done_is_a_sentence(given: dict[str, Any], sentence: str) -> None:
     with pytest.raises(DsimError) as told:
-        changed(SHOP, given)
+        scenario_of_state(SHOP, given)
     assert sentence in str(told.value)
 
 
 def test_a_machine_that_a_knob_has_added_can_die() -> None:
     more = state(("crash", "app-5"), nodes__app__count="5", services__shop__instances="5")
-    assert changed(SHOP, more).models["plain"].faults[-1].target == "app-5"
+    assert scenario_of_state(SHOP, more).models["plain"].faults[-1].target == "app-5"
 
 
 def test_keys_of_other_variants_are_left_out() -> None:
     """A reader turns a knob, then looks at another variant."""
     whole = state(variant="whole", services__db__instances="1", run__load="200%")
     assert overrides(SHOP, whole) == {"run.load": "200%"}
-    assert changed(SHOP, whole).models["whole"].sources[0].arrivals.mean_rate(1.0) == 160.0
+    assert scenario_of_state(SHOP, whole).models["whole"].sources[0].arrivals.mean_rate(1.0) == 160.0

@@ -14,7 +14,7 @@ from sim.engine.observed.blame import sample_of
 from sim.engine.observed.traces import MOST_SHOWN, Traced, Tracing
 from sim.experiment.live import follow
 from sim.scenario import load_text
-from sim.ui.page.critical_path import Way
+from sim.ui.page.critical_path import CriticalPath
 from sim.ui.page.request_path import _spans, around, journey, moving
 from sim.ui.page.structure import system
 from tests.kernel.fingerprint import everything
@@ -65,7 +65,7 @@ def test_the_parts_of_the_time_add_up(tmp_path_factory: pytest.TempPathFactory) 
     assert len(ended) > 300
     for number in ended:
         started_s, took_s = of["intended_s"][number], of["latency_s"][number]
-        way = Way(list(_spans(found, number)), started_s, started_s + took_s)
+        way = CriticalPath(list(_spans(found, number)), started_s, started_s + took_s)
         assert sum(way.spent.values()) == pytest.approx(took_s, abs=1e-9)
 
 
@@ -73,10 +73,10 @@ def test_the_sentence_says_where_the_time_went(shop: Traced) -> None:
     line = traced(LINE)
     told = [journey(shop, 2.0, 2.0, False), journey(shop, 9.0, 2.0, True), journey(line, 2.0, 2.0, True)]
     assert [one["sentence"] for one in told] == [
-        "Answered after 46.0 ms: 30.0 ms of it at work in price-1 and 10.0 ms at work in cart-2.",
+        "Answered after 46.0 ms: 30.0 ms of it being processed in price-1 and 10.0 ms being processed in cart-2.",
         "Failed after 403 ms (timed out waiting for cart): nearly all of it waiting for cart-2, which was dead. "
         "One call was tried again.",
-        "Answered after 1.99 s: nearly all of it waiting in line at api-1.",
+        "Answered after 1.99 s: nearly all of it waiting in the queue at api-1.",
     ]
 
 

@@ -11,7 +11,7 @@ import pytest
 from sim.core.errors import DsimError
 from sim.scenario import Scenario, load, load_text
 from sim.scenario.reader import read_tree
-from sim.ui.page.injected_faults import changed
+from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.patch import patch_text, save
 
 SYSTEM = """\
@@ -70,7 +70,7 @@ def test_only_the_new_variant_is_added(style: str, form: str, tmp_path: Path) ->
     assert after.count("\r\n") == (after.count("\n") if form == "from Windows" else 0)
     read = load(path)
     assert read.variants == (*scenario.variants, "mine")
-    assert read.models["mine"].faults == changed(scenario, given).models[given["variant"]].faults
+    assert read.models["mine"].faults == scenario_of_state(scenario, given).models[given["variant"]].faults
     assert [read.models[v].services for v in scenario.variants] == [m.services for m in scenario.models.values()]
 
 
@@ -91,7 +91,7 @@ def test_the_patch_can_be_pasted() -> None:
     pasted = patch_text(scenario, given).removeprefix("variants:\n")
     read = load_text(scenario.text.replace("variants:\n", f"variants:\n{pasted}"), "f.yaml")
     found = read.models["microservices_changed"]
-    assert found.services == changed(scenario, given).models["microservices"].services
+    assert found.services == scenario_of_state(scenario, given).models["microservices"].services
     assert max(map(len, pasted.splitlines())) <= 120
 
 

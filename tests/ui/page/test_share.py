@@ -15,7 +15,7 @@ from sim.core.errors import DsimError
 from sim.scenario import load, load_text
 from sim.ui.cli.report import Forecast
 from sim.ui.page import link, token
-from sim.ui.page.link import Carried, Linked, read_link
+from sim.ui.page.link import LinkContent, LinkedSource, read_link
 from sim.ui.page.patch import save_faults
 from sim.ui.page.sequential_comparison import looks, next_look
 from sim.ui.page.values import edits, numbers, slider
@@ -39,8 +39,8 @@ def packed(content: Any) -> str:
 def test_a_link_carries_included_files_as_one_text(file: Path) -> None:
     Path("more.yaml").write_text("include: tiny.yaml\nservices: {api: {cpu: 7ms}}\n")
     scenario = load("more.yaml", ["run.seed=4"])
-    carried, _ = read_link(packed({"version": 1, "file": Carried.of(scenario).to_dict()}))
-    assert Linked(carried).scenario.models == scenario.models
+    carried, _ = read_link(packed({"version": 1, "file": LinkContent.of(scenario).to_dict()}))
+    assert LinkedSource(carried).scenario.models == scenario.models
 
 
 @pytest.mark.parametrize(
@@ -68,12 +68,12 @@ def test_a_link_reads_no_file_and_runs_no_plugin(file: Path, monkeypatch: pytest
     ]:
         load_text(text, "theirs.yaml", changes)
         with pytest.raises(DsimError, match="reads no file"):
-            Linked(Carried("theirs.yaml", text, changes))
+            LinkedSource(LinkContent("theirs.yaml", text, changes))
     with pytest.raises(DsimError, match="names already"):
-        Linked(Carried.read(FILE)).scenario.changed({"services.api.cpu": law})
+        LinkedSource(LinkContent.read(FILE)).scenario.changed({"services.api.cpu": law})
     monkeypatch.setattr(link, "loaded_plugins", lambda: ("one",))
     with pytest.raises(DsimError, match="runs no plugin"):
-        Linked(Carried.read(FILE))
+        LinkedSource(LinkContent.read(FILE))
 
 
 def test_the_scenario_of_a_link_is_shown_and_never_saved(file: Path) -> None:

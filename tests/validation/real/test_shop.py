@@ -36,7 +36,7 @@ def shop() -> Fit:
 
 
 def test_the_threads_of_stock_are_the_limit_long_before_the_cpu_of_front() -> None:
-    limits = {of.name: of.limit.split(", ") for of in shop().services if "busy" in of.limit}
+    limits = {of.name: of.limit.split(", ") for of in shop().services if "utilization" in of.limit}
     assert limits.keys() == {"front", "stock"} and limits["stock"] == ["4 threads", "32 % utilization"]
     assert limits["front"][0] == "1 core" and float(limits["front"][1].split()[0]) < 12
     assert shop().assumptions[0].question == "How long does front wait for stock, and does it retry?"
