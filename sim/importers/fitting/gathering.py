@@ -66,7 +66,8 @@ class _RecordingBuilder:
             return np.zeros(len(self.spans), bool)
         operations = sorted({self.labels[number].operation for number in np.unique(self.spans.label[is_probe & first])})
         self.notes.append(
-            f"Left out: {count_with_noun((is_probe & first).sum(), 'health check')} ({listed(first_few(operations, 3))})."
+            f"Left out: {count_with_noun((is_probe & first).sum(), 'health check')} "
+            f"({listed(first_few(operations, 3))})."
         )
         return np.isin(self.spans.trace, self.spans.trace[is_probe & first])
 
@@ -236,8 +237,9 @@ class _RecordingBuilder:
         for service, role, method in sorted({key[:3] for key in unknown if key[2]}):
             by_path = {key[3]: unknown.pop(key) for key in list(unknown) if key[:3] == (service, role, method)}
             found = names.routes(
-                sorted(by_path), lambda path, by_path=by_path: (lengths[np.concatenate(by_path[path])], frozenset())
-            )  # type: ignore[misc]
+                sorted(by_path),
+                lambda path, by_path=by_path: (lengths[np.concatenate(by_path[path])], frozenset()),  # type: ignore[misc]
+            )
             for path, route in found.items():
                 unknown[service, role, method, route] += by_path[path]
         return unknown

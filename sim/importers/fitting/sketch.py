@@ -118,7 +118,10 @@ class MetricsDraft:
         if has_brokers and part.store and "instances" in part.keys:
             keys = {"brokers": _instance_count(part)} | keys
         elif _instance_count(part) > 1 and "replicas" not in keys:
-            text = f"{part.name} has {_instance_count(part)} servers ({part.keys['instances'].why}), and the scenario has one."
+            text = (
+                f"{part.name} has {_instance_count(part)} servers ({part.keys['instances'].why}), "
+                f"and the scenario has one."
+            )
             self.known.warnings.append(f"{text} Describe their topology under stores.")
         if (cores := part.cpu_limit) and any(field.name == "nodes" for field in fields(STORES[kind])):
             self.described.sections["nodes", part.name] = replace(

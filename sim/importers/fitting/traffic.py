@@ -80,7 +80,8 @@ def estimate_traffic(
     length_s = _recorded_duration_s(np.sort(start_s))
     if not len(rows) or (rate_per_s is None and (len(rows) < MIN_REQUESTS or length_s <= 0.0)):
         raise DsimError(
-            f"got {count_with_noun(len(rows), 'request')}, with {count_with_noun(len(recording.attempts), 'call')}; must be at least "
+            f"got {count_with_noun(len(rows), 'request')}, "
+            f"with {count_with_noun(len(recording.attempts), 'call')}; must be at least "
             f"{MIN_REQUESTS}, ideally thousands; record for some minutes, or give --rate 10/s for a rough model"
         )
     weight, how = _sampling_weights(recording, sampled)

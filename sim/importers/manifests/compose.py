@@ -67,7 +67,10 @@ class _ComposeReader:
         self._add_traefik_links(containers)
         self.known.read.append(f"{len(self.services)} Compose service{'' if len(self.services) == 1 else 's'}")
         if self.unknown:
-            text = f"No value of {listed(first_few(list(self.unknown), 5))} is known, so the settings that use it were left out."
+            text = (
+                f"No value of {listed(first_few(list(self.unknown), 5))} is known, "
+                f"so the settings that use it were left out."
+            )
             self.known.warnings.append(f"{text} Write it into .env, beside {files[0][0].name}.")
 
     def _mount_nginx(
@@ -231,7 +234,10 @@ class _ComposeReader:
             probe |= {"timeout": self._time(check, "timeout", 30.0), "failures": self._count(check, "retries") or 3}
             probe |= {"initial_delay": self._time(check, "start_period", 0.0)} if "start_period" in check else {}
             if self.heals:
-                why = f"{service.where('healthcheck')}: {'Swarm' if self.is_swarm else 'autoheal'} restarts containers that fail it"
+                why = (
+                    f"{service.where('healthcheck')}: {'Swarm' if self.is_swarm else 'autoheal'} restarts "
+                    f"containers that fail it"
+                )
                 part.keys["liveness_probe"] = Fact(probe, why)
             else:
                 part.remarks.append(f"its health check every {probe['period']} restarts nothing: only a Swarm would")

@@ -113,7 +113,10 @@ def limits(spans: Any) -> dict[str, str]:
     found = fit(spans)
     assert not found.agreements[0].difference
     pools = {
-        f"{of.name} → {call.partition(',')[0]})": "" for of in found.services for call in of.calls if "utilization" in call
+        f"{of.name} → {call.partition(',')[0]})": ""
+        for of in found.services
+        for call in of.calls
+        if "utilization" in call
     }
     return {of.name: of.limit.partition(",")[0] for of in found.services if "utilization" in of.limit} | pools
 

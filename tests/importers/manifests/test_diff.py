@@ -98,8 +98,8 @@ def test_there_and_back(tmp_path, beside) -> None:
 
 @pytest.mark.slow
 def test_attempts_written_as_retries_are_noticed(tmp_path, monkeypatch) -> None:
-    right = mesh_edits._of_istio
-    monkeypatch.setattr(mesh_edits, "_of_istio", lambda of: merged(right(of), {"retries": {"attempts": 2}}))
+    right = mesh_edits._istio_route_fields
+    monkeypatch.setattr(mesh_edits, "_istio_route_fields", lambda of: merged(right(of), {"retries": {"attempts": 2}}))
     with pytest.raises(AssertionError):
         check_round_trip(tmp_path, [])
 

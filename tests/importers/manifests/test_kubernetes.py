@@ -11,7 +11,7 @@ import sim
 from sim.core.errors import DsimError
 from sim.engine import Simulation
 from sim.importers.manifests.kubernetes import routes
-from sim.importers.manifests.kubernetes.objects import quantity_of
+from sim.importers.manifests.kubernetes.objects import parse_quantity
 from sim.scenario.diagnostics import notes
 from sim.scenario.notes import told
 from sim.ui.report.fit import fit_document
@@ -35,7 +35,7 @@ def route(**rule):
 
 @pytest.mark.parametrize("text, value", [("200m", 0.2), ("128Mi", 2**27), ("128M", 128e6), ("1e3", 1e3), ("1GB", None)])
 def test_quantities(text: str, value: float | None) -> None:
-    assert quantity_of(text) == value
+    assert parse_quantity(text) == value
 
 
 def test_a_pod(tmp_path) -> None:

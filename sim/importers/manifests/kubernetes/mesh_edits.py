@@ -1,4 +1,4 @@
-"""Call policies as changes of Istio's VirtualService and DestinationRule, or of a route of the Gateway API."""
+"""Express call policies as edits of Istio's VirtualService and DestinationRule, or of a Gateway API route."""
 
 from __future__ import annotations
 
@@ -6,13 +6,20 @@ from collections.abc import Iterator
 from typing import Any
 
 from sim.importers.manifests.documents import ManifestMap
-from sim.importers.manifests.kubernetes.objects import Objects, given
-from sim.importers.manifests.kubernetes.origins import ROUTES, Edit, InexpressibleError, Name, Origin, differing
-from sim.importers.manifests.kubernetes.routes import BALANCERS, POOL, RETRIED, UNLIMITED, service_of, usual_rule
+from sim.importers.manifests.kubernetes.objects import ObjectIndex, without_none
+from sim.importers.manifests.kubernetes.origins import (
+    ROUTES,
+    InexpressibleError,
+    ObjectEdit,
+    ObjectName,
+    ServiceOrigin,
+    merge_patch,
+)
+from sim.importers.manifests.kubernetes.routes import BALANCERS, POOL, RETRIED, UNLIMITED, default_rule, service_key
 from sim.model import CallPolicy, Retry
 
-OF_ROUTES, OF_DESTINATIONS = ("timeout", "deadline", "retry"), ("balance", "limit", "eject", "locality")
-UNSAID = (
+ROUTE_KEYS, DESTINATION_KEYS = ("timeout", "deadline", "retry"), ("balance", "limit", "eject", "locality")
+UNSUPPORTED_KEYS = (
     "budget",
     "server",
     "factor",
@@ -30,34 +37,41 @@ UNSAID = (
     "at_least_one",
     "overprovisioning",
 )
-"""Keys inside them that Istio lacks."""
-NUMBERS = ("weight", "attempts", "number", "port", "httpStatus", "redirectCode", "statusCode", "codes", "status")
+"""Call-policy settings that Istio cannot express."""
+NUMERIC_FIELDS = ("weight", "attempts", "number", "port", "httpStatus", "redirectCode", "statusCode", "codes", "status")
 NEEDS_ISTIO = "This needs Istio, which by default retries twice and balances by least requests."
 
 
-def route_edits(origin: Origin, policy: CallPolicy, objects: Objects) -> Iterator[Edit]:
-    """A patch replaces the whole list of routes, so it needs the manifest."""
-    there, host = origin.find(*ROUTES), _host(origin)
-    if not there:
-        rule = {"route": [{"destination": {"host": host}}]} | given(**_of_istio(policy))
-        yield Edit(origin.new("VirtualService", host), {"hosts": [host], "http": [rule]}, True, [NEEDS_ISTIO])
+def route_edits(origin: ServiceOrigin, policy: CallPolicy, objects: ObjectIndex) -> Iterator[ObjectEdit]:
+    """Yield the edit that sets a route's timeout and retries. It needs the manifest, since a patch replaces all
+    routes."""
+    existing, host = origin.find(*ROUTES), _host(origin)
+    if not existing:
+        rule = {"route": [{"destination": {"host": host}}]} | without_none(**_istio_route_fields(policy))
+        yield ObjectEdit(origin.new("VirtualService", host), {"hosts": [host], "http": [rule]}, True, [NEEDS_ISTIO])
         return
-    section, matches = ("http", "match") if there.kind == "VirtualService" else ("rules", "matches")
-    rules = _rules(there, section, objects)
-    usual = usual_rule(tuple(rule for rule in rules if host in _targets(rule)) or rules, matches)
-    new = _of_istio(policy) if there.kind == "VirtualService" else _of_gateway(policy)
-    listed = [given(**(_plain(rule) | (new if rule is usual else {}))) for rule in rules]
-    yield Edit(there, {section: listed}, remarks=["Its other routes stay as they are."] * (len(rules) > 1))
+    section, matches = ("http", "match") if existing.kind == "VirtualService" else ("rules", "matches")
+    rules = _rules(existing, section, objects)
+    usual = default_rule(tuple(rule for rule in rules if host in _targets(rule)) or rules, matches)
+    new = _istio_route_fields(policy) if existing.kind == "VirtualService" else _gateway_route_fields(policy)
+    listed = [without_none(**(_with_schema_types(rule) | (new if rule is usual else {}))) for rule in rules]
+    yield ObjectEdit(
+        existing, {section: listed}, remarks=["Its other routes stay as they are."] if len(rules) > 1 else []
+    )
 
 
-def _host(origin: Origin) -> str:
+def _host(origin: ServiceOrigin) -> str:
     if not (service := origin.find("Service")):
         raise InexpressibleError(f"no Service leads to {origin.workload.name}")
     return service.name
 
 
-def _rules(name: Name, section: str, objects: Objects) -> tuple[ManifestMap, ...]:
-    same = [of for of in objects.of(name.kind) if of.name == name.name and name.namespace in ("", of.namespace)]
+def _rules(name: ObjectName, section: str, objects: ObjectIndex) -> tuple[ManifestMap, ...]:
+    same = [
+        candidate
+        for candidate in objects.of_kind(name.kind)
+        if candidate.name == name.name and name.namespace in ("", candidate.namespace)
+    ]
     if not same:
         raise InexpressibleError(
             f"a patch has to repeat all routes of {name.kind} {name.name}; give its file with --from"
@@ -71,49 +85,56 @@ def _rules(name: Name, section: str, objects: Objects) -> tuple[ManifestMap, ...
 
 
 def _targets(rule: ManifestMap) -> list[str]:
-    hosts = [service_of(to.map("destination").text("host"), "")[1] for to in rule.maps("route")]
+    hosts = [service_key(to.map("destination").text("host"), "")[1] for to in rule.maps("route")]
     return hosts + [to.text("name") for to in rule.maps("backendRefs")]
 
 
-def _plain(value: Any, key: str = "") -> Any:
-    """With numbers and flags where the schema has them, since the reader keeps all as text."""
+def _with_schema_types(value: Any, key: str = "") -> Any:
+    """Restore the numbers and booleans that the schema requires, since the reader keeps all scalars as text."""
     if isinstance(value, dict):
         return {
-            name: _plain(item, "share" if key.lower().endswith("percentage") else name) for name, item in value.items()
+            name: _with_schema_types(item, "share" if key.lower().endswith("percentage") else name)
+            for name, item in value.items()
         }
     if isinstance(value, list):
-        return [_plain(item, key) for item in value]
-    if isinstance(value, str) and key in (*NUMBERS, "share", "percent") and value.replace(".", "", 1).isdecimal():
+        return [_with_schema_types(item, key) for item in value]
+    if (
+        isinstance(value, str)
+        and key in (*NUMERIC_FIELDS, "share", "percent")
+        and value.replace(".", "", 1).isdecimal()
+    ):
         return float(value) if "." in value else int(value)
     return value == "true" if key in ("allowCredentials", "ignoreUriCase", "retryRemoteLocalities") else value
 
 
-def _time(time_s: float | None) -> str | None:
+def _mesh_duration(time_s: float | None) -> str | None:
     if time_s and round(time_s * 1000, 6) % 1:
         raise InexpressibleError("meshes take only whole milliseconds")
     return (f"{round(time_s * 1000)}ms" if time_s % 1 else f"{time_s:.0f}s") if time_s else None
 
 
-def _times(policy: CallPolicy) -> tuple[str | None, str | None]:
-    """Of the whole request, and of each attempt. Without retries after timeouts they are nearly the same."""
+def _timeouts(policy: CallPolicy) -> tuple[str | None, str | None]:
+    """Return the overall timeout and the per-attempt timeout. They nearly coincide unless timeouts are retried."""
     if policy.deadline_s is None and not (policy.retry and "timeout" in policy.retry.on):
-        return _time(policy.timeout_s), None
+        return _mesh_duration(policy.timeout_s), None
     if policy.retry is None:
-        return _time(min(filter(None, (policy.deadline_s, policy.timeout_s)))), None
-    return _time(policy.deadline_s), _time(policy.timeout_s)
+        return _mesh_duration(min(filter(None, (policy.deadline_s, policy.timeout_s)))), None
+    return _mesh_duration(policy.deadline_s), _mesh_duration(policy.timeout_s)
 
 
-def _of_istio(policy: CallPolicy) -> dict[str, Any]:
-    (whole, each), retry = _times(policy), policy.retry
+def _istio_route_fields(policy: CallPolicy) -> dict[str, Any]:
+    (whole, each), retry = _timeouts(policy), policy.retry
     retries = {"attempts": retry.attempts - 1 if retry else 0}
     if retry:
-        first = _time(retry.initial_s) if retry.initial_s != 0.025 else None
-        retries |= given(perTryTimeout=each, retryOn=",".join(_words(retry)) or None, backoff=first)
+        first = _mesh_duration(retry.initial_s) if retry.initial_s != 0.025 else None
+        retries |= without_none(
+            perTryTimeout=each, retryOn=",".join(_retry_on_conditions(retry)) or None, backoff=first
+        )
     return {"timeout": whole, "retries": retries}
 
 
-def _words(retry: Retry) -> list[str]:
-    """Of `retryOn`: the fewest that repeat these outcomes. None for Istio's default."""
+def _retry_on_conditions(retry: Retry) -> list[str]:
+    """Return the fewest `retryOn` conditions that cover the retried outcomes, or an empty list for Istio's default."""
     left, words = set(retry.on) - {"unavailable", "connect_timeout"}, []
     if left == {"refused", "shed"}:
         return []
@@ -124,24 +145,28 @@ def _words(retry: Retry) -> list[str]:
     return words or ["connect-failure"]
 
 
-def _of_gateway(policy: CallPolicy) -> dict[str, Any]:
-    (whole, each), retry = _times(policy), policy.retry
+def _gateway_route_fields(policy: CallPolicy) -> dict[str, Any]:
+    (whole, each), retry = _timeouts(policy), policy.retry
     codes = [code for code, outcome in ((500, "error"), (503, "shed")) if retry and outcome in retry.on]
-    own = given(attempts=retry.attempts - 1, codes=codes or None, backoff=_time(retry.initial_s)) if retry else None
-    return {"timeouts": given(request=whole, backendRequest=each) or None, "retry": own or {"attempts": 0}}
+    own = (
+        without_none(attempts=retry.attempts - 1, codes=codes or None, backoff=_mesh_duration(retry.initial_s))
+        if retry
+        else None
+    )
+    return {"timeouts": without_none(request=whole, backendRequest=each) or None, "retry": own or {"attempts": 0}}
 
 
-def destination_edits(origin: Origin, key: str, old: CallPolicy | None, new: CallPolicy) -> Iterator[Edit]:
-    there, host = origin.find("DestinationRule"), _host(origin)
+def destination_edits(origin: ServiceOrigin, key: str, old: CallPolicy | None, new: CallPolicy) -> Iterator[ObjectEdit]:
+    existing, host = origin.find("DestinationRule"), _host(origin)
     policy = _destination(key, new)
-    if there:
-        yield Edit(there, {"trafficPolicy": differing(_lenient(key, old), policy)})
+    if existing:
+        yield ObjectEdit(existing, {"trafficPolicy": merge_patch(_destination_or_empty(key, old), policy)})
     else:
-        spec = {"host": host, "trafficPolicy": differing({}, policy)}
-        yield Edit(origin.new("DestinationRule", host), spec, True, [NEEDS_ISTIO] * (not origin.find(*ROUTES)))
+        spec = {"host": host, "trafficPolicy": merge_patch({}, policy)}
+        yield ObjectEdit(origin.new("DestinationRule", host), spec, True, [] if origin.find(*ROUTES) else [NEEDS_ISTIO])
 
 
-def _lenient(key: str, policy: CallPolicy | None) -> dict[str, Any]:
+def _destination_or_empty(key: str, policy: CallPolicy | None) -> dict[str, Any]:
     try:
         return _destination(key, policy) if policy else {}
     except InexpressibleError:
@@ -166,8 +191,8 @@ def _destination(key: str, policy: CallPolicy) -> dict[str, Any]:
         for own, (at, name) in POOL.items():
             pool[at] |= {name: max(params[own], 1)} if params[own] < UNLIMITED else {}
         return {"connectionPool": pool}
-    found = {"consecutive5xxErrors": int(params["errors"]), "interval": _time(params["sweep"])}
-    found |= {"baseEjectionTime": _time(params["out_for"]), "maxEjectionPercent": round(100 * params["share"])}
+    found = {"consecutive5xxErrors": int(params["errors"]), "interval": _mesh_duration(params["sweep"])}
+    found |= {"baseEjectionTime": _mesh_duration(params["out_for"]), "maxEjectionPercent": round(100 * params["share"])}
     return {"outlierDetection": found | {"minHealthPercent": round(100 * params["panic"])}}
 
 

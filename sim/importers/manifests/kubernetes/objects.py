@@ -1,4 +1,4 @@
-"""The objects of a cluster, by kind, and the numbers in them. Secrets are dropped before anything looks at them."""
+"""Index Kubernetes objects by kind, and parse their numbers. Secrets are dropped before anything reads them."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from sim.importers.manifests.calls import parse_manifest_duration
 from sim.importers.manifests.documents import ManifestMap
 
 Value = TypeVar("Value")
-Key = tuple[str, str]
+ObjectKey = tuple[str, str]
 """Namespace and name."""
 VERSIONS = {
     **dict.fromkeys(("Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"), "apps/v1"),
@@ -26,21 +26,21 @@ VERSIONS = {
     "PodDisruptionBudget": "policy/v1",
     "ScaledObject": "keda.sh/v1alpha1",
 }
-"""Today's `apiVersion` of each kind."""
+"""The current `apiVersion` of each kind."""
 _FACTORS = {"n": 1e-9, "u": 1e-6, "m": 1e-3, "": 1.0, "k": 1e3, "K": 1e3, "M": 1e6, "G": 1e9, "T": 1e12}
-_FACTORS |= {f"{letter}i": 1024.0**power for power, letter in enumerate("KMGT", 1)}
+_FACTORS |= {f"{prefix}i": 1024.0**power for power, prefix in enumerate("KMGT", 1)}
 
 
 @dataclass(eq=False)
-class Object:
+class KubernetesObject:
     kind: str
     name: str
     namespace: str
-    """That which it is taken to be in, where it names none."""
+    """The object's namespace, or the assumed one if it names none."""
     body: ManifestMap
 
     @property
-    def key(self) -> Key:
+    def key(self) -> ObjectKey:
         return self.namespace, self.name
 
     @property
@@ -53,22 +53,23 @@ class Object:
 
     @property
     def title(self) -> str:
-        """`Deployment shop/cart`; with an older version as kubectl has it: `Deployment.v1beta1.apps cart`."""
+        """The name for messages, such as `Deployment shop/cart`, or `Deployment.v1beta1.apps cart` for an older
+        version."""
         api, namespace = self.body.text("apiVersion"), self.body.map("metadata").text("namespace")
         group, _, version = api.rpartition("/")
         kind = self.kind.removeprefix("Knative")
         kind += "" if api in ("", VERSIONS.get(self.kind)) else f".{version}.{group}".rstrip(".")
-        return f"{kind} {namespace}{'/' * bool(namespace)}{self.name}"
+        return f"{kind} {namespace}/{self.name}" if namespace else f"{kind} {self.name}"
 
 
 def is_object(document: ManifestMap) -> bool:
-    """Also one that lacks its `kind`, so that this is told."""
+    """Return whether a document is a Kubernetes object, even if it lacks its `kind`, so that this can be reported."""
     others = document.keys() & {"apiVersion", "metadata", "items"}
     return bool(document.text("kind") and others) or {"apiVersion", "metadata"} <= others
 
 
 def tool_needed(document: ManifestMap, folder: str) -> str:
-    """What to run first, if this is only the input of Kustomize or Helm."""
+    """Return a message with the command to run if a document is an input of Kustomize or Helm, else ""."""
     kind, has = document.text("kind"), document.keys()
     is_ours = "kustomize.config" in document.text("apiVersion") or "spec" not in has
     is_named = document.file.rpartition("/")[2].lower().startswith("kustomization")
@@ -79,25 +80,27 @@ def tool_needed(document: ManifestMap, folder: str) -> str:
     return ""
 
 
-class Objects:
-    """An object that stands twice is patched by the later one. What cannot be read is left out, with a warning."""
+class ObjectIndex:
+    """The objects of a cluster, by kind. A duplicate patches the earlier object; unreadable ones are skipped with a
+    warning."""
 
     def __init__(self, documents: Iterable[ManifestMap], warnings: list[str]) -> None:
-        self.warnings, self._kinds = warnings, defaultdict[str, dict[Key, Object]](dict)
-        found = [of for document in documents for of in _items(document) if "Secret" not in of.text("kind")]
-        named = {of.map("metadata").text("namespace") for of in found if of.text("kind") in VERSIONS} - {""}
+        self.warnings, self._kinds = warnings, defaultdict[str, dict[ObjectKey, KubernetesObject]](dict)
+        found = [item for document in documents for item in _items(document) if "Secret" not in item.text("kind")]
+        named = {item.map("metadata").text("namespace") for item in found if item.text("kind") in VERSIONS} - {""}
         usual, twice = named.pop() if len(named) == 1 else "default", []
         for body in found:
             meta, kind = body.map("metadata"), body.text("kind")
             kind = "KnativeService" if kind == "Service" and "knative" in body.text("apiVersion") else kind
-            new = Object(kind, meta.text("name") or meta.text("generateName"), meta.text("namespace") or usual, body)
+            new = KubernetesObject(
+                kind, meta.text("name") or meta.text("generateName"), meta.text("namespace") or usual, body
+            )
             if "{{" in new.name:
                 raise DsimError(f"{body.file}: is a template with {{{{ … }}}}; give the output of `helm template`")
             if old := self._kinds[kind].get(new.key):
-                new.body = _merged(old.body, body)
-                twice += [f"{new.title} ({old.where}, {body.where('kind')})"] * (
-                    kind in VERSIONS and new.body != old.body
-                )
+                new.body = _strategic_merge(old.body, body)
+                if kind in VERSIONS and new.body != old.body:
+                    twice.append(f"{new.title} ({old.where}, {body.where('kind')})")
             if not kind or (kind not in VERSIONS and kind.lower().rstrip("s.") in map(str.lower, VERSIONS)):
                 warnings.append(f"{new.where}: kind is missing or misspelt; left out. Write e.g. kind: Deployment.")
             elif new.name:
@@ -107,58 +110,58 @@ class Objects:
         if twice:
             warnings.append(f"Defined twice, so the later one was taken as a patch: {listed(first_few(twice, 3))}.")
 
-    def of(self, *kinds: str) -> list[Object]:
+    def of_kind(self, *kinds: str) -> list[KubernetesObject]:
         return [found for kind in kinds for found in self._kinds[kind].values()]
 
-    def named(self, kind: str, namespace: str, name: str) -> Object | None:
+    def named(self, kind: str, namespace: str, name: str) -> KubernetesObject | None:
         return self._kinds[kind].get((namespace, name))
 
-    def everything(self) -> list[Object]:
-        return self.of(*self._kinds)
+    def everything(self) -> list[KubernetesObject]:
+        return self.of_kind(*self._kinds)
 
-    def _read(self, of: ManifestMap, key: str, read: Callable[[str], Value | None], needed: str) -> Value | None:
-        if of.get(key) is None:
+    def _read(self, mapping: ManifestMap, key: str, read: Callable[[str], Value | None], needed: str) -> Value | None:
+        if mapping.get(key) is None:
             return None
-        if (found := read(of.text(key))) is None:
-            self.warnings.append(f"{of.where(key)}: {key} must be {needed}; left out.")
+        if (found := read(mapping.text(key))) is None:
+            self.warnings.append(f"{mapping.where(key)}: {key} must be {needed}; left out.")
         return found
 
-    def count(self, of: ManifestMap, key: str) -> int | None:
-        return self._read(of, key, _count, "a whole number")
+    def count(self, mapping: ManifestMap, key: str) -> int | None:
+        return self._read(mapping, key, _parse_count, "a whole number")
 
-    def quantity(self, of: ManifestMap, key: str) -> float | None:
-        return self._read(of, key, quantity_of, "a quantity such as 500m or 128Mi")
+    def quantity(self, mapping: ManifestMap, key: str) -> float | None:
+        return self._read(mapping, key, parse_quantity, "a quantity such as 500m or 128Mi")
 
-    def count_or_share(self, of: ManifestMap, key: str) -> int | str | None:
+    def count_or_share(self, mapping: ManifestMap, key: str) -> int | str | None:
         def read(text: str) -> int | str | None:
-            return text if re.fullmatch("[0-9]{1,3}%", text) else _count(text)
+            return text if re.fullmatch("[0-9]{1,3}%", text) else _parse_count(text)
 
-        return self._read(of, key, read, "a whole number, or a share such as 25%")
+        return self._read(mapping, key, read, "a whole number, or a share such as 25%")
 
-    def seconds(self, of: ManifestMap, key: str) -> str | None:
-        """Of a whole number of them."""
-        return None if (count := self.count(of, key)) is None else format_duration(count)
+    def seconds(self, mapping: ManifestMap, key: str) -> str | None:
+        """Read an integer number of seconds as a scenario duration, or None."""
+        return None if (count := self.count(mapping, key)) is None else format_duration(count)
 
-    def time(self, of: ManifestMap, key: str) -> str | None:
-        """Of `0.5s`. None also where it is 0, which switches a timeout off."""
+    def time(self, mapping: ManifestMap, key: str) -> str | None:
+        """Read a duration such as `0.5s`. Return None if it is absent or 0, which disables a timeout."""
         found = self._read(
-            of, key, lambda text: 0.0 if text == "0" else parse_manifest_duration(text), "a time such as 0.5s"
+            mapping, key, lambda text: 0.0 if text == "0" else parse_manifest_duration(text), "a time such as 0.5s"
         )
         return format_duration(found) if found else None
 
 
-def _count(text: str) -> int | None:
+def _parse_count(text: str) -> int | None:
     return int(float(text)) if re.fullmatch(r"\+?[0-9]{1,10}(\.0*)?", text) else None
 
 
-def quantity_of(text: str) -> float | None:
-    """`200m` is 0.2, `128Mi` is 128 × 2²⁰, `128M` and `128e6` are 128 × 10⁶."""
+def parse_quantity(text: str) -> float | None:
+    """Parse a Kubernetes quantity: `200m` is 0.2, `128Mi` is 128 × 2²⁰, `128M` and `128e6` are 128 × 10⁶."""
     found = re.fullmatch(r"\+?((?:[0-9]{1,18}\.?[0-9]*|\.[0-9]+)(?:[eE][-+]?[0-9]{1,2})?)([a-zA-Z]{0,2})", text)
     return float(found[1]) * _FACTORS[found[2]] if found and found[2] in _FACTORS else None
 
 
-def given(**values: Any) -> dict[str, Any]:
-    """Without those that are None."""
+def without_none(**values: Any) -> dict[str, Any]:
+    """Return the keyword arguments that are not None."""
     return {key: value for key, value in values.items() if value is not None}
 
 
@@ -166,8 +169,8 @@ def labels_of(labels: ManifestMap) -> dict[str, str]:
     return {key: labels.text(key) for key in labels}
 
 
-def selects(selector: ManifestMap, labels: Mapping[str, str]) -> bool:
-    """By a `LabelSelector`; an empty one selects all."""
+def selector_matches(selector: ManifestMap, labels: Mapping[str, str]) -> bool:
+    """Return whether labels match a `LabelSelector`. An empty selector matches all."""
     for rule in selector.maps("matchExpressions"):
         key, operator = rule.text("key"), rule.text("operator")
         holds = labels.get(key) in rule.texts("values") if operator in ("In", "NotIn") else key in labels
@@ -177,7 +180,8 @@ def selects(selector: ManifestMap, labels: Mapping[str, str]) -> bool:
 
 
 def _items(document: ManifestMap, depth: int = 0) -> Iterator[ManifestMap]:
-    """Of a `List`, whose items have no `kind` if it is a `DeploymentList`, and of OpenShift's `Template`."""
+    """Yield the objects in a `List` or an OpenShift `Template`, or else the document itself. Typed lists imply the
+    `kind`."""
     kind = document.text("kind")
     if not kind.endswith("List") and kind != "Template":
         yield document
@@ -187,8 +191,8 @@ def _items(document: ManifestMap, depth: int = 0) -> Iterator[ManifestMap]:
         yield from _items(item, depth + 1)
 
 
-def _merged(old: ManifestMap, new: ManifestMap, depth: int = 0) -> ManifestMap:
-    """A strategic merge patch: null deletes, and containers and variables are merged by their names."""
+def _strategic_merge(old: ManifestMap, new: ManifestMap, depth: int = 0) -> ManifestMap:
+    """Apply a strategic merge patch: null deletes, and containers and variables are merged by name."""
     found = ManifestMap(old.file, old.line)
     for key in old:
         found.take(key, old)
@@ -196,12 +200,12 @@ def _merged(old: ManifestMap, new: ManifestMap, depth: int = 0) -> ManifestMap:
         if value is None:
             found.pop(key, None)
         elif isinstance(value, ManifestMap) and isinstance(old.get(key), ManifestMap) and depth < 12:
-            found[key] = _merged(old[key], value, depth + 1)
+            found[key] = _strategic_merge(old[key], value, depth + 1)
         elif key in ("containers", "initContainers", "env"):
             items = {item.text("name"): item for item in old.maps(key)}
             for item in new.maps(key):
                 name = item.text("name")
-                items[name] = _merged(items[name], item, depth + 1) if name in items else item
+                items[name] = _strategic_merge(items[name], item, depth + 1) if name in items else item
             found[key] = list(items.values())
         elif value != old.get(key):
             found.take(key, new)

@@ -1,4 +1,4 @@
-"""Which objects a service of a fitted scenario came from. Its entry under `origins` has all that a patch must name:
+"""Find the Kubernetes objects behind each service of a fitted scenario. Its `origins` entry has what a patch needs:
 
 services.cart: {basis: assumed, source: "Deployment shop/cart, app.yaml:3; with container server, Service shop/cart"}
 
@@ -22,10 +22,10 @@ ROUTES = ("VirtualService", "HTTPRoute", "GRPCRoute")
 
 
 class InexpressibleError(Exception):
-    """Why no manifest can say something."""
+    """A scenario change that no manifest can express. The message gives the reason."""
 
 
-class Name(NamedTuple):
+class ObjectName(NamedTuple):
     kind: str
     api: str
     namespace: str
@@ -37,39 +37,42 @@ class Name(NamedTuple):
 
 
 @dataclass
-class Origin:
-    workload: Name
+class ServiceOrigin:
+    """The workload that a service was fitted from, and the objects that belong to it."""
+
+    workload: ObjectName
     container: str = ""
     port: int | None = None
     selector: dict[str, str] = field(default_factory=dict)
-    beside: list[Name] = field(default_factory=list)
+    beside: list[ObjectName] = field(default_factory=list)
     files: list[str] = field(default_factory=list)
-    """Those with its routes."""
+    """The files that contain the service's routes."""
 
-    def find(self, *kinds: str) -> Name | None:
-        return next((of for kind in kinds for of in self.beside if of.kind == kind), None)
+    def find(self, *kinds: str) -> ObjectName | None:
+        return next((related for kind in kinds for related in self.beside if related.kind == kind), None)
 
-    def new(self, kind: str, name: str = "") -> Name:
-        return Name(kind, VERSIONS[kind], self.workload.namespace, name or self.workload.name)
+    def new(self, kind: str, name: str = "") -> ObjectName:
+        return ObjectName(kind, VERSIONS[kind], self.workload.namespace, name or self.workload.name)
 
 
 @dataclass
-class Edit:
-    """For one object: a strategic merge patch of its `spec`, or all of it if the object is new. None deletes it."""
+class ObjectEdit:
+    """An edit of one object: a strategic merge patch of its `spec`, the whole `spec` if it is new, or None to delete
+    it."""
 
-    of: Name
+    target: ObjectName
     spec: dict[str, Any] | None
     is_new: bool = False
     remarks: list[str] = field(default_factory=list)
 
 
-def origins(texts: Iterable[str], sources: Iterable[tuple[str, str]] = ()) -> dict[str, Origin]:
+def parse_origins(texts: Iterable[str], sources: Iterable[tuple[str, str]] = ()) -> dict[str, ServiceOrigin]:
     """Return the origin of each service, from the keys and sources of `origins`, or else from the files' comments."""
-    found: dict[str, Origin] = {}
+    found: dict[str, ServiceOrigin] = {}
     declared = {line[1]: line for key, source in sources if (line := _ENTRY.match(f"{key} {source}"))}
     commented = (line for text in texts for line in _COMMENT.finditer(text) if line[1] not in declared)
     for line in (*declared.values(), *commented):
-        origin = found.setdefault(line[1], Origin(_name(*line.groups()[1:6])))
+        origin = found.setdefault(line[1], ServiceOrigin(_name(*line.groups()[1:6])))
         for item in line[7].strip().split(", "):
             word, _, rest = item.partition(" ")
             if word == "container":
@@ -80,22 +83,22 @@ def origins(texts: Iterable[str], sources: Iterable[tuple[str, str]] = ()) -> di
                 origin.selector = {pair.partition("=")[0]: pair.partition("=")[2] for pair in rest.split(",")}
             elif title := re.fullmatch(rf"{_TITLE}(?: in (.*))?", item):
                 origin.beside.append(_name(*title.groups()[:5]))
-                origin.files += [title[6]] * bool(title[6])
+                origin.files += [title[6]] if title[6] else []
     return found
 
 
-def _name(kind: str, version: str | None, group: str | None, namespace: str | None, name: str) -> Name:
+def _name(kind: str, version: str | None, group: str | None, namespace: str | None, name: str) -> ObjectName:
     api = f"{group}/{version}" if group else version or VERSIONS.get(kind, "v1")
-    return Name(kind, api, namespace or "", name)
+    return ObjectName(kind, api, namespace or "", name)
 
 
-def differing(old: Mapping[str, Any], new: Mapping[str, Any]) -> dict[str, Any]:
-    """The merge patch from one to the other; null deletes."""
+def merge_patch(old: Mapping[str, Any], new: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the merge patch that turns `old` into `new`. None deletes a key."""
     found = {}
     for key in {**old, **new}:
         one, other = old.get(key), new.get(key)
         if one != other:
-            found[key] = differing(one, other) if isinstance(one, dict) and isinstance(other, dict) else other
+            found[key] = merge_patch(one, other) if isinstance(one, dict) and isinstance(other, dict) else other
     return found
 
 

@@ -1,4 +1,4 @@
-"""Keys of a service as changes of its workload, its autoscaler and its budget."""
+"""Express service settings as edits of its workload, its autoscaler and its disruption budget."""
 
 from __future__ import annotations
 
@@ -8,8 +8,14 @@ from functools import partial
 from typing import Any
 
 from sim.core.units import parse_size
-from sim.importers.manifests.kubernetes.objects import given
-from sim.importers.manifests.kubernetes.origins import Edit, InexpressibleError, Origin, differing, whole_seconds
+from sim.importers.manifests.kubernetes.objects import without_none
+from sim.importers.manifests.kubernetes.origins import (
+    InexpressibleError,
+    ObjectEdit,
+    ServiceOrigin,
+    merge_patch,
+    whole_seconds,
+)
 from sim.importers.manifests.kubernetes.pods import PROBES
 from sim.model import Use
 from sim.model.machines import Stop
@@ -27,50 +33,50 @@ FIELDS = {
 
 
 @dataclass
-class Changed:
-    """A service before and after. `memory` has that key of both, as it is written."""
+class ServiceChange:
+    """A service before and after a change. `memory` holds both values of that key, as written."""
 
-    origin: Origin
+    origin: ServiceOrigin
     old: ServiceForm
     new: ServiceForm
     memory: tuple[Mapping[str, Any], Mapping[str, Any]]
 
-    def pod(self, spec: dict[str, Any], *remarks: str) -> Edit:
+    def pod(self, spec: dict[str, Any], *remarks: str) -> ObjectEdit:
         if self.origin.workload.kind == "Pod":
             raise InexpressibleError("a Pod cannot be changed; make it a Deployment")
-        return Edit(self.origin.workload, {"template": {"spec": spec}}, remarks=list(remarks))
+        return ObjectEdit(self.origin.workload, {"template": {"spec": spec}}, remarks=list(remarks))
 
-    def container(self, keys: dict[str, Any], *remarks: str) -> Edit:
+    def container(self, keys: dict[str, Any], *remarks: str) -> ObjectEdit:
         if not self.origin.container or self.origin.workload.kind in ("Rollout", "Service"):
             raise InexpressibleError("a patch would replace all containers of this workload; change it by hand")
         return self.pod({"containers": [{"name": self.origin.container} | keys]}, *remarks)
 
 
-def _instances(of: Changed) -> Iterator[Edit]:
-    if of.origin.workload.kind in ("DaemonSet", "Pod", "Service"):
-        raise InexpressibleError(f"this {of.origin.workload.kind} has no replicas")
-    scaler = of.origin.find("HorizontalPodAutoscaler")
-    remarks = ["Its autoscaler changes the replicas again."] * bool(of.new.autoscale)
-    yield Edit(of.origin.workload, {"replicas": of.new.running}, remarks=remarks)
-    if scaler and not of.old.autoscale and not of.new.autoscale:
-        yield Edit(scaler, dict.fromkeys(("minReplicas", "maxReplicas"), of.new.running))
+def _instances(change: ServiceChange) -> Iterator[ObjectEdit]:
+    if change.origin.workload.kind in ("DaemonSet", "Pod", "Service"):
+        raise InexpressibleError(f"this {change.origin.workload.kind} has no replicas")
+    scaler = change.origin.find("HorizontalPodAutoscaler")
+    remarks = ["Its autoscaler changes the replicas again."] if change.new.autoscale else []
+    yield ObjectEdit(change.origin.workload, {"replicas": change.new.running}, remarks=remarks)
+    if scaler and not change.old.autoscale and not change.new.autoscale:
+        yield ObjectEdit(scaler, dict.fromkeys(("minReplicas", "maxReplicas"), change.new.running))
 
 
-def _cores(of: Changed) -> Iterator[Edit]:
+def _cores(change: ServiceChange) -> Iterator[ObjectEdit]:
     def resources(form: ServiceForm) -> dict[str, Any]:
         both = {"requests": requested_cores(form.cores), "limits": most_cores(form.cores)}
         return {key: {"cpu": f"{round(cores * 1000)}m" if cores else None} for key, cores in both.items()}
 
-    if changed := differing(resources(of.old), new := resources(of.new)):
-        yield of.container({"resources": changed | {"requests": new["requests"]}})
+    if changed := merge_patch(resources(change.old), new := resources(change.new)):
+        yield change.container({"resources": changed | {"requests": new["requests"]}})
 
 
-def _memory(of: Changed) -> Iterator[Edit]:
+def _memory(change: ServiceChange) -> Iterator[ObjectEdit]:
     def resources(memory: Mapping[str, Any]) -> dict[str, Any]:
         sizes = {key: memory.get(name) for key, name in (("requests", "base"), ("limits", "limit"))}
         return {key: {"memory": size and _quantity(parse_size(str(size)))} for key, size in sizes.items()}
 
-    yield of.container({"resources": differing(*map(resources, of.memory))})
+    yield change.container({"resources": merge_patch(*map(resources, change.memory))})
 
 
 def _quantity(size: float) -> str:
@@ -78,73 +84,85 @@ def _quantity(size: float) -> str:
     return next(f"{round(size) // unit}{name}" for unit, name in units if not round(size) % unit)
 
 
-def _probe(key: str, of: Changed) -> Iterator[Edit]:
+def _probe(key: str, change: ServiceChange) -> Iterator[ObjectEdit]:
     def fields(probe: Any) -> dict[str, int]:
         return {name: whole_seconds(getattr(probe, own)) for own, name in FIELDS.items() if hasattr(probe, own)}
 
-    old, new, remarks = getattr(of.old, key), getattr(of.new, key), []
+    old, new, remarks = getattr(change.old, key), getattr(change.new, key), []
     if new is None:
-        yield of.container({PROBES[key]: None})
+        yield change.container({PROBES[key]: None})
         return
-    found: dict[str, Any] = differing(fields(old), fields(new))
+    found: dict[str, Any] = merge_patch(fields(old), fields(new))
     if old is None or (old.endpoint is None) != (new.endpoint is None):
-        port = of.origin.port or 8080
+        port = change.origin.port or 8080
         handler = {"httpGet": {"path": "/healthz", "port": port}}
         found |= dict.fromkeys(HANDLERS if old else ()) | (
             {"tcpSocket": {"port": port}} if new.endpoint is None else handler
         )
-        remarks.append(f"Check the port{' and the path' * (new.endpoint is not None)} of {PROBES[key]}: dsim guessed.")
+        guessed = "the port" if new.endpoint is None else "the port and the path"
+        remarks.append(f"Check {guessed} of {PROBES[key]}: dsim guessed.")
     elif old.endpoint != new.endpoint:
-        remarks.append(f"Let {PROBES[key]} ask the path of {new.endpoint or 'health'}, which dsim does not know.")
-    yield of.container({PROBES[key]: found}, *remarks)
+        remarks.append(f"Point {PROBES[key]} at the path of {new.endpoint or 'health'}, which dsim does not know.")
+    yield change.container({PROBES[key]: found}, *remarks)
 
 
-def _stop(of: Changed) -> Iterator[Edit]:
-    old, new = of.old.stop or Stop(), of.new.stop or Stop()
+def _stop(change: ServiceChange) -> Iterator[ObjectEdit]:
+    old, new = change.old.stop or Stop(), change.new.stop or Stop()
     if old.pre_stop_s != new.pre_stop_s:
         hook = {"sleep": {"seconds": whole_seconds(new.pre_stop_s)}} | ({"exec": None} if old.pre_stop_s else {})
-        remarks = ["preStop.sleep needs Kubernetes 1.30."] * bool(new.pre_stop_s)
-        yield of.container({"lifecycle": {"preStop": hook if new.pre_stop_s else None}}, *remarks)
+        remarks = ["preStop.sleep needs Kubernetes 1.30."] if new.pre_stop_s else []
+        yield change.container({"lifecycle": {"preStop": hook if new.pre_stop_s else None}}, *remarks)
     if old.grace_s != new.grace_s:
-        yield of.pod({"terminationGracePeriodSeconds": whole_seconds(new.grace_s)})
+        yield change.pod({"terminationGracePeriodSeconds": whole_seconds(new.grace_s)})
 
 
-def _amount(value: int | float | None) -> int | str | None:
-    """A whole number counts pods, any other is a share of them."""
+def _count_or_percentage(value: int | float | None) -> int | str | None:
+    """Format an amount of pods: an integer is a count, a float is a share."""
     return f"{round(value * 100)}%" if isinstance(value, float) else value
 
 
-def _budget(of: Changed) -> Iterator[Edit]:
-    there, new = of.origin.find("PodDisruptionBudget"), of.new.disruption_budget
-    spec = {"minAvailable": _amount(new.min_available), "maxUnavailable": _amount(new.max_unavailable)} if new else None
-    if there:
-        yield Edit(there, spec)
-    elif spec and not of.origin.selector:
+def _budget(change: ServiceChange) -> Iterator[ObjectEdit]:
+    existing, new = change.origin.find("PodDisruptionBudget"), change.new.disruption_budget
+    spec = (
+        {
+            "minAvailable": _count_or_percentage(new.min_available),
+            "maxUnavailable": _count_or_percentage(new.max_unavailable),
+        }
+        if new
+        else None
+    )
+    if existing:
+        yield ObjectEdit(existing, spec)
+    elif spec and not change.origin.selector:
         raise InexpressibleError("its pods have no labels that a budget could select")
     elif spec:
-        selector = {"selector": {"matchLabels": of.origin.selector}}
-        yield Edit(of.origin.new("PodDisruptionBudget"), given(**spec) | selector, is_new=True)
+        selector = {"selector": {"matchLabels": change.origin.selector}}
+        yield ObjectEdit(change.origin.new("PodDisruptionBudget"), without_none(**spec) | selector, is_new=True)
 
 
-def _autoscale(of: Changed) -> Iterator[Edit]:
-    there, new = of.origin.find("HorizontalPodAutoscaler", "ScaledObject"), of.new.autoscale
+def _autoscale(change: ServiceChange) -> Iterator[ObjectEdit]:
+    existing, new = change.origin.find("HorizontalPodAutoscaler", "ScaledObject"), change.new.autoscale
     if new is None:
-        yield from (Edit(name, None) for name in filter(None, [there]))
-        yield from _instances(of)
+        yield from (ObjectEdit(name, None) for name in filter(None, [existing]))
+        yield from _instances(change)
         return
     kind = {"kubernetes": "HorizontalPodAutoscaler", "keda": "ScaledObject"}.get(new.name.partition("@")[0])
-    if kind != (there.kind if there else "HorizontalPodAutoscaler"):
+    if kind != (existing.kind if existing else "HorizontalPodAutoscaler"):
         raise InexpressibleError("dsim does not know the triggers or annotations that this autoscaler needs")
-    name, write = there or of.origin.new("HorizontalPodAutoscaler"), _keda if kind == "ScaledObject" else _horizontal
-    spec = differing(write(of.old.autoscale, name.api) if of.old.autoscale else {}, write(new, name.api))
-    if not there:
-        target = {"apiVersion": of.origin.workload.api, "kind": of.origin.workload.kind, "name": name.name}
+    name, write = (
+        existing or change.origin.new("HorizontalPodAutoscaler"),
+        _keda_spec if kind == "ScaledObject" else _hpa_spec,
+    )
+    spec = merge_patch(write(change.old.autoscale, name.api) if change.old.autoscale else {}, write(new, name.api))
+    if not existing:
+        target = {"apiVersion": change.origin.workload.api, "kind": change.origin.workload.kind, "name": name.name}
         spec = {"scaleTargetRef": target} | spec
-    remarks = ["This replaces all its metrics: add those that are not about CPU."] * bool(there and "metrics" in spec)
-    yield Edit(name, spec, not there, remarks)
+    replaces_metrics = existing and "metrics" in spec
+    remarks = ["This replaces all its metrics: add those that are not about CPU."] if replaces_metrics else []
+    yield ObjectEdit(name, spec, not existing, remarks)
 
 
-def _horizontal(use: Use, api: str) -> dict[str, Any]:
+def _hpa_spec(use: Use, api: str) -> dict[str, Any]:
     params, version = use.params, api.rpartition("/")[2]
     has_others = any(params[key] for key in ("requests", "workers", "queue"))
     share, behavior = round(100 * params["cpu"]) or (0 if has_others else 80), _behavior(params["behavior"])
@@ -160,7 +178,7 @@ def _horizontal(use: Use, api: str) -> dict[str, Any]:
     return found | ({"metrics": [metric]} if share else {}) | behavior
 
 
-def _keda(use: Use, api: str) -> dict[str, Any]:
+def _keda_spec(use: Use, api: str) -> dict[str, Any]:
     params, behavior = use.params, _behavior(use.params["behavior"])
     found = {"minReplicaCount": params["min"], "maxReplicaCount": params["max"]}
     found |= {"pollingInterval": whole_seconds(params["polling"]), "cooldownPeriod": whole_seconds(params["cooldown"])}
@@ -171,10 +189,10 @@ def _behavior(behavior: Any) -> dict[str, Any]:
     found = {}
     for name, rules in (("scaleUp", behavior.scale_up), ("scaleDown", behavior.scale_down)):
         policies = [
-            {"type": of.type.capitalize(), "value": of.value, "periodSeconds": whole_seconds(of.period_s)}
-            for of in rules.policies or ()
+            {"type": policy.type.capitalize(), "value": policy.value, "periodSeconds": whole_seconds(policy.period_s)}
+            for policy in rules.policies or ()
         ]
-        if own := given(
+        if own := without_none(
             stabilizationWindowSeconds=rules.window_s and whole_seconds(rules.window_s),
             policies=policies or None,
             selectPolicy=None if rules.select_policy == "max" else rules.select_policy.capitalize(),
@@ -184,15 +202,18 @@ def _behavior(behavior: Any) -> dict[str, Any]:
     return {"behavior": found} if found else {}
 
 
-def strategy(origin: Origin, by: Use) -> Iterator[Edit]:
-    """Of a roll-out."""
+def strategy_edits(origin: ServiceOrigin, by: Use) -> Iterator[ObjectEdit]:
+    """Yield the edit that sets a Deployment's rolling update strategy."""
     if not by.name.startswith("kubernetes") or origin.workload.kind != "Deployment":
         raise InexpressibleError("dsim writes only the rolling update of a Deployment")
-    rolling = {"maxSurge": _amount(by.params["surge"]), "maxUnavailable": _amount(by.params["unavailable"])}
-    yield Edit(origin.workload, {"strategy": {"type": "RollingUpdate", "rollingUpdate": rolling}})
+    rolling = {
+        "maxSurge": _count_or_percentage(by.params["surge"]),
+        "maxUnavailable": _count_or_percentage(by.params["unavailable"]),
+    }
+    yield ObjectEdit(origin.workload, {"strategy": {"type": "RollingUpdate", "rollingUpdate": rolling}})
 
 
-EDITS: dict[str, Callable[[Changed], Iterator[Edit]]] = {
+EDITS: dict[str, Callable[[ServiceChange], Iterator[ObjectEdit]]] = {
     "instances": _instances,
     "cores": _cores,
     "memory": _memory,
@@ -201,11 +222,11 @@ EDITS: dict[str, Callable[[Changed], Iterator[Edit]]] = {
     "autoscale": _autoscale,
     **{key: partial(_probe, key) for key in PROBES},
 }
-"""By the key of a service."""
-UNSAID = {
+"""The function that produces the edits for each service key."""
+UNSUPPORTED_KEYS = {
     "cores": ("period",),
     "memory": ("per_request",),
     "stop": ("on_sigterm",),
     "autoscale": ("requests", "workers", "queue", "activation"),
 }
-"""What these leave out."""
+"""The settings that the edits cannot express, by service key."""

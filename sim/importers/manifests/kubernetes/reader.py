@@ -1,4 +1,4 @@
-"""What the manifests of a cluster tell about a system."""
+"""Read the manifests of a Kubernetes cluster into facts about a system."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from sim.core.words import first_few, listed
 from sim.importers.known import Basis, Fact, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.calls import HostResolver, infer_links, links_to_own_stores, unresolved_addresses
 from sim.importers.manifests.documents import ManifestMap
-from sim.importers.manifests.kubernetes.objects import VERSIONS, Objects
-from sim.importers.manifests.kubernetes.pods import JOBS, Workload, workloads
-from sim.importers.manifests.kubernetes.scalers import budget, scale
-from sim.importers.manifests.kubernetes.services import Services
+from sim.importers.manifests.kubernetes.objects import VERSIONS, ObjectIndex
+from sim.importers.manifests.kubernetes.pods import JOBS, KubernetesWorkload, read_workloads
+from sim.importers.manifests.kubernetes.scalers import add_autoscalers, add_disruption_budgets
+from sim.importers.manifests.kubernetes.services import ServiceResolver
 from sim.importers.manifests.kubernetes.zones import place
 from sim.importers.manifests.nginx import nginx_links
 from sim.systems.stores import STORES, Store
 
-MOST_WARNINGS = 8
-_PRODUCTS = "|".join(of.images for of in STORES.values() if issubclass(of, Store) and of.images)
+MAX_WARNINGS = 8
+_PRODUCTS = "|".join(kind.images for kind in STORES.values() if issubclass(kind, Store) and kind.images)
 NOT_READ = re.compile(
     r".*(TrafficPolicy|Cluster)|Canary|EnvoyFilter|HTTPProxy|IngressRoute|LimitRange|Middleware|ScaledJob"
     rf"|ServiceProfile|TCPRoute|TrafficSplit|VerticalPodAutoscaler|(?i:{_PRODUCTS})(Replication|Failover)?"
@@ -29,91 +29,104 @@ NOT_READ = re.compile(
 
 
 def read_kubernetes(documents: Sequence[ManifestMap]) -> SystemFacts:
-    """Raises: DsimError where nothing runs in them."""
+    """Return the facts in Kubernetes manifests. Raises: DsimError if they have no workload."""
     known, missing = SystemFacts(), list[str]()
-    objects = Objects(documents, known.warnings)
-    found = workloads(objects, missing)
+    objects = ObjectIndex(documents, known.warnings)
+    found = read_workloads(objects, missing)
     if not found:
-        raise DsimError(_nothing_runs(documents, objects))
-    known.parts = {of.part.name: of.part for of in found}
-    scale(found, objects)
-    budget(found, objects)
-    services = Services(found, objects, known)
-    lost = _calls(found, services, known)
-    for namespace in dict.fromkeys(of.of.namespace for of in found):
+        raise DsimError(_no_workload_message(documents, objects))
+    known.parts = {workload.part.name: workload.part for workload in found}
+    add_autoscalers(found, objects)
+    add_disruption_budgets(found, objects)
+    services = ServiceResolver(found, objects, known)
+    lost = _add_links(found, services, known)
+    for namespace in dict.fromkeys(workload.manifest.namespace for workload in found):
         known.links += links_to_own_stores(
-            {of.of.name: of.part for of in found if of.of.namespace == namespace}, known.links
+            {workload.manifest.name: workload.part for workload in found if workload.manifest.namespace == namespace},
+            known.links,
         )
-    _leave_out(found, services, known)
+    _drop_unused_parts(found, services, known)
     place(found, known)
-    _registry(found, known)
-    for of in found:
-        of.sign()
-    known.read.append(f"{len(found)} Kubernetes workload{'s' * (len(found) != 1)}")
-    jobs = [of.name for of in objects.of(*JOBS) if not of.body.map("metadata").list("ownerReferences")]
-    unread = [f"{of.kind} {of.name} at {of.where}" for of in objects.everything() if NOT_READ.fullmatch(of.kind)]
+    _add_registry(found, known)
+    for workload in found:
+        workload.record_origin()
+    known.read.append(f"{len(found)} Kubernetes workload{'' if len(found) == 1 else 's'}")
+    jobs = [job.name for job in objects.of_kind(*JOBS) if not job.body.map("metadata").list("ownerReferences")]
+    unread = [
+        f"{manifest.kind} {manifest.name} at {manifest.where}"
+        for manifest in objects.everything()
+        if NOT_READ.fullmatch(manifest.kind)
+    ]
     for names, text in (
         (missing, "These ConfigMaps are not in the files, so calls may be missing: {}."),
         (lost, "These addresses lead to nothing in the files, so their calls are missing: {}."),
         ([*services.unread, *unread], "Not read: {}."),
         (jobs, "Jobs serve no requests, and were left out: {}. If one calls others, write traffic with cron."),
     ):
-        known.notes += [text.format(listed(first_few(list(dict.fromkeys(names)), 5)))] * bool(names)
-    told = list(dict.fromkeys(known.warnings))
-    more = len(told) - MOST_WARNINGS
-    known.warnings = told if more < 2 else [*told[:MOST_WARNINGS], f"The manifests have {more} more such places."]
+        if names:
+            known.notes.append(text.format(listed(first_few(list(dict.fromkeys(names)), 5))))
+    warnings = list(dict.fromkeys(known.warnings))
+    more = len(warnings) - MAX_WARNINGS
+    known.warnings = (
+        warnings if more < 2 else [*warnings[:MAX_WARNINGS], f"The manifests have {more} more such problems."]
+    )
     return known
 
 
-def _nothing_runs(documents: Sequence[ManifestMap], objects: Objects) -> str:
-    files = listed(first_few(list(dict.fromkeys(of.file for of in documents)), 3))
-    kinds = Counter(of.kind for of in objects.everything())
+def _no_workload_message(documents: Sequence[ManifestMap], objects: ObjectIndex) -> str:
+    files = listed(first_few(list(dict.fromkeys(document.file for document in documents)), 3))
+    kinds = Counter(manifest.kind for manifest in objects.everything())
     ranked = sorted(kinds, key=lambda kind: kind not in VERSIONS)
-    has = listed(first_few([f"{kinds[kind]} {kind}{'s' * (kinds[kind] > 1)}" for kind in ranked], 4))
+    has = listed(first_few([f"{kinds[kind]} {kind}{'s' if kinds[kind] > 1 else ''}" for kind in ranked], 4))
     needed = "give the manifests of the Deployments, StatefulSets or DaemonSets too, with their containers"
     needed += "".join(f". {text.rstrip('.')}" for text in objects.warnings[:2])
     return f"{files}: {f'has {has}, but ' if has else 'has '}no workload that serves requests; {needed}"
 
 
-def _calls(found: Sequence[Workload], services: Services, known: SystemFacts) -> list[str]:
-    """Gives the variables whose addresses lead nowhere. A bare name is one of the caller's namespace."""
+def _add_links(found: Sequence[KubernetesWorkload], services: ServiceResolver, known: SystemFacts) -> list[str]:
+    """Add the links between workloads, and return the variables with unresolved addresses.
+
+    A name without a namespace is resolved in the caller's.
+    """
     anywhere = {f"{name}.{namespace}": part for (namespace, name), part in services.names.items()}
     lost, hosts = list[str](), dict[str, HostResolver]()
-    for of in found:
-        if (here := of.of.namespace) not in hosts:
-            near = {other.of.name: other.part.name for other in found if other.of.namespace == here}
+    for workload in found:
+        if (here := workload.manifest.namespace) not in hosts:
+            near = {other.manifest.name: other.part.name for other in found if other.manifest.namespace == here}
             near |= {name: part for (namespace, name), part in services.names.items() if namespace == here}
             hosts[here] = HostResolver(known.parts, near | anywhere)
         links: dict[str, ServiceLink] = {}
-        for container in of.containers:
-            part = of.part if container is of.containers[0] else SystemPart(of.part.name, "")
+        for container in workload.containers:
+            part = workload.part if container is workload.containers[0] else SystemPart(workload.part.name, "")
             links = {link.callee: link for link in infer_links(part, container, hosts[here])} | links
             proxied = nginx_links(part, container, hosts[here], known.notes, resolves_replicas=False)
             links |= {link.callee: link for link in proxied}
-        own = [link for link in links.values() if of.part.name not in known.parts[link.callee].weights]
-        known.links += sorted(own, key=lambda link: _line(link.why))
-        known.warnings += _doubled(own, known)
+        own = [link for link in links.values() if workload.part.name not in known.parts[link.callee].weights]
+        known.links += sorted(own, key=lambda link: _line_number(link.why))
+        known.warnings += _double_retry_warnings(own, known)
         lost += [
-            f"{name} of {of.part.name}" for name in unresolved_addresses(of.containers[0], hosts[here]) if of.serves
+            f"{name} of {workload.part.name}"
+            for name in unresolved_addresses(workload.containers[0], hosts[here])
+            if workload.serves
         ]
     return lost
 
 
-def _line(why: str) -> int:
+def _line_number(why: str) -> int:
     return int(text) if (text := why.partition(" ")[0].rpartition(":")[2]).isdecimal() else 0
 
 
-def _doubled(links: Sequence[ServiceLink], known: SystemFacts) -> Iterator[str]:
+def _double_retry_warnings(links: Sequence[ServiceLink], known: SystemFacts) -> Iterator[str]:
     for link in links:
         own, mesh = link.keys.get("retry"), known.parts[link.callee].called.get("retry")
         if own and mesh and "none" not in (own.value, mesh.value):
             both = f"the program ({own.why}) and the mesh ({mesh.why}) both retry, so their attempts multiply"
-            yield f"{link.caller} → {link.callee}: {both}. The scenario has those of the program."
+            yield f"{link.caller} → {link.callee}: {both}. The scenario uses the program's retries."
 
 
-def _leave_out(found: Sequence[Workload], services: Services, known: SystemFacts) -> None:
-    """Agents of nodes that call nobody, and Services that only gather the pods of others, as for their metrics."""
-    named, linked = set(services.names.values()), {name for of in known.links for name in (of.caller, of.callee)}
+def _drop_unused_parts(found: Sequence[KubernetesWorkload], services: ServiceResolver, known: SystemFacts) -> None:
+    """Drop node agents without calls, and Services that only group other workloads' pods, as for scraping metrics."""
+    named, linked = set(services.names.values()), {name for link in known.links for name in (link.caller, link.callee)}
     splits = [part for part in known.parts.values() if part.role == "split"]
     for part in splits:
         if (
@@ -124,16 +137,16 @@ def _leave_out(found: Sequence[Workload], services: Services, known: SystemFacts
         ):
             del known.parts[part.name]
     needed = named | linked | {name for part in splits for name in part.weights}
-    for of in found:
-        if of.of.kind == "DaemonSet" and of.part.name not in needed and len(found) > 1:
-            of.part.role = "tool"
+    for workload in found:
+        if workload.manifest.kind == "DaemonSet" and workload.part.name not in needed and len(found) > 1:
+            workload.part.role = "tool"
 
 
-def _registry(found: Sequence[Workload], known: SystemFacts) -> None:
+def _add_registry(found: Sequence[KubernetesWorkload], known: SystemFacts) -> None:
     why = "only ready pods get requests; one API server is enough while it does not fail"
     known.sections["registry",] = Fact({"kubernetes": {"servers": 1}}, why, Basis.ASSUMED)
-    for of in found:
-        of.part.keys.setdefault("readiness_probe", Fact("none", "it has none"))
+    for workload in found:
+        workload.part.keys.setdefault("readiness_probe", Fact("none", "it has none"))
     for part in known.parts.values():
         if part.role == "split":
             part.keys["readiness_probe"] = Fact("none", "only a name", Basis.ASSUMED)

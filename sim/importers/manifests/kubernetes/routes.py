@@ -1,7 +1,7 @@
-"""Ways to Services, and their call policies: Istio's VirtualService and DestinationRule, the Gateway API, Ingress.
+"""Read routes to Services and their call policies: Istio's VirtualService and DestinationRule, Gateway API, Ingress.
 
-Both count retries where dsim counts attempts. Their timeout of a whole request is a `deadline` where attempts have
-their own, and else a `timeout` after which nobody tries again.
+Istio and the Gateway API count retries, where dsim counts attempts. Their overall request timeout becomes a `deadline`
+if attempts have their own timeout, and otherwise a `timeout` that is not retried.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from sim.core.units import format_duration
 from sim.importers.known import Basis, Fact, Keys
 from sim.importers.manifests.calls import parse_manifest_duration
 from sim.importers.manifests.documents import ManifestMap
-from sim.importers.manifests.kubernetes.objects import Key, Object, Objects, given
+from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex, ObjectKey, without_none
 
 OUTCOMES = ("error", "timeout", "refused", "reset", "shed", "connect_timeout")
 RETRIED = {
@@ -28,7 +28,7 @@ RETRIED = {
     **dict.fromkeys(("500", "internal"), ("error",)),
     **dict.fromkeys(("504", "deadline-exceeded"), ("timeout",)),
 }
-"""The outcomes that each word of `retryOn` repeats (Envoy's `x-envoy-retry-on`)."""
+"""The outcomes that each `retryOn` condition retries (Envoy's `x-envoy-retry-on`)."""
 BALANCERS = {
     "ROUND_ROBIN": "envoy_round_robin",
     "LEAST_REQUEST": "envoy_least_request",
@@ -40,89 +40,115 @@ IN_MESH: Keys = {
     "balance": Fact("envoy_least_request", "the default of Istio", Basis.ASSUMED),
 }
 NGINX = "nginx.ingress.kubernetes.io/"
-OF_NGINX = ("proxy-read-timeout", "proxy-next-upstream-tries", "limit-rps", "limit-rpm", "limit-connections")
+UNREAD_NGINX_ANNOTATIONS = (
+    "proxy-read-timeout",
+    "proxy-next-upstream-tries",
+    "limit-rps",
+    "limit-rpm",
+    "limit-connections",
+)
 """Annotations that change calls, and are not read."""
 UNLIMITED = 1_000_000
-"""Istio's pools have no limits where none is set; Envoy's have."""
+"""Represents "no limit", which is Istio's default for pools. Envoy's own defaults are limited."""
 
 
-class Target(NamedTuple):
-    service: Key
+class RouteTarget(NamedTuple):
+    service: ObjectKey
     subset: str = ""
     weight: float = 1.0
 
 
 @dataclass
-class Route:
-    """`hosts`: the Services whose callers take it. `is_entry`: users do."""
+class MeshRoute:
+    """A route to Services. It applies to callers of the Services in `hosts` and, if `is_entry`, to users."""
 
-    of: Object
-    hosts: list[Key]
+    manifest: KubernetesObject
+    hosts: list[ObjectKey]
     is_entry: bool
-    targets: list[Target]
+    targets: list[RouteTarget]
     keys: Keys = field(default_factory=dict)
 
 
-def service_of(host: str, namespace: str) -> Key:
-    """Of `cart`, `cart.shop` and `cart.shop.svc.cluster.local`."""
+def service_key(host: str, namespace: str) -> ObjectKey:
+    """Return the namespace and name for a host such as `cart`, `cart.shop` or `cart.shop.svc.cluster.local`."""
     name, *rest = host.split(".")
     return (rest[0], name) if len(rest) == 1 or rest[1:2] == ["svc"] else (namespace, host)
 
 
-def usual_rule(rules: tuple[ManifestMap, ...], matches: str = "match") -> ManifestMap | None:
-    """The one for most requests: the first without conditions, else the last."""
+def default_rule(rules: tuple[ManifestMap, ...], matches: str = "match") -> ManifestMap | None:
+    """Return the rule that serves most requests: the first without conditions, else the last."""
     return next((rule for rule in rules if not rule.list(matches)), rules[-1] if rules else None)
 
 
-def routes(objects: Objects, notes: list[str]) -> Iterator[Route]:
-    """Those inside the cluster first."""
-    found = [route for of in objects.of("VirtualService") for route in _virtual(of, objects, notes)]
-    found += [route for of in objects.of("HTTPRoute", "GRPCRoute") for route in _gateway(of, objects, notes)]
+def read_routes(objects: ObjectIndex, notes: list[str]) -> Iterator[MeshRoute]:
+    """Yield all routes, those inside the cluster first."""
+    found = [
+        route
+        for manifest in objects.of_kind("VirtualService")
+        for route in _virtual_service_routes(manifest, objects, notes)
+    ]
+    found += [
+        route
+        for manifest in objects.of_kind("HTTPRoute", "GRPCRoute")
+        for route in _gateway_routes(manifest, objects, notes)
+    ]
     yield from sorted(found, key=lambda route: not route.hosts)
     yield from _ingresses(objects, notes)
 
 
-def _ingresses(objects: Objects, notes: list[str]) -> Iterator[Route]:
-    """A canary of ingress-nginx takes its weight from the Ingress of the same host and path."""
-    usual, canaries = list[tuple[Object, tuple[str, str], Key]](), dict[tuple[str, str], Target]()
-    for of in objects.of("Ingress", "Route"):
-        said = of.body.map("metadata", "annotations")
-        notes += [f"{key} at {said.where(NGINX + key)}" for key in OF_NGINX if NGINX + key in said]
-        for way, name in _backends(of):
-            if said.text(f"{NGINX}canary") == "true":
-                weight, total = (objects.count(said, f"{NGINX}canary-weight{end}") for end in ("", "-total"))
-                canaries[way] = Target((of.namespace, name), "", min(100.0 * (weight or 0) / (total or 100), 100.0))
+def _ingresses(objects: ObjectIndex, notes: list[str]) -> Iterator[MeshRoute]:
+    """Yield the routes of Ingresses. An ingress-nginx canary takes its weight from the Ingress with the same host and
+    path."""
+    usual, canaries = list[tuple[KubernetesObject, tuple[str, str], ObjectKey]](), dict[tuple[str, str], RouteTarget]()
+    for manifest in objects.of_kind("Ingress", "Route"):
+        annotations = manifest.body.map("metadata", "annotations")
+        notes += [
+            f"{key} at {annotations.where(NGINX + key)}"
+            for key in UNREAD_NGINX_ANNOTATIONS
+            if NGINX + key in annotations
+        ]
+        for host_and_path, name in _backends(manifest):
+            if annotations.text(f"{NGINX}canary") == "true":
+                weight, total = (objects.count(annotations, f"{NGINX}canary-weight{end}") for end in ("", "-total"))
+                canaries[host_and_path] = RouteTarget(
+                    (manifest.namespace, name), "", min(100.0 * (weight or 0) / (total or 100), 100.0)
+                )
             else:
-                usual.append((of, way, (of.namespace, name)))
-    for of, way, service in usual:
-        other = [canaries[way]] if way in canaries else []
-        yield Route(of, [], True, [Target(service, "", 100.0 - sum(to.weight for to in other)), *other])
+                usual.append((manifest, host_and_path, (manifest.namespace, name)))
+    for manifest, host_and_path, service in usual:
+        other = [canaries[host_and_path]] if host_and_path in canaries else []
+        yield MeshRoute(manifest, [], True, [RouteTarget(service, "", 100.0 - sum(to.weight for to in other)), *other])
 
 
-def _backends(of: Object) -> Iterator[tuple[tuple[str, str], str]]:
-    """The names of Services, each with its host and path."""
-    rules = of.spec.maps("rules")
+def _backends(manifest: KubernetesObject) -> Iterator[tuple[tuple[str, str], str]]:
+    """Yield the host and path of each backend of an Ingress, with the name of its Service."""
+    rules = manifest.spec.maps("rules")
     ends = [
         ((at.text("host"), to.text("path")), to.map("backend")) for at in rules for to in at.map("http").maps("paths")
     ]
-    for way, end in (*ends, *((("", key), of.spec.map(key)) for key in ("backend", "defaultBackend", "to"))):
+    for host_and_path, end in (
+        *ends,
+        *((("", key), manifest.spec.map(key)) for key in ("backend", "defaultBackend", "to")),
+    ):
         if name := end.text("serviceName") or end.map("service").text("name") or end.text("name"):
-            yield way, name
+            yield host_and_path, name
 
 
-def _virtual(of: Object, objects: Objects, notes: list[str]) -> Iterator[Route]:
-    gateways = of.spec.texts("gateways") or ("mesh",)
-    hosts = [service_of(host, of.namespace) for host in of.spec.texts("hosts")] if "mesh" in gateways else []
-    rules = tuple(rule for rule in of.spec.maps("http") or of.spec.maps("tcp") if rule.maps("route"))
-    usual, is_entry = usual_rule(rules), gateways != ("mesh",)
+def _virtual_service_routes(manifest: KubernetesObject, objects: ObjectIndex, notes: list[str]) -> Iterator[MeshRoute]:
+    gateways = manifest.spec.texts("gateways") or ("mesh",)
+    hosts = (
+        [service_key(host, manifest.namespace) for host in manifest.spec.texts("hosts")] if "mesh" in gateways else []
+    )
+    rules = tuple(rule for rule in manifest.spec.maps("http") or manifest.spec.maps("tcp") if rule.maps("route"))
+    usual, is_entry = default_rule(rules), gateways != ("mesh",)
     for rule in sorted(rules, key=lambda rule: rule is not usual):
         if rule is not usual and not is_entry:
             notes.append(f"the route with conditions at {rule.where()}")
             continue
         notes += [f"{key} at {rule.where(key)}" for key in ("fault", "mirror", "mirrors") if key in rule]
         targets = [
-            Target(
-                service_of(to.map("destination").text("host"), of.namespace),
+            RouteTarget(
+                service_key(to.map("destination").text("host"), manifest.namespace),
                 to.map("destination").text("subset"),
                 objects.count(to, "weight") or float(len(rule.maps("route")) == 1),
             )
@@ -133,15 +159,20 @@ def _virtual(of: Object, objects: Objects, notes: list[str]) -> Iterator[Route]:
         if retries:
             words = [word.strip() for word in retries.text("retryOn").split(",") if word.strip()]
             keys["retry"] = _retry(retries, objects.count(retries, "attempts") or 0, words, objects)
-        yield Route(of, hosts if rule is usual else [], is_entry, targets, _ends_with_timeout(keys, rule))
+        yield MeshRoute(
+            manifest, hosts if rule is usual else [], is_entry, targets, _without_timeout_retries(keys, rule)
+        )
 
 
-def _gateway(of: Object, objects: Objects, notes: list[str]) -> Iterator[Route]:
-    """Its `retry` repeats failed connections and attempts that timed out, beside its `codes` (GEP-1731)."""
-    parents = of.spec.maps("parentRefs")
-    hosts = [(to.text("namespace") or of.namespace, to.text("name")) for to in parents if to.text("kind") == "Service"]
-    rules = tuple(rule for rule in of.spec.maps("rules") if rule.maps("backendRefs"))
-    usual, is_entry = usual_rule(rules, "matches"), len(hosts) < len(parents) or not parents
+def _gateway_routes(manifest: KubernetesObject, objects: ObjectIndex, notes: list[str]) -> Iterator[MeshRoute]:
+    """Yield the routes of a Gateway API object. Its `retry` covers connection failures, timeouts and `codes`
+    (GEP-1731)."""
+    parents = manifest.spec.maps("parentRefs")
+    hosts = [
+        (to.text("namespace") or manifest.namespace, to.text("name")) for to in parents if to.text("kind") == "Service"
+    ]
+    rules = tuple(rule for rule in manifest.spec.maps("rules") if rule.maps("backendRefs"))
+    usual, is_entry = default_rule(rules, "matches"), len(hosts) < len(parents) or not parents
     for rule in sorted(rules, key=lambda rule: rule is not usual):
         if rule is not usual and not is_entry:
             notes.append(f"the route with conditions at {rule.where()}")
@@ -149,43 +180,48 @@ def _gateway(of: Object, objects: Objects, notes: list[str]) -> Iterator[Route]:
         notes += [f"a mirror at {to.where()}" for to in rule.maps("filters") if "requestMirror" in to]
         weights = [objects.count(to, "weight") for to in rule.maps("backendRefs")]
         targets = [
-            Target((to.text("namespace") or of.namespace, to.text("name")), "", 1 if weight is None else weight)
+            RouteTarget(
+                (to.text("namespace") or manifest.namespace, to.text("name")), "", 1 if weight is None else weight
+            )
             for to, weight in zip(rule.maps("backendRefs"), weights, strict=True)
         ]
         keys = _timeouts(objects, (rule.map("timeouts"), "request"), (rule.map("timeouts"), "backendRequest"))
         if isinstance(retry := rule.get("retry"), ManifestMap):
             count, words = objects.count(retry, "attempts"), ["connect-failure", "reset", *retry.texts("codes")]
             keys["retry"] = _retry(retry, 1 if count is None else count, words, objects)
-        yield Route(of, hosts if rule is usual else [], is_entry, targets, _ends_with_timeout(keys, rule))
+        yield MeshRoute(
+            manifest, hosts if rule is usual else [], is_entry, targets, _without_timeout_retries(keys, rule)
+        )
 
 
-def _ends_with_timeout(keys: Keys, rule: ManifestMap) -> Keys:
-    """A request whose whole time is over is not tried again."""
+def _without_timeout_retries(keys: Keys, rule: ManifestMap) -> Keys:
+    """Remove timeouts from the retried outcomes unless attempts have their own timeout: an expired request is not
+    retried."""
     retry = keys.get("retry")
     has_own = "perTryTimeout" in rule.map("retries") or "backendRequest" in rule.map("timeouts")
     if retry and "timeout" in keys and not has_own and isinstance(retry.value, dict):
         own = retry.value["istio"]
-        own |= {"on": [of for of in own["on"] if of != "timeout"] or ["refused"]} if "on" in own else {}
+        own |= {"on": [outcome for outcome in own["on"] if outcome != "timeout"] or ["refused"]} if "on" in own else {}
     return keys
 
 
-def _timeouts(objects: Objects, whole: tuple[ManifestMap, str], each: tuple[ManifestMap, str]) -> Keys:
-    found = [Fact(time, of.where(key)) for of, key in (each, whole) if (time := objects.time(of, key))]
+def _timeouts(objects: ObjectIndex, whole: tuple[ManifestMap, str], each: tuple[ManifestMap, str]) -> Keys:
+    found = [Fact(time, mapping.where(key)) for mapping, key in (each, whole) if (time := objects.time(mapping, key))]
     return dict(zip(("timeout", "deadline"), found, strict=False))
 
 
-def _retry(body: ManifestMap, retries: int, words: list[str], objects: Objects) -> Fact:
+def _retry(body: ManifestMap, retries: int, words: list[str], objects: ObjectIndex) -> Fact:
     if not retries:
         return Fact("none", body.where("attempts"))
-    on = [of for of in OUTCOMES if any(of in RETRIED.get(word, ()) for word in words)]
+    on = [outcome for outcome in OUTCOMES if any(outcome in RETRIED.get(word, ()) for word in words)]
     first = objects.time(body, "backoff")
     backoff = first and {"initial": first, "max": format_duration(10 * (parse_manifest_duration(first) or 0.0))}
-    found = given(attempts=retries + 1, on=on or None, backoff=backoff)
+    found = without_none(attempts=retries + 1, on=on or None, backoff=backoff)
     return Fact({"istio": found}, f"{body.where('attempts')}, and the first attempt")
 
 
-def traffic_policy(policy: ManifestMap, objects: Objects) -> Keys:
-    """Of a DestinationRule, or of one of its subsets."""
+def traffic_policy(policy: ManifestMap, objects: ObjectIndex) -> Keys:
+    """Return the call policy in the `trafficPolicy` of a DestinationRule or of one of its subsets."""
     keys: Keys = {}
     balancer, pool = policy.map("loadBalancer"), policy.map("connectionPool")
     if hashed := balancer.map("consistentHash"):
@@ -214,20 +250,21 @@ POOL = {
 }
 
 
-def _pool(pool: ManifestMap, objects: Objects) -> dict[str, int]:
+def _pool(pool: ManifestMap, objects: ObjectIndex) -> dict[str, int]:
     found = {key: min(n, UNLIMITED) for key, (at, name) in POOL.items() if (n := objects.count(pool.map(at), name))}
     return dict.fromkeys(POOL, UNLIMITED) | found if found else {}
 
 
-def _ejection(outliers: ManifestMap, objects: Objects) -> dict[str, Any] | None:
-    """Istio ejects only for errors in a row, and has no panic unless `minHealthPercent` asks for it."""
+def _ejection(outliers: ManifestMap, objects: ObjectIndex) -> dict[str, Any] | None:
+    """Return the outlier detection settings. Istio ejects only for consecutive errors, and panics only with
+    `minHealthPercent`."""
     names = ("consecutive5xxErrors", "consecutiveGatewayErrors", "consecutiveErrors")
     counts = [objects.count(outliers, name) for name in names]
     errors = min(filter(None, counts), default=None if counts[0] == 0 else 5)
     share = objects.count(outliers, "maxEjectionPercent")
     if errors is None:
         return None
-    return given(
+    return without_none(
         errors=errors,
         sweep=objects.time(outliers, "interval"),
         out_for=objects.time(outliers, "baseEjectionTime"),

@@ -1,4 +1,4 @@
-"""Who changes or guards the number of pods: HorizontalPodAutoscaler, KEDA, Knative, PodDisruptionBudget."""
+"""Read autoscalers and disruption budgets: HorizontalPodAutoscaler, KEDA, Knative, PodDisruptionBudget."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ from typing import Any
 
 from sim.importers.known import Fact
 from sim.importers.manifests.documents import ManifestMap
-from sim.importers.manifests.kubernetes.objects import Object, Objects, given, selects
-from sim.importers.manifests.kubernetes.pods import Workload
+from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex, selector_matches, without_none
+from sim.importers.manifests.kubernetes.pods import KubernetesWorkload
 
 QUEUE_TARGETS = ("queueLength", "lagThreshold", "listLength", "messageCount", "pendingEntriesCount", "value")
-KNATIVE_MOST = 10
-"""Assumed where it has no `max-scale`."""
+KNATIVE_MAX_SCALE = 10
+"""The assumed maximum scale of a Knative service without `max-scale`."""
 
 
-def scale(workloads: Sequence[Workload], objects: Objects) -> None:
-    by_name = {(of.of.kind, *of.of.key): of for of in workloads}
-    for scaler in objects.of("HorizontalPodAutoscaler", "ScaledObject"):
+def add_autoscalers(workloads: Sequence[KubernetesWorkload], objects: ObjectIndex) -> None:
+    by_name = {(workload.manifest.kind, *workload.manifest.key): workload for workload in workloads}
+    for scaler in objects.of_kind("HorizontalPodAutoscaler", "ScaledObject"):
         target = scaler.spec.map("scaleTargetRef") or scaler.spec.map("scaleRef")
         kind, name = target.text("kind") or "Deployment", target.text("name") or target.text("deploymentName")
         if not (workload := by_name.get((kind, scaler.namespace, name))):
@@ -26,11 +26,11 @@ def scale(workloads: Sequence[Workload], objects: Objects) -> None:
             )
             continue
         workload.beside.append(scaler)
-        if found := (_keda if scaler.kind == "ScaledObject" else _horizontal)(scaler, workload, objects):
-            _set(workload, found, scaler.where)
+        if found := (_keda_settings if scaler.kind == "ScaledObject" else _hpa_settings)(scaler, workload, objects):
+            _set_autoscaler(workload, found, scaler.where)
     for workload in workloads:
-        if workload.of.kind == "KnativeService":
-            _set(workload, _knative(workload, objects), workload.of.where)
+        if workload.manifest.kind == "KnativeService":
+            _set_autoscaler(workload, _knative_settings(workload, objects), workload.manifest.where)
             if most := objects.count(workload.pod, "containerConcurrency"):
                 why = workload.pod.where("containerConcurrency")
                 workload.part.keys["concurrency"] = Fact({"threads": {"workers": most}}, why)
@@ -39,27 +39,29 @@ def scale(workloads: Sequence[Workload], objects: Objects) -> None:
                 workload.part.called["timeout"] = Fact(timeout, workload.pod.where("timeoutSeconds"))
 
 
-def _set(workload: Workload, scaler: dict[str, dict[str, Any]], why: str) -> None:
-    """The autoscaler overrules `replicas`."""
+def _set_autoscaler(workload: KubernetesWorkload, scaler: dict[str, dict[str, Any]], why: str) -> None:
+    """Set a workload's autoscaler, whose bounds override `replicas`."""
     keys, (bounds,) = workload.part.keys, scaler.values()
     count = min(max(workload.count, bounds.get("min", 1), 1), bounds["max"])
     if count != workload.count:
-        keys["instances"] = Fact(count, f"{why}: its autoscaler begins with so many")
+        keys["instances"] = Fact(count, f"{why}: the initial size of its autoscaler")
     if bounds.get("min", 1 if "kubernetes" in scaler else 0) < bounds["max"]:
         keys["autoscale"] = Fact(scaler, why)
 
 
-def _horizontal(scaler: Object, workload: Workload, objects: Objects) -> dict[str, dict[str, Any]] | None:
+def _hpa_settings(
+    scaler: KubernetesObject, workload: KubernetesWorkload, objects: ObjectIndex
+) -> dict[str, dict[str, Any]] | None:
     spec = scaler.spec
-    found = given(min=objects.count(spec, "minReplicas"), max=objects.count(spec, "maxReplicas") or None)
+    found = without_none(min=objects.count(spec, "minReplicas"), max=objects.count(spec, "maxReplicas") or None)
     old = objects.count(spec, "targetCPUUtilizationPercentage")
     old = old or objects.count(spec.map("cpuUtilization"), "targetPercentage")
     targets: dict[str, Any] = {} if spec.maps("metrics") and not old else {"cpu": f"{old or 80}%"}
     for metric in spec.maps("metrics"):
-        targets |= _target(metric, workload, objects)
+        targets |= _metric_target(metric, workload, objects)
     if "cpu" in targets and "cores" not in workload.part.keys:
         text = (
-            f"{scaler.title} aims at a share of the CPU request, but {workload.part.name} has none, so it never scales"
+            f"{scaler.title} targets a share of the CPU request, but {workload.part.name} has none, so it never scales"
         )
         objects.warnings.append(f"{scaler.where}: {text}.")
         del targets["cpu"]
@@ -71,8 +73,8 @@ def _horizontal(scaler: Object, workload: Workload, objects: Objects) -> dict[st
     return {"kubernetes": found | targets | _behavior(spec, objects)}
 
 
-def _target(metric: ManifestMap, workload: Workload, objects: Objects) -> dict[str, Any]:
-    """Of `autoscaling/v2`, and of `v2beta1`, which has `targetAverageUtilization` for `target.averageUtilization`."""
+def _metric_target(metric: ManifestMap, workload: KubernetesWorkload, objects: ObjectIndex) -> dict[str, Any]:
+    """Return the target of one HPA metric, in `autoscaling/v2` or in `v2beta1` (with `targetAverageUtilization`)."""
     kind = metric.text("type")
     body = metric.map(kind[:1].lower() + kind[1:])
     name = body.text("name") or body.text("metricName") or body.map("metric").text("name")
@@ -91,19 +93,19 @@ def _target(metric: ManifestMap, workload: Workload, objects: Objects) -> dict[s
     return {}
 
 
-def _behavior(spec: ManifestMap, objects: Objects) -> dict[str, Any]:
+def _behavior(spec: ManifestMap, objects: ObjectIndex) -> dict[str, Any]:
     found = {}
     for key, name in (("scale_up", "scaleUp"), ("scale_down", "scaleDown")):
         rules = spec.map("behavior", name)
         policies = [
-            given(
-                type=of.text("type").lower(),
-                value=objects.count(of, "value"),
-                period=objects.seconds(of, "periodSeconds"),
+            without_none(
+                type=policy.text("type").lower(),
+                value=objects.count(policy, "value"),
+                period=objects.seconds(policy, "periodSeconds"),
             )
-            for of in rules.maps("policies")
+            for policy in rules.maps("policies")
         ]
-        if own := given(
+        if own := without_none(
             window=objects.seconds(rules, "stabilizationWindowSeconds"),
             policies=policies or None,
             select_policy=rules.text("selectPolicy").lower() or None,
@@ -113,8 +115,10 @@ def _behavior(spec: ManifestMap, objects: Objects) -> dict[str, Any]:
     return {"behavior": found} if found else {}
 
 
-def _keda(scaler: Object, workload: Workload, objects: Objects) -> dict[str, dict[str, Any]] | None:
-    """KEDA 2.17. With a trigger of CPU it is a plain autoscaler."""
+def _keda_settings(
+    scaler: KubernetesObject, workload: KubernetesWorkload, objects: ObjectIndex
+) -> dict[str, dict[str, Any]] | None:
+    """Return the autoscaler for a ScaledObject of KEDA 2.17. With a CPU trigger it is a plain HPA."""
     spec = scaler.spec
     found = {"min": objects.count(spec, "minReplicaCount") or 0, "max": objects.count(spec, "maxReplicaCount") or 100}
     behavior = _behavior(spec.map("advanced", "horizontalPodAutoscalerConfig"), objects)
@@ -126,7 +130,7 @@ def _keda(scaler: Object, workload: Workload, objects: Objects) -> dict[str, dic
             return {"kubernetes": found | {"min": max(found["min"], 1), "cpu": f"{share}%"} | behavior}
         key = next((key for key in QUEUE_TARGETS if key in body), "")
         if body.text("mode") == "QueueLength" or key not in ("", "value") or (not key and "topic" in body):
-            own = given(
+            own = without_none(
                 queue=objects.count(body, key) or (10 if "topic" in body else 5),
                 activation=objects.count(body, f"activation{key[:1].upper()}{key[1:]}"),
                 polling=objects.seconds(spec, "pollingInterval"),
@@ -137,8 +141,8 @@ def _keda(scaler: Object, workload: Workload, objects: Objects) -> dict[str, dic
     return {"kubernetes": dict.fromkeys(("min", "max"), max(found["min"], workload.count))}
 
 
-def _knative(workload: Workload, objects: Objects) -> dict[str, dict[str, Any]]:
-    """By `cpu` it is a plain autoscaler. `containerConcurrency` is a hard limit, which no target exceeds."""
+def _knative_settings(workload: KubernetesWorkload, objects: ObjectIndex) -> dict[str, dict[str, Any]]:
+    """Return the autoscaler of a Knative service: a plain HPA for `cpu`. `containerConcurrency` caps the target."""
     notes = workload.template.map("metadata", "annotations")
 
     def number(*names: str) -> int | None:
@@ -149,33 +153,35 @@ def _knative(workload: Workload, objects: Objects) -> dict[str, dict[str, Any]]:
         number("min-scale", "minScale"),
         number("target"),
     )
-    bounds = given(min=least, max=number("max-scale", "maxScale") or max(KNATIVE_MOST, 2 * (least or 0)))
+    bounds = without_none(min=least, max=number("max-scale", "maxScale") or max(KNATIVE_MAX_SCALE, 2 * (least or 0)))
     if metric in ("cpu", "memory"):
         if metric == "cpu" and "cores" in workload.part.keys:
             return {"kubernetes": bounds | {"cpu": f"{target or 80}%"}}
         objects.warnings.append(
-            f"{workload.of.where}: {workload.part.name} does not scale: it has no target of CPU with a request."
+            f"{workload.manifest.where}: {workload.part.name} does not scale: it has no target of CPU with a request."
         )
         return {"kubernetes": dict.fromkeys(("min", "max"), least or 1)}
     hard = None if metric == "rps" else objects.count(workload.pod, "containerConcurrency")
     share = number("target-utilization-percentage", "targetUtilizationPercentage")
-    own = given(target=min(filter(None, (target, hard)), default=None), utilization=share and f"{share}%")
-    return {"knative": given(metric="rps" if metric == "rps" else None) | bounds | own}
+    own = without_none(target=min(filter(None, (target, hard)), default=None), utilization=share and f"{share}%")
+    return {"knative": without_none(metric="rps" if metric == "rps" else None) | bounds | own}
 
 
-def budget(workloads: Sequence[Workload], objects: Objects) -> None:
-    for of in objects.of("PodDisruptionBudget"):
-        selector = of.spec.get("selector")
-        near = (workload for workload in workloads if workload.of.namespace == of.namespace)
+def add_disruption_budgets(workloads: Sequence[KubernetesWorkload], objects: ObjectIndex) -> None:
+    for manifest in objects.of_kind("PodDisruptionBudget"):
+        selector = manifest.spec.get("selector")
+        near = (workload for workload in workloads if workload.manifest.namespace == manifest.namespace)
         covered = [
-            workload for workload in near if isinstance(selector, ManifestMap) and selects(selector, workload.labels)
+            workload
+            for workload in near
+            if isinstance(selector, ManifestMap) and selector_matches(selector, workload.labels)
         ]
-        least, most = (objects.count_or_share(of.spec, key) for key in ("minAvailable", "maxUnavailable"))
+        least, most = (objects.count_or_share(manifest.spec, key) for key in ("minAvailable", "maxUnavailable"))
         if not covered:
-            objects.warnings.append(f"{of.where}: {of.title} selects no pod of these files.")
-        why = of.where + f"; its part of a budget for {len(covered)} workloads" * (len(covered) > 1)
+            objects.warnings.append(f"{manifest.where}: {manifest.title} selects no pod of these files.")
+        why = manifest.where + (f"; its part of a budget for {len(covered)} workloads" if len(covered) > 1 else "")
         for workload in covered if (least, most) != (None, None) else ():
-            workload.beside.append(of)
+            workload.beside.append(manifest)
             others = sum(other.count for other in covered) - workload.count
             own = max(least - others, 0) if isinstance(least, int) else least
-            workload.part.keys["disruption_budget"] = Fact(given(min_available=own, max_unavailable=most), why)
+            workload.part.keys["disruption_budget"] = Fact(without_none(min_available=own, max_unavailable=most), why)

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 
 from sim.importers.known import Basis, Fact, SystemFacts
 from sim.importers.manifests.documents import ManifestMap
-from sim.importers.manifests.kubernetes.objects import quantity_of
-from sim.importers.manifests.kubernetes.pods import USUAL_NODES, Workload
+from sim.importers.manifests.kubernetes.objects import parse_quantity
+from sim.importers.manifests.kubernetes.pods import DEFAULT_NODES, KubernetesWorkload
 
 ZONE_KEYS = ("topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone")
 USUAL_ZONES = ("a", "b", "c")
@@ -21,7 +21,7 @@ MANY_PODS, PODS_A_NODE = 100, 50
 """A host and a kubelet for each of so many pods are slow to simulate. Those with a limit do not need their own."""
 
 
-def place(workloads: Sequence[Workload], known: SystemFacts) -> None:
+def place(workloads: Sequence[KubernetesWorkload], known: SystemFacts) -> None:
     """A budget only shows when nodes are drained, so that becomes a variant."""
     placed = [of for of in workloads if of.serves and of.part.store is None]
     allowed = {of: _allowed(of.pod) for of in placed}
@@ -29,7 +29,7 @@ def place(workloads: Sequence[Workload], known: SystemFacts) -> None:
     everywhere = (*named, *(zone for zone in USUAL_ZONES if zone not in named))[: max(len(named), len(USUAL_ZONES))]
     is_local = any("locality" in of.part.called for of in placed)
     are_many = sum(map(_most, placed)) > MANY_PODS
-    groups: dict[tuple[str, ...], list[tuple[Workload, str]]] = {}
+    groups: dict[tuple[str, ...], list[tuple[KubernetesWorkload, str]]] = {}
     for of in placed:
         why = f"{of.pod.where('nodeSelector' if 'nodeSelector' in of.pod else 'affinity')} names its zones"
         why = why if allowed[of] else _spread(of.pod) or "assumed: calls prefer their own zone" * is_local
@@ -65,20 +65,20 @@ def _spread(pod: ManifestMap) -> str:
     return next((f"{of.where('topologyKey')} spreads it" for of in rules if of.text("topologyKey") in ZONE_KEYS), "")
 
 
-def _nodes(members: Sequence[Workload], zones: Sequence[str]) -> Fact:
+def _nodes(members: Sequence[KubernetesWorkload], zones: Sequence[str]) -> Fact:
     """So large that all pods fit at their limits while one node is gone."""
-    count = max(USUAL_NODES, sum(map(_most, members)) // PODS_A_NODE, *(of.count for of in members))
+    count = max(DEFAULT_NODES, sum(map(_most, members)) // PODS_A_NODE, *(of.count for of in members))
     count += -count % (len(zones) or 1)
     cores = max(LEAST_CORES, math.ceil(sum(math.ceil(_most(of) / (count - 1)) * _cores(of) for of in members)))
     found = {"count": count, "cores": cores} | ({"zones": list(zones)} if zones else {})
     return Fact(found, "assumed: manifests do not tell the nodes", Basis.ASSUMED)
 
 
-def _most(of: Workload) -> int:
+def _most(of: KubernetesWorkload) -> int:
     scaler = of.part.keys.get("autoscale")
     return int(next(iter(scaler.value.values()))["max"]) if scaler else of.count
 
 
-def _cores(of: Workload) -> float:
+def _cores(of: KubernetesWorkload) -> float:
     cores = of.part.keys["cores"].value.values() if "cores" in of.part.keys else (1,)
-    return max(quantity_of(str(value)) or 1.0 for value in cores)
+    return max(parse_quantity(str(value)) or 1.0 for value in cores)
