@@ -11,7 +11,7 @@ from sim.core.numbers import write
 from sim.engine import simulate
 from sim.engine.observed.run import Run
 from sim.importers.known import FittedHandler, SystemFacts
-from sim.importers.monitoring.latency import Draws
+from sim.importers.monitoring.latency import FixedRandom
 from sim.scenario import Scenario
 
 TOLERANCE = 0.2
@@ -118,7 +118,7 @@ def visible_shares(handler: FittedHandler) -> tuple[float, float]:
     if handler.unseen_s is None or not len(sample_s):
         return 1.0, 1.0
     repeated_s = np.tile(sample_s, len(handler.unseen_s) // len(sample_s) + 1)
-    whole_s = repeated_s + np.resize(Draws().shuffled(handler.unseen_s), len(repeated_s))
+    whole_s = repeated_s + np.resize(FixedRandom().shuffled(handler.unseen_s), len(repeated_s))
     p50, p99 = np.quantile(sample_s, [0.5, 0.99]) / np.quantile(whole_s, [0.5, 0.99])
     return float(p50), float(p99)
 

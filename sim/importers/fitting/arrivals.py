@@ -14,7 +14,7 @@ from sim.importers.fitting.measured import MetricsHandlerFitter
 from sim.importers.fitting.traffic import length_text, rate_text, run_duration_s
 from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import Basis, Fact, MeasuredLoad
-from sim.importers.monitoring.loads import Course, size_of
+from sim.importers.monitoring.loads import RateSeries, rate_or_count
 
 MAX_VISITS = 2_000_000
 """Maximum number of service visits in a run that replays a recording."""
@@ -24,7 +24,7 @@ LENGTHS_S = (96, 240, 480, 720, 1440, 2880, 7200, 14400, 43200)
 """Run durations into which a time series may be compressed: a day in 24 min is one hour per minute."""
 
 
-def significant_variation(series: Course | None) -> Course | None:
+def significant_variation(series: RateSeries | None) -> RateSeries | None:
     """Return the rate series resampled to fewer steps, or None if it varies no more than by chance."""
     if series is None or len(series[1]) < 3:
         return None
@@ -35,7 +35,7 @@ def significant_variation(series: Course | None) -> Course | None:
     return None if is_steady else (edges, counts / np.diff(edges))
 
 
-def rate_profile(series: Course | None) -> Course | None:
+def rate_profile(series: RateSeries | None) -> RateSeries | None:
     """Return the rate over time if the scenario should follow it. Changes within a short recording are incidental:
     the scenario then has the mean rate, as it does from traces, and `run.load` scales that."""
     return significant_variation(series) if series is not None and np.ptp(series[0]) >= PROFILE_S else None
@@ -95,7 +95,7 @@ class TrafficBuilder:
 
     def _source(self, entry: str) -> Fact:
         routes = [(f"{entry}.{name}", load) for name, load in self.measured.endpoints[entry].values()]
-        shares = percentages([size_of(load) if load else 1.0 for _, load in routes])
+        shares = percentages([rate_or_count(load) if load else 1.0 for _, load in routes])
         names = [name for name, _ in routes]
         to: Any = names[0].removesuffix(".main") if len(names) == 1 else dict(zip(names, shares, strict=True))
         basis, per_s = self.flows.basis.get(entry), self.flows.users[entry]

@@ -15,7 +15,7 @@ from sim.importers.fitting.cpu_metrics import entry_for_part, resample_rates
 from sim.importers.fitting.description import FitOptions, describe_traces
 from sim.importers.fitting.periods import Period
 from sim.importers.known import SystemFacts
-from sim.importers.monitoring.loads import together
+from sim.importers.monitoring.loads import combine_loads
 from sim.importers.telemetry.spans import MISSING, Spans
 
 MIN_LOAD_RATIO = 1.4
@@ -116,7 +116,7 @@ def backtest_metrics(known: SystemFacts) -> Backtest | None:
     """Predict the CPU usage of the busiest service at its peak from its quiet periods; None if the load was steady."""
     measured = [(part, series) for part in known.parts.values() if (series := entry_for_part(known.cpu_series, part))]
     for part, (edges_s, busy) in sorted(measured, key=lambda pair: -pair[1][1].mean()):
-        rate_series = together(list(part.routes.values())).rate_series if part.routes else None
+        rate_series = combine_loads(list(part.routes.values())).rate_series if part.routes else None
         if rate_series is None:
             continue
         per_s = resample_rates(rate_series, edges_s)

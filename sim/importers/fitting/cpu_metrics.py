@@ -11,7 +11,7 @@ import numpy as np
 
 from sim.core.words import bare
 from sim.importers.known import MeasuredLoad, SystemFacts, SystemPart
-from sim.importers.monitoring.loads import Course, together
+from sim.importers.monitoring.loads import RateSeries, combine_loads
 
 MIN_WINDOWS = 6
 PRECISE = 0.2
@@ -53,7 +53,7 @@ def measured_cpu(
     else:
         return None
     series = entry_for_part(known.cpu_series, part)
-    served = together(list(part.routes.values())) if part.routes else users
+    served = combine_loads(list(part.routes.values())) if part.routes else users
     if series is None or len(series[1]) < MIN_WINDOWS or served is None or served.rate_series is None or not busy:
         return MeasuredCpu(cpu_s, why)
     rates = {
@@ -67,7 +67,7 @@ def measured_cpu(
     return MeasuredCpu(cpu_s * (1.0 - idle / busy.value), why, idle, factors)
 
 
-def resample_rates(series: Course, edges_s: np.ndarray) -> np.ndarray:
+def resample_rates(series: RateSeries, edges_s: np.ndarray) -> np.ndarray:
     """Return the mean of a rate series between each two of these times."""
     totals = np.concatenate([[0.0], np.cumsum(series[1] * np.diff(series[0]))])
     return np.asarray(np.diff(np.interp(edges_s, series[0], totals)) / np.diff(edges_s))

@@ -11,7 +11,7 @@ from sim.importers.fitting.graph import CallGraph
 from sim.importers.fitting.names import identifier
 from sim.importers.known import LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
-from sim.importers.monitoring.loads import together
+from sim.importers.monitoring.loads import combine_loads
 from sim.systems.stores.store import is_cache
 
 BUSY_CORES = 0.03
@@ -52,7 +52,7 @@ def infer_database_times(graph: CallGraph) -> set[str]:
         if busy and busy.value >= BUSY_CORES:
             found.add(name)
         link, caller = into[name][0], graph.parts[into[name][0].caller]
-        served = together(list(caller.routes.values())) if caller.routes else None
+        served = combine_loads(list(caller.routes.values())) if caller.routes else None
         if len(into[name]) > 1 or link.load or not served or not served.latency or not served.per_s:
             continue
         if busy:

@@ -7,7 +7,7 @@ from collections import defaultdict
 from sim.core.numbers import write
 from sim.importers.fitting.graph import CallGraph
 from sim.importers.known import Basis, MeasuredLoad, ServiceLink
-from sim.importers.monitoring.loads import size_of, together
+from sim.importers.monitoring.loads import combine_loads, rate_or_count
 
 DEFAULT_PER_S = 10.0
 MAX_CALLS = 50.0
@@ -24,7 +24,7 @@ class RequestFlows:
 
     def __init__(self, graph: CallGraph, per_s: float | None) -> None:
         self.graph, parts = graph, {name: graph.parts[name] for name in graph.order}
-        self.served = {name: together(list(part.routes.values())) for name, part in parts.items() if part.routes}
+        self.served = {name: combine_loads(list(part.routes.values())) for name, part in parts.items() if part.routes}
         self.into: dict[str, list[ServiceLink]] = defaultdict(list)
         for link in (link for name in parts for link in graph.calls[name]):
             self.into[link.callee].append(link)
@@ -46,7 +46,7 @@ class RequestFlows:
 
     def _size(self, load: MeasuredLoad | None) -> float:
         """Return the rate or count of a load, or 0 if it is not comparable with the others."""
-        return size_of(load) if load and (load.per_s is not None) == self.has_rates else 0.0
+        return rate_or_count(load) if load and (load.per_s is not None) == self.has_rates else 0.0
 
     def _set_external_rates(self) -> None:
         """Set the external rates. An entry point without measurements gets the rate of its callees."""

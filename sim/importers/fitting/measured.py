@@ -19,8 +19,8 @@ from sim.importers.fitting.names import endpoint_name, unique_name
 from sim.importers.fitting.self_time import CpuSplit, deconvolve, resample_sorted, sample_distribution, without_queueing
 from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import MeasuredLoad, ServiceLink, SystemPart
-from sim.importers.monitoring.latency import SIZE, Draws
-from sim.importers.monitoring.loads import size_of
+from sim.importers.monitoring.latency import SIZE, FixedRandom
+from sim.importers.monitoring.loads import rate_or_count
 from sim.model.steps.parallel import MOST_TIMES
 
 ROUNDING_TOLERANCE = 0.02
@@ -54,7 +54,7 @@ class MetricsHandlerFitter:
         work: Callable[[SystemPart], Commented],
     ) -> None:
         self.flows, self.graph, self.call, self.work = flows, flows.graph, call, work
-        self.draws = Draws()
+        self.draws = FixedRandom()
         self.endpoints = {name: self._endpoints(self.graph.parts[name]) for name in self.graph.order}
         """The endpoint name and the measured load, by service and route."""
         self.is_timed = any(load and load.latency for routes in self.endpoints.values() for _, load in routes.values())
@@ -89,7 +89,7 @@ class MetricsHandlerFitter:
             whole_s = self.draws.shuffled(sample_s) + called_s if self.is_timed else called_s
             self.outcomes[part.name, route] = whole_s, errors
         if any(load and load.latency for _, load in routes.values()):
-            sizes = [size_of(load) if load else 1.0 for _, load in routes.values()]
+            sizes = [rate_or_count(load) if load else 1.0 for _, load in routes.values()]
             means_s = [self.parts[part.name, route][0].mean() for route in routes]
             self.self_time_s[part.name] = float(np.average(means_s, weights=sizes))
 
@@ -140,7 +140,7 @@ class MetricsHandlerFitter:
             or any(call.link.routes for call in some)
         ):
             return calls
-        usual_s = np.average(list(means_s.values()), weights=[size_of(part.routes[route]) for route in means_s])
+        usual_s = np.average(list(means_s.values()), weights=[rate_or_count(part.routes[route]) for route in means_s])
         return {
             route: [replace(call, each=call.each * means_s[route] / usual_s) for call in calls[route]]
             for route in calls

@@ -9,8 +9,8 @@ from sim.importers.fitting.distributions import fit_distribution
 from sim.importers.fitting.names import unique_name
 from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import Basis, Fact, FittedHandler, SystemFacts, SystemPart
-from sim.importers.monitoring.latency import mixed
-from sim.importers.monitoring.loads import size_of
+from sim.importers.monitoring.latency import mix_latencies
+from sim.importers.monitoring.loads import rate_or_count
 
 
 def add_proxies(described: SystemFacts, known: SystemFacts) -> None:
@@ -41,5 +41,5 @@ def _self_time(proxy: SystemPart) -> tuple[Commented, Basis]:
     timed = [load for load in proxy.routes.values() if load.own]
     if not timed:
         return Commented({"io": "200us"}, "assumed"), Basis.ASSUMED
-    own = mixed([load.own for load in timed if load.own], [size_of(load) for load in timed])
+    own = mix_latencies([load.own for load in timed if load.own], [rate_or_count(load) for load in timed])
     return Commented({"io": fit_distribution(own.sample_s, 0.02)}, timed[0].why), Basis.OBSERVED

@@ -12,7 +12,7 @@ from scipy import special
 from sim.importers.fitting.distributions import fit_distribution, time_text
 from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import Basis, Fact, Keys, SystemFacts, SystemPart
-from sim.importers.monitoring.latency import SHARES, SIZE, Draws
+from sim.importers.monitoring.latency import SHARES, SIZE, FixedRandom
 from sim.model.forms.declared import DISTRIBUTION, read_declared
 
 MIN_SELF_SHARE = 0.02
@@ -41,7 +41,7 @@ def deconvolve(whole_s: np.ndarray, part_s: np.ndarray) -> np.ndarray:
     apart_s = np.sort(np.maximum(whole_s - np.sort(part_s), 1e-3 * mean_s))
     shapes = [np.exp(sigma * z) for sigma in (0.0, 0.15, 0.3, 0.5, 0.75, 1.0, 1.25, 1.5)]
     shapes += [-np.log1p(-SHARES), *(base_s**power for base_s in (whole_s, apart_s) for power in (1.0, 1.15, 1.4))]
-    mixed_s = Draws().shuffled(np.sort(part_s))
+    mixed_s = FixedRandom().shuffled(np.sort(part_s))
 
     def miss(rest_s: np.ndarray) -> float:
         return float(np.sum(np.log(np.sort(rest_s + mixed_s)[at] / whole_s[at]) ** 2))

@@ -35,7 +35,7 @@ from sim.importers.known import (
     SystemPart,
     UncertainRange,
 )
-from sim.importers.monitoring.loads import size_of
+from sim.importers.monitoring.loads import rate_or_count
 from sim.systems.stores import STORES, BrokerStore, Store, usual
 
 WORK = {
@@ -170,8 +170,8 @@ class MetricsDraft:
             basis = Basis.ASSUMED if not workload else Basis.GUESSED if part.name in self.inferred else Basis.OBSERVED
             service.handlers[name] = handler = FittedHandler(steps, basis, route[:60], route=route)
             if load and self.flows.rates[part.name] and not any(link.routes for link in self.flows.into[part.name]):
-                whole = sum(size_of(other) for _, other in self.measured.endpoints[part.name].values() if other)
-                handler.recorded = replace(load, per_s=self.flows.rates[part.name] * size_of(load) / whole)
+                whole = sum(rate_or_count(other) for _, other in self.measured.endpoints[part.name].values() if other)
+                handler.recorded = replace(load, per_s=self.flows.rates[part.name] * rate_or_count(load) / whole)
                 handler.label, handler.suspicion = (
                     f"{part.name}.{name}".removesuffix(".main"),
                     self._suspicion(part, load),

@@ -20,7 +20,7 @@ from sim.importers.manifests.documents import ManifestMap, decoded, file_label, 
 from sim.importers.manifests.kubernetes.objects import is_object, tool_needed
 from sim.importers.manifests.kubernetes.reader import read_kubernetes
 from sim.importers.manifests.nginx_syntax import is_nginx_file
-from sim.importers.monitoring.reading import Monitoring
+from sim.importers.monitoring.reading import MonitoringReader
 from sim.importers.monitoring.server import ADDRESS
 from sim.importers.telemetry.documents import NAMED, STANDARD_INPUT, first_bytes, standard_input
 from sim.importers.telemetry.protobuf import is_protobuf
@@ -58,7 +58,7 @@ def read_sources(
 
     `since_s` is the time range to query from a server. Raises: DsimError.
     """
-    sorting = _SourceClassifier(Monitoring(since_s, same))
+    sorting = _SourceClassifier(MonitoringReader(since_s, same))
     for location in dict.fromkeys(locations):
         sorting.add(location)
     return sorting.sources()
@@ -78,7 +78,7 @@ def files_in(folder: Path) -> list[Path]:
 
 def read_objects(locations: Iterable[str | Path]) -> list[ManifestMap]:
     """Return only the Kubernetes objects among the inputs. Raises: DsimError."""
-    sorting = _SourceClassifier(Monitoring(None))
+    sorting = _SourceClassifier(MonitoringReader(None))
     for location in dict.fromkeys(locations):
         sorting.add(location)
     return sorting.objects
@@ -95,7 +95,7 @@ def is_scenario(location: Path) -> bool:
 
 
 class _SourceClassifier:
-    def __init__(self, monitoring: Monitoring) -> None:
+    def __init__(self, monitoring: MonitoringReader) -> None:
         self.monitoring = monitoring
         self.traces: list[Path] = []
         self.compose: list[tuple[Path, ManifestMap]] = []
@@ -162,7 +162,7 @@ class _SourceClassifier:
         head = decoded(first_bytes(file, HEAD_BYTES))
         if is_named and is_nginx_file(file, head):
             return self.nginx.append(file)
-        if self.monitoring.takes(file, head):
+        if self.monitoring.read_if_recognized(file, head):
             return None
         if is_named and _TABLE.search(file.name):
             raise DsimError(f"{file}: has no columns that dsim knows; {LOAD_TESTS}")

@@ -13,7 +13,7 @@ from sim.core.numbers import write
 from sim.importers.fitting.recording import Recording
 from sim.importers.fitting.traffic import TracedTraffic, rate_text
 from sim.importers.known import MeasuredLoad, SystemFacts, SystemPart
-from sim.importers.monitoring.loads import together
+from sim.importers.monitoring.loads import combine_loads
 
 MAX_RATIO = 1.3
 """Ratio between two rates or latencies above which they disagree."""
@@ -30,7 +30,7 @@ def counted_requests(
     entries = [recording.endpoints[entry.endpoint].service for entry in traffic.entries]
     for service in (*entries, *(name for name, _ in visits.most_common())):
         part = known.parts.get(service)
-        if part and part.routes and (load := together(list(part.routes.values()))).per_s:
+        if part and part.routes and (load := combine_loads(list(part.routes.values()))).per_s:
             factor = load.per_s * traffic.length_s / (visits[service] * traffic.scale)
             return factor * sum(entry.per_s for entry in traffic.entries), load
     return None
@@ -85,7 +85,7 @@ def disagreement_warnings(known: SystemFacts, traced: SystemFacts) -> Iterator[s
     for name, part in traced.parts.items():
         if name not in known.parts or not known.parts[name].routes or not part.observed:
             continue
-        load, conflicts = together(list(known.parts[name].routes.values())), []
+        load, conflicts = combine_loads(list(known.parts[name].routes.values())), []
         timed = [handler.recorded for handler in part.handlers.values() if handler.recorded]
         samples_s = [recorded.latency.sample_s for recorded in timed if recorded.latency]
         lengths_s = np.concatenate([np.zeros(0), *samples_s])

@@ -1,1 +1,1 @@
-"""What was measured of a running system: metrics of Prometheus, and access logs."""
+"""Readers of measurements from a running system: Prometheus metrics and access logs."""

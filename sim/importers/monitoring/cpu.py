@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 from sim.core.words import bare
 from sim.importers.known import Basis, Fact, SystemPart
 from sim.importers.monitoring import families
-from sim.importers.monitoring.counting import Counted, Scrape
+from sim.importers.monitoring.counting import Scrape, SeriesIncrease
 from sim.systems.stores import STORES, Store
 
 _EXPORTED_PRODUCTS = re.compile(
@@ -25,7 +25,8 @@ _EXPORTER_PORTS = (":9104", ":9113", *(f":{kind.exporter_port}" for kind in fami
 
 
 def without_exporters(scrape: Scrape) -> Scrape:
-    """Return the scrape without the CPU time of exporters, which would pass for that of the servers they watch."""
+    """Return the scrape without the CPU time of exporters, which would be mistaken for that of the servers they
+    monitor."""
     exporters = {_target(series.labels) for series in scrape.series if families.EXPORTER.fullmatch(series.name)}
     kept = [
         series
@@ -39,16 +40,16 @@ def _target(labels: Mapping[str, str]) -> tuple[str, str]:
     return labels.get("job", ""), labels.get("instance", "")
 
 
-def by_service(rows: Sequence[Counted], parts: Sequence[SystemPart]) -> dict[str, list[Counted]]:
+def by_service(rows: Sequence[SeriesIncrease], parts: Sequence[SystemPart]) -> dict[str, list[SeriesIncrease]]:
     """Group the CPU counters of one metric family by the service that used the CPU. `parts` are the known services."""
-    workloads: dict[str, list[Counted]] = defaultdict(list)
+    workloads: dict[str, list[SeriesIncrease]] = defaultdict(list)
     for row in rows:
         name = families.workload_of(row.metric.family, row.labels)
         if name is not None and not _is_exporter(name, row) and not _is_waiting(row):
             workloads[name].append(row)
     containers = [name for name, counters in workloads.items() if _is_compose_container(counters[0].labels)]
     projects = {re.split("[-_]", name)[0] for name in containers}
-    found: dict[str, list[Counted]] = defaultdict(list)
+    found: dict[str, list[SeriesIncrease]] = defaultdict(list)
     for name, counters in workloads.items():
         service = (
             _named(name, parts) or _by_suffix(name, parts if name in containers else []) or _by_product(name, parts)
@@ -59,26 +60,26 @@ def by_service(rows: Sequence[Counted], parts: Sequence[SystemPart]) -> dict[str
     return found
 
 
-def _is_exporter(name: str, row: Counted) -> bool:
+def _is_exporter(name: str, row: SeriesIncrease) -> bool:
     if row.metric.family != families.PROCESS_CPU:
         return False
     return bool(_EXPORTED_PRODUCTS.fullmatch(name.lower())) or row.labels.get("instance", "").endswith(_EXPORTER_PORTS)
 
 
-def _is_waiting(row: Counted) -> bool:
+def _is_waiting(row: SeriesIncrease) -> bool:
     """Return whether the counter is OpenTelemetry's time of waiting for I/O, during which no core is busy."""
-    return families.first(row.labels, families.CPU_MODE) in ("wait", "iowait", "idle")
+    return families.first_label(row.labels, families.CPU_MODE) in ("wait", "iowait", "idle")
 
 
 def _is_compose_container(labels: Mapping[str, str]) -> bool:
     """Return whether only a container name of the form `PROJECT-SERVICE-1` identifies the workload."""
-    name = families.first(labels, ("container_name", "name"))
-    is_labelled = families.COMPOSE in labels or families.first(labels, families.POD)
+    name = families.first_label(labels, ("container_name", "name"))
+    is_labelled = families.COMPOSE in labels or families.first_label(labels, families.POD)
     return not is_labelled and bool(re.fullmatch(r".+[-_].+[-_][0-9]+", name))
 
 
 def _named(name: str, parts: Sequence[SystemPart]) -> str:
-    """Return the name unchanged if a part already answers to it."""
+    """Return the name unchanged if it is a part's name or alias, else ""."""
     return name if any(bare(name) == bare(alias) for part in parts for alias in (part.name, *part.also)) else ""
 
 
@@ -102,7 +103,7 @@ def machine_cores(scrapes: Sequence[Scrape]) -> Fact | None:
         for scrape in scrapes:
             booted = "".join(f"{series.last:.0f}" for series in scrape.series if series.name == families.BOOT_TIME)
             for series in (series for series in scrape.series if series.name == metric):
-                named = families.first(series.labels, families.MACHINE)
+                named = families.first_label(series.labels, families.MACHINE)
                 cores = machines[(named,) if named else (scrape.stem, booted)]
                 if metric == families.MACHINE_CORES[0]:
                     cores.update(map(str, range(int(min(series.last, 1 << 14)))))

@@ -1,6 +1,6 @@
-"""Which metrics count requests, and what their labels mean.
+"""Identify the metric families that count requests, and the meaning of their labels.
 
-Source: OpenTelemetry's semantic conventions 1.38 and its span metrics, Micrometer 1.15, Prometheus' clients for Go and
+Sources: OpenTelemetry's semantic conventions 1.38 and its span metrics, Micrometer 1.15, Prometheus' clients for Go and
 Python, django-prometheus, go-grpc-prometheus, ingress-nginx 1.12, Envoy 1.34 "Cluster statistics", Linkerd 2 "Proxy
 metrics", Istio 1.26 "Standard metrics", Tempo 2.8 "Service graphs", cAdvisor.
 """
@@ -46,14 +46,15 @@ CONTAINER = ("container", "container_name", "k8s_container_name")
 PROCESS_GROUP = ("groupname", "process_executable_name")
 CLOCKS = ("process_start_time_seconds", "process_uptime_seconds", "go_memstats_last_gc_time_seconds")
 FILE, PROCESS = "__file__", "__process__"
-"""Labels of our own: what a file calls the service, and which process was scraped."""
+"""Labels that dsim adds: the service name implied by a file's name, and the index of the scraped process."""
 _NAMED = ("service_name", "exported_service", "application", "app", "app_kubernetes_io_name", "service", "exported_job")
 CLUSTER = "envoy_cluster_name"
 SERVICE = (CLUSTER, *_NAMED, "job", "deployment", "workload")
 INSTANCE = ("service_instance_id", "pod", "kubernetes_pod_name", "pod_name", "exported_instance", "instance", PROCESS)
 ROUTE = ("http_route", "route", "uri", "handler", "path", "grpc_method", "rpc_method", "span_name", "url", "view")
-ROUTE_TOO = ("http_target", "url_rule", "endpoint")
-"""`endpoint` is also the name of the port that the operator of Prometheus scrapes."""
+POSSIBLE_ROUTE = ("http_target", "url_rule", "endpoint")
+"""Labels that name a route only if they hold a path: the Prometheus operator also uses `endpoint` for the scraped
+port."""
 METHOD = ("http_request_method", "http_method", "method")
 STATUS = (
     *("grpc_response_status", "grpc_code", "grpc_status", "rpc_grpc_status_code", "http_response_status_code"),
@@ -64,17 +65,17 @@ ENDS = ("client", "server", "source_workload", "source_app", "destination_worklo
 OTHERS = ("destination_service", "destination_app", "reporter", "connection_type", "span_kind", "container")
 NAMESPACE = ("destination_workload_namespace", "exported_namespace", "namespace", "kubernetes_namespace")
 COMPOSE = "container_label_com_docker_compose_service"
-READ = (*SERVICE, *ROUTE, *ROUTE_TOO, *METHOD, *STATUS, *ENDS, *OTHERS, *NAMESPACE, "grpc_service", "direction")
-"""The labels that tell requests apart."""
+READ = (*SERVICE, *ROUTE, *POSSIBLE_ROUTE, *METHOD, *STATUS, *ENDS, *OTHERS, *NAMESPACE, "grpc_service", "direction")
+"""The labels that distinguish groups of requests."""
 
 _PIECE = re.compile(r"(.*?)(?:_(bucket|sum|count|total))?")
 _REQUESTS = re.compile(r"(^|_)(https?|grpc|rpc|requests?|req|response|spanmetrics|span_metrics)(_|$)")
 _TIMES = re.compile(r"duration|latency|seconds|_time(_|$)|_ms$")
 _COUNTS = re.compile(r"(^|_)(requests?|responses?|handled|calls)(_total|_count)?(_by_\w+)?$")
-_OF_SPANS = ("calls", "duration_milliseconds", "duration_seconds")
+_SPAN_METRICS = ("calls", "duration_milliseconds", "duration_seconds")
 """Span metrics of a collector that gives them no namespace."""
-_OF_ENVOY = {"envoy_cluster_upstream_rq_time": 1e-3, "envoy_cluster_upstream_rq_xx": 0.0}
-_ENVOYS_OWN = re.compile(r"xds.*|sds-grpc|agent|prometheus_stats|zipkin|.*admin.*|contour")
+_ENVOY_UNITS = {"envoy_cluster_upstream_rq_time": 1e-3, "envoy_cluster_upstream_rq_xx": 0.0}
+_ENVOY_INTERNAL_CLUSTERS = re.compile(r"xds.*|sds-grpc|agent|prometheus_stats|zipkin|.*admin.*|contour")
 _OTHER = re.compile(
     r"(^|_)(client|outgoing|outbound|upstream|size|bytes|db|sql|command|queue|connect(ion)?s?|header|active|flight|max|"
     r"progress|inprogress|current|pending|created|gc|cpu|promhttp|envoy|sd|resource|failed|errors?|cache|kube|"
@@ -95,7 +96,8 @@ _POD = re.compile(rf"(-{_HASH}{{6,10}})?-{_HASH}{{5}}$|[-_][0-9]+$")
 
 
 class Metric(NamedTuple):
-    """`piece` is `bucket`, `sum`, `count`, `quantile` or `failed`. `unit_s` is 0 for a plain counter."""
+    """The meaning of a metric name. `piece` is `bucket`, `sum`, `count`, `quantile` or `failed`; `unit_s` is 0 for a
+    counter."""
 
     kind: Literal["served", "tempo", "istio", "cpu"]
     family: str
@@ -104,8 +106,8 @@ class Metric(NamedTuple):
 
 
 @lru_cache(maxsize=1 << 14)
-def metric_of(name: str) -> Metric | None:
-    """Also of a recording rule, `level:metric:operation`."""
+def classify_metric(name: str) -> Metric | None:
+    """Classify a metric name or a recording rule (`level:metric:operation`). Return None if dsim does not use it."""
     name = name.split(":")[1] if name.count(":") == 2 else name.replace(".", "_")
     if name in _CPU_FAMILIES:
         return Metric("cpu", _CPU_FAMILIES[name], "count", 0.0)
@@ -114,10 +116,10 @@ def metric_of(name: str) -> Metric | None:
     unit_s = unit_s or (1e-3 if family in ("http_server_duration", "rpc_server_duration") else 1.0)
     if graph := re.fullmatch(r"traces_service_graph_request(?:_(failed)|_(server|client)(?:_\w*seconds)?)?", family):
         return Metric("tempo", family, piece if graph[2] else graph[1] or "count", unit_s if graph[2] else 0.0)
-    if family in _OF_ENVOY:
-        return Metric("served", family, piece if _OF_ENVOY[family] else "count", _OF_ENVOY[family])
+    if family in _ENVOY_UNITS:
+        return Metric("served", family, piece if _ENVOY_UNITS[family] else "count", _ENVOY_UNITS[family])
     is_istio = family.startswith("istio_request")
-    if _OTHER.search(family) or not (_REQUESTS.search(family) or family in _OF_SPANS):
+    if _OTHER.search(family) or not (_REQUESTS.search(family) or family in _SPAN_METRICS):
         return None
     if _TIMES.search(family):
         return Metric("istio" if is_istio else "served", family, piece, unit_s) if piece != "total" else None
@@ -125,61 +127,73 @@ def metric_of(name: str) -> Metric | None:
     return Metric("istio" if is_istio else "served", name, "count", 0.0) if is_counter else None
 
 
-def of_the_system(metrics: Collection[Metric]) -> set[Metric]:
-    """Without the requests of the monitoring and of Kubernetes itself, unless there are no others."""
-    own = {of for of in metrics if not _PLATFORM.match(of.family)}
-    if any(of.kind != "cpu" and of.family not in _OF_ENVOY for of in own):  # Envoy counts these once more
-        own = {of for of in own if of.family not in _OF_ENVOY}
-    return own if any(of.kind != "cpu" for of in own) else set(metrics)
+def application_metrics(metrics: Collection[Metric]) -> set[Metric]:
+    """Drop the request metrics of the monitoring stack and of Kubernetes itself, unless there are no others."""
+    own = {metric for metric in metrics if not _PLATFORM.match(metric.family)}
+    if any(
+        metric.kind != "cpu" and metric.family not in _ENVOY_UNITS for metric in own
+    ):  # Envoy counts these once more
+        own = {metric for metric in own if metric.family not in _ENVOY_UNITS}
+    return own if any(metric.kind != "cpu" for metric in own) else set(metrics)
 
 
 def is_wanted(name: str) -> bool:
-    return name in (*CLOCKS, *MACHINE_CORES, BOOT_TIME) or metric_of(name) is not None or bool(EXPORTER.fullmatch(name))
+    return (
+        name in (*CLOCKS, *MACHINE_CORES, BOOT_TIME)
+        or classify_metric(name) is not None
+        or bool(EXPORTER.fullmatch(name))
+    )
 
 
-def first(labels: Labels, names: tuple[str, ...]) -> str:
+def first_label(labels: Labels, names: tuple[str, ...]) -> str:
     return next((labels[name] for name in names if labels.get(name, "unknown") != "unknown"), "")
 
 
 def is_served(labels: Labels) -> bool:
-    """Is it no call that a service makes, and none of a proxy for its own sake?"""
+    """Return whether a series counts served requests, and not outgoing calls or a proxy's internal traffic."""
     is_call = labels.get("direction") == "outbound" or _NOT_SERVED.search(labels.get("span_kind", ""))
-    return not is_call and not _ENVOYS_OWN.fullmatch(labels.get(CLUSTER, ""))
+    return not is_call and not _ENVOY_INTERNAL_CLUSTERS.fullmatch(labels.get(CLUSTER, ""))
 
 
 def service_of(labels: Labels) -> str:
-    """Empty where nothing names it. A job may be that of all pods. Traefik writes `name@provider`."""
-    name = cluster_name(labels[CLUSTER], "", "") if CLUSTER in labels else first(labels, SERVICE).partition("@")[0]
+    """Return the service of a series, or "". Jobs that scrape all pods are ignored, as is Traefik's `@provider`
+    suffix."""
+    name = (
+        cluster_name(labels[CLUSTER], "", "") if CLUSTER in labels else first_label(labels, SERVICE).partition("@")[0]
+    )
     if not name or _SCRAPED.fullmatch(name):
-        name = _POD.sub("", first(labels, INSTANCE[1:4])) or labels.get(FILE, "")
+        name = _POD.sub("", first_label(labels, INSTANCE[1:4])) or labels.get(FILE, "")
     return name.rpartition("/")[2].removeprefix("unknown_service:")
 
 
 def without_instance(labels: Labels) -> dict[str, str]:
-    """Of a series whose instance may be gone. It keeps its service, which the name of its pod may have told."""
+    """Remove the instance labels of a series, but keep its service, which may have been derived from the pod name."""
     named = {"service_name": name} if (name := service_of(labels)) else {}
     return {key: value for key, value in labels.items() if key not in INSTANCE} | named
 
 
 def workload_of(family: str, labels: Labels) -> str | None:
-    """Whose CPU it is. None for cAdvisor's sums over a pod or a node, and for sidecars."""
+    """Return the workload that a CPU counter belongs to, or None for sidecars and for cAdvisor's pod and node
+    totals."""
     if family == GROUP_CPU:
         return labels.get("groupname")
     if family not in CONTAINER_CPU:
-        return service_of(labels) or first(labels, PROCESS_GROUP)
-    container = first(labels, CONTAINER)
-    if pod := first(labels, POD):
+        return service_of(labels) or first_label(labels, PROCESS_GROUP)
+    container = first_label(labels, CONTAINER)
+    if pod := first_label(labels, POD):
         is_sum = not container and "id" in labels
         return None if is_sum or container in ("POD", "istio-proxy", "linkerd-proxy") else _POD.sub("", pod)
     return labels.get(COMPOSE) or _POD.sub("", container or labels.get("name", "")) or None
 
 
 def route_of(labels: Labels) -> str:
-    """`GET /cart/*`; empty where requests are not told apart."""
+    """Return the route of a series, such as `GET /cart/*`, or "" if it has none."""
     if labels.get("grpc_service", "").startswith("grpc.health."):
         return "/health"
-    path = first(labels, ROUTE) or next((labels[of] for of in ROUTE_TOO if labels.get(of, "").startswith("/")), "")
-    method = first(labels, METHOD)
+    path = first_label(labels, ROUTE) or next(
+        (labels[label] for label in POSSIBLE_ROUTE if labels.get(label, "").startswith("/")), ""
+    )
+    method = first_label(labels, METHOD)
     if not path:
         return method if len(method) > 7 else ""
     path = route_template(re.sub(r"^\w+://[^/]*", "", path))
@@ -187,24 +201,31 @@ def route_of(labels: Labels) -> str:
 
 
 def has_failed(labels: Labels) -> bool | None:
-    """By the server's fault: 404 is an answer. None where no label says it."""
+    """Return whether a series counts server errors (404 is not one), or None if no label has a status."""
     if kind := labels.get("envoy_response_code_class"):
         return kind == "5"
-    said = [re.sub(r"[\W_]", "", labels[name].lower()) for name in STATUS if name in labels]
+    statuses = [re.sub(r"[\W_]", "", labels[name].lower()) for name in STATUS if name in labels]
     is_cut = labels.get("response_code") == "0"
-    return is_cut or any(of in _FAULTS or re.fullmatch(r"5[0-9x]{2}|499", of) for of in said) if said else None
+    return (
+        is_cut or any(status in _FAULTS or re.fullmatch(r"5[0-9x]{2}|499", status) for status in statuses)
+        if statuses
+        else None
+    )
 
 
-def addressed(labels: Labels) -> str:
-    """The name by which a call of Istio's reached its workload."""
-    return first(labels, ("destination_service_name",)) or first(labels, ("destination_service",)).partition(".")[0]
+def addressed_name(labels: Labels) -> str:
+    """Return the service name by which an Istio call reached its workload."""
+    return (
+        first_label(labels, ("destination_service_name",))
+        or first_label(labels, ("destination_service",)).partition(".")[0]
+    )
 
 
-def ends_of(labels: Labels) -> tuple[str, str]:
-    """Caller and callee; users are an empty name."""
+def caller_and_callee(labels: Labels) -> tuple[str, str]:
+    """Return the caller and the callee of a service-graph series. Users have an empty name."""
     if "server" in labels:
-        caller = first(labels, ("client",))
-        return "" if caller == "user" else caller, first(labels, ("server",))
-    callee = first(labels, ("destination_workload", "destination_app"))
-    callee = callee or addressed(labels)
-    return first(labels, ("source_workload", "source_app")), callee
+        caller = first_label(labels, ("client",))
+        return "" if caller == "user" else caller, first_label(labels, ("server",))
+    callee = first_label(labels, ("destination_workload", "destination_app"))
+    callee = callee or addressed_name(labels)
+    return first_label(labels, ("source_workload", "source_app")), callee

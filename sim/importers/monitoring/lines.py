@@ -1,6 +1,6 @@
-"""One line of an access log. Of a client nothing is taken, and of a request only its method and its path.
+"""Parse one line of an access log. Nothing about the client is kept, and of the request only its method and path.
 
-Source: nginx 1.28 `log_format combined`, ingress-nginx 1.12 "Log format", Envoy 1.34 "Default format string", Istio
+Sources: nginx 1.28 `log_format combined`, ingress-nginx 1.12 "Log format", Envoy 1.34 "Default format string", Istio
 1.26 "Default access log format", HAProxy 2.8 §8.2.3.
 """
 
@@ -46,88 +46,96 @@ _KEYS = {
     "server": ("upstream_addr", "upstream_host", "upstreamhost", "ua", "upstream"),
 }
 _WRAPPED = ("log", "message")
-"""Keys under which collectors of logs keep a line."""
+"""JSON keys under which log collectors store the original line."""
 _NO_VALUE = re.compile(r'(": ?)-?(?= ?[,}])')
 _AS_NGINX = re.compile(r"\d+\.\d{1,3}")
 
 
-class Line(NamedTuple):
-    """`at_s` is when the request came, or up to `vague_s` before that. Times that the line lacks are nan."""
+class AccessLogLine(NamedTuple):
+    """One request in an access log. It arrived between `at_s` and `at_s + vague_s`. Times that the line lacks are
+    NaN."""
 
     proxy: str
     at_s: float
     vague_s: float
     request: str
-    """`GET /cart/7?…`"""
+    """The request line, such as `GET /cart/7?…`."""
     status: int
     length_s: float = math.nan
     upstream: str = ""
-    """The service that it was passed to."""
+    """The service that the request was forwarded to."""
     server: str = ""
     waited_s: float = math.nan
-    """For the upstream, in all tries."""
+    """Time spent waiting for the upstream, over all tries."""
     tries: int = 1
     inbound: bool = False
-    """A sidecar passed it to its own service."""
+    """Whether a sidecar forwarded the request to its own service."""
 
 
-def _nginx(text: str) -> Line | None:
+def _parse_nginx(text: str) -> AccessLogLine | None:
     if not (found := _NGINX.search(text)):
         return None
     date, request, status, rest = found.groups()
-    end_s, proxy, name, server, length, waited = _seconds(date), "nginx", "", "", "", ""
+    end_s, proxy, name, server, length, waited = _unix_time_s(date), "nginx", "", "", "", ""
     if ingress := _INGRESS.match(rest):
         length, name, other, server, waited = ingress.groups("")
         proxy, name = "ingress-nginx", other or name
     elif rest:
         named = {key: one or other for key, one, other in _NAMED.findall(rest)} if "=" in rest or ":" in rest else {}
-        length, waited, server = (_first(named, key) for key in ("length", "waited", "server")) if named else ("",) * 3
+        length, waited, server = (
+            (_first_field(named, key) for key in ("length", "waited", "server")) if named else ("",) * 3
+        )
         if not length:
-            length, waited = _longest([of for of in _SECONDS.findall(rest) if of.index(".") < 9])
-    return _ended(proxy, end_s, request[1:-1], status, length, name, server, waited)
+            length, waited = _guess_unnamed_times([time for time in _SECONDS.findall(rest) if time.index(".") < 9])
+    return _nginx_line(proxy, end_s, request[1:-1], status, length, name, server, waited)
 
 
-def _longest(times: list[str]) -> tuple[str, str]:
-    """Of times without names: that of the request, and that of the upstream. Those to connect and to the first byte
-    are parts of it, and only the upstream's may be of several tries."""
-    whole = max((of for of in times if " " not in of), key=float, default="")
+def _guess_unnamed_times(times: list[str]) -> tuple[str, str]:
+    """Pick the request time and the upstream time among unnamed times.
+
+    Connect and first-byte times are parts of the upstream time, and only upstream times can list several tries.
+    """
+    whole = max((time for time in times if " " not in time), key=float, default="")
     if whole:
         times.remove(whole)
-    return whole, max(times, key=lambda of: sum(_tries_s(of)), default="")
+    return whole, max(times, key=lambda time: sum(_tries_s(time)), default="")
 
 
 def _tries_s(times: str) -> list[float]:
-    return [float(of) for of in times.replace(":", ",").split(",") if of.strip() not in ("", "-")]
+    return [float(time) for time in times.replace(":", ",").split(",") if time.strip() not in ("", "-")]
 
 
-def _ended(proxy: str, end_s: float, request: str, status: str, length: str, name: str, server: str, up: str) -> Line:
-    """nginx writes a line at the end of its request."""
+def _nginx_line(
+    proxy: str, end_s: float, request: str, status: str, length: str, name: str, server: str, up: str
+) -> AccessLogLine:
+    """Build a line from nginx's fields. nginx logs the time at which a request ended."""
     length_s = math.nan if length in ("", "-") else float(length)
     tries_s = _tries_s(up)
     server = server.rpartition(" ")[2].strip("-")
     upstream = (name or "upstream") if tries_s or server else ""
     at_s, waited_s = end_s - (length_s if length_s > 0.0 else 0.0), sum(tries_s) if tries_s else math.nan
     vague_s = 0.001 if end_s % 1.0 else 1.0
-    return Line(proxy, at_s, vague_s, request, int(status), length_s, upstream, server, waited_s, len(tries_s))
+    return AccessLogLine(proxy, at_s, vague_s, request, int(status), length_s, upstream, server, waited_s, len(tries_s))
 
 
-def _envoy(text: str) -> Line | None:
+def _parse_envoy(text: str) -> AccessLogLine | None:
     if not (found := _ENVOY.search(text)):
         return None
     date, part, zone, request, status, length, _, authority, server, cluster, asked = found.groups("")
-    return _passed(
-        _seconds(date + zone) + float(part or 0), request[1:-1], status, length, authority, server, cluster, asked
+    return _envoy_line(
+        _unix_time_s(date + zone) + float(part or 0), request[1:-1], status, length, authority, server, cluster, asked
     )
 
 
-def _passed(
+def _envoy_line(
     at_s: float, request: str, status: str, length: str, host: str, server: str, cluster: str, sni: str
-) -> Line:
-    """Envoy's time of the upstream ends with the first bytes of the answer; the whole time is nearer to its work."""
+) -> AccessLogLine:
+    """Build a line from Envoy's fields. The total time is used for the upstream, whose own field ends at the first
+    byte."""
     length_s, server = (float(length) + 0.5) / 1000.0 if length.strip("-") else math.nan, server.strip("-")
     is_inbound = cluster.startswith("inbound|")
     name = cluster_name(cluster, host, sni) if server or is_inbound or "|" in cluster else ""
-    return Line(
+    return AccessLogLine(
         "envoy",
         at_s,
         0.001 if at_s % 1.0 else 1.0 * (not length),
@@ -144,7 +152,10 @@ def _passed(
 
 @lru_cache(maxsize=4096)
 def cluster_name(cluster: str, authority: str, sni: str) -> str:
-    """`reviews` of `outbound|9080|v2|reviews.default.svc.cluster.local`. Clients choose the authority."""
+    """Return an Envoy cluster's service, such as `reviews` for `outbound|9080|v2|reviews.default.svc.cluster.local`.
+
+    The authority is only a fallback, because clients choose it.
+    """
     if cluster.strip("-") and "|" not in cluster and cluster != "PassthroughCluster":
         return cluster.split("/")[2] if cluster.count("/") > 2 else cluster
     host = cluster.rpartition("|")[2].rstrip(";") or (sni.rpartition("_.")[2] if "_." in sni else "")
@@ -154,48 +165,60 @@ def cluster_name(cluster: str, authority: str, sni: str) -> str:
     return host.partition(".")[0] if ".svc" in host or cluster.startswith("inbound") else host
 
 
-def _haproxy(text: str) -> Line | None:
-    """The time in which the client sent its request is not the system's."""
+def _parse_haproxy(text: str) -> AccessLogLine | None:
+    """Parse an HAProxy line. The time in which the client sent its request is excluded."""
     if not (found := _HAPROXY.search(text)):
         return None
     date, part, backend, server, reading, queued, connecting, whole, status, request = found.groups("")
     reading_s = max(int(reading), 0) / 1000.0
     length_s, is_passed = int(whole) / 1000.0 - reading_s, not server.startswith("<")
     waited_s = length_s - max(int(queued), 0) / 1000.0 if is_passed and connecting != "-1" else math.nan
-    at_s = _seconds(date) + float(part) + reading_s
-    return Line(
-        "haproxy", at_s, 0.001, request[1:], int(status), length_s, backend * is_passed, server * is_passed, waited_s
+    at_s = _unix_time_s(date) + float(part) + reading_s
+    return AccessLogLine(
+        "haproxy",
+        at_s,
+        0.001,
+        request[1:],
+        int(status),
+        length_s,
+        backend if is_passed else "",
+        server if is_passed else "",
+        waited_s,
     )
 
 
-def _json(text: str) -> Line | None:
-    """As Envoy and nginx are told to write it, also inside a line of Docker's or of a collector."""
+def _parse_json(text: str) -> AccessLogLine | None:
+    """Parse a JSON line of Envoy or nginx, which may be wrapped by Docker or a log collector."""
     text = text[text.find("{") :]
     try:
         found = json.loads(text)
     except ValueError:  # for a number that it lacks, nginx writes - or nothing
         found = json.loads(_NO_VALUE.sub(r"\1null", text))
     inner = next((found[key] for key in _WRAPPED if isinstance(found.get(key), str)), "")
-    if line := line_of(inner) if inner else None:
+    if line := parse_log_line(inner) if inner else None:
         return line
     found |= found["@fields"] if isinstance(found.get("@fields"), dict) else {}
-    start, end, method, path, status, length, waited, server = (_first(found, key) for key in _KEYS)
+    start, end, method, path, status, length, waited, server = (_first_field(found, key) for key in _KEYS)
     request = (
-        f"{method} {path}" if method and path else str(found.get("request") or f"{'? ' * bool(path.strip('-'))}- - -")
+        f"{method} {path}"
+        if method and path
+        else str(found.get("request") or ("? - - -" if path.strip("-") else "- - -"))
     )
     if not (status := status.removesuffix(".0")) or not (start or end):
         return None
     if start or "response_code" in found:
         names = (found.get(key) or "" for key in ("authority", "upstream_cluster", "requested_server_name"))
         authority, cluster, asked = map(str, names)
-        return _passed(_seconds(start or end), request, status, length, authority, server, cluster, asked)
+        return _envoy_line(_unix_time_s(start or end), request, status, length, authority, server, cluster, asked)
     if length == str(found.get("duration")) and not _AS_NGINX.fullmatch(length):  # another program's, in any unit
         length = ""
     name = str(found.get("proxy_upstream_name") or found.get("upstream_name") or "").strip("-")
-    return _ended("ingress-nginx" if name else "nginx", _seconds(end), request, status, length, name, server, waited)
+    return _nginx_line(
+        "ingress-nginx" if name else "nginx", _unix_time_s(end), request, status, length, name, server, waited
+    )
 
 
-def _first(fields: dict[str, Any], meaning: str) -> str:
+def _first_field(fields: dict[str, Any], meaning: str) -> str:
     for key in _KEYS[meaning]:
         if (value := fields.get(key)) is not None and value != "":
             return str(value)
@@ -203,8 +226,8 @@ def _first(fields: dict[str, Any], meaning: str) -> str:
 
 
 @lru_cache(maxsize=4096)
-def _seconds(date: str) -> float:
-    """Since 1970; a date without a zone is taken as UTC. Raises: ValueError."""
+def _unix_time_s(date: str) -> float:
+    """Return a date as a Unix time. A date without a zone is taken as UTC. Raises: ValueError."""
     if date[2:3] == "/":
         clock = int(date[12:14]), int(date[15:17]), int(date[18:20])
         zone_s = int(f"{date[21]}1") * (3600 * int(date[22:24]) + 60 * int(date[24:26])) if date[21:] else 0
@@ -215,13 +238,14 @@ def _seconds(date: str) -> float:
     return float(date) / (1000.0 if float(date) > 1e11 else 1.0)
 
 
-def line_of(text: str) -> Line | None:
-    """None for any other line. Whatever stands before it, as of syslog or `kubectl logs`, is passed over."""
+def parse_log_line(text: str) -> AccessLogLine | None:
+    """Parse a log line, skipping any prefix from syslog or `kubectl logs`. Return None if it is not an access-log
+    line."""
     try:
         if text.rstrip().endswith("}") and '{"' in text.replace("{ ", "{"):
-            found = _json(text)
+            found = _parse_json(text)
         else:
-            found = _haproxy(text) or _envoy(text) or _nginx(text)
+            found = _parse_haproxy(text) or _parse_envoy(text) or _parse_nginx(text)
     except (ValueError, IndexError, RecursionError):
         return None
     return found if found and math.isfinite(found.at_s) and not math.isinf(found.length_s) else None

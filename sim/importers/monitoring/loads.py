@@ -1,4 +1,4 @@
-"""Several loads as one."""
+"""Combine the measurements of several groups of requests."""
 
 from __future__ import annotations
 
@@ -8,53 +8,54 @@ from collections.abc import Iterable, Sequence
 import numpy as np
 
 from sim.importers.known import MeasuredLoad
-from sim.importers.monitoring.latency import mixed
+from sim.importers.monitoring.latency import mix_latencies
 
-MOST_ROUTES = 20
+MAX_ROUTES = 20
 OTHER = "other"
-"""The route of the requests of all rare ones."""
+"""The route that collects the requests of all rare routes."""
 PROBE = re.compile(
     r"(\w+ )?(/actuator(/.*)?|/-/.*|/(api/)?_*(health[\w/-]*|livez?|readyz?|metrics|ping)|prometheus-django-metrics)",
     re.I,
 )
-Course = tuple[np.ndarray, np.ndarray]
+RateSeries = tuple[np.ndarray, np.ndarray]
 
 
-def size_of(load: MeasuredLoad) -> float:
+def rate_or_count(load: MeasuredLoad) -> float:
     return load.count if load.per_s is None else load.per_s
 
 
-def together(loads: Sequence[MeasuredLoad]) -> MeasuredLoad:
+def combine_loads(loads: Sequence[MeasuredLoad]) -> MeasuredLoad:
     if len(loads) == 1:
         return loads[0]
-    has_rates = all(of.per_s is not None for of in loads)
-    sizes = {of: max(size_of(of) if has_rates else of.count, 1e-12) for of in loads}
-    timed = {of.latency: sizes[of] * max(1.0 - (of.errors or 0.0), 1e-6) for of in loads if of.latency}
-    times_s = [of.times_s for of in loads if of.times_s is not None]
+    has_rates = all(load.per_s is not None for load in loads)
+    sizes = {load: max(rate_or_count(load) if has_rates else load.count, 1e-12) for load in loads}
+    timed = {load.latency: sizes[load] * max(1.0 - (load.errors or 0.0), 1e-6) for load in loads if load.latency}
+    times_s = [load.times_s for load in loads if load.times_s is not None]
     return MeasuredLoad(
         loads[0].why,
-        sum(of.count for of in loads),
-        sum(map(size_of, loads)) if has_rates else None,
-        mixed(list(timed), list(timed.values())) if timed else None,
-        sum((of.errors or 0.0) * sizes[of] for of in loads) / sum(sizes.values())
-        if any(of.errors is not None for of in loads)
+        sum(load.count for load in loads),
+        sum(map(rate_or_count, loads)) if has_rates else None,
+        mix_latencies(list(timed), list(timed.values())) if timed else None,
+        sum((load.errors or 0.0) * sizes[load] for load in loads) / sum(sizes.values())
+        if any(load.errors is not None for load in loads)
         else None,
-        rate_series=added(of.rate_series for of in loads),
+        rate_series=sum_rate_series(load.rate_series for load in loads),
         times_s=np.concatenate(times_s) if len(times_s) == len(loads) else None,
     )
 
 
-def added(courses: Iterable[Course | None]) -> Course | None:
-    """At the times of the longest."""
-    if not (known := [of for of in courses if of is not None]):
+def sum_rate_series(all_series: Iterable[RateSeries | None]) -> RateSeries | None:
+    """Sum rate series on the grid of the longest one. Return None if there are none."""
+    if not (known := [series for series in all_series if series is not None]):
         return None
-    edges = max((of[0] for of in known), key=lambda of: (of[-1] - of[0], len(of)))
+    edges = max((series[0] for series in known), key=lambda series: (series[-1] - series[0], len(series)))
     totals = (np.interp(edges, at, np.concatenate([[0.0], np.cumsum(rates * np.diff(at))])) for at, rates in known)
     return edges, np.diff(sum(totals)) / np.diff(edges)
 
 
 def kept_routes(sizes: dict[str, float]) -> dict[str, str]:
-    """What each route becomes: the most frequent ones stay, and probes are left out if there is anything else."""
+    """Map each route to the one that is kept: rare routes become `other`, and probes are dropped if there is other
+    traffic."""
     real = [route for route in sizes if sizes[route] > 0.0 and not PROBE.fullmatch(route)]
-    ordered = sorted(real or [route for route in sizes if sizes[route] > 0.0], key=lambda of: (-sizes[of], of))
-    return {route: route if place < MOST_ROUTES else OTHER for place, route in enumerate(ordered)}
+    ordered = sorted(real or [route for route in sizes if sizes[route] > 0.0], key=lambda route: (-sizes[route], route))
+    return {route: route if rank < MAX_ROUTES else OTHER for rank, route in enumerate(ordered)}

@@ -1,4 +1,4 @@
-"""What access logs know: when each request came, for which route, where it went, and how long it took."""
+"""Read access logs: the arrival time, route, upstream and duration of each request."""
 
 from __future__ import annotations
 
@@ -12,45 +12,45 @@ from pathlib import Path
 import numpy as np
 
 from sim.importers.known import Basis, Fact, LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
-from sim.importers.monitoring.latency import QUICK_S, TICK_S, Draws, of_ticks, thinned
-from sim.importers.monitoring.lines import line_of
+from sim.importers.monitoring.latency import QUICK_S, TICK_S, FixedRandom, downsample, latency_from_log_times
+from sim.importers.monitoring.lines import parse_log_line
 from sim.importers.monitoring.loads import OTHER, kept_routes
 from sim.importers.telemetry.documents import whole_lines
 from sim.importers.telemetry.labels import METHODS, template
 
 Behaviour = Callable[[str], tuple[np.ndarray, frozenset[str]]]
 Router = Callable[[Iterable[str], Behaviour], dict[str, str]]
-"""Gives the route of each path."""
+"""A function that maps each path to its route."""
 PAUSE_S = 3600.0
-"""A longer gap, and 50 times the usual one, lies between two logs."""
-LEAST_S = 1.0
-"""A shorter log gives no rate."""
+"""A gap longer than this, and than 50 typical gaps, separates two logs."""
+MIN_DURATION_S = 1.0
+"""Minimum duration of a log for estimating a rate."""
 OWN_ROUTE = 0.02
-"""Where nothing tells what a path does, one with such a share of all requests is a route."""
+"""Share of all requests at which a path is its own route, if the log has no times to compare paths by."""
 _COLUMNS = ("file", "at", "vague", "path", "status", "length", "upstream", "server", "waited", "tries")
 _ROW = np.dtype([(name, float) for name in _COLUMNS])
 _DIGITS = re.compile(r"(?<=/)[0-9]+(?=/|$)")
 
 
-class _Numbers(dict[object, int]):
+class _Interner(dict[object, int]):
     def __missing__(self, key: object) -> int:
         return self.setdefault(key, len(self))
 
 
-class Logs:
-    """Add files, then ask for `known`."""
+class AccessLogs:
+    """Collects access logs. Call `add` for each file, then `known` for the facts."""
 
     def __init__(self) -> None:
         self.files: list[str] = []
         self.values, self.unread = array("d"), 0
-        self.paths, self.upstreams, self.servers = _Numbers(), _Numbers(), _Numbers()
+        self.paths, self.upstreams, self.servers = _Interner(), _Interner(), _Interner()
 
     def add(self, file: Path, where: str) -> None:
-        """Raises: DsimError."""
+        """Read one log file. `where` is its name in messages. Raises: DsimError."""
         number = len(self.files)
         self.files.append(where)
         for text in (text for piece in whole_lines(file) for text in piece.split("\n") if text):
-            if (line := line_of(text)) is None or line.request.startswith("- -") or line.status == 101:
+            if (line := parse_log_line(text)) is None or line.request.startswith("- -") or line.status == 101:
                 self.unread += 1
                 continue
             method, target, *_ = *line.request.split(), "", ""
@@ -73,18 +73,17 @@ class Logs:
 
     def known(self, router: Router) -> SystemFacts:
         rows, known = np.frombuffer(self.values, _ROW).copy(), SystemFacts()
-        where = self.files[0] + f" and {len(self.files) - 1} more" * (len(self.files) > 1)
-        known.read.append(f"{len(rows):,} request{'s' * (len(rows) != 1)} of {where}")
-        known.notes += [f"Lines of the logs that are no HTTP requests were left out: {self.unread:,}."] * bool(
-            self.unread
-        )
+        where = self.files[0] + (f" and {len(self.files) - 1} more" if len(self.files) > 1 else "")
+        known.read.append(f"{len(rows):,} request{'' if len(rows) == 1 else 's'} of {where}")
+        if self.unread:
+            known.notes.append(f"Lines of the logs that are not HTTP requests were left out: {self.unread:,}.")
         if not len(rows):
             return known
         if retried := int((rows["tries"] > 1).sum()):
             known.notes.append(f"nginx tried {retried:,} requests more than once; all their tries count as one call.")
-        has_rate = np.ptp(rows["at"]) >= LEAST_S
-        rows["at"] += rows["vague"] * Draws().uniform(len(rows))  # else each second begins with a burst
-        reading = _Reading(self, known, where, _close_pauses(rows, known) * has_rate, router)
+        has_rate = np.ptp(rows["at"]) >= MIN_DURATION_S
+        rows["at"] += rows["vague"] * FixedRandom().uniform(len(rows))  # else each second begins with a burst
+        reading = _LogAnalysis(self, known, where, _close_pauses(rows, known) * has_rate, router)
         for name, own in reading.hosts(rows):
             reading.host(name, own)
         return known
@@ -92,14 +91,15 @@ class Logs:
 
 @lru_cache(maxsize=1 << 16)
 def _path(method: str, target: str) -> str:
-    target = re.sub(r"^\w+://[^/]*", "", target.partition("#")[0].partition(";")[0]) or "/" * bool(target)
+    target = re.sub(r"^\w+://[^/]*", "", target.partition("#")[0].partition(";")[0]) or ("/" if target else "")
     if method not in METHODS or not target.startswith("/"):
         return OTHER
     return f"{method} {template(re.sub(r'[^/]*[0-9]+[.:][0-9a-f]*[.:][^/]*', '0', target), '/')}"
 
 
 def _close_pauses(rows: np.ndarray, known: SystemFacts) -> float:
-    """Lets the times begin at 0. The length of the log; n requests have n − 1 gaps."""
+    """Shift the times to start at 0 and cut out pauses. Return the log's duration, allowing for n − 1 gaps in n
+    requests."""
     order = np.argsort(rows["at"])
     gaps_s = np.diff(rows["at"][order])
     usual_s = min(float(np.median(gaps_s)), PAUSE_S) if len(gaps_s) else 0.0
@@ -115,8 +115,8 @@ def _groups(keys: np.ndarray) -> Iterator[tuple[int, np.ndarray]]:
     return zip(values.astype(int).tolist(), np.split(order, starts[1:]), strict=False)
 
 
-class _Reading:
-    def __init__(self, logs: Logs, known: SystemFacts, where: str, length_s: float, router: Router) -> None:
+class _LogAnalysis:
+    def __init__(self, logs: AccessLogs, known: SystemFacts, where: str, length_s: float, router: Router) -> None:
         self.known, self.where, self.length_s, self.router = known, where, length_s, router
         self.paths = [str(path) for path in logs.paths]
         self.proxies, names, inbound = zip(*logs.upstreams, strict=True)
@@ -124,7 +124,7 @@ class _Reading:
         self.no_server = logs.servers[""]
 
     def hosts(self, rows: np.ndarray) -> Iterator[tuple[str, np.ndarray]]:
-        """Who wrote the lines: a proxy, or a service by its sidecar; those first that others may call."""
+        """Return the lines by their writer: a proxy, or a service through its sidecar."""
         found: dict[str, list[np.ndarray]] = {}
         for _, at in _groups(rows["file"]):
             kinds = Counter(rows["upstream"][at].astype(int).tolist())
@@ -138,34 +138,34 @@ class _Reading:
         part = self.known.parts.setdefault(name, SystemPart(name, self.where))
         is_inbound = self.is_inbound[rows["upstream"].astype(int)]
         routes = self._routes(rows[is_inbound] if is_inbound.any() else rows)
-        part.routes = {route: self._load(of, "length") for route, of in routes.items()}
+        part.routes = {route: self._load(route_rows, "length") for route, route_rows in routes.items()}
         if is_inbound.any():
-            for callee, of in self._by_upstream(rows[~is_inbound]).items():
-                load = self._link(part, callee, of).load
+            for callee, group in self._by_upstream(rows[~is_inbound]).items():
+                load = self._link(part, callee, group).load
                 assert load
-                self.known.links[-1].each = len(of) / sum(map(len, routes.values()))
+                self.known.links[-1].each = len(group) / sum(map(len, routes.values()))
                 self.known.parts[callee].routes = self.known.parts[callee].routes or {"": load}
             return
         part.is_entry = True
-        for callee, of in self._by_upstream(np.concatenate(list(routes.values()))).items():
+        for callee, group in self._by_upstream(np.concatenate(list(routes.values()))).items():
             part.role = "proxy"
-            self._link(part, callee, of)
-        for route, of in routes.items():
-            self._passed(part, route, of)
+            self._link(part, callee, group)
+        for route, group in routes.items():
+            self._add_upstream_routes(part, route, group)
 
-    def _passed(self, proxy: SystemPart, route: str, rows: np.ndarray) -> None:
-        """Where a log has only the whole time, that is the upstream's."""
+    def _add_upstream_routes(self, proxy: SystemPart, route: str, rows: np.ndarray) -> None:
+        """Attribute a proxy's route to its upstreams. If a log has only the total time, it counts as the upstream's."""
         rows = rows.copy()
-        is_passed = np.array([bool(of) for of in self.names])[rows["upstream"].astype(int)]
+        is_passed = np.array([bool(name) for name in self.names])[rows["upstream"].astype(int)]
         rows["waited"] = np.where(is_passed & np.isnan(rows["waited"]), rows["length"], rows["waited"])
-        for callee, of in self._by_upstream(rows).items():
+        for callee, callee_rows in self._by_upstream(rows).items():
             link = next(link for link in self.known.links if (link.caller, link.callee) == (proxy.name, callee))
-            link.routes[route] = len(of) / len(rows)
-            self.known.parts[callee].routes.setdefault(route, self._load(of, "waited"))
+            link.routes[route] = len(callee_rows) / len(rows)
+            self.known.parts[callee].routes.setdefault(route, self._load(callee_rows, "waited"))
         own_s = np.sort((rows["length"] - np.nan_to_num(rows["waited"]))[~_failed(rows)])
         if is_passed.any() and len(own_s := own_s[np.isfinite(own_s)]):
             quick_s = float(np.clip(own_s[own_s < QUICK_S].sum() / len(own_s), TICK_S / 10.0, TICK_S / 2.0))
-            proxy.routes[route].own = LatencySample(thinned(np.where(own_s < QUICK_S, quick_s, own_s)))
+            proxy.routes[route].own = LatencySample(downsample(np.where(own_s < QUICK_S, quick_s, own_s)))
 
     def _by_upstream(self, rows: np.ndarray) -> dict[str, np.ndarray]:
         names = sorted(set(self.names))
@@ -173,19 +173,19 @@ class _Reading:
         return {names[number]: rows[at] for number, at in _groups(numbers) if names[number]}
 
     def _link(self, caller: SystemPart, name: str, rows: np.ndarray) -> ServiceLink:
-        """Instances come and go, so those count that answered within one tenth of a long log."""
+        """Add a link to an upstream. Instances come and go, so they are counted within each tenth of a long log."""
         callee = self.known.parts.setdefault(name, SystemPart(name, f"{self.where}: an upstream"))
         servers = rows["server"][np.argsort(rows["at"])]
         tenths = np.array_split(servers[servers != self.no_server], 10 if len(rows) > 1000 else 1)
-        if (count := int(np.median([len(np.unique(of)) for of in tenths]))) > 1:
-            callee.keys["instances"] = Fact(count, f"{self.where}: so many answered", Basis.GUESSED)
+        if (count := int(np.median([len(np.unique(tenth)) for tenth in tenths]))) > 1:
+            callee.keys["instances"] = Fact(count, f"{self.where}: the number of servers that responded", Basis.GUESSED)
         self.known.links.append(
             ServiceLink(caller.name, name, self.where, Basis.OBSERVED, load=self._load(rows, "length"))
         )
         return self.known.links[-1]
 
     def _routes(self, rows: np.ndarray) -> dict[str, np.ndarray]:
-        at = {self.paths[number]: of for number, of in _groups(rows["path"])}
+        at = {self.paths[number]: indices for number, indices in _groups(rows["path"])}
         logs, is_timed = np.log(np.fmax(rows["length"], TICK_S)), bool((rows["length"] > 2 * TICK_S).any())
 
         def behaviour(method: str, path: str) -> tuple[np.ndarray, frozenset[str]]:
@@ -197,32 +197,34 @@ class _Reading:
         for method in sorted(METHODS):
             paths = [path.partition(" ")[2] for path in plain if path.startswith(f"{method} ")]
             routes |= {
-                f"{method} {of}": f"{method} {to}" for of, to in self.router(paths, partial(behaviour, method)).items()
+                f"{method} {path}": f"{method} {to}"
+                for path, to in self.router(paths, partial(behaviour, method)).items()
             }
-        for path, of in at.items():
+        for path, indices in at.items():
             route = routes.setdefault(path, path)
-            sizes[route] = sizes.get(route, 0) + len(of)
+            sizes[route] = sizes.get(route, 0) + len(indices)
         kept, found = kept_routes(sizes), dict[str, list[np.ndarray]]()
         if probes := sum(size for route, size in sizes.items() if route not in kept):
             self.known.notes.append(f"Probes and scrapes were left out of the logs: {probes:,.0f}.")
-        for path in sorted((path for path in at if routes[path] in kept), key=lambda of: -sizes[routes[of]]):
+        for path in sorted((path for path in at if routes[path] in kept), key=lambda path: -sizes[routes[path]]):
             found.setdefault(kept[routes[path]], []).append(at[path])
-        return {route: rows[np.concatenate(of)] for route, of in found.items()}
+        return {route: rows[np.concatenate(indices)] for route, indices in found.items()}
 
     def _load(self, rows: np.ndarray, time: str) -> MeasuredLoad:
         failed, has_rate = _failed(rows), self.length_s > 0.0
-        latency = of_ticks(rows[time] if failed.all() else rows[time][~failed])
+        latency = latency_from_log_times(rows[time] if failed.all() else rows[time][~failed])
         per_s, times_s = (len(rows) / self.length_s, rows["at"].copy()) if has_rate else (None, None)
         return MeasuredLoad(self.where, len(rows), per_s, latency, float(failed.mean()), times_s=times_s)
 
 
 def _failed(rows: np.ndarray) -> np.ndarray:
-    """499 is nginx's word for a client that gave up; 0 and −1 are those of Envoy and HAProxy for no answer."""
+    """Return a mask of failed requests: 5xx, nginx's 499 (client gave up), and Envoy's 0 and HAProxy's −1 (no
+    response)."""
     return np.asarray((rows["status"] >= 499) | (rows["status"] <= 0))
 
 
 def _short_names(proxies: Iterable[str], names: Iterable[str]) -> list[str]:
-    """ingress-nginx writes `namespace-service-port`. Where a namespace ends is only plain for `default`."""
+    """Shorten ingress-nginx's `namespace-service-port` names. Only the `default` namespace can be recognized."""
     return [
         re.sub(r"^default-|-([0-9]+|https?|grpc)$", "", name) if proxy == "ingress-nginx" else name
         for proxy, name in zip(proxies, names, strict=True)

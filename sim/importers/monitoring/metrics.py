@@ -1,4 +1,4 @@
-"""What metrics know: requests by service and route, who calls whom, and the CPU that it takes."""
+"""Extract facts from metrics: requests by service and route, the call graph, and CPU usage."""
 
 from __future__ import annotations
 
@@ -13,20 +13,20 @@ from sim.core.numbers import write
 from sim.core.words import first_few, listed
 from sim.importers.known import Basis, Fact, LatencySample, MeasuredLoad, ServiceLink, SystemFacts, SystemPart
 from sim.importers.monitoring import cpu, families
-from sim.importers.monitoring.counting import Counted
-from sim.importers.monitoring.latency import of_buckets, of_quantiles
-from sim.importers.monitoring.loads import PROBE, added, kept_routes, size_of, together
+from sim.importers.monitoring.counting import SeriesIncrease
+from sim.importers.monitoring.latency import latency_from_buckets, latency_from_quantiles
+from sim.importers.monitoring.loads import PROBE, combine_loads, kept_routes, rate_or_count, sum_rate_series
 from sim.importers.monitoring.spelling import meant_label
 
 _USERS = re.compile(r"load-?gen|locust|fortio|^k6\b|traffic-?gen", re.IGNORECASE)
-_OF_OTHERS = ("nginx_ingress", "traces_", "envoy_", "traefik_", "kong_", "calls", "duration_")
+_THIRD_PARTY_FAMILIES = ("nginx_ingress", "traces_", "envoy_", "traefik_", "kong_", "calls", "duration_")
 """Families that a proxy or a collector writes: their instances are not those of the service."""
 _PROXIES = re.compile(r"gateway|ingress|proxy|nginx|envoy|traefik|balancer|(^|-)lb$", re.IGNORECASE)
 _HAS_UNIT = re.compile(r"seconds|millis|_ms(_|$)|^traces_|^envoy_|^(http|rpc)_server_duration$")
 UNLIKELY_S = 2.0
-"""As a mean latency, where the unit is only assumed."""
+"""A mean latency above this suggests that the assumed unit is wrong."""
 K = TypeVar("K", bound=Hashable)
-Rows = Sequence[Counted]
+Rows = Sequence[SeriesIncrease]
 
 
 def read_metrics(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart] = ()) -> None:
@@ -34,62 +34,63 @@ def read_metrics(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart
 
     `configured` are the parts of manifests, by which containers and processes are attributed to services.
     """
-    wanted = families.of_the_system({of.metric for of in rows})
-    kinds = _by((of for of in rows if of.metric in wanted), lambda of: of.metric.kind)
-    calls, splits = _by_way_of_splits(_once(kinds["istio"]))
-    _graph(calls or kinds["tempo"], known)
+    wanted = families.application_metrics({row.metric for row in rows})
+    kinds = _group_by((row for row in rows if row.metric in wanted), lambda row: row.metric.kind)
+    calls, splits = _route_through_splits(_deduplicate_istio_reports(kinds["istio"]))
+    _add_service_graph(calls or kinds["tempo"], known)
     for part in (known.parts[name] for name in splits if name in known.parts):
         part.role, part.routes = "split", {}
-    served = [of for of in kinds["served"] if families.is_served(of.labels)]
-    for name, own in _by(served, lambda of: families.service_of(of.labels)).items():
+    served = [row for row in kinds["served"] if families.is_served(row.labels)]
+    for name, own in _group_by(served, lambda row: families.service_of(row.labels)).items():
         if routes := _routes(own, known):
             part = known.parts.setdefault(name, SystemPart(name, next(iter(routes.values())).why))
             part.routes = routes
-            known.warnings += _doubts(name or "The service", own, routes)
-            _instances(part, [of for of in own if not of.metric.family.startswith(_OF_OTHERS)])
-    idle = [name for name, of in known.parts.items() if of.routes and all(map(PROBE.fullmatch, of.routes))]
+            known.warnings += _family_warnings(name or "The service", own, routes)
+            _count_instances(part, [row for row in own if not row.metric.family.startswith(_THIRD_PARTY_FAMILIES)])
+    idle = [name for name, part in known.parts.items() if part.routes and all(map(PROBE.fullmatch, part.routes))]
     for name in idle if len(idle) < len(known.parts) and not known.links else ():
         del known.parts[name]
-    _cpu(kinds["cpu"], known, configured)
-    known.warnings += _of_labels([*served, *calls, *kinds["tempo"]], known)
+    _add_cpu_usage(kinds["cpu"], known, configured)
+    known.warnings += _label_warnings([*served, *calls, *kinds["tempo"]], known)
 
 
-def _of_labels(rows: Rows, known: SystemFacts) -> Iterator[str]:
-    """Where labels make several services of one, or one of several."""
-    firsts = {frozenset(of.labels): of for of in rows}.values()
-    wrong = {key: of for of in firsts for key in of.labels if meant_label(key) not in ("", *of.labels)}
-    for key, of in wrong.items():
-        yield f"{of.where}: the label {key} is not read. If it names the service, call it {meant_label(key)}."
+def _label_warnings(rows: Rows, known: SystemFacts) -> Iterator[str]:
+    """Yield warnings about labels that split one service into several, or merge several into one."""
+    firsts = {frozenset(row.labels): row for row in rows}.values()
+    wrong = {key: row for row in firsts for key in row.labels if meant_label(key) not in ("", *row.labels)}
+    for key, row in wrong.items():
+        yield f"{row.where}: the label {key} is not read. If it names the service, call it {meant_label(key)}."
     if "" in known.parts and len(known.parts) > 1:
         why = known.parts[""].origin
         yield f"{why} has series that name no service. They became one more; give them a label such as service or job."
     mixed = []
-    for name, own in _by(rows, _callee).items():
-        spaces = sorted({families.first(of.labels, families.NAMESPACE) for of in own if of.amount} - {""})
-        mixed += [f"{name} ({listed(first_few(spaces, 3))})"] * (len(spaces) > 1 and name in known.parts)
+    for name, own in _group_by(rows, _callee).items():
+        spaces = sorted({families.first_label(row.labels, families.NAMESPACE) for row in own if row.amount} - {""})
+        if len(spaces) > 1 and name in known.parts:
+            mixed.append(f"{name} ({listed(first_few(spaces, 3))})")
     if mixed:
         yield f"Several namespaces were added up: {listed(first_few(mixed, 3))}. If they differ, give only one."
 
 
-def _callee(row: Counted) -> str:
-    return families.service_of(row.labels) if row.metric.kind == "served" else families.ends_of(row.labels)[1]
+def _callee(row: SeriesIncrease) -> str:
+    return families.service_of(row.labels) if row.metric.kind == "served" else families.caller_and_callee(row.labels)[1]
 
 
-def _doubts(name: str, rows: Rows, routes: dict[str, MeasuredLoad]) -> Iterator[str]:
-    """About the one family that was taken for a service."""
-    load = max(routes.values(), key=size_of)
+def _family_warnings(name: str, rows: Rows, routes: dict[str, MeasuredLoad]) -> Iterator[str]:
+    """Yield warnings about the metric family that was chosen for a service."""
+    load = max(routes.values(), key=rate_or_count)
     taken = load.why.rpartition(" ")[2]
     if load.latency and load.latency.mean_s > UNLIKELY_S and not _HAS_UNIT.search(taken):
         mean = write(load.latency.mean_s, "time", 2)
         yield f"{load.why} names no unit. As seconds its mean is {mean}; for milliseconds, end its name in _ms."
     if taken.startswith("caddy_") and len(routes) > 1:
         yield f"{load.why} counts a request in each handler that it passes, so the rate may be too high; give --rate."
-    others = (of for of in _totals(rows) if ("rpc" in of.metric.family) != ("rpc" in taken) and of.amount)
-    if other := next((of for of in others if not PROBE.fullmatch(families.route_of(of.labels))), None):
+    others = (row for row in _totals(rows) if ("rpc" in row.metric.family) != ("rpc" in taken) and row.amount)
+    if other := next((row for row in others if not PROBE.fullmatch(families.route_of(row.labels))), None):
         yield f"{name} has requests in {other.metric.family} too; only those of {taken} were taken."
 
 
-def _by(rows: Iterable[Counted], key: Callable[[Counted], K]) -> dict[K, list[Counted]]:
+def _group_by(rows: Iterable[SeriesIncrease], key: Callable[[SeriesIncrease], K]) -> dict[K, list[SeriesIncrease]]:
     found = defaultdict(list)
     for row in rows:
         found[key(row)].append(row)
@@ -97,9 +98,9 @@ def _by(rows: Iterable[Counted], key: Callable[[Counted], K]) -> dict[K, list[Co
 
 
 def _totals(rows: Rows) -> Rows:
-    """Those of one family that count all requests."""
-    counts = [of for of in rows if of.metric.piece == "count"]
-    return counts or [of for of in rows if of.metric.piece == "bucket" and _number(of.labels.get("le")) == math.inf]
+    """Return the rows of one family that count all requests."""
+    counts = [row for row in rows if row.metric.piece == "count"]
+    return counts or [row for row in rows if row.metric.piece == "bucket" and _number(row.labels.get("le")) == math.inf]
 
 
 def _number(text: str | None) -> float:
@@ -109,144 +110,159 @@ def _number(text: str | None) -> float:
         return math.nan
 
 
-def _best(rows: Rows) -> tuple[Rows, Rows]:
-    """Libraries count one request in several families. The one for latencies, and the one for counts and errors."""
-    found = [of for of in _by(rows, lambda of: of.metric.family).values() if of[0].metric.piece != "failed"]
-    sizes = {id(of): sum(row.amount for row in _totals(of)) for of in found}
+def _choose_families(rows: Rows) -> tuple[Rows, Rows]:
+    """Choose the family for latencies and the family for counts and errors, since libraries count a request in
+    several."""
+    found = [
+        group
+        for group in _group_by(rows, lambda group: group.metric.family).values()
+        if group[0].metric.piece != "failed"
+    ]
+    sizes = {id(group): sum(row.amount for row in _totals(group)) for group in found}
     most = max(sizes.values(), default=0.0)
 
-    def merit(of: Rows) -> tuple[bool, ...]:
-        pieces, family = {row.metric.piece for row in of}, of[0].metric.family
-        has_time = any(row.amount for row in of if row.metric.piece in ("sum", "quantile")) or "sum" not in pieces
-        is_routed = any(families.route_of(row.labels) for row in of[:50])
-        is_whole = sizes[id(of)] > 0.5 * most
+    def merit(group: Rows) -> tuple[bool, ...]:
+        pieces, family = {row.metric.piece for row in group}, group[0].metric.family
+        has_time = any(row.amount for row in group if row.metric.piece in ("sum", "quantile")) or "sum" not in pieces
+        is_routed = any(families.route_of(row.labels) for row in group[:50])
+        is_whole = sizes[id(group)] > 0.5 * most
         return has_time, is_whole, "bucket" in pieces, is_routed, "server" in family, "request" in family
 
-    timed = max((of for of in found if of[0].metric.unit_s), key=merit, default=[])
-    whole = [of for of in found if sizes[id(of)] > 0.5 * most] or [timed]
+    timed = max((group for group in found if group[0].metric.unit_s), key=merit, default=[])
+    whole = [group for group in found if sizes[id(group)] > 0.5 * most] or [timed]
 
-    def tells(of: Rows) -> tuple[bool, ...]:
-        has_errors = any(families.has_failed(row.labels) is not None for row in of)
-        return has_errors, of is timed, any(families.route_of(row.labels) for row in of[:50])
+    def counting_merit(group: Rows) -> tuple[bool, ...]:
+        has_errors = any(families.has_failed(row.labels) is not None for row in group)
+        return has_errors, group is timed, any(families.route_of(row.labels) for row in group[:50])
 
-    return timed, max(whole, key=tells)
+    return timed, max(whole, key=counting_merit)
 
 
 def _load(timed: Rows, counting: Rows, failed: Rows = ()) -> MeasuredLoad:
     totals = _totals(counting)
-    count, has_rates = sum(of.amount for of in totals), all(of.per_s is not None for of in totals)
-    outcomes = [families.has_failed(of.labels) for of in totals]
-    failures = sum(of.amount for of in (*failed, *(of for of, bad in zip(totals, outcomes, strict=True) if bad)))
-    answered = [of for of in timed if not families.has_failed(of.labels)]
+    count, has_rates = sum(row.amount for row in totals), all(row.per_s is not None for row in totals)
+    outcomes = [families.has_failed(row.labels) for row in totals]
+    failures = sum(row.amount for row in (*failed, *(row for row, bad in zip(totals, outcomes, strict=True) if bad)))
+    answered = [row for row in timed if not families.has_failed(row.labels)]
     first = (timed or counting)[0]
     return MeasuredLoad(
         f"{first.where}: {first.metric.family}",
         count,
-        sum(of.per_s or 0.0 for of in totals) if has_rates else None,
+        sum(row.per_s or 0.0 for row in totals) if has_rates else None,
         _latency(answered) or _latency(timed),
-        min(failures / count, 1.0) if count and (failed or any(of is not None for of in outcomes)) else None,
-        rate_series=added(of.rate_series for of in totals),
+        min(failures / count, 1.0) if count and (failed or any(outcome is not None for outcome in outcomes)) else None,
+        rate_series=sum_rate_series(row.rate_series for row in totals),
     )
 
 
 def _latency(rows: Rows) -> LatencySample | None:
-    if not (total := sum(of.amount for of in _totals(rows))):
+    if not (total := sum(row.amount for row in _totals(rows))):
         return None
-    unit_s, pieces = rows[0].metric.unit_s, _by(rows, lambda of: of.metric.piece)
+    unit_s, pieces = rows[0].metric.unit_s, _group_by(rows, lambda row: row.metric.piece)
     mean_s = _mean(pieces["sum"], _totals(rows)) * unit_s
     if pieces["bucket"]:
         counts = _shared_buckets(pieces["bucket"], unit_s)
-        return of_buckets(counts, counts.get(math.inf, total), mean_s)
-    quantiles = _by((of for of in pieces["quantile"] if of.amount > 0.0), lambda of: _number(of.labels["quantile"]))
-    values_s = {share: unit_s * sum(row.amount for row in of) / len(of) for share, of in quantiles.items()}
-    return of_quantiles(values_s, mean_s)
+        return latency_from_buckets(counts, counts.get(math.inf, total), mean_s)
+    quantiles = _group_by(
+        (row for row in pieces["quantile"] if row.amount > 0.0), lambda row: _number(row.labels["quantile"])
+    )
+    values_s = {share: unit_s * sum(row.amount for row in group) / len(group) for share, group in quantiles.items()}
+    return latency_from_quantiles(values_s, mean_s)
 
 
 def _mean(sums: Rows, totals: Rows) -> float:
-    """Of the series that have both: a file may hold only some lines of a scrape."""
-    above, below = (_by(of, lambda row: frozenset((row.labels | {"le": ""}).items())) for of in (sums, totals))
-    time, count = (sum(row.amount for key in above if key in below for row in of[key]) for of in (above, below))
+    """Return the mean from the series that have both a sum and a count, since a file may hold only part of a scrape."""
+    above, below = (
+        _group_by(group, lambda row: frozenset((row.labels | {"le": ""}).items())) for group in (sums, totals)
+    )
+    time, count = (sum(row.amount for key in above if key in below for row in group[key]) for group in (above, below))
     return time / count if count else 0.0
 
 
 def _shared_buckets(rows: Rows, unit_s: float) -> dict[float, float]:
-    """Only bounds that all series have: versions of a program may differ in them."""
-    bounds = _by((of for of in rows if _number(of.labels.get("le")) > 0.0), lambda of: float(of.labels["le"]))
+    """Return the cumulative counts at the bounds that all series share. Versions of a program may have different
+    ones."""
+    bounds = _group_by(
+        (row for row in rows if _number(row.labels.get("le")) > 0.0), lambda row: float(row.labels["le"])
+    )
     most = max(map(len, bounds.values()), default=0)
-    return {bound * unit_s: sum(row.amount for row in of) for bound, of in bounds.items() if len(of) == most}
+    return {bound * unit_s: sum(row.amount for row in group) for bound, group in bounds.items() if len(group) == most}
 
 
 def _routes(rows: Rows, known: SystemFacts) -> dict[str, MeasuredLoad]:
-    timed, counting = _best(rows)
-    route_of = {id(of): families.route_of(of.labels) for of in (*timed, *counting)}
+    timed, counting = _choose_families(rows)
+    route_of = {id(row): families.route_of(row.labels) for row in (*timed, *counting)}
     whole = None
-    if timed and {route_of[id(of)] for of in timed} - {route_of[id(of)] for of in counting}:
+    if timed and {route_of[id(row)] for row in timed} - {route_of[id(row)] for row in counting}:
         whole, counting = _load([], counting), timed
-    sizes = _by(_totals(counting), lambda of: route_of[id(of)])
-    kept = kept_routes({route: sum(row.amount for row in of) for route, of in sizes.items()})
-    if probes := [route for route, of in sizes.items() if route not in kept and any(row.amount for row in of)]:
+    sizes = _group_by(_totals(counting), lambda row: route_of[id(row)])
+    kept = kept_routes({route: sum(row.amount for row in group) for route, group in sizes.items()})
+    if probes := [route for route, group in sizes.items() if route not in kept and any(row.amount for row in group)]:
         note = f"Probes and scrapes were left out, such as {min(probes)}."
-        known.notes += [note] * (not any(of.startswith(note[:20]) for of in known.notes))
-    times, counts = (_by(of, lambda row: kept.get(route_of[id(row)])) for of in (timed, counting))
+        if not any(other.startswith(note[:20]) for other in known.notes):
+            known.notes.append(note)
+    times, counts = (_group_by(group, lambda row: kept.get(route_of[id(row)])) for group in (timed, counting))
     found = {route: _load(times[route], counts[route]) for route in dict.fromkeys(kept.values())}
-    return {route: replace(of, errors=whole.errors) for route, of in found.items()} if whole else found
+    return {route: replace(load, errors=whole.errors) for route, load in found.items()} if whole else found
 
 
-def _instances(part: SystemPart, rows: Rows) -> None:
-    """Some may not have been scraped, so a manifest knows better."""
-    if (count := len({families.first(of.labels, families.INSTANCE) for of in rows} - {""})) > 1:
-        part.keys["instances"] = Fact(count, f"{rows[0].where}: so many have metrics", Basis.GUESSED)
+def _count_instances(part: SystemPart, rows: Rows) -> None:
+    """Estimate the instances from the series. A manifest takes precedence, since some may not have been scraped."""
+    if (count := len({families.first_label(row.labels, families.INSTANCE) for row in rows} - {""})) > 1:
+        part.keys["instances"] = Fact(count, f"{rows[0].where}: the number that have metrics", Basis.GUESSED)
 
 
-def _once(rows: Rows) -> list[Counted]:
-    """Istio reports a call at both ends. The callee's report is taken, if there is one: it has each attempt.
-    Only the caller reports those that reached no workload."""
+def _deduplicate_istio_reports(rows: Rows) -> list[SeriesIncrease]:
+    """Keep one report of each Istio call, preferably the callee's, which has every attempt.
+
+    Calls that reached no workload are reported only by the caller.
+    """
     found = []
-    for of in _by(rows, lambda row: families.ends_of(row.labels)).values():
-        reports = _by(of, lambda row: row.labels.get("reporter", ""))
+    for group in _group_by(rows, lambda row: families.caller_and_callee(row.labels)).values():
+        reports = _group_by(group, lambda row: row.labels.get("reporter", ""))
         found += reports.get("destination") or next(iter(reports.values()))
         if "destination" in reports:
-            found += [row for row in reports["source"] if _reached_none(row)]
+            found += [row for row in reports["source"] if _reached_no_workload(row)]
     return found
 
 
-def _reached_none(row: Counted) -> bool:
+def _reached_no_workload(row: SeriesIncrease) -> bool:
     return row.labels.get("destination_workload") == "unknown" and bool(families.has_failed(row.labels))
 
 
-def _by_way_of_splits(rows: Rows) -> tuple[list[Counted], set[str]]:
-    """A call for a name with several versions goes to that name, and from there to one of them. With these names."""
-    found, splits = list[Counted](), set[str]()
-    for name, own in _by(rows, lambda of: families.addressed(of.labels)).items():
-        reached = {families.first(of.labels, ("destination_workload",)) for of in own if of.amount} - {""}
+def _route_through_splits(rows: Rows) -> tuple[list[SeriesIncrease], set[str]]:
+    """Route calls to a name with several versions through that name. Return the new rows and those names."""
+    found, splits = list[SeriesIncrease](), set[str]()
+    for name, own in _group_by(rows, lambda row: families.addressed_name(row.labels)).items():
+        reached = {families.first_label(row.labels, ("destination_workload",)) for row in own if row.amount} - {""}
         if not name or len(reached) < 2 or name in reached:
             found += own
             continue
         splits.add(name)
-        found += [replace(of, labels=of.labels | {"destination_workload": name, "reporter": ""}) for of in own]
-        found += [replace(of, labels=of.labels | {"source_workload": name}) for of in own]
+        found += [replace(row, labels=row.labels | {"destination_workload": name, "reporter": ""}) for row in own]
+        found += [replace(row, labels=row.labels | {"source_workload": name}) for row in own]
     return found, splits
 
 
-def _graph(rows: Rows, known: SystemFacts) -> None:
+def _add_service_graph(rows: Rows, known: SystemFacts) -> None:
     served: dict[str, list[MeasuredLoad]] = defaultdict(list)
-    for (caller, callee), of in _by(rows, lambda row: families.ends_of(row.labels)).items():
-        timed, counting = _best(of)
+    for (caller, callee), group in _group_by(rows, lambda row: families.caller_and_callee(row.labels)).items():
+        timed, counting = _choose_families(group)
         if not _totals(counting) or callee in ("BlackHoleCluster", "PassthroughCluster") or (caller and not callee):
             continue
-        if not (load := _load(timed, counting, [row for row in of if row.metric.piece == "failed"])).count:
+        if not (load := _load(timed, counting, [row for row in group if row.metric.piece == "failed"])).count:
             continue
         served[callee].append(load)
         part = known.parts.setdefault(callee, SystemPart(callee, load.why))
-        _instances(part, [row for row in of if row.labels.get("reporter") == "destination"])
+        _count_instances(part, [row for row in group if row.labels.get("reporter") == "destination"])
         if not caller or _USERS.search(caller):
-            part.outside, part.is_entry = together([load, *filter(None, [part.outside])]), True
+            part.outside, part.is_entry = combine_loads([load, *filter(None, [part.outside])]), True
         elif caller != callee:
             known.parts.setdefault(caller, SystemPart(caller, load.why))
-            is_awaited = of[0].labels.get("connection_type") != "messaging_system"
+            is_awaited = group[0].labels.get("connection_type") != "messaging_system"
             known.links.append(ServiceLink(caller, callee, load.why, Basis.OBSERVED, load=load, is_awaited=is_awaited))
     for name, loads in served.items():
-        known.parts[name].routes = {"": together(loads)}
+        known.parts[name].routes = {"": combine_loads(loads)}
     for link in known.links:
         if link.load and link.caller in served:
             link.each = _ratio(link.load, known.parts[link.caller].routes[""])
@@ -256,10 +272,10 @@ def _graph(rows: Rows, known: SystemFacts) -> None:
 
 
 def _ratio(one: MeasuredLoad, other: MeasuredLoad) -> float:
-    return one.count / other.count if None in (one.per_s, other.per_s) else size_of(one) / size_of(other)
+    return one.count / other.count if None in (one.per_s, other.per_s) else rate_or_count(one) / rate_or_count(other)
 
 
-def _cpu(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart]) -> None:
+def _add_cpu_usage(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart]) -> None:
     """Add CPU usage. That of a container takes precedence over that of its process, which may be one of several."""
     for family in reversed(families.CPU):
         own = [row for row in rows if row.metric.family == family]
@@ -272,6 +288,6 @@ def _cpu(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart]) -> No
                 if used.rate_series and len(used.rate_series[0]) >= 3:
                     known.cpu_series[name] = used.rate_series
             if name in known.parts and (routes := list(known.parts[name].routes.values())):
-                served = together([replace(load, latency=None) for load in routes])
+                served = combine_loads([replace(load, latency=None) for load in routes])
                 if (used.per_s is None) == (served.per_s is None):
                     known.parts[name].cpu_s = Fact(_ratio(used, served), used.why, Basis.OBSERVED)

@@ -1,6 +1,6 @@
-"""Series of Prometheus, from its text format or from the JSON of a query.
+"""Parse Prometheus series from the text exposition format or from the JSON result of a query.
 
-Source: Prometheus 3, "Exposition formats" and "HTTP API"; OpenMetrics 1.0.
+Sources: Prometheus 3, "Exposition formats" and "HTTP API"; OpenMetrics 1.0.
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ SAMPLE = re.compile(
 _LABEL = re.compile(rf"(?:([\w.]+|{_TEXT})\s*=\s*)?({_TEXT})")
 _NOT_IN_NAMES = re.compile(r"[^\w:]")
 MILLISECONDS_FROM = 1e11
-"""The text format counts milliseconds since 1970, OpenMetrics seconds."""
+"""Timestamps above this are in milliseconds (text format); those below are in seconds (OpenMetrics)."""
 
 
 @dataclass
-class Series:
-    """`points` are values by their times; a sample that says no time stands at 0."""
+class MetricSeries:
+    """A time series. `points` maps Unix times to values; a sample without a timestamp is at time 0."""
 
     name: str
     labels: dict[str, str]
@@ -42,15 +42,17 @@ class Series:
         return self.points[max(self.points)]
 
 
-def of_text(text: str, where: str, is_wanted: Callable[[str], bool]) -> list[Series]:
-    """Series that are not wanted have only their names. Raises: DsimError for a wanted line that is no sample."""
-    found: dict[tuple[str, str], Series] = {}
+def parse_exposition(text: str, where: str, is_wanted: Callable[[str], bool]) -> list[MetricSeries]:
+    """Parse the text format. Unwanted series keep only their names. Raises: DsimError for a malformed wanted line."""
+    found: dict[tuple[str, str], MetricSeries] = {}
     lines = text.split("\n")
     for number, line in enumerate(lines, 1):
         if not (sample := SAMPLE.fullmatch(line)):
             first = re.split(r"[{\s]", line.strip(), maxsplit=1)[0]
             if number < len(lines) and not first.startswith("#") and is_wanted(first):
-                raise DsimError(f'{where}:{number}: is no sample of {first}; must be as in name{{label="text"}} 1.5')
+                raise DsimError(
+                    f'{where}:{number}: is not a valid sample of {first}; must be as in name{{label="text"}} 1.5'
+                )
             continue
         name, labels, value, time = sample.groups("")
         key = name, labels if not name or is_wanted(name) else ""
@@ -59,43 +61,45 @@ def of_text(text: str, where: str, is_wanted: Callable[[str], bool]) -> list[Ser
         at = float(time or 0.0)
         if math.isfinite(float(value)) and math.isfinite(at):
             found[key].points[at / 1000.0 if at > MILLISECONDS_FROM else at] = float(value)
-    return [of for of in found.values() if of.points and of.name]
+    return [series for series in found.values() if series.points and series.name]
 
 
 def _unquoted(text: str) -> str:
     return re.sub(r"\\(.)", r"\1", text[1:-1]) if text.startswith('"') else text
 
 
-def _series(name: str, labels: dict[str, str]) -> Series:
-    """Names with dots, as OpenTelemetry has them, get the underscores that they have elsewhere."""
+def _series(name: str, labels: dict[str, str]) -> MetricSeries:
+    """Create a series, replacing the dots in OpenTelemetry's names with underscores."""
     name = labels.pop("__name__", "") or labels.pop("", "") or name
-    return Series(_NOT_IN_NAMES.sub("_", name), {key.replace(".", "_"): of for key, of in labels.items() if of})
+    return MetricSeries(
+        _NOT_IN_NAMES.sub("_", name), {key.replace(".", "_"): value for key, value in labels.items() if value}
+    )
 
 
-def of_json(text: str, where: str) -> list[Series]:
-    """Of one answer or several. Raises: DsimError."""
-    found, at, text = list[Series](), 0, text.strip()
+def parse_query_result(text: str, where: str) -> list[MetricSeries]:
+    """Parse one or several concatenated JSON responses of the query API. Raises: DsimError."""
+    found, at, text = list[MetricSeries](), 0, text.strip()
     try:
         while at < len(text):
             answer, at = json.JSONDecoder().raw_decode(text, at)
             at = re.compile(r"\s*").match(text, at).end()  # type: ignore[union-attr]
             found += _results(answer, where)
     except json.JSONDecodeError as error:
-        raise DsimError(f"{where}: is no JSON, or is cut short ({error.msg}); save the whole answer") from None
+        raise DsimError(f"{where}: is not valid JSON, or is truncated ({error.msg}); save the whole response") from None
     except DsimError:
         raise
     except (TypeError, ValueError, AttributeError, KeyError, RecursionError):
-        raise DsimError(f"{where}: is no result of a query; must have series with metric, and values") from None
-    return [of for of in found if of.points]
+        raise DsimError(f"{where}: is not a query result; must have series with metric, and values") from None
+    return [series for series in found if series.points]
 
 
-def _results(answer: Any, where: str) -> Iterator[Series]:
+def _results(answer: Any, where: str) -> Iterator[MetricSeries]:
     if isinstance(answer, list):
         for item in answer:
             yield from _results(item, where)
     elif answer.get("status") == "error":
-        said = "".join(filter(str.isprintable, str(answer.get("error"))))[:200]
-        raise DsimError(f"{where}: the query failed ({said})")
+        reason = "".join(filter(str.isprintable, str(answer.get("error"))))[:200]
+        raise DsimError(f"{where}: the query failed ({reason})")
     elif answer.get("resultType") in ("scalar", "string"):
         raise DsimError(f"{where}: is a single number; must be series, such as http_request_duration_seconds_bucket")
     elif "metric" not in answer:

@@ -17,9 +17,9 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.importers.monitoring import families
-from sim.importers.monitoring.counting import Counted, Scrape
+from sim.importers.monitoring.counting import Scrape, SeriesIncrease
 from sim.importers.monitoring.families import Metric
-from sim.importers.monitoring.series import Series, of_json, of_text
+from sim.importers.monitoring.series import MetricSeries, parse_exposition, parse_query_result
 
 ADDRESS = re.compile(r"https?://", re.IGNORECASE)
 TIMEOUT_S = 30.0
@@ -67,8 +67,8 @@ class Server:
         return self.path.endswith(("/metrics", "/actuator/prometheus", "/stats/prometheus"))
 
     def scrape(self) -> Scrape:
-        series = of_text(self._get(""), self.where, families.is_wanted)
-        return Scrape(self.where, [Series(of.name, of.labels, {self.now_s: of.last}) for of in series], None)
+        series = parse_exposition(self._get(""), self.where, families.is_wanted)
+        return Scrape(self.where, [MetricSeries(of.name, of.labels, {self.now_s: of.last}) for of in series], None)
 
     def _connection(self) -> http.client.HTTPConnection:
         """With its port in any case: else the end of an IPv6 address is taken for it."""
@@ -111,9 +111,9 @@ class Server:
         self.now_s = float(mktime_tz(date)) if date else 0.0
         return body.decode(errors="replace")
 
-    def _ask(self, query: str, **times: float) -> list[Series]:
+    def _ask(self, query: str, **times: float) -> list[MetricSeries]:
         path = "/api/v1/query_range" if "step" in times else "/api/v1/query"
-        return of_json(self._get(path, query=query, **times), self.where)
+        return parse_query_result(self._get(path, query=query, **times), self.where)
 
     def _names(self) -> list[str]:
         text = self._get("/api/v1/label/__name__/values")
@@ -122,12 +122,12 @@ class Server:
         except (ValueError, KeyError, TypeError):
             raise DsimError(f"{self.where}: does not answer as Prometheus does; give the address of its API") from None
 
-    def counted(self, since_s: float) -> Iterator[Counted]:
+    def counted(self, since_s: float) -> Iterator[SeriesIncrease]:
         """Sums are the server's work. Rates are those of the time for which it has data. Raises: DsimError."""
         self.names = self._names()
-        metrics = {name: of for name in self.names if (of := families.metric_of(name))}
+        metrics = {name: of for name in self.names if (of := families.classify_metric(name))}
         end_s = self.now_s or max((of.last for of in self._ask("vector(time())")), default=0.0) // 1.0
-        wanted = families.of_the_system(metrics.values())
+        wanted = families.application_metrics(metrics.values())
         counters = {of.family: name for name, of in metrics.items() if of.piece in ("count", "failed") and of in wanted}
         spans_s = {family: self._span_s(_selector(name), since_s, end_s) for family, name in counters.items()}
         for name, metric in metrics.items():
@@ -149,21 +149,21 @@ class Server:
             return self._span_s(selector, needed_s, end_s)
         return (min(times_s), max(times_s)) if len(times_s) > 1 else None
 
-    def _of_name(self, selector: str, metric: Metric, start_s: float, end_s: float) -> Iterator[Counted]:
+    def _of_name(self, selector: str, metric: Metric, start_s: float, end_s: float) -> Iterator[SeriesIncrease]:
         is_cpu, length_s = metric.kind == "cpu", end_s - start_s
         more = (*families.INSTANCE[1:4], *(_CPU_LABELS if is_cpu else ()))
         by, window = ", ".join((*families.READ, *more, "le", "quantile")), f"{selector}[{length_s:.0f}s]"
         if metric.piece == "quantile":
             for of in self._ask(f"avg by ({by}) ({selector} > 0)", time=end_s):
-                yield from [Counted(metric, of.labels, self.where, of.last)] * ("quantile" in of.labels)
+                yield from [SeriesIncrease(metric, of.labels, self.where, of.last)] * ("quantile" in of.labels)
             return
         courses = self._courses(selector, by, start_s, end_s) if metric.piece == "count" else {}
         for of in self._ask(f"sum by ({by}) (increase({window}))", time=end_s):
             labels = of.labels if is_cpu else families.without_instance(of.labels)
-            yield Counted(metric, labels, self.where, of.last, of.last / length_s, courses.get(of.key))
+            yield SeriesIncrease(metric, labels, self.where, of.last, of.last / length_s, courses.get(of.key))
         if metric.piece == "count" and not is_cpu:  # with nothing counted: they tell the instances that run now
             for of in self._ask(f"count by ({by}, instance) ({selector})", time=end_s):
-                yield Counted(metric, of.labels, self.where, 0.0, 0.0)
+                yield SeriesIncrease(metric, of.labels, self.where, 0.0, 0.0)
 
     def _courses(
         self, selector: str, by: str, start_s: float, end_s: float

@@ -9,7 +9,7 @@ from functools import lru_cache
 
 from sim.core.words import bare
 from sim.importers.monitoring import families
-from sim.importers.monitoring.counting import Counted
+from sim.importers.monitoring.counting import SeriesIncrease
 
 SHORTEST = 5
 """Letters. Shorter names that differ in one are different words: `cart` and `card`."""
@@ -51,7 +51,7 @@ def _letters(name: str) -> str:
     return re.sub(r"[\W_]", "", name.lower())
 
 
-def as_one(rows: Sequence[Counted], same: Mapping[str, str]) -> tuple[Sequence[Counted], set[str]]:
+def as_one(rows: Sequence[SeriesIncrease], same: Mapping[str, str]) -> tuple[Sequence[SeriesIncrease], set[str]]:
     """Where `same` gives several services of these metrics one name, they get it here, so that their requests are added
     up. With the names that are gone."""
     if not same:
@@ -63,7 +63,7 @@ def as_one(rows: Sequence[Counted], same: Mapping[str, str]) -> tuple[Sequence[C
     return [replace(of, labels=of.labels | new) if new else of for of, new in zip(rows, changes, strict=True)], gone
 
 
-def _names(row: Counted) -> dict[str, str]:
+def _names(row: SeriesIncrease) -> dict[str, str]:
     """Of services, by the labels that would change them."""
     if row.metric.kind in ("istio", "tempo"):
         return {key: row.labels[key] for key in _ENDS if key in row.labels}

@@ -14,7 +14,7 @@ import pytest
 import sim
 from sim.core.errors import DsimError
 from sim.importers.monitoring import logs
-from sim.importers.monitoring.lines import line_of
+from sim.importers.monitoring.lines import parse_log_line
 from tests.importers.monitoring.written import NOW_S, Request, fitted, misses, of_front, tree
 
 CLIENT = "203.0.113.9"
@@ -100,7 +100,7 @@ def test_bursts_stay_and_whole_seconds_make_none(tmp_path) -> None:
 
 @pytest.mark.slow
 def test_stamps_taken_as_they_are_are_noticed(tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr(logs, "line_of", lambda text: line_of(text)._replace(vague_s=0.0))
+    monkeypatch.setattr(logs, "parse_log_line", lambda text: parse_log_line(text)._replace(vague_s=0.0))
     assert not (bursty(tmp_path) % 1.0).any()
 
 
@@ -141,7 +141,9 @@ BEGIN = '::1 - - [01/Jan/2026:01:00:10 +0100] "GET / HTTP/2.0" 200 1 "-" "a \\"b
     ],
 )
 def test_lines(text: str, expected) -> None:
-    assert {key: getattr(line_of(text), key) for key in expected} == pytest.approx(expected, abs=1e-6, nan_ok=True)
+    assert {key: getattr(parse_log_line(text), key) for key in expected} == pytest.approx(
+        expected, abs=1e-6, nan_ok=True
+    )
 
 
 @pytest.mark.slow
@@ -180,6 +182,6 @@ FIELDS = '"time": "2026-01-01T00:00:01Z", "url": "/a", "status": 200'
     ],
 )
 def test_times_in_formats_of_ones_own(text: str, length_s: float, waited_s: float) -> None:
-    line = line_of(text)
+    line = parse_log_line(text)
     assert (line.length_s, line.waited_s) == pytest.approx((length_s, waited_s), nan_ok=True)
     assert not line.request.startswith("- -")

@@ -11,8 +11,8 @@ import sim
 from sim.core.errors import DsimError
 from sim.importers.fitting.self_time import sample_distribution
 from sim.importers.monitoring import metrics
-from sim.importers.monitoring.families import has_failed, metric_of, route_of, workload_of
-from sim.importers.monitoring.latency import of_buckets
+from sim.importers.monitoring.families import classify_metric, has_failed, route_of, workload_of
+from sim.importers.monitoring.latency import latency_from_buckets
 from sim.importers.monitoring.spelling import are_alike
 from tests.importers.fitting.recorded import scenario
 from tests.importers.fitting.systems import traces_of
@@ -70,13 +70,13 @@ def test_a_graph_gives_the_calls_and_own_times(tmp_path, written) -> None:
 
 @pytest.mark.slow
 def test_counting_both_reporters_is_noticed(tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr(metrics, "_once", list)
+    monkeypatch.setattr(metrics, "_deduplicate_istio_reports", list)
     assert any("rate" in of for of in misses(fitted(tmp_path, istio()), by_service()))
 
 
 @pytest.mark.parametrize("mean_s", [0.02, 0.05, 0.11])
 def test_buckets_and_the_mean_both_hold(mean_s: float) -> None:
-    sample_s = of_buckets({0.1: 900, 0.2: 990, 1.0: 999}, 1000, mean_s).sample_s
+    sample_s = latency_from_buckets({0.1: 900, 0.2: 990, 1.0: 999}, 1000, mean_s).sample_s
     assert sample_s.mean() == pytest.approx(mean_s)
     assert [np.mean(sample_s <= of) for of in (0.1, 0.2, 1.0)] == pytest.approx([0.9, 0.99, 0.999], abs=0.003)
 
@@ -203,14 +203,14 @@ def test_names_and_labels_of_the_usual_libraries() -> None:
         "nginx_ingress_controller_request_duration_seconds",
         "http_server_duration",
     ]
-    assert [metric_of(f"{name}_bucket").unit_s for name in served] == [1.0, 1.0, 1e-3]
+    assert [classify_metric(f"{name}_bucket").unit_s for name in served] == [1.0, 1.0, 1e-3]
     others = [
         "http_client_requests_seconds",
         "http_request_size_bytes",
         "go_gc_duration_seconds",
         "http_server_requests_active_seconds",
     ]
-    assert not any(metric_of(f"{name}_count") for name in others)
+    assert not any(classify_metric(f"{name}_count") for name in others)
     outcomes = [{"grpc_code": "NotFound"}, {"grpc_code": "Unavailable"}, {"status": "5xx"}, {"code": "429"}, {}]
     assert list(map(has_failed, outcomes)) == [False, True, True, False, None]
     assert route_of({"method": "get", "path": "/a/17?token=1", "endpoint": "http"}) == "GET /a/*"

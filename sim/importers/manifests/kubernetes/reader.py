@@ -15,7 +15,7 @@ from sim.importers.manifests.kubernetes.objects import VERSIONS, ObjectIndex
 from sim.importers.manifests.kubernetes.pods import JOBS, KubernetesWorkload, read_workloads
 from sim.importers.manifests.kubernetes.scalers import add_autoscalers, add_disruption_budgets
 from sim.importers.manifests.kubernetes.services import ServiceResolver
-from sim.importers.manifests.kubernetes.zones import place
+from sim.importers.manifests.kubernetes.zones import place_workloads
 from sim.importers.manifests.nginx import nginx_links
 from sim.systems.stores import STORES, Store
 
@@ -46,7 +46,7 @@ def read_kubernetes(documents: Sequence[ManifestMap]) -> SystemFacts:
             known.links,
         )
     _drop_unused_parts(found, services, known)
-    place(found, known)
+    place_workloads(found, known)
     _add_registry(found, known)
     for workload in found:
         workload.record_origin()

@@ -1,6 +1,6 @@
-"""Where pods run: node selectors, affinity and topology spread, as far as they are about zones and nodes.
+"""Place pods on nodes and zones, according to node selectors, affinity and topology spread.
 
-Manifests do not say which nodes there are. So only workloads whose places matter get some, with cores to spare.
+Manifests do not describe the nodes, so only workloads whose placement matters get nodes, with spare cores.
 """
 
 from __future__ import annotations
@@ -14,42 +14,47 @@ from sim.importers.manifests.kubernetes.objects import parse_quantity
 from sim.importers.manifests.kubernetes.pods import DEFAULT_NODES, KubernetesWorkload
 
 ZONE_KEYS = ("topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone")
-USUAL_ZONES = ("a", "b", "c")
+DEFAULT_ZONES = ("a", "b", "c")
 REQUIRED, PREFERRED = (f"{how}DuringSchedulingIgnoredDuringExecution" for how in ("required", "preferred"))
-LEAST_CORES = 4
-MANY_PODS, PODS_A_NODE = 100, 50
-"""A host and a kubelet for each of so many pods are slow to simulate. Those with a limit do not need their own."""
+MIN_CORES = 4
+MANY_PODS, PODS_PER_NODE = 100, 50
+"""Above `MANY_PODS`, a host and a kubelet per pod are slow to simulate, so pods with a CPU limit share nodes."""
 
 
-def place(workloads: Sequence[KubernetesWorkload], known: SystemFacts) -> None:
-    """A budget only shows when nodes are drained, so that becomes a variant."""
-    placed = [of for of in workloads if of.serves and of.part.store is None]
-    allowed = {of: _allowed(of.pod) for of in placed}
+def place_workloads(workloads: Sequence[KubernetesWorkload], known: SystemFacts) -> None:
+    """Assign workloads to node pools. Disruption budgets matter only during a drain, so add a variant with one."""
+    placed = [workload for workload in workloads if workload.serves and workload.part.store is None]
+    allowed = {workload: _allowed_zones(workload.pod) for workload in placed}
     named = tuple(dict.fromkeys(zone for zones in allowed.values() for zone in zones))
-    everywhere = (*named, *(zone for zone in USUAL_ZONES if zone not in named))[: max(len(named), len(USUAL_ZONES))]
-    is_local = any("locality" in of.part.called for of in placed)
-    are_many = sum(map(_most, placed)) > MANY_PODS
+    everywhere = (*named, *(zone for zone in DEFAULT_ZONES if zone not in named))[: max(len(named), len(DEFAULT_ZONES))]
+    is_local = any("locality" in workload.part.called for workload in placed)
+    are_many = sum(map(_max_replicas, placed)) > MANY_PODS
     groups: dict[tuple[str, ...], list[tuple[KubernetesWorkload, str]]] = {}
-    for of in placed:
-        why = f"{of.pod.where('nodeSelector' if 'nodeSelector' in of.pod else 'affinity')} names its zones"
-        why = why if allowed[of] else _spread(of.pod) or "assumed: calls prefer their own zone" * is_local
-        is_limited = "cores" in of.part.keys and "limit" in of.part.keys["cores"].value
-        if why or "disruption_budget" in of.part.keys or (are_many and is_limited):
-            zones = allowed[of] or (everywhere if why else ())
-            groups.setdefault(zones, []).append((of, why or "assumed"))
+    for workload in placed:
+        why = f"{workload.pod.where('nodeSelector' if 'nodeSelector' in workload.pod else 'affinity')} names its zones"
+        why = (
+            why
+            if allowed[workload]
+            else _zone_spread_evidence(workload.pod) or ("assumed: calls prefer their own zone" if is_local else "")
+        )
+        is_limited = "cores" in workload.part.keys and "limit" in workload.part.keys["cores"].value
+        if why or "disruption_budget" in workload.part.keys or (are_many and is_limited):
+            zones = allowed[workload] or (everywhere if why else ())
+            groups.setdefault(zones, []).append((workload, why or "assumed"))
     drained = []
     for zones, members in groups.items():
         name = "zoned" if zones == everywhere else f"in-{'-'.join(zones)}"[:60] if zones else "plain"
-        known.sections["nodes", name] = _nodes([of for of, _ in members], zones)
-        drained += [name] * any("disruption_budget" in of.part.keys for of, _ in members)
-        for of, why in members:
-            of.part.keys["nodes"] = Fact(name, why)
+        known.sections["nodes", name] = _node_pool([workload for workload, _ in members], zones)
+        if any("disruption_budget" in workload.part.keys for workload, _ in members):
+            drained.append(name)
+        for workload, why in members:
+            workload.part.keys["nodes"] = Fact(name, why)
     if drained:
         drain = {"failures": {"upgrade": {"at": "20s", "drain": drained[0] if len(drained) == 1 else drained}}}
-        known.sections["variants", "drain"] = Fact(drain, "what the budgets are for", Basis.ASSUMED)
+        known.sections["variants", "drain"] = Fact(drain, "exercises the disruption budgets", Basis.ASSUMED)
 
 
-def _allowed(pod: ManifestMap) -> tuple[str, ...]:
+def _allowed_zones(pod: ManifestMap) -> tuple[str, ...]:
     if zone := next(filter(None, map(pod.map("nodeSelector").text, ZONE_KEYS)), ""):
         return (zone,)
     terms = pod.map("affinity", "nodeAffinity", REQUIRED).maps("nodeSelectorTerms")
@@ -57,28 +62,35 @@ def _allowed(pod: ManifestMap) -> tuple[str, ...]:
     return tuple(sorted({zone for rule in rules if rule.text("operator") == "In" for zone in rule.texts("values")}))
 
 
-def _spread(pod: ManifestMap) -> str:
-    """Where it says that its pods stand in different zones. Instances are on different nodes in any case."""
+def _zone_spread_evidence(pod: ManifestMap) -> str:
+    """Return the location of a rule that spreads the pods over zones, or "". Instances always get different nodes."""
     apart = pod.map("affinity", "podAntiAffinity")
-    terms = (*apart.maps(REQUIRED), *(of.map("podAffinityTerm") for of in apart.maps(PREFERRED)))
+    terms = (*apart.maps(REQUIRED), *(term.map("podAffinityTerm") for term in apart.maps(PREFERRED)))
     rules = (*pod.maps("topologySpreadConstraints"), *terms)
-    return next((f"{of.where('topologyKey')} spreads it" for of in rules if of.text("topologyKey") in ZONE_KEYS), "")
+    return next(
+        (f"{rule.where('topologyKey')} spreads it" for rule in rules if rule.text("topologyKey") in ZONE_KEYS), ""
+    )
 
 
-def _nodes(members: Sequence[KubernetesWorkload], zones: Sequence[str]) -> Fact:
-    """So large that all pods fit at their limits while one node is gone."""
-    count = max(DEFAULT_NODES, sum(map(_most, members)) // PODS_A_NODE, *(of.count for of in members))
+def _node_pool(members: Sequence[KubernetesWorkload], zones: Sequence[str]) -> Fact:
+    """Return a node pool in which all pods fit at their limits while one node is down."""
+    count = max(
+        DEFAULT_NODES, sum(map(_max_replicas, members)) // PODS_PER_NODE, *(workload.count for workload in members)
+    )
     count += -count % (len(zones) or 1)
-    cores = max(LEAST_CORES, math.ceil(sum(math.ceil(_most(of) / (count - 1)) * _cores(of) for of in members)))
+    cores = max(
+        MIN_CORES,
+        math.ceil(sum(math.ceil(_max_replicas(workload) / (count - 1)) * _cores(workload) for workload in members)),
+    )
     found = {"count": count, "cores": cores} | ({"zones": list(zones)} if zones else {})
-    return Fact(found, "assumed: manifests do not tell the nodes", Basis.ASSUMED)
+    return Fact(found, "assumed: manifests do not describe the nodes", Basis.ASSUMED)
 
 
-def _most(of: KubernetesWorkload) -> int:
-    scaler = of.part.keys.get("autoscale")
-    return int(next(iter(scaler.value.values()))["max"]) if scaler else of.count
+def _max_replicas(workload: KubernetesWorkload) -> int:
+    scaler = workload.part.keys.get("autoscale")
+    return int(next(iter(scaler.value.values()))["max"]) if scaler else workload.count
 
 
-def _cores(of: KubernetesWorkload) -> float:
-    cores = of.part.keys["cores"].value.values() if "cores" in of.part.keys else (1,)
+def _cores(workload: KubernetesWorkload) -> float:
+    cores = workload.part.keys["cores"].value.values() if "cores" in workload.part.keys else (1,)
     return max(parse_quantity(str(value)) or 1.0 for value in cores)

@@ -11,7 +11,7 @@ from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path
 
-from sim.importers.monitoring.series import of_text
+from sim.importers.monitoring.series import parse_exposition
 from tests.validation.real.testbeds.servers import LOOPBACK, Servers
 
 INTERVAL_S = 5.0
@@ -46,7 +46,7 @@ class Scraper:
     def write(self, file: Path) -> None:
         samples: dict[tuple[tuple[str, str], ...], list[tuple[float, str]]] = defaultdict(list)
         for time_s, target, text in self.scrapes:
-            for series in of_text(text, target["job"], is_wanted=bool):
+            for series in parse_exposition(text, target["job"], is_wanted=bool):
                 labels = {"__name__": series.name} | series.labels | target
                 samples[tuple(labels.items())].append((time_s, repr(series.last)))
         result = [{"metric": dict(labels), "values": values} for labels, values in samples.items()]
