@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from socket import socket
 
     from sim.ui.page.link import LinkedSource
-    from sim.ui.page.source_file import Opened
+    from sim.ui.page.source_file import WatchedFile
 
 HOST = "127.0.0.1"
 
@@ -53,14 +53,14 @@ def play(
             _serve(opened, listener, _token(port), fragment, not no_browser)
 
 
-def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[Opened | LinkedSource, str]:
+def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[WatchedFile | LinkedSource, str]:
     """Return the scenario source for the page, and the URL fragment. Raises: DsimError."""
     from sim.core.errors import DsimError
     from sim.ui.page.link import MARK, LinkedSource, read_link
-    from sim.ui.page.source_file import Opened
+    from sim.ui.page.source_file import WatchedFile
 
     if MARK not in str(file):
-        return Opened(file, changes, plugins), ""
+        return WatchedFile(file, changes, plugins), ""
     if changes or plugins:
         raise DsimError(f"{'--set' if changes else '--plugin'}: a link opens as it is; leave this option out")
     carried, fragment = read_link(str(file))
@@ -68,10 +68,10 @@ def _read(file: Path, changes: Sequence[str], plugins: Sequence[Path]) -> tuple[
 
 
 def _token(port: int | None) -> str:
-    from sim.ui.page.token import kept_token, new_token
+    from sim.ui.page.token import new_token, persistent_token
 
     try:
-        return kept_token(port) if port else new_token()
+        return persistent_token(port) if port else new_token()
     except (OSError, RuntimeError) as error:
         print(f"The address will change next time, since its token cannot be saved: {error}", file=sys.stderr)
         return new_token()
@@ -96,10 +96,10 @@ def listen(port: int | None) -> socket:
     return listener
 
 
-def _serve(opened: Opened | LinkedSource, listener: socket, token: str, fragment: str, browser: bool) -> None:
+def _serve(opened: WatchedFile | LinkedSource, listener: socket, token: str, fragment: str, browser: bool) -> None:
     """Serve the page until Ctrl-C."""
-    from sim.ui.page.server import Server
-    from sim.ui.page.session import Session
+    from sim.ui.page.server import PageServer
+    from sim.ui.page.session import PageSession
     from sim.ui.page.workers import Workers
 
     address = f"http://{HOST}:{listener.getsockname()[1]}/{token}/{fragment}"
@@ -113,7 +113,7 @@ def _serve(opened: Opened | LinkedSource, listener: socket, token: str, fragment
     tune_collector()
     gc.set_threshold(50_000)  # the state of a large system has about this many long-lived objects
     exit_quietly_on_interrupt()
-    Server(Session(opened, Workers()), left).run(listener, token)
+    PageServer(PageSession(opened, Workers()), left).run(listener, token)
 
 
 def _open(address: str) -> bool:

@@ -22,7 +22,7 @@ from sim.ui.cli.simulate import load_saved_results, progress_and_executor
 if TYPE_CHECKING:
     from sim.experiment import Results
     from sim.scenario import Scenario
-    from sim.ui.page.precomputed import Baked, RunAll
+    from sim.ui.page.precomputed import PrecomputedReport, RunAll
 
 SAMPLE, SAMPLE_S = 4, 2.0
 """The number of slider positions, and the seconds, after which the remaining time is estimated."""
@@ -85,26 +85,28 @@ def _run_all(stage: CommandStage, given: options.RunOptions, groups: Any, finish
         run_experiments(groups, finish, check_workers(given.workers, None), progress)
 
 
-def _from_results(results: Results) -> tuple[Baked, Results]:
+def _from_results(results: Results) -> tuple[PrecomputedReport, Results]:
     """Build the report's data from saved results. Only the traced requests that it shows are simulated."""
     from sim.experiment.execution import Experiment
-    from sim.ui.page.precomputed import Baked, scenario_of
+    from sim.ui.page.precomputed import PrecomputedReport, scenario_of
 
-    precomputed = Baked(scenario_of(results), results.variants)
+    precomputed = PrecomputedReport(scenario_of(results), results.variants)
     plans = {variant: replace(results.models[variant].run, record="none") for variant in results.variants}
     models = [replace(precomputed.scenario.resolve(variant), run=plan) for variant, plan in plans.items()]
     precomputed.take(Experiment(models, results.runs, results.warmup))
     return precomputed, results
 
 
-def _from_scenario(scenario: Scenario, over: Sequence[str], run_all: RunAll, *, quiet: bool) -> tuple[Baked, Results]:
+def _from_scenario(
+    scenario: Scenario, over: Sequence[str], run_all: RunAll, *, quiet: bool
+) -> tuple[PrecomputedReport, Results]:
     from sim.experiment.results import results_of
     from sim.scenario.ranges import read_ranges
-    from sim.ui.page.precomputed import Baked
+    from sim.ui.page.precomputed import PrecomputedReport
 
-    precomputed = Baked(scenario, list(scenario.models), read_ranges(over) if over else ())
+    precomputed = PrecomputedReport(scenario, list(scenario.models), read_ranges(over) if over else ())
     started = time.perf_counter()
-    results = results_of(scenario, precomputed.bake_variants(run_all), time.perf_counter() - started)
+    results = results_of(scenario, precomputed.simulate_variants(run_all), time.perf_counter() - started)
     if precomputed.positions:
         forecast = Forecast(precomputed.positions, SAMPLE + len(precomputed.variants))
 
@@ -115,7 +117,7 @@ def _from_scenario(scenario: Scenario, over: Sequence[str], run_all: RunAll, *, 
         if not quiet:
             print(f"The sliders have {precomputed.positions:,} positions, which are simulated now.", file=sys.stderr)
         started = time.perf_counter()
-        precomputed.bake_positions(run_all, report_progress)
+        precomputed.simulate_positions(run_all, report_progress)
     return precomputed, results
 
 

@@ -1,4 +1,4 @@
-"""All that a report shows, simulated beforehand: each variant as the file has it, and each position of its sliders."""
+"""Precompute everything that an HTML report shows: each variant as written, and each position of its sliders."""
 
 from __future__ import annotations
 
@@ -26,23 +26,23 @@ from sim.scenario.ranges import Range
 from sim.ui.page.controls import Knob, knob_of
 from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.patch import patch_text
-from sim.ui.page.request_path import journey, one_in_for
+from sim.ui.page.request_path import request_trace, sampling_ratio
 from sim.ui.page.state_cache import for_page
 from sim.ui.page.view_data import Seen, point, through_time
 
 MOST_POSITIONS = 1000
 GOLDEN = 0.618034
-"""Its multiples, without their whole part, are spread evenly however few they are."""
-MESSAGES_OF, JOURNEYS_AMONG = 100, 10_000
-"""Requests: a position of a slider shows the messages of so many, and a variant finds single ones among so many."""
+"""The golden ratio's fractional part; the fractional parts of its multiples are evenly spread for any count."""
+MESSAGE_SAMPLE, JOURNEY_SAMPLE = 100, 10_000
+"""Numbers of traced requests: for the animated messages of a slider position, and for a variant's example requests."""
 Figures = dict[str, Any]
 RunAll = Callable[[Sequence[Sequence[Model]], Callable[[int, Experiment], None]], object]
-"""Runs groups of models, and hands over the number of each group with its runs."""
+"""A function that runs groups of models, and calls back with each group's index and runs."""
 
 
 @dataclass(frozen=True, slots=True)
 class _State:
-    """`set` is what was moved away from the file."""
+    """A variant with some sliders moved; `set` holds the values that differ from the file."""
 
     variant: str
     set: Mapping[str, str]
@@ -52,101 +52,103 @@ class _State:
 
 
 def scenario_of(results: Results) -> Scenario:
-    """The scenario of results that were read from a folder. Raises: DsimError where it needs further files."""
+    """Rebuild the scenario of results that were loaded from a folder. Raises: DsimError if it needs further files."""
     files, given = results.origin.files, results.origin.overrides
     depth = max(Path(name).parts.count("..") for name in files)  # it may include files beside its own folder
     with Scratch() as root:
         folder = Path(root, *["below"] * depth)
         for name, text in files.items():
-            place = Path(os.path.normpath(folder / name))
-            if not place.is_relative_to(
-                root
-            ):  # a name in a folder from elsewhere could lead to any file of this machine
-                raise DsimError(f"{name}: is no path of a scenario's file; run the scenario again")
-            place.parent.mkdir(parents=True, exist_ok=True)
-            place.write_text(text, "utf-8")
+            path = Path(os.path.normpath(folder / name))
+            if not path.is_relative_to(root):  # an untrusted name could point to any file
+                raise DsimError(f"{name}: is not a valid path for a scenario file; run the scenario again")
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text, "utf-8")
         try:
             return load(folder / next(iter(files)), given)
         except DsimError as error:
             raise DsimError(
-                "The scenario of these results needs a plugin or a file of numbers, which their folder does not hold. "
+                "The scenario of these results needs a plugin or a data file, which their folder does not hold. "
                 "Make the report from the scenario file."
             ) from error
 
 
-class Baked:
-    """`states` and `structures` are what `baked.js` reads."""
+class PrecomputedReport:
+    """The precomputed data of an HTML report. Its script reads `states` and `structures`."""
 
     def __init__(self, scenario: Scenario, variants: Sequence[str], ranges: Sequence[Range] = ()) -> None:
-        """Raises: DsimError for a range that makes no slider, and for too many positions."""
+        """Set up the sliders. Raises: DsimError for a range that changes nothing, or for too many positions."""
         self.scenario, self.variants = scenario, variants
         found = {v: [knob_of(scenario, v, range_, "declared") for range_ in ranges] for v in self.variants}
-        for place, range_ in enumerate(ranges):
-            if not any(knobs[place] for knobs in found.values()):
-                scenario.changed({range_.key: range_.values[0]})  # says what is wrong with the key or its value
+        for index, range_ in enumerate(ranges):
+            if not any(knobs[index] for knobs in found.values()):
+                scenario.changed({range_.key: range_.values[0]})  # raises if the key or its value is invalid
                 raise DsimError(
                     f"--over {range_.key}: changes nothing in this scenario; choose another key, or leave it out"
                 )
         self._knobs = {variant: [knob for knob in knobs if knob] for variant, knobs in found.items()}
         self._moved = [_State(v, moved) for v in self.variants for moved in _positions(self._knobs[v])]
         self.own: dict[str, Seen] = {}
-        """Each variant as the file has it."""
+        """The results of each variant as written in the file."""
         self.structures: list[Figures] = []
         self.states: list[Figures] = []
 
     @property
     def positions(self) -> int:
-        """Of the sliders, those of the file itself left out."""
+        """Return the number of slider positions to simulate, excluding the file's own values."""
         return len(self._moved)
 
-    def bake_variants(self, run_all: RunAll) -> Experiment:
-        """Simulate them as they are."""
+    def simulate_variants(self, run_all: RunAll) -> Experiment:
+        """Simulate the variants as written."""
         experiments: dict[int, Experiment] = {}
         run_all([[for_page(self.scenario.resolve(variant)) for variant in self.variants]], experiments.__setitem__)
         self.take(experiments[0])
         return experiments[0]
 
     def take(self, experiment: Experiment) -> None:
-        """The runs of the variants as they are."""
+        """Add the runs of the variants as written."""
         for model in experiment.models:
             runs = [run for run in experiment.runs if run.variant == model.variant]
             state = _State(model.variant, {}).to_dict()
             knobs, limit = self._knobs[model.variant], outlook_if_shown(self.scenario, model.variant)
             self.own[model.variant] = Seen(state, model, runs, knobs, experiment.warmup, outlook=limit)
         traced = {}
-        for variant, seen in self.own.items():
-            self.own[variant], traced[variant] = _with_messages(seen, one_in_for(seen.model, JOURNEYS_AMONG))
-        for variant, seen in self.own.items():
-            others = {place: other for place, other in enumerate(self.own.values()) if other is not seen}
+        for variant, result in self.own.items():
+            self.own[variant], traced[variant] = _with_messages(result, sampling_ratio(result.model, JOURNEY_SAMPLE))
+        for variant, result in self.own.items():
+            others = {index: other for index, other in enumerate(self.own.values()) if other is not result}
             file = None if variant == self.variants[0] else self.own[self.variants[0]]
-            entry = self._entry(seen, file, others)
+            entry = self._entry(result, file, others)
             entry["others"] = {
-                run.replication: {"view": run.replication, **through_time(seen, run)}
-                for run in seen.runs
+                run.replication: {"view": run.replication, **through_time(result, run)}
+                for run in result.runs
                 if run.sample is None
             }
-            entry["journeys"] = _journeys(traced[variant], entry["point"]["course"])
+            entry["journeys"] = _example_requests(traced[variant], entry["point"]["course"])
             self.states.append(entry)
 
-    def bake_positions(self, run_all: RunAll, tell: Callable[[int, float], None] = lambda done, share: None) -> None:
-        """Simulate everything that the sliders can reach; `tell` hears how many positions are done, and which share of
-        the work. The ends of each variant's ranges come first, then positions from all over them: those show how long
-        their neighbours will take.
+    def simulate_positions(
+        self, run_all: RunAll, report_progress: Callable[[int, float], None] = lambda done, share: None
+    ) -> None:
+        """Simulate every slider position. `report_progress` gets the number of finished positions and the share of the
+        work.
+
+        The ends of each variant's ranges come first, then positions spread over them, so that the time for their
+        neighbours can be estimated.
         """
         names = ["", *(state.variant for state in self._moved), ""]
         order = sorted(range(self.positions), key=lambda at: (len(set(names[at : at + 3])) == 1, at * GOLDEN % 1.0))
         took_s: dict[int, float] = {}
         found: dict[int, Figures] = {}
 
-        def take(turn: int, experiment: Experiment) -> None:
-            number = order[turn]
+        def take(group: int, experiment: Experiment) -> None:
+            number = order[group]
             state, own = self._moved[number], self.own[self._moved[number].variant]
-            seen = Seen(state.to_dict(), experiment.models[0], list(experiment.runs), own.knobs, experiment.warmup)
-            seen.outlook = outlooks[turn]
-            seen, _ = _with_messages(seen, one_in_for(seen.model, MESSAGES_OF))
-            found[number] = self._entry(seen, own, {self.variants.index(state.variant): own})
+            result = Seen(state.to_dict(), experiment.models[0], list(experiment.runs), own.knobs, experiment.warmup)
+            result.outlook = outlooks[group]
+            result, _ = _with_messages(result, sampling_ratio(result.model, MESSAGE_SAMPLE))
+            found[number] = self._entry(result, own, {self.variants.index(state.variant): own})
             took_s[number] = sum(run.wall_s for run in experiment.runs)
-            tell(len(found), _share_done(took_s, self.positions))
+            report_progress(len(found), _share_done(took_s, self.positions))
 
         states = [self._moved[number] for number in order]
         groups, outlooks = [], []
@@ -157,31 +159,33 @@ class Baked:
         run_all(groups, take)
         self.states += [found[number] for number in sorted(found)]
 
-    def _entry(self, seen: Seen, file: Seen | None, before: Mapping[int, Seen]) -> Figures:
-        """`before` are the states from which a reader may come, by their places in `states`."""
-        of = len(seen.runs)
-        structure = {**seen.system.to_dict(), "knobs": seen.knobs}
+    def _entry(self, result: Seen, file: Seen | None, before: Mapping[int, Seen]) -> Figures:
+        """Return the report's entry for one state. `before` maps indices in `states` to the states that can precede
+        it."""
+        runs = len(result.runs)
+        structure = {**result.system.to_dict(), "knobs": result.knobs}
         if structure not in self.structures:
             self.structures.append(structure)
         return {
-            "state": {"variant": seen.state["variant"], "set": seen.state["set"]},
+            "state": {"variant": result.state["variant"], "set": result.state["set"]},
             "structure": self.structures.index(structure),
-            "patch": patch_text(self.scenario, seen.state),
-            "point": point(seen, None, file, None, of),
-            "changed": {place: point(seen, other, None, None, of)["changed"] for place, other in before.items()},
+            "patch": patch_text(self.scenario, result.state),
+            "point": point(result, None, file, None, runs),
+            "changed": {place: point(result, other, None, None, runs)["changed"] for place, other in before.items()},
             "others": {},
         }
 
 
 def _share_done(took_s: Mapping[int, float], positions: int) -> float:
-    """Of the work for all positions, if each of the others takes the geometric mean of its neighbours."""
+    """Estimate the share of the work that is done, assuming that a position takes the geometric mean of its
+    neighbours."""
     known = sorted(took_s)
     each_s = np.exp(np.interp(range(positions), known, np.log([max(took_s[at], 1e-6) for at in known])))
     return float(each_s[known].sum() / each_s.sum())
 
 
 def _positions(knobs: Sequence[Knob]) -> Iterator[dict[str, str]]:
-    """Every combination of positions, but that of the file itself, as keys and values."""
+    """Yield every combination of slider positions except the file's own, as overrides."""
     count = prod(len(knob["positions"]) for knob in knobs)
     if count > MOST_POSITIONS:
         raise DsimError(
@@ -195,20 +199,20 @@ def _positions(knobs: Sequence[Knob]) -> Iterator[dict[str, str]]:
             yield moved
 
 
-def _with_messages(seen: Seen, one_in: int) -> tuple[Seen, Traced]:
-    """The run that shows most is simulated again for its messages."""
-    view = seen.most_telling
-    run = simulate(seen.model, view, tracing=Tracing(one_in=one_in))
+def _with_messages(result: Seen, one_in: int) -> tuple[Seen, Traced]:
+    """Simulate the most informative run again with tracing, and return the state with its messages, and the traces."""
+    view = result.most_telling
+    run = simulate(result.model, view, tracing=Tracing(one_in=one_in))
     assert run.traced is not None
-    shown = copy(seen)  # with what was worked out of it, which is the same with messages
-    shown.runs = [replace(of, sample=run.traced.fewer()) if of.replication == view else of for of in seen.runs]
+    shown = copy(result)  # keeps the cached summaries, which tracing does not change
+    shown.runs = [replace(own, sample=run.traced.fewer()) if own.replication == view else own for own in result.runs]
     return shown, run.traced
 
 
-def _journeys(traced: Traced, course: Figures) -> Figures:
-    """Of each window a typical request and a slow one; None where there is none."""
+def _example_requests(traced: Traced, series: Figures) -> Figures:
+    """Return a typical and a slow request for each window, or None for a window without any."""
     found = {
-        name: [journey(traced, start_s, course["window_s"], slow) for start_s in course["starts_s"]]
+        name: [request_trace(traced, start_s, series["window_s"], slow) for start_s in series["starts_s"]]
         for name, slow in (("typical", False), ("slow", True))
     }
-    return {name: [None if "error" in of else of for of in journeys] for name, journeys in found.items()}
+    return {name: [None if "error" in entry else entry for entry in journeys] for name, journeys in found.items()}

@@ -1,6 +1,6 @@
-"""Which keys matter here? A few short runs tell, at the file's load and at one that is just too high.
+"""Sensitivity probe: find the keys that matter with a few short runs, at the file's load and at a slight overload.
 
-A timeout, say, changes nothing while all is well, and decides everything under stress. All runs have the same random
+A timeout, say, changes nothing in a healthy system and decides everything under stress. All runs use the same random
 numbers, so that small differences show.
 """
 
@@ -25,35 +25,35 @@ from sim.ui.page.controls import LOAD, MAX_KNOBS, Knob, knob_of, knobs, overlaps
 from sim.ui.page.labels import plain_value
 
 REQUESTS = 2500
-"""In a short run."""
+"""Number of requests in a short run."""
 LONGEST_S = 60.0
-PATIENCE_S = 2.0
-"""Of computing, for everything."""
+BUDGET_S = 2.0
+"""Total computing time allowed for the probe, in seconds."""
 SLOW_S = 0.3
-"""A short run that takes longer belongs to a system that is not probed."""
+"""A system whose short run takes longer than this many seconds is not probed."""
 MOST_SERVICES = 100
-"""Nor is one with more: only to read its file again would hold up the next move of a slider."""
+"""Larger systems are not probed: merely reloading their file would delay the next slider move."""
 STRESS = 1.1
-"""The busiest part is asked for so many times what it can do."""
+"""Load on the busiest resource under stress, as a multiple of its capacity."""
 FULL, RELIEF = 0.9, 0.6
 LEAST_EFFECT = 0.03
-"""In the share of good answers."""
+"""Smallest change in availability that makes a key matter."""
 POLICIES = ("round_robin", "random", "power_of_two", "least_outstanding")
 Simulate = Callable[[Model, int], Awaitable[Run]]
 
 
 @dataclass(frozen=True, slots=True)
-class Candidate:
-    """A key that may matter, and the value that is tried."""
+class ProbeCandidate:
+    """A key that may matter, with its range and the value to try."""
 
     range: Range
     value: str
 
 
 async def probe(scenario: Scenario, variant: str, simulate: Simulate) -> list[Knob]:
-    """Knobs that matter in a variant, the strongest first, as many as there is room for beside those that are known.
+    """Return the knobs that matter in a variant, the strongest first, as many as fit beside the known ones.
 
-    `simulate(model, replication)` runs a model somewhere, as `Workers.more` does. About 20 runs take 2 s at most.
+    `simulate(model, replication)` runs a model, like `Workers.more`. The roughly 20 runs take at most 2 s.
     """
     if len(scenario.resolve(variant).services) > MOST_SERVICES:
         return []
@@ -63,39 +63,42 @@ async def probe(scenario: Scenario, variant: str, simulate: Simulate) -> list[Kn
         return []
     load = {LOAD: _other_load(usual)}
     bases = [({}, usual), (load, await _run(scenario, variant, load, simulate))]
-    spent_s, effects = 0.0, dict[Candidate, float]()
+    spent_s, effects = 0.0, dict[ProbeCandidate, float]()
     for candidate in _candidates(scenario, variant, usual):
-        if overlaps_any(candidate.range.key, known) or spent_s > PATIENCE_S:
+        if overlaps_any(candidate.range.key, known) or spent_s > BUDGET_S:
             continue
         for changes, base in bases:
             run = await _run(scenario, variant, {**changes, candidate.range.key: candidate.value}, simulate)
             if run is not None and base is not None:
                 spent_s += run.wall_s
                 effects[candidate] = max(effects.get(candidate, 0.0), _distance(base, run))
-    strong = sorted((of for of in effects if effects[of] >= LEAST_EFFECT), key=lambda of: -effects[of])
+    strong = sorted(
+        (candidate for candidate in effects if effects[candidate] >= LEAST_EFFECT),
+        key=lambda candidate: -effects[candidate],
+    )
     found = (knob_of(scenario, variant, candidate.range, "matters") for candidate in strong)
     return [knob for knob in found if knob is not None][: MAX_KNOBS - len(known)]
 
 
 def _other_load(usual: Run) -> str:
-    """One that is just too high; for a system that is full already, one that it can bear."""
+    """Return a load that slightly overloads the system, or a lighter one if it is already saturated."""
     busy = max((gauge.utilization for gauge in usual.gauges if gauge.kind in ("instance", "node")), default=0.0)
     return f"{100.0 * (min(STRESS / max(busy, 0.1), 10.0) if busy < FULL else RELIEF):.0f}%"
 
 
 async def _run(scenario: Scenario, variant: str, changes: dict[str, str], simulate: Simulate) -> Run | None:
-    """A short run; None for changes that cannot run."""
+    """Return a short run with the changes applied, or None if they are invalid."""
     try:
         changed = await asyncio.to_thread(scenario.changed, changes, [variant])
-        return await simulate(_short(changed.resolve(variant)), 0)
+        return await simulate(_shortened(changed.resolve(variant)), 0)
     except DsimError:
         return None
 
 
-def _short(model: Model) -> Model:
-    """So many requests, with the first scheduled fault in their middle."""
+def _shortened(model: Model) -> Model:
+    """Return the model shortened to about `REQUESTS` requests, with its first scheduled fault in the middle."""
     sources = [source.arrivals for source in model.sources]
-    rate = sum(of.mean_rate(model.run.duration_s) for of in sources if not isinstance(of, Closed))
+    rate = sum(process.mean_rate(model.run.duration_s) for process in sources if not isinstance(process, Closed))
     duration_s = min(model.run.duration_s, LONGEST_S, REQUESTS / rate if rate > 0.0 else 5.0)
     plan = replace(model.run, duration_s=duration_s, warmup_s=0.1 * duration_s, drain_s=min(model.run.drain_s, 1.0))
     plan = replace(plan, window_s=duration_s / 10.0, warmup_auto=False, record="none", spans=())
@@ -109,13 +112,13 @@ def _short(model: Model) -> Model:
 
 
 def _distance(one: Run, other: Run) -> float:
-    """How differently two runs went: in the share of good answers, and in the time that answers took."""
+    """Return how much two runs differ in availability and mean latency."""
     shares, means = [], []
     for run in (one, other):
-        of = [scope for scope in run.scopes if scope.kind == "source"]
-        shares.append(sum(scope.cohort.good for scope in of) / max(sum(scope.wanted for scope in of), 1))
-        took_s = sum(scope.latency.mean_s * scope.latency.count for scope in of if scope.latency.count)
-        means.append(took_s / max(sum(scope.latency.count for scope in of), 1))
+        sources = [scope for scope in run.scopes if scope.kind == "source"]
+        shares.append(sum(scope.cohort.good for scope in sources) / max(sum(scope.wanted for scope in sources), 1))
+        took_s = sum(scope.latency.mean_s * scope.latency.count for scope in sources if scope.latency.count)
+        means.append(took_s / max(sum(scope.latency.count for scope in sources), 1))
     slower = abs(math.log(means[0] / means[1])) if min(means) > 0.0 else 0.0
     return abs(shares[0] - shares[1]) + 0.1 * min(slower, 2.0)
 
@@ -123,52 +126,52 @@ def _distance(one: Run, other: Run) -> float:
 # Candidates ---------------------------------------------------------------------------------------------------------
 
 
-def _candidates(scenario: Scenario, variant: str, usual: Run) -> Iterator[Candidate]:
-    """Policies of calls, and the size of what is busiest."""
+def _candidates(scenario: Scenario, variant: str, usual: Run) -> Iterator[ProbeCandidate]:
+    """Yield the keys to try: call policies, and the size of the busiest service."""
     tree: Any = scenario.forms[variant].given
-    places = ["defaults.calls"] if "calls" in tree.get("defaults", {}) else []
-    places += [f"traffic.{name}" for name in tree["traffic"]]
+    prefixes = ["defaults.calls"] if "calls" in tree.get("defaults", {}) else []
+    prefixes += [f"traffic.{name}" for name in tree["traffic"]]
     for name, service in tree.get("services", {}).items():
-        places += [f"services.{name}.calls.{callee}" for callee in service.get("calls", {})]
-    for place in places:
-        yield from _of_calls(scenario, variant, place)
+        prefixes += [f"services.{name}.calls.{callee}" for callee in service.get("calls", {})]
+    for prefix in prefixes:
+        yield from _call_policy_candidates(scenario, variant, prefix)
     model = scenario.resolve(variant)
     busiest = max((g for g in usual.gauges if g.kind == "instance"), key=lambda g: g.utilization, default=None)
     service_of = {instance.name: service.name for service in model.services for instance in service.instances}
     if busiest is not None and (name := service_of.get(busiest.name)) in tree.get("services", {}):
-        yield from _of_service(scenario, variant, f"services.{name}", tree["services"][name])
+        yield from _service_size_candidates(scenario, variant, f"services.{name}", tree["services"][name])
 
 
-def _of_calls(scenario: Scenario, variant: str, place: str) -> Iterator[Candidate]:
-    timeout = amount(own_value(scenario, variant, f"{place}.timeout"), "s")
+def _call_policy_candidates(scenario: Scenario, variant: str, prefix: str) -> Iterator[ProbeCandidate]:
+    timeout = amount(own_value(scenario, variant, f"{prefix}.timeout"), "s")
     if timeout:
         times = tuple(round(timeout * step / 10.0, 9) for step in range(1, 26))
-        yield Candidate(
-            Range(f"{place}.timeout", tuple(map(format_duration, times)), times, "s"), format_duration(times[2])
+        yield ProbeCandidate(
+            Range(f"{prefix}.timeout", tuple(map(format_duration, times)), times, "s"), format_duration(times[2])
         )
-    own = plain_value(own_value(scenario, variant, f"{place}.retry"))
+    own = plain_value(own_value(scenario, variant, f"{prefix}.retry"))
     details = own if isinstance(own, dict) and RETRY.keys() & own else {}
     tries = ("none", *(written({**details, "attempts": count}) for count in range(2, 7)))
     if timeout or details:
         numbers = tuple(map(float, range(1, 7)))
-        yield Candidate(Range(f"{place}.retry", tries, numbers), "none" if details else tries[2])
-    balance = own_value(scenario, variant, f"{place}.balance")
-    yield Candidate(Range(f"{place}.balance", POLICIES), POLICIES[0 if balance == POLICIES[3] else 3])
+        yield ProbeCandidate(Range(f"{prefix}.retry", tries, numbers), "none" if details else tries[2])
+    balance = own_value(scenario, variant, f"{prefix}.balance")
+    yield ProbeCandidate(Range(f"{prefix}.balance", POLICIES), POLICIES[0 if balance == POLICIES[3] else 3])
 
 
-def _of_service(scenario: Scenario, variant: str, place: str, given: Any) -> Iterator[Candidate]:
-    instances = amount(own_value(scenario, variant, f"{place}.instances"), "")
+def _service_size_candidates(scenario: Scenario, variant: str, prefix: str, given: Any) -> Iterator[ProbeCandidate]:
+    instances = amount(own_value(scenario, variant, f"{prefix}.instances"), "")
     if instances:
         most = max(2 * int(instances), 8)
-        yield Candidate(read_range(f"{place}.instances", f"1..{most}", fine=True), str(int(instances) + 1))
+        yield ProbeCandidate(read_range(f"{prefix}.instances", f"1..{most}", fine=True), str(int(instances) + 1))
     pool = given.get("nodes")
     if isinstance(pool, str):
         cores = amount(own_value(scenario, variant, f"nodes.{pool}.cores"), "") or 1.0
         top = max(2 * math.ceil(cores), 8)
-        yield Candidate(read_range(f"nodes.{pool}.cores", f"1..{top}", fine=True), f"{2 * cores:g}")
-    threads = f"{place}.concurrency.threads"
+        yield ProbeCandidate(read_range(f"nodes.{pool}.cores", f"1..{top}", fine=True), f"{2 * cores:g}")
+    threads = f"{prefix}.concurrency.threads"
     workers = amount(own_value(scenario, variant, f"{threads}.workers"), "")
     if workers:
         most = max(2 * int(workers), 8)
-        yield Candidate(read_range(f"{threads}.workers", f"1..{most}", fine=True), str(2 * int(workers)))
-        yield Candidate(read_range(f"{threads}.queue", "{log: 1..1000}", fine=True), "20")
+        yield ProbeCandidate(read_range(f"{threads}.workers", f"1..{most}", fine=True), str(2 * int(workers)))
+        yield ProbeCandidate(read_range(f"{threads}.queue", "{log: 1..1000}", fine=True), "20")

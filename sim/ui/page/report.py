@@ -1,4 +1,4 @@
-"""The page as one file that opens without a server, with the evidence below it."""
+"""Render the page as one HTML file that works without a server, with the detailed results below it."""
 
 from __future__ import annotations
 
@@ -21,30 +21,34 @@ from sim.scenario import Scenario
 from sim.scenario.resolved import as_yaml
 from sim.ui.page import bundle
 from sim.ui.page.link import LinkContent
-from sim.ui.page.precomputed import Baked
+from sim.ui.page.precomputed import PrecomputedReport
 from sim.ui.page.simplified import simplified
 from sim.ui.report.comparison import comparison_html
 from sim.ui.report.summary import MOST_SERVICES, services_grid, variants_grid
 
 MOST_EVENTS = 200
-"""Of the control plane, in the table of what happened."""
-MOST_SPELT_OUT = 50
-"""Services of a variant that is shown with all defaults. Each takes about a hundred lines."""
+"""Maximum number of control-plane events in the timeline table."""
+MAX_RESOLVED_SERVICES = 50
+"""Largest number of services for which a variant is shown with all defaults; each takes about 100 lines."""
 WIDTH = 110
-"""Of a line of YAML."""
+"""Line width of the YAML."""
 _EMPTY_HEAD = re.compile(r"<th\b[^>]*></th>")
 _EMPTY_HEADS = re.compile(rf"<tr>(?:{_EMPTY_HEAD.pattern})+</tr>")
-"""A screen reader would announce heads that say nothing."""
+"""Matches a row of empty table headers, which a screen reader would announce."""
 
 
-def report(baked: Baked, results: Results, command: str, *, ask: bool = False) -> str:
-    """The whole file. `command` writes it again; `ask`: it begins with the scenario's question."""
-    document = {"opening": _opening(baked, ask), "structures": baked.structures, "states": baked.states}
+def report(precomputed: PrecomputedReport, results: Results, command: str, *, ask: bool = False) -> str:
+    """Return the report's HTML. `command` reproduces it; with `ask`, it opens with the scenario's question."""
+    document = {
+        "opening": _opening(precomputed, ask),
+        "structures": precomputed.structures,
+        "states": precomputed.states,
+    }
     packed = gzip.compress(json.dumps(document, separators=(",", ":"), allow_nan=False).encode(), 9, mtime=0)
     script = bundle.script("report")
     allowed = base64.b64encode(sha256(script.encode()).digest()).decode()
     policy = f"default-src 'none'; script-src 'sha256-{allowed}'; style-src 'unsafe-inline'; img-src data:"
-    title = escape(baked.scenario.title or baked.scenario.name)
+    title = escape(precomputed.scenario.title or precomputed.scenario.name)
     return f"""<!doctype html>
 <html lang="en" class="report">
 <head>
@@ -58,7 +62,7 @@ def report(baked: Baked, results: Results, command: str, *, ask: bool = False) -
 <body>
 {bundle.body()}
 <article role="region" aria-label="The evidence in full">
-{"".join(_evidence(baked, results, command))}
+{"".join(_detail_sections(precomputed, results, command))}
 </article>
 <script type="text/plain" id="baked">{base64.b64encode(packed).decode()}</script>
 <script type="module">{script}</script>
@@ -67,8 +71,8 @@ def report(baked: Baked, results: Results, command: str, *, ask: bool = False) -
 """
 
 
-def _opening(baked: Baked, ask: bool) -> dict[str, Any]:
-    scenario = baked.scenario
+def _opening(precomputed: PrecomputedReport, ask: bool) -> dict[str, Any]:
+    scenario = precomputed.scenario
     hidden = () if ask else ("question", "predict")
     return {
         "scenario": scenario.name,
@@ -77,16 +81,16 @@ def _opening(baked: Baked, ask: bool) -> dict[str, Any]:
         "title": scenario.title,
         "question": scenario.texts.get("question", ""),
         "texts": {name: text for name, text in scenario.texts.items() if name not in hidden},
-        "variants": baked.variants,
-        "baseline": baked.variants[0],
-        "replications": max(len(seen.runs) for seen in baked.own.values()),
+        "variants": precomputed.variants,
+        "baseline": precomputed.variants[0],
+        "replications": max(len(result.runs) for result in precomputed.own.values()),
         "error": "",
         "acts": {},
         "can": {"save": False, "act": False, "trace": True},
     }
 
 
-def _evidence(baked: Baked, results: Results, command: str) -> Iterator[str]:
+def _detail_sections(precomputed: PrecomputedReport, results: Results, command: str) -> Iterator[str]:
     found = answers(results, MOST_SERVICES)
     if len(found) > 1:
         yield _section("All variants", to_html(variants_grid(found)), comparison_html(results.compare()))
@@ -97,13 +101,13 @@ def _evidence(baked: Baked, results: Results, command: str) -> Iterator[str]:
         alerts = "".join(f"<p><b>{escape(alert)}</b></p>" for alert in answer.alerts)
         lines = to_html(Grid("", ["", ""], [[label, text] for label, text in answer.lines.items()], names=2))
         services = to_html(services_grid(answer)) if answer.services else ""
-        yield _section(name, alerts, lines, services, _happened(baked, answer.variant))
+        yield _section(name, alerts, lines, services, _timeline_table(precomputed, answer.variant))
     if results.notes:
         yield _section("Notes on the file", *(paragraph([str(note)]) for note in results.notes))
-    yield _section("Run it again", *_again(baked.scenario, results, command))
-    yield _section("The scenario", *_scenario(baked.scenario, baked.variants))
-    simplifications = simplified(form.given for form in baked.scenario.forms.values())
-    texts = (f"<p><b>{escape(of.feature)}</b>: {escape(of.text)}</p>" for of in simplifications)
+    yield _section("Run it again", *_reproduction_section(precomputed.scenario, results, command))
+    yield _section("The scenario", *_scenario(precomputed.scenario, precomputed.variants))
+    simplifications = simplified(form.given for form in precomputed.scenario.forms.values())
+    texts = (f"<p><b>{escape(entry.feature)}</b>: {escape(entry.text)}</p>" for entry in simplifications)
     yield _section("What is simplified", *texts)
 
 
@@ -112,18 +116,21 @@ def _section(title: str, *parts: str) -> str:
     return f"<section><h2>{escape(title)}</h2>{body}</section>\n"
 
 
-def _happened(baked: Baked, variant: str) -> str:
-    """Faults, roll-outs and what the control plane did, on one clock."""
-    seen = next(of for of in baked.states if of["state"] == {"variant": variant, "set": {}})["point"]
-    shaded = [(of["from_s"], f"{of['name']}, for {write(of['to_s'] - of['from_s'], 'time')}") for of in seen["shaded"]]
-    rows = sorted([*shaded, *map(tuple, seen["events"])])[:MOST_EVENTS]
+def _timeline_table(precomputed: PrecomputedReport, variant: str) -> str:
+    """Return a table of faults, rollouts and control-plane events in time order."""
+    figures = next(entry for entry in precomputed.states if entry["state"] == {"variant": variant, "set": {}})["point"]
+    shaded = [
+        (entry["from_s"], f"{entry['name']}, for {write(entry['to_s'] - entry['from_s'], 'time')}")
+        for entry in figures["shaded"]
+    ]
+    rows = sorted([*shaded, *map(tuple, figures["events"])])[:MOST_EVENTS]
     if not rows:
         return ""
-    title = f"What happened in run {seen['view'] + 1}"
+    title = f"What happened in run {figures['view'] + 1}"
     return to_html(Grid(title, ["", ""], [[write(at_s, "time"), text] for at_s, text in rows], names=2))
 
 
-def _again(scenario: Scenario, results: Results, command: str) -> Iterator[str]:
+def _reproduction_section(scenario: Scenario, results: Results, command: str) -> Iterator[str]:
     seeds = dict.fromkeys(run.seed for run in results.runs)
     packages = ", ".join(f"{package} {number}" for package, number in versions().items())
     yield paragraph([runs_sentence(results), f"Seed {', '.join(map(str, seeds))}", packages])
@@ -136,5 +143,5 @@ def _scenario(scenario: Scenario, variants: Sequence[str]) -> Iterator[str]:
     for variant in variants:
         model = scenario.resolve(variant)
         too_long = f"Too long for this page. dsim explain FILE --resolved --variant {variant} prints it."
-        text = escape(as_yaml(model, WIDTH) if len(model.services) <= MOST_SPELT_OUT else too_long)
+        text = escape(as_yaml(model, WIDTH) if len(model.services) <= MAX_RESOLVED_SERVICES else too_long)
         yield f"<details><summary>{escape(variant)}, with all defaults</summary><pre>{text}</pre></details>"

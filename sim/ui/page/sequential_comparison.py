@@ -1,5 +1,8 @@
-"""More runs than the file asks for, until a comparison is sure. The looks and their confidence are those of
-`dsim compare --until-known`, so looking again and again finds no difference by luck."""
+"""Sequential testing for the page: add runs until a comparison is decided.
+
+The interim analyses and their confidence levels are those of `dsim compare --until-known`, so repeated looks do not
+inflate the error rate.
+"""
 
 from __future__ import annotations
 
@@ -10,16 +13,17 @@ from sim.core.statistics.means import CONFIDENCE
 from sim.experiment.checking import BUDGET_S, MOST_REPLICATIONS, Budget
 
 GROWTH = 4
-"""A file that asks for very many runs may still get so many times more."""
+"""The maximum number of runs is at least this multiple of the file's own number."""
 
 
 def looks(replications: int) -> dict[int, float]:
-    """The numbers of runs at which a comparison is looked at, the file's own first, each with its confidence."""
+    """Return the confidence level for each number of runs at which a comparison is evaluated, the file's own first."""
     budget = Budget(max(MOST_REPLICATIONS, GROWTH * replications), math.inf)
     return {replications: CONFIDENCE} | {runs: level for runs, level in budget.looks() if runs > replications}
 
 
 def next_look(sizes: Sequence[int], done: int, spent_s: float, last_s: float) -> int | None:
-    """How many runs to have next; None at the end. A look takes twice as long as the last, and must fit the budget."""
+    """Return the number of runs for the next look, or None if there is none or twice the last time exceeds the
+    budget."""
     later = [size for size in sizes if size > done]
     return later[0] if later and spent_s + 2.0 * last_s <= BUDGET_S else None

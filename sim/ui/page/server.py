@@ -1,7 +1,7 @@
-"""The page's server. Only this machine reaches it, and only a browser that was given the address.
+"""The page's HTTP server. Only this machine can reach it, and only a browser that was given the address.
 
-A page of another site could send requests here, or make its own name lead to this machine (DNS rebinding). So the
-address holds a random token, and `Host` and `Origin` must be this server's own.
+Another site's page could send requests here, or point its own name at this machine (DNS rebinding). So the address
+contains a random token, and `Host` and `Origin` must be this server's own.
 """
 
 from __future__ import annotations
@@ -33,20 +33,20 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from sim.core.errors import DsimError
 from sim.ui.page.bundle import script
 from sim.ui.page.link import LinkContent
-from sim.ui.page.session import BUG, Line, Session, Wish
-from sim.ui.page.source_file import Opened
+from sim.ui.page.session import BUG, Line, PageSession, Query
+from sim.ui.page.source_file import WatchedFile
 from sim.ui.page.state_cache import State
 
 WEB = Path(__file__).parent / "web"
 LARGEST_BODY = 100_000
 MOST_SLIDERS = 20
-"""That are added by hand."""
-LOOK_S = 0.15
-"""The file is looked at so often; a change is read when it has settled."""
-BEATS = 30
-"""Looks from one heartbeat to the next."""
-GONE_S = 2.0
-"""A browser that comes back within this time has only loaded the page again."""
+"""Maximum number of sliders that the user can add."""
+POLL_S = 0.15
+"""Seconds between polls of the file; a change is read once it has settled."""
+POLLS_PER_HEARTBEAT = 30
+"""Number of polls between two heartbeats."""
+RECONNECT_S = 2.0
+"""A browser that reconnects within this many seconds has only reloaded the page."""
 HEADERS = {
     "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
     "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -59,8 +59,8 @@ HEADERS = {
 mimetypes.add_type("text/javascript", ".js")  # some systems know another type, with which browsers run no module
 
 
-class Door:
-    """Lets in only who knows the token and calls this server by its own name."""
+class AccessGuard:
+    """ASGI middleware that admits only requests with the token and with this server's own `Host` and `Origin`."""
 
     def __init__(self, app: ASGIApp, token: str, port: int) -> None:
         self._app, self._token = app, token
@@ -74,13 +74,13 @@ class Door:
 
         if scope["type"] == "lifespan":
             await self._app(scope, receive, send)
-        elif self._is_welcome(scope):
+        elif self._is_authorized(scope):
             await self._app(scope, receive, send_with_headers)
         else:
             refused = PlainTextResponse("Open the whole address that dsim play printed.", 403)
             await refused(scope, receive, send_with_headers)
 
-    def _is_welcome(self, scope: Scope) -> bool:
+    def _is_authorized(self, scope: Scope) -> bool:
         headers = Headers(scope=scope)
         host, origin = headers.get("host", ""), headers.get("origin")
         token = scope["path"].removeprefix("/").split("/")[0]  # of `OPTIONS *` there is no path
@@ -88,14 +88,14 @@ class Door:
         return is_own and secrets.compare_digest(token.encode(), self._token.encode())
 
 
-class Server:
-    """The routes of one page. `left` is called when its last tab has been closed."""
+class PageServer:
+    """The HTTP routes of one page. `left` is called when its last tab has been closed."""
 
-    def __init__(self, session: Session, left: Callable[[], None] = lambda: None) -> None:
+    def __init__(self, session: PageSession, left: Callable[[], None] = lambda: None) -> None:
         self._session, self._left, self._tabs = session, left, 0
 
     def run(self, listener: socket.socket, token: str) -> None:
-        """Answer until Ctrl-C."""
+        """Serve requests until Ctrl-C."""
         app = self.app(token, listener.getsockname()[1])
         quiet: dict[str, Any] = {"log_config": None, "log_level": "critical", "access_log": False}
         config = uvicorn.Config(
@@ -105,7 +105,7 @@ class Server:
             uvicorn.Server(config).run([listener])
 
     def app(self, token: str, port: int) -> ASGIApp:
-        posted = partial(_posted, self._session)
+        posted = partial(_post_route, self._session)
         routes = [
             Route("/", lambda request: FileResponse(WEB / "index.html")),
             Route("/web/play.js", _script),
@@ -121,10 +121,10 @@ class Server:
             posted("/save", lambda session, asked: session.save(asked.state, asked.name)),
             Route("/changes", lambda request: StreamingResponse(self._changes(), media_type="text/event-stream")),
         ]
-        return Door(Starlette(routes=[Mount(f"/{token}", routes=routes)], lifespan=self._life), token, port)
+        return AccessGuard(Starlette(routes=[Mount(f"/{token}", routes=routes)], lifespan=self._lifespan), token, port)
 
     @asynccontextmanager
-    async def _life(self, app: Starlette) -> AsyncIterator[None]:
+    async def _lifespan(self, app: Starlette) -> AsyncIterator[None]:
         self._session.start()
         watching = asyncio.create_task(self._watch())
         try:
@@ -134,54 +134,53 @@ class Server:
             self._session.close()
 
     async def _watch(self) -> None:
-        """Read the file when somebody has saved it."""
+        """Reload the scenario file whenever it is saved."""
         opened = self._session.opened
-        while isinstance(opened, Opened):
-            await asyncio.sleep(LOOK_S)
+        while isinstance(opened, WatchedFile):
+            await asyncio.sleep(POLL_S)
             if opened.was_saved():
                 await asyncio.to_thread(opened.read)
 
-    def _news(self) -> dict[str, int]:
+    def _versions(self) -> dict[str, int]:
         return {"file": self._session.opened.version, "knobs": self._session.probed}
 
     async def _changes(self) -> AsyncIterator[str]:
-        """Server-sent events, for as long as a tab is open: `file` when there is something new about the file, and
-        `knobs` when there are more of them."""
+        """Yield server-sent events while a tab is open: `file` when the file changed, `knobs` when more were found."""
         self._tabs += 1
         try:
-            told = self._news()
-            for beat in count():
-                before, told = told, self._news()
-                for event, number in told.items():
+            versions = self._versions()
+            for poll in count():
+                before, versions = versions, self._versions()
+                for event, number in versions.items():
                     if number != before[event]:
                         yield f"event: {event}\ndata: {number}\n\n"
-                if beat % BEATS == 0:
+                if poll % POLLS_PER_HEARTBEAT == 0:
                     yield ": here\n\n"
-                await asyncio.sleep(LOOK_S)
+                await asyncio.sleep(POLL_S)
         finally:
             self._tabs -= 1
-            asyncio.get_running_loop().call_later(GONE_S, lambda: None if self._tabs else self._left())
+            asyncio.get_running_loop().call_later(RECONNECT_S, lambda: None if self._tabs else self._left())
 
 
 async def _script(request: Request) -> Response:
-    """All modules as one: fifty requests, one after the other, take longer than a first run."""
+    """Serve all modules as one script, since fifty sequential requests take longer than the first run."""
     return Response(script("play"), media_type="text/javascript")
 
 
-async def _ask(session: Session, question: Question) -> Response:
+async def _ask(session: PageSession, question: PageRequest) -> Response:
     lines = session.ask(question.tab, question.wish)
     return StreamingResponse((_json(line) + "\n" async for line in lines), media_type="application/x-ndjson")
 
 
-async def _journey(session: Session, question: Question) -> Line:
+async def _journey(session: PageSession, question: PageRequest) -> Line:
     return await session.journey(question.state, question.wish.view or 0, question.at_s, question.slow)
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
-    """What the page sends, with nothing else in it."""
+class PageRequest:
+    """The validated body of a POST request from the page."""
 
-    wish: Wish
+    wish: Query
     at_s: float
     slow: bool
     name: str
@@ -194,8 +193,8 @@ class Question:
         return self.wish.state
 
     @classmethod
-    async def read(cls, request: Request) -> Question:
-        """Raises: ValueError for what no page sends."""
+    async def read(cls, request: Request) -> PageRequest:
+        """Parse a request's body. Raises: ValueError if it is too large or malformed."""
         body = b""
         async for part in request.stream():
             body += part
@@ -204,7 +203,7 @@ class Question:
         try:
             given = json.loads(body)
             return cls(
-                _wish(given),
+                _parse_query(given),
                 _seconds(given.get("at_s", 0.0)),
                 bool(given.get("slow")),
                 str(given.get("name", "")),
@@ -215,11 +214,11 @@ class Question:
             raise ValueError(f"not a question: {error}") from error
 
 
-def _wish(given: Any) -> Wish:
+def _parse_query(given: Any) -> Query:
     before, view, sliders = given.get("before"), given.get("view"), given["state"].get("sliders", {})
-    return Wish(
-        _state(given["state"]),
-        None if before is None else _state(before),
+    return Query(
+        _parse_state(given["state"]),
+        None if before is None else _parse_state(before),
         None if view is None else max(int(view), 0),
         {str(key): int(place) for key, place in list(sliders.items())[-MOST_SLIDERS:]},
         int(given.get("runs", 0)),
@@ -227,12 +226,12 @@ def _wish(given: Any) -> Wish:
     )
 
 
-def _state(given: Any) -> State:
+def _parse_state(given: Any) -> State:
     changes = {str(key): str(value) for key, value in given["set"].items()}
-    return {"variant": str(given["variant"]), "set": changes, "acts": [_act(act) for act in given["acts"]]}
+    return {"variant": str(given["variant"]), "set": changes, "acts": [_parse_fault(act) for act in given["acts"]]}
 
 
-def _act(given: Any) -> State:
+def _parse_fault(given: Any) -> State:
     for_s = given.get("for_s")
     times = {"at_s": _seconds(given["at_s"]), "for_s": None if for_s is None else _seconds(for_s)}
     return {"do": str(given["do"]), "target": str(given["target"]), **times}
@@ -244,16 +243,18 @@ def _seconds(given: Any) -> float:
     return seconds
 
 
-def _posted(own: Session, path: str, answer: Callable[[Session, Question], Awaitable[Line | Response]]) -> Route:
-    """A route that answers questions. Mistakes of a person become a sentence for the page."""
+def _post_route(
+    own: PageSession, path: str, answer: Callable[[PageSession, PageRequest], Awaitable[Line | Response]]
+) -> Route:
+    """Return a POST route that calls `answer`. User errors become a message for the page."""
 
     async def respond(request: Request) -> Response:
         try:
-            question = await Question.read(request)
+            question = await PageRequest.read(request)
         except ValueError:
-            return _respond({"error": "This is no question that the page asks."}, 400)
+            return _respond({"error": "This is not a valid request from the page."}, 400)
         try:
-            found = await answer(await own.of_link(question.file) if question.file else own, question)
+            found = await answer(await own.for_link(question.file) if question.file else own, question)
         except DsimError as error:
             found = {"error": str(error)}
         except Exception:

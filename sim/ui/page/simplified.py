@@ -14,7 +14,7 @@ from sim.model.forms.spellings import is_none
 
 _WORD = re.compile("[a-z_]+")
 NAMED = {"nodes", "services", "stores", "traffic", "failures", "rollouts", "endpoints", "queues", "topics", "consume"}
-"""Keys of mappings whose own keys are names that people chose."""
+"""Keys of mappings whose own keys are user-chosen names."""
 REFERENCES = {"to", "call", "publish", "in", "nodes", "node", "instance", "service", "zone", "zones", "labels"}
 TEXTS = {"scenario", "title", "description", "question", "predict", "look_at"}
 """The values of `REFERENCES` and `TEXTS` are names and prose, which say nothing about the features in use."""

@@ -1,5 +1,7 @@
-"""The scenario file that a page shows. It is read again when somebody saves it. A file with a mistake changes nothing
-but the sentence about it: the page goes on with what the file last said."""
+"""Watch the scenario file that a page shows, and reload it when it is saved.
+
+If the file becomes invalid, the page shows the error and continues with the last valid version.
+"""
 
 from __future__ import annotations
 
@@ -16,74 +18,74 @@ from sim.scenario import Scenario, load_text
 from sim.scenario.files import read_scenario
 from sim.scenario.gallery import gallery, locate, plugins_of
 
-AGAIN_S = 2.0
-"""A file with a mistake is read again after this time: the mistake may stand in an included file that is new, and only
-files that were read without a mistake are watched."""
+RETRY_S = 2.0
+"""Seconds after which an invalid file is read again. The error may be in a newly included file, and only files from the
+last valid version are watched."""
 DATA = re.compile(r"[^\s\"'(){}\[\],]+\.(?:csv|txt|tsv|tab|dat|parquet|pq)\b", re.IGNORECASE)
-"""A file of numbers that a scenario names."""
+"""Matches the name of a data file in a scenario."""
 Stamps = dict[str, tuple[int, int, int] | None]
-"""What changes when somebody saves a file, by the file's name; None for one that is not there."""
+"""Modification time, size and inode by file name; None for a missing file."""
 
 
-class Opened:
-    """`version` counts how often there was something new to say about the file."""
+class WatchedFile:
+    """A scenario file that is reloaded on change. `version` counts the changes of its content or of its error."""
 
     def __init__(self, file: str | Path, changes: Sequence[str] = (), plugins: Sequence[Path] = ()) -> None:
-        """Raises: DsimError for a file that cannot be read, or has a mistake."""
+        """Load the file. Raises: DsimError if it is unreadable or invalid."""
         self.path = locate(file)
         self.changes, self.error, self.version = tuple(changes), "", 0
         for plugin in (*plugins_of(self.path), *plugins):
             load_plugin(plugin)
         self._reading = Lock()
-        before = self._look([self.path.name])
+        before = self._stamps([self.path.name])
         self.scenario = self._load()
-        self._read = self._seen = self._look(_files(self.scenario)) | before
+        self._read = self._seen = self._stamps(_files(self.scenario)) | before
         self._read_s = time.monotonic()
 
     @property
-    def is_of_gallery(self) -> bool:
-        """It was asked for by its name and belongs to dsim, so nothing is saved into it."""
+    def is_in_gallery(self) -> bool:
+        """Return whether the file belongs to dsim's gallery, so that nothing may be saved into it."""
         return self.path in gallery().values()
 
     @property
     def name(self) -> str:
-        """As `dsim play` takes it."""
-        return self.path.stem if self.is_of_gallery else str(self.path)
+        """Return the name or path that `dsim play` accepts for this file."""
+        return self.path.stem if self.is_in_gallery else str(self.path)
 
     def was_saved(self) -> bool:
-        """Is there something new to read? To be asked again and again: a file that still changes has to settle."""
-        before, self._seen = self._seen, self._look(self._read)
-        is_due = bool(self.error) and time.monotonic() - self._read_s > AGAIN_S
+        """Return whether there is a new version to read. Poll it: a file that is still changing must settle first."""
+        before, self._seen = self._seen, self._stamps(self._read)
+        is_due = bool(self.error) and time.monotonic() - self._read_s > RETRY_S
         return before == self._seen and (is_due or self._seen != self._read)
 
     def read(self) -> None:
-        """Read the file anew, and count `version` on if that changes anything. Threads may do so at the same time."""
+        """Reload the file, and increment `version` if anything changed. This is thread-safe."""
         with self._reading:
             self._read_anew()
 
     def _read_anew(self) -> None:
-        error, scenario, before = self.error, self.scenario, self._look(self._read)
+        error, scenario, before = self.error, self.scenario, self._stamps(self._read)
         try:
             found, self.error = self._load(), ""
             if (found.files, found.models) != (scenario.files, scenario.models):
                 self.scenario = found
-        except DsimError as mistake:
-            self.error = str(mistake)
-        self._read = self._seen = self._look(_files(self.scenario)) | before
+        except DsimError as problem:
+            self.error = str(problem)
+        self._read = self._seen = self._stamps(_files(self.scenario)) | before
         self._read_s = time.monotonic()
         self.version += self.error != error or self.scenario is not scenario
 
     def _load(self) -> Scenario:
         if not self.path.exists():
-            raise DsimError(f"{self.path}: was deleted or renamed; the page goes on when it is there again")
+            raise DsimError(f"{self.path}: was deleted or renamed; the page continues when it is back")
         return load_text(read_scenario(self.path), str(self.path), self.changes, folder=self.path.parent)
 
-    def _look(self, names: Iterable[str]) -> Stamps:
+    def _stamps(self, names: Iterable[str]) -> Stamps:
         return {name: _stamp(self.path.parent / name) for name in names}
 
 
 def _files(scenario: Scenario) -> Iterator[str]:
-    """All that were read, by their paths relative to the scenario's folder."""
+    """Yield the paths of all files that the scenario reads, relative to its folder."""
     for name, text in scenario.files.items():
         yield name
         yield from (str(Path(name).parent / data) for data in DATA.findall(text))

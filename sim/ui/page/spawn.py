@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 PROCESSES = 2
 AHEAD = 1 if (os.cpu_count() or 1) <= PROCESSES else PROCESSES
-"""So many start with the server, which needs a core too."""
+"""Number of worker processes that start together with the server, which needs a core too."""
 START = (
     "import sys; sys.path[:] = {path!r}; from sim.core.startup import hurry; hurry(); "
     "from sim.ui.page.worker import main; main()"
@@ -19,13 +19,13 @@ _ahead: list[subprocess.Popen[bytes]] = []
 
 
 def spawn() -> subprocess.Popen[bytes]:
-    """One that was started ahead, or a new one."""
+    """Return a worker process that was started in advance, or a new one."""
     return _ahead.pop() if _ahead else _new()
 
 
 @contextmanager
 def spawned_ahead() -> Iterator[None]:
-    """Meanwhile they import the simulator, as the server does. Those that nobody has taken are ended."""
+    """Start worker processes early, so that they import the simulator while the server does. Unused ones are killed."""
     _ahead.extend(_new() for _ in range(AHEAD))
     try:
         yield
@@ -36,6 +36,6 @@ def spawned_ahead() -> Iterator[None]:
 
 
 def _new() -> subprocess.Popen[bytes]:
-    """In a session of its own, where Ctrl-C does not reach it."""
+    """Start a worker process in its own session, so that Ctrl-C does not reach it."""
     command = [sys.executable, "-c", START.format(path=sys.path)]
     return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)

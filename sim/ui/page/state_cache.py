@@ -1,4 +1,4 @@
-"""What is known of a file as it is: the states that were asked for with their runs, the knobs, the warm-up."""
+"""The cache for one version of the scenario file: requested states with their runs, the knobs and the warm-up."""
 
 from __future__ import annotations
 
@@ -24,72 +24,74 @@ from sim.ui.page.workers import Watch, Workers
 State = dict[str, Any]
 
 MOST_WINDOWS = 600
-"""As many as a file has that does not say how long a window is. What a fault did, and how long a machine was full, is
-counted in windows: with longer ones the page would say something else than the terminal."""
+"""Maximum number of windows, equal to the default of a file. Fault impact and saturation time are measured in windows,
+so longer ones would make the page disagree with the terminal."""
 LATEST, MOST_SCOPES = 6, 10_000
-"""So many answers stay in memory whatever they take, and others while their runs have no more scopes: about 300 MB."""
+"""The latest entries are always kept; older ones only while all runs have at most this many scopes (about 300 MB)."""
 
 
 @dataclass(eq=False)
-class Shared(Seen):
-    """Several tabs may ask for the same: then one simulates, and the others wait."""
+class CachedState(Seen):
+    """A state's results, shared between tabs: one tab simulates while the others wait."""
 
     growing: asyncio.Lock = field(default_factory=asyncio.Lock)
     watching: list[Watch] = field(default_factory=list)
-    """Those who wait for its first run."""
+    """Callbacks of the tabs that are waiting for its first run."""
 
 
-class Known:
-    """Of one reading of the file; `before` is the one before it. What takes a while is done once, in a thread."""
+class StateCache:
+    """Cached results for one version of the file; `before` is the previous version's. Slow work runs once, in a
+    thread."""
 
-    def __init__(self, scenario: Scenario, workers: Workers, before: Known | None = None) -> None:
+    def __init__(self, scenario: Scenario, workers: Workers, before: StateCache | None = None) -> None:
         self.scenario, self._workers, self._before = scenario, workers, before
         if before:
             before._before = None  # two are enough
         self._tasks: dict[str, asyncio.Task[Any]] = {}
         self._matter: dict[str, list[Knob]] = {}
 
-    async def find(self, state: State) -> Shared:
-        """A state with what was simulated of it. Raises: DsimError where it is none that can run."""
-        found: Shared = await self._once(_name(state), lambda: _look_up(self.scenario, state))
+    async def find(self, state: State) -> CachedState:
+        """Return a state with the runs that it has so far. Raises: DsimError if the state is invalid."""
+        found: CachedState = await self._once(_cache_key(state), lambda: _new_state(self.scenario, state))
         if found.model.run.warmup_auto:
             found.warmup = await self._find_warmup()
             found.model = replace(found.model, run=final_plan(found.model.run, found.warmup))
         is_new = not found.runs and not found.growing.locked()
         if is_new and (was := self._recall_before(found)) and was.model == found.model:
-            found.runs += was.runs  # the edit had nothing to do with it
+            found.runs += was.runs  # the edit did not affect this state
         return found
 
-    def as_it_was(self, now: Shared) -> Shared | None:
-        """The same state before the file was edited, if that changed it."""
+    def as_it_was(self, now: CachedState) -> CachedState | None:
+        """Return the same state before the file was edited, or None if the edit did not change it."""
         was = self._recall_before(now)
         return was if was and was.model != now.model else None
 
-    def _recall_before(self, now: Shared) -> Shared | None:
-        task = self._before._tasks.get(_name(now.state)) if self._before else None
+    def _recall_before(self, now: CachedState) -> CachedState | None:
+        task = self._before._tasks.get(_cache_key(now.state)) if self._before else None
         return None if task is None else _result(task)
 
     async def knobs(self, variant: str, sliders: Mapping[str, int]) -> list[Knob]:
-        """`sliders` were added by hand: keys, each with the place of a number in its value. They come first."""
+        """Return a variant's knobs. User-added `sliders` come first; they map keys to the index of a number in the
+        value."""
         known: list[Knob] = await self._once(f"knobs of {variant}", lambda: knobs(self.scenario, variant))
         if variant in self._matter:
             known = knobs(self.scenario, variant, self._matter[variant])
         made = [
-            await self._once(f"slider of {variant} {of}", partial(slider, self.scenario, variant, *of))
-            for of in sliders.items()
+            await self._once(f"slider of {variant} {item}", partial(slider, self.scenario, variant, *item))
+            for item in sliders.items()
         ]
         added = {knob["key"]: knob for knob in made if knob}
         return [*added.values(), *(knob for knob in known if not overlaps_any(knob["key"], added))]
 
     async def probe(self, variant: str) -> bool:
-        """Look for more knobs when all else is done, once for each variant; tells whether there are any."""
+        """Probe a variant for more knobs, once, and return whether any were found."""
         if variant in self._matter:
             return False
         self._matter[variant] = await probe(self.scenario, variant, self._workers.more)
         return bool(self._matter[variant])
 
     async def _find_warmup(self) -> Warmup:
-        """The same for all states, so that they stay comparable: that of the baseline's first run."""
+        """Return the warm-up of the baseline's first run. All states use it, so that they stay comparable."""
 
         async def run_pilot() -> Run:
             model = self.scenario.resolve(self.scenario.baseline)
@@ -103,7 +105,7 @@ class Known:
     async def _once(self, name: str, work: Callable[[], Any]) -> Any:
         task = self._tasks.pop(name, None) or asyncio.create_task(asyncio.to_thread(work))
         self._tasks[name] = task  # the latest comes last
-        scopes = {name: _scopes(task) for name, task in self._tasks.items()}
+        scopes = {name: _memory_cost(task) for name, task in self._tasks.items()}
         for oldest in list(scopes)[:-LATEST]:
             if sum(scopes.values()) > MOST_SCOPES:
                 del self._tasks[oldest], scopes[oldest]
@@ -111,27 +113,27 @@ class Known:
 
 
 def for_page(model: Model) -> Model:
-    """Without more windows than a page can draw; rows of requests are not written."""
+    """Return the model with no more windows than the page can draw, and with request recording off."""
     plan = model.run
     return replace(model, run=replace(plan, window_s=max(plan.window_s, plan.duration_s / MOST_WINDOWS), record="none"))
 
 
-def _name(state: State) -> str:
+def _cache_key(state: State) -> str:
     return json.dumps(state, sort_keys=True)
 
 
-def _look_up(scenario: Scenario, state: State) -> Shared:
+def _new_state(scenario: Scenario, state: State) -> CachedState:
     found, variant = scenario_of_state(scenario, state), state["variant"]
     model, given = for_page(found.resolve(variant)), found.forms[variant].given
-    return Shared(state, model, [], [], given=given, outlook=outlook_if_shown(found, variant))
+    return CachedState(state, model, [], [], given=given, outlook=outlook_if_shown(found, variant))
 
 
-def _result(task: asyncio.Task[Any]) -> Shared | None:
+def _result(task: asyncio.Task[Any]) -> CachedState | None:
     is_there = task.done() and not task.cancelled() and not task.exception()
-    return task.result() if is_there and isinstance(task.result(), Shared) else None
+    return task.result() if is_there and isinstance(task.result(), CachedState) else None
 
 
-def _scopes(task: asyncio.Task[Any]) -> int:
-    """How much a state holds in memory; a model without runs counts too, as a slider leaves many."""
+def _memory_cost(task: asyncio.Task[Any]) -> int:
+    """Return a measure of a cached state's memory use. A model without runs counts too, since sliders leave many."""
     found = _result(task)
     return len(found.model.nodes) + sum(len(run.scopes) for run in found.runs) if found else 0

@@ -1,4 +1,4 @@
-"""What happened in each window of a run: to all traffic, and in each cell of the system."""
+"""Time series of a run for the page: for all traffic, and for each cell of the layout."""
 
 from __future__ import annotations
 
@@ -18,59 +18,67 @@ from sim.ui.page.structure import Structure
 Figures = dict[str, Any]
 DIGITS = 3
 DECIMALS = 2
-"""Of what cells hold: a hundredth of a request, a percent of their capacity."""
-NO_ANSWER = -1
-"""Stands for a quantile among the requests that failed: they are infinitely slow."""
+"""Decimals of the cells' values: hundredths of a request, and percent of utilization."""
+INFINITE = -1
+"""Marks a quantile that falls among failed requests, which count as infinitely slow."""
 
 
-def course(windows: Series, window_s: float) -> Figures:
-    """All sources together: requests that came, and what became of those that ended; `each`: those that came, by
-    source. With several sources, quantiles are those of the slowest in each window."""
+def traffic_series(windows: Series, window_s: float) -> Figures:
+    """Return the arrivals, outcomes and latency quantiles of all traffic per window; `each` has the arrivals by class.
+
+    With several classes, each quantile is that of the slowest class in the window.
+    """
     sources = next((block for block in windows.blocks if block.kind == "source"), None)
     if sources is None:
         nothing: Figures = {name: [] for name in (*_COUNTS, *_QUANTILES)}
         return {"starts_s": [], "window_s": window_s, **nothing, "each": {}}
-    of = sources.columns
-    counts = {"offered": of["offered"], "good": of["good"], "late": of["ok"] - of["good"], "failed": of["failed"]}
+    columns = sources.columns
+    counts = {
+        "offered": columns["offered"],
+        "good": columns["good"],
+        "late": columns["ok"] - columns["good"],
+        "failed": columns["failed"],
+    }
     return {
-        "starts_s": _short(windows.start_s),
+        "starts_s": _compact(windows.start_s),
         "window_s": window_s,
         **{name: np.sum(values, axis=1).astype(int).tolist() for name, values in counts.items()},
-        "p50_s": _short(np.fmax.reduce(_medians(of), axis=1)),
-        "p99_s": _short(np.fmax.reduce(of["p99_s"], axis=1)),
-        "each": dict(zip(sources.names, of["offered"].T.astype(int).tolist(), strict=True)),
+        "p50_s": _compact(np.fmax.reduce(_medians(columns), axis=1)),
+        "p99_s": _compact(np.fmax.reduce(columns["p99_s"], axis=1)),
+        "each": dict(zip(sources.names, columns["offered"].T.astype(int).tolist(), strict=True)),
     }
 
 
 _COUNTS, _QUANTILES = ("offered", "good", "late", "failed"), ("p50_s", "p99_s")
 
 
-def _medians(of: Mapping[str, np.ndarray]) -> np.ndarray:
-    """By window and source. The median of a single request is its own time."""
-    alone = np.where(of["ok"] == 1, of["latency_mean_s"], math.inf)
-    medians: np.ndarray = np.where(of["ok"] + of["failed"] == 1, alone, of["p50_s"])
+def _medians(columns: Mapping[str, np.ndarray]) -> np.ndarray:
+    """Return the median latency by window and class; for a single request, it is that request's latency."""
+    alone = np.where(columns["ok"] == 1, columns["latency_mean_s"], math.inf)
+    medians: np.ndarray = np.where(columns["ok"] + columns["failed"] == 1, alone, columns["p50_s"])
     return medians
 
 
-def good(run: Run) -> list[int]:
-    """Requests answered in time, a window each."""
-    counts: list[int] = course(run.windows, 0.0)["good"]
+def good_series(run: Run) -> list[int]:
+    """Return the number of requests that succeeded in time in each window."""
+    counts: list[int] = traffic_series(run.windows, 0.0)["good"]
     return counts
 
 
 def flows(run: Run) -> list[Figures]:
-    """For the arrows of the picture."""
+    """Return the calls and failures per window for each arrow of the diagram."""
     return [
-        {"from": of.caller, "to": of.callee, "by_source": of.by_source, "tries": round(of.tries)}
-        | {"calls": of.calls.tolist(), "failed": of.failed.tolist()}
-        for of in flows_of(run)
+        {"from": flow.caller, "to": flow.callee, "by_source": flow.by_source, "tries": round(flow.tries)}
+        | {"calls": flow.calls.tolist(), "failed": flow.failed.tolist()}
+        for flow in flows_of(run)
     ]
 
 
-def cells(run: Run, system: Structure, out: Mapping[str, Sequence[Span]]) -> Figures:
-    """By cell and window: requests there, those that wait, and how busy its running instances are.
+def cell_series(run: Run, system: Structure, out: Mapping[str, Sequence[Span]]) -> Figures:
+    """Return each cell's requests in flight, queued requests and utilization per window.
 
-    Args: out: when instances were down or off.
+    Args:
+        out: the spans in which each instance was down or off; utilization counts only running instances.
     """
     cell_of = {name: number for number, cell in enumerate(system.cells) for name in cell.instances}
     shape = (len(run.windows), len(system.cells))
@@ -95,14 +103,14 @@ def cells(run: Run, system: Structure, out: Mapping[str, Sequence[Span]]) -> Fig
 
 
 def _add(found: Mapping[str, np.ndarray], block: Block, places: Sequence[int]) -> None:
-    """Add the columns of things to those of their cells. A queue without consumers has no utilization."""
+    """Add a block's columns to the totals of their cells. A queue without consumers has no utilization."""
     for name, total in found.items():
         if name in block.columns:
             np.add.at(total.T, places, np.nan_to_num(block.columns[name].T))
 
 
 def _share_within(run: Run, spans: Iterable[Span]) -> np.ndarray:
-    """Which share of each window lies within these spans."""
+    """Return the fraction of each window that lies within the spans."""
     start_s = run.windows.start_s
     end_s = np.append(start_s[1:], max(run.end_s, start_s[-1] + 1e-9)) if len(start_s) else start_s
     within_s = np.zeros(len(start_s))
@@ -113,14 +121,14 @@ def _share_within(run: Run, spans: Iterable[Span]) -> np.ndarray:
 
 
 def _rounded(values: np.ndarray) -> list[list[float]]:
-    """A list for each cell."""
+    """Return the rounded values as one list per cell."""
     lists: list[list[float]] = np.round(values.T, DECIMALS).tolist()
     return lists
 
 
-def _short(values: np.ndarray) -> list[float | None]:
-    """With few digits; None for what is not known, NO_ANSWER for the infinite."""
+def _compact(values: np.ndarray) -> list[float | None]:
+    """Round values to a few significant digits, with None for nan and `INFINITE` for infinity."""
     return [
-        None if math.isnan(value) else NO_ANSWER if math.isinf(value) else float(f"{value:.{DIGITS}g}")
+        None if math.isnan(value) else INFINITE if math.isinf(value) else float(f"{value:.{DIGITS}g}")
         for value in values.tolist()
     ]

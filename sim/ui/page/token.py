@@ -15,10 +15,11 @@ def new_token() -> str:
     return secrets.token_urlsafe(16)
 
 
-def kept_token(port: int) -> str:
-    """The same for a port each time. It is kept in a file that only this user can read; if others can, it is replaced.
+def persistent_token(port: int) -> str:
+    """Return a token that stays the same for a port. It is stored in a private file, and replaced if others can read
+    it.
 
-    Raises: OSError where it cannot be kept, RuntimeError for a user without a home.
+    Raises: OSError if it cannot be stored, RuntimeError if the user has no home folder.
     """
     file = cache_root() / "addresses" / str(port)
     with suppress(OSError, UnicodeError):
@@ -32,6 +33,6 @@ def kept_token(port: int) -> str:
 
 
 def _is_private(file: Path) -> bool:
-    """Windows has no such modes; there a user's own folders are private."""
+    """Return whether only this user can read the file. Windows has no such modes; its user folders are private."""
     found = file.lstat()
     return not hasattr(os, "getuid") or (found.st_uid == os.getuid() and not found.st_mode & 0o077)

@@ -1,4 +1,4 @@
-"""The values that a file has, one by one: which of them an edit changed, and a slider for any number among them."""
+"""The individual values of a scenario file: describe which ones an edit changed, and make a slider for any number."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from sim.ui.page.labels import label_of, value_label
 
 UNSIMULATED = (*TEXTS, "scenario")
 FEW = 15
-"""A whole number up to this gets a slider that goes one by one."""
+"""An integer up to this gets a slider with a step of 1."""
 _NUMBER = re.compile(r"(?<![\w.@/-])(\d[\d_]*(?:\.\d+)?(?:e-?\d+)?)( ?[a-zA-Zµ%/][a-zA-Z/]*|)(?![\w.])")
 
 
 @dataclass(frozen=True, slots=True)
-class Number:
-    """A number in the value at a key. `lognormal(mean=5ms, cv=2)` has two, at the places 0 and 1."""
+class EditableNumber:
+    """A number inside the value at a key. `lognormal(mean=5ms, cv=2)` has two, with `place` 0 and 1."""
 
     key: str
     place: int
@@ -35,7 +35,7 @@ class Number:
         return label_of(self.key) + (f": {name[1]}" if name else "")
 
     def with_amount(self, amount: str) -> str:
-        """The whole value with another number, as `--set` takes it."""
+        """Return the whole value with this number replaced, in `--set` syntax."""
         text, (start, end) = self.found.string, self.found.span(1)
         other = text[:start] + amount + text[end:]
         return other if self.found[0] == text else written(other)
@@ -44,36 +44,43 @@ class Number:
         return {"key": self.key, "place": self.place, "label": self.label, "value": value_label("", self.found[0])}
 
 
-def numbers(scenario: Scenario, variant: str) -> list[Number]:
-    """All that a variant has, in the order of the file. Raises: DsimError for a variant that is none."""
+def editable_numbers(scenario: Scenario, variant: str) -> list[EditableNumber]:
+    """Return all numbers of a variant, in file order. Raises: DsimError for an unknown variant."""
     scenario.resolve(variant)
     return [
-        Number(key, place, found)
+        EditableNumber(key, place, found)
         for key, value in _leaves(scenario.forms[variant].given, ())
         for place, found in enumerate(_NUMBER.finditer(str(value)))
     ]
 
 
 def slider(scenario: Scenario, variant: str, key: str, place: int) -> Knob | None:
-    """Around the file's own number; None where the variant lacks it, or where other values change nothing."""
-    number = next((of for of in numbers(scenario, variant) if (of.key, of.place) == (key, place)), None)
+    """Return a slider around a number of the file, or None if the variant lacks it or other values change nothing."""
+    number = next(
+        (entry for entry in editable_numbers(scenario, variant) if (entry.key, entry.place) == (key, place)), None
+    )
     if number is None:
         return None
     own, unit = number.found.groups()
     try:
-        around = read_range(key, _around(Decimal(own), unit.strip()), fine=True)
+        around = read_range(key, _range_around(Decimal(own), unit.strip()), fine=True)
     except (ArithmeticError, ValueError):  # a number such as 1e999
         return None
-    amounts = dict(sorted(({of: f"{of:.12g}" for of in around.numbers} | {float(own): own}).items()))
+    amounts = dict(sorted(({value: f"{value:.12g}" for value in around.numbers} | {float(own): own}).items()))
     values = {number.with_amount(text): value_label("", text + unit) for text in amounts.values()}
     knob = knob_of(scenario, variant, Range(key, tuple(values), tuple(amounts)), "added", number.label)
     if knob is None:
         return None
-    return {**knob, "positions": [{**of, "label": values.get(of["value"], of["label"])} for of in knob["positions"]]}
+    return {
+        **knob,
+        "positions": [
+            {**position, "label": values.get(position["value"], position["label"])} for position in knob["positions"]
+        ],
+    }
 
 
-def _around(own: Decimal, unit: str) -> str:
-    """A range without the unit: from a tenth to ten times, but for shares and small counts."""
+def _range_around(own: Decimal, unit: str) -> str:
+    """Return a unitless range from a tenth to ten times the number, with special cases for shares and small counts."""
     is_whole = not unit and own.as_tuple().exponent == 0
     if unit == "%" and (own == 0 or 10 <= own <= 100):
         return "0..100"
@@ -85,7 +92,7 @@ def _around(own: Decimal, unit: str) -> str:
 
 
 def edits(before: Any, now: Any, path: tuple[str, ...] = ()) -> Iterator[str]:
-    """How two trees of a variant differ: `CPU time of api: 5 ms → 8 ms`."""
+    """Yield the differences between two trees of a variant: `CPU time of api: 5 ms → 8 ms`."""
     if before == now or (path and path[0] in UNSIMULATED):
         return
     old, new = _entries(before), _entries(now)

@@ -23,9 +23,9 @@ from sim.scenario.resolved import plain
 from sim.ui.page.difference import MAX_LISTED_CHANGES, change_verdict, is_undecided, what_changed
 from sim.ui.page.headline import StateResults, alerts, headline, run_markers
 from sim.ui.page.incidents import Outages, degraded_instances, degraded_rows, events, fault_bands
-from sim.ui.page.request_path import moving
-from sim.ui.page.structure import Structure, system
-from sim.ui.page.time_series import cells, course, flows, good
+from sim.ui.page.request_path import animated_messages
+from sim.ui.page.structure import Structure, build_structure
+from sim.ui.page.time_series import cell_series, flows, good_series, traffic_series
 from sim.ui.page.values import edits
 
 Figures = dict[str, Any]
@@ -65,7 +65,7 @@ class Seen:
 
     @cached_property
     def system(self) -> Structure:
-        return system(self.model)
+        return build_structure(self.model)
 
     @cached_property
     def outline(self) -> Outline:
@@ -110,7 +110,7 @@ def point(
         "squares": run_markers(found),
         "lines": _lines(found, runs[view]) if fates_differ else _labelled(found.answer),
         "alerts": list(alerts(found, answer)),
-        "others": [good(other) for other in runs if other is not runs[view]] if fates_differ else [],
+        "others": [good_series(other) for other in runs if other is not runs[view]] if fates_differ else [],
         **through_time(now, now.runs[view]),
     }
 
@@ -142,8 +142,8 @@ def through_time(seen: Seen, run: Run) -> Figures:
     """What happened in one run."""
     outages = Outages(run)
     return {
-        "course": course(run.windows, seen.model.run.window_s),
-        "cells": cells(run, seen.system, outages.spans),
+        "course": traffic_series(run.windows, seen.model.run.window_s),
+        "cells": cell_series(run, seen.system, outages.spans),
         "flows": flows(run),
         "out": outages.instance_spans(),
         "down": outages.in_rows(seen.system),
@@ -153,7 +153,7 @@ def through_time(seen: Seen, run: Run) -> Figures:
         "shaded": fault_bands(run),
         "events": events(run),
         "stopped": run.stopped or "",
-        **moving(run.sample, seen.system),
+        **animated_messages(run.sample, seen.system),
     }
 
 
@@ -169,4 +169,4 @@ def _compared(now: Seen, other: Seen | None, replications: int, then: str, confi
 
 def growing(model: Model, windows: Series) -> Figures:
     """Of a run that goes on, from its windows so far."""
-    return {"growing": True, "course": course(windows, model.run.window_s)}
+    return {"growing": True, "course": traffic_series(windows, model.run.window_s)}

@@ -11,7 +11,7 @@ import pytest
 import sim
 from sim.experiment.capacity_range import POINT_EXECUTIONS
 from sim.experiment.execution import run_experiments
-from sim.ui.page.precomputed import Baked
+from sim.ui.page.precomputed import PrecomputedReport
 from sim.ui.report import document
 from sim.ui.report.capacity import answers
 from tests.experiment.unknowns.website import SITE, SLEEPING, SYSTEM, site
@@ -152,6 +152,6 @@ def test_notebooks_begin_with_the_range() -> None:
 
 
 def test_the_page_shows_the_range() -> None:
-    baked = Baked(site(), ["baseline"])
-    baked.bake_variants(lambda groups, finish: run_experiments(groups, finish, 1))
+    baked = PrecomputedReport(site(), ["baseline"])
+    baked.simulate_variants(lambda groups, finish: run_experiments(groups, finish, 1))
     assert baked.states[0]["point"]["outlook"].startswith(f"It {RANGE}")

@@ -11,9 +11,9 @@ from typing import Any
 
 from starlette.types import ASGIApp, Message
 
-from sim.ui.page.server import Server
-from sim.ui.page.session import Session
-from sim.ui.page.source_file import Opened
+from sim.ui.page.server import PageServer
+from sim.ui.page.session import PageSession
+from sim.ui.page.source_file import WatchedFile
 
 TOKEN, PORT = "secret", 8000
 
@@ -34,7 +34,7 @@ class Tab:
     """`gone` closes it."""
 
     app: ASGIApp
-    session: Session
+    session: PageSession
     gone: asyncio.Event = field(default_factory=asyncio.Event)
 
     async def get(self, path: str, **headers: str) -> Answer:
@@ -76,8 +76,8 @@ class Tab:
 @asynccontextmanager
 async def opened(file: Any, workers: Any) -> AsyncIterator[Tab]:
     """The page of a file, from its start to its end."""
-    session = Session(Opened(file), workers)
-    app = Server(session).app(TOKEN, PORT)
+    session = PageSession(WatchedFile(file), workers)
+    app = PageServer(session).app(TOKEN, PORT)
     messages: asyncio.Queue[Message] = asyncio.Queue()
     ready = asyncio.Event()
 

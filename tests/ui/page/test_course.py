@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from sim.engine import simulate
 from sim.scenario import load_text
-from sim.ui.page.structure import system
-from sim.ui.page.time_series import cells, flows
+from sim.ui.page.structure import build_structure
+from sim.ui.page.time_series import cell_series, flows
 from tests.ui.page.systems import STOREFRONT
 
 TEXT = """
@@ -30,5 +30,5 @@ def test_flows_count_the_calls_between_two_services_and_their_tries() -> None:
 
 def test_all_cells_are_busy_by_a_share_also_a_broker_with_dead_letters() -> None:
     model = load_text(TEXT, "s.yaml").resolve("baseline")
-    busy = cells(simulate(model), system(model), {})["busy"]
+    busy = cell_series(simulate(model), build_structure(model), {})["busy"]
     assert all(0.0 <= share <= 1.0 for cell in busy for share in cell)

@@ -15,8 +15,8 @@ from sim.engine.observed.traces import MOST_SHOWN, Traced, Tracing
 from sim.experiment.live import follow
 from sim.scenario import load_text
 from sim.ui.page.critical_path import CriticalPath
-from sim.ui.page.request_path import _spans, around, journey, moving
-from sim.ui.page.structure import system
+from sim.ui.page.request_path import _spans, animated_messages, request_trace, tracing_for_window
+from sim.ui.page.structure import build_structure
 from tests.kernel.fingerprint import everything
 from tests.ui.page.systems import tree
 
@@ -71,7 +71,11 @@ def test_the_parts_of_the_time_add_up(tmp_path_factory: pytest.TempPathFactory) 
 
 def test_the_sentence_says_where_the_time_went(shop: Traced) -> None:
     line = traced(LINE)
-    told = [journey(shop, 2.0, 2.0, False), journey(shop, 9.0, 2.0, True), journey(line, 2.0, 2.0, True)]
+    told = [
+        request_trace(shop, 2.0, 2.0, False),
+        request_trace(shop, 9.0, 2.0, True),
+        request_trace(line, 2.0, 2.0, True),
+    ]
     assert [one["sentence"] for one in told] == [
         "Answered after 46.0 ms: 30.0 ms of it being processed in price-1 and 10.0 ms being processed in cart-2.",
         "Failed after 403 ms (timed out waiting for cart): nearly all of it waiting for cart-2, which was dead. "
@@ -81,7 +85,7 @@ def test_the_sentence_says_where_the_time_went(shop: Traced) -> None:
 
 
 def test_the_way_has_the_times_of_the_trace(shop: Traced) -> None:
-    way = journey(shop, 9.0, 2.0, True)
+    way = request_trace(shop, 9.0, 2.0, True)
     assert (way["source"], way["outcome"], way["took_s"], way["faults"]) == ("users", "error", 0.403, ["back-2 dies"])
     columns = ("parent", "who", "attempt", "outcome", "sent_s", "arrived_s", "begun_s", "ended_s", "back_s")
     assert [tuple(span[name] for name in columns) for span in way["spans"]] == [
@@ -92,22 +96,22 @@ def test_the_way_has_the_times_of_the_trace(shop: Traced) -> None:
 
 
 def test_a_window_without_requests_says_so(shop: Traced) -> None:
-    assert journey(shop, 100.0, 2.0, True)["error"].startswith("no request ended between 100 s and 102 s")
+    assert request_trace(shop, 100.0, 2.0, True)["error"].startswith("no request ended between 100 s and 102 s")
 
 
 def test_a_shorter_run_shows_the_same_way(shop: Traced) -> None:
     """A click on the curve simulates up to there, and traces what it needs."""
     model = load_text(SHOP, "shop.yaml").resolve("baseline")
-    run = simulate(model, tracing=around(model, 9.0, 2.0))
+    run = simulate(model, tracing=tracing_for_window(model, 9.0, 2.0))
     assert run.traced is not None and run.stopped_at_s == 13.0
-    assert journey(run.traced, 9.0, 2.0, True) == journey(shop, 9.0, 2.0, True)
+    assert request_trace(run.traced, 9.0, 2.0, True) == request_trace(shop, 9.0, 2.0, True)
 
 
 def test_every_message_moves(shop: Traced) -> None:
     """From its caller to where it was sent, when it was sent."""
     model = load_text(SHOP, "shop.yaml").resolve("baseline")
-    found = moving(shop.fewer(), system(model))
-    cells, messages, spans = system(model).cells, found["messages"], shop.spans
+    found = animated_messages(shop.fewer(), build_structure(model))
+    cells, messages, spans = build_structure(model).cells, found["messages"], shop.spans
     names = [cell.instances[0] for cell in cells]
     routes = [(start if isinstance(start, str) else names[start], names[end]) for start, end in messages["routes"]]
     moved = [routes[route] for route in messages["route"]]
@@ -133,7 +137,7 @@ def test_a_sample_shows_every_machine() -> None:
     """Callers that take turns would send each 48th request to the same machine."""
     model = sim.load("quickstart").resolve("monolith")
     run = simulate(replace(model, run=replace(model.run, duration_s=30.0)), tracing=sample_of(model))
-    shown = Counter(moving(run.traced.fewer(), system(model))["messages"]["route"])
+    shown = Counter(animated_messages(run.traced.fewer(), build_structure(model))["messages"]["route"])
     assert len(shown) == 4 and min(shown.values()) > 0.8 * max(shown.values())
 
 

@@ -12,7 +12,7 @@ import pytest
 from sim.engine.observed.series import Block, Series
 from sim.ui.page.incidents import Outages
 from sim.ui.page.structure import Cell
-from sim.ui.page.time_series import cells, course
+from sim.ui.page.time_series import cell_series, traffic_series
 from sim.ui.page.view_data import Seen, growing, point
 from tests.ui.page.seen import WINDOWS, seen
 
@@ -59,7 +59,7 @@ def test_shapes(name: str, variant: str) -> None:
 
 def test_the_course_adds_up_to_what_was_measured() -> None:
     of = seen("concurrency-models", "goroutines", {"run.duration": "20s", "run.warmup": "4s"})
-    run, found = of.runs[0], course(of.runs[0].windows, 0.4)
+    run, found = of.runs[0], traffic_series(of.runs[0].windows, 0.4)
     scopes = [scope for scope in run.scopes if scope.kind == "source"]
     assert len(scopes) == 2
     measured = {name: sum(found[name][10:]) for name in ("offered", "good", "late", "failed")}
@@ -73,7 +73,7 @@ def test_the_course_adds_up_to_what_was_measured() -> None:
 
 def test_a_single_request_is_its_own_median() -> None:
     rare = seen("map-reduce", "one_slow", {"run.duration": "100s", "run.warmup": "0s"})
-    found = course(rare.runs[0].windows, 2.0)
+    found = traffic_series(rare.runs[0].windows, 2.0)
     ended = [sum(counts) for counts in zip(found["good"], found["late"], found["failed"], strict=True)]
     assert set(ended) == {0, 1}
     assert [median is not None for median in found["p50_s"]] == [count == 1 for count in ended]
@@ -97,7 +97,7 @@ def test_instances_that_are_off_are_not_idle() -> None:
     run = of.runs[0]
     instances = tuple(name for cell in of.system.cells for name in cell.instances)
     together = replace(of.system, rows=of.system.rows[:1], cells=(Cell(0, 0, instances, len(instances) - 2),))
-    (busy,) = cells(run, together, Outages(run).spans)["busy"]
+    (busy,) = cell_series(run, together, Outages(run).spans)["busy"]
     uses = [columns["utilization"][0] for _, columns in run.windows.of("instance")]
     assert busy[0] == pytest.approx(sum(uses) / 2, abs=0.01)
 

@@ -23,7 +23,7 @@ from sim.experiment.store import load_results
 from sim.scenario import Scenario, load_text
 from sim.scenario.ranges import read_ranges
 from sim.ui.page import bundle
-from sim.ui.page.precomputed import Baked, scenario_of
+from sim.ui.page.precomputed import PrecomputedReport, scenario_of
 from sim.ui.page.report import report
 from sim.ui.page.simplified import all_simplifications, simplified
 from sim.ui.page.state_cache import for_page
@@ -43,10 +43,10 @@ variants:
 RUN = partial(run_experiments, workers=1)
 
 
-def baked(scenario: Scenario, *over: str) -> tuple[Baked, str]:
-    found = Baked(scenario, scenario.variants, read_ranges(over) if over else ())
-    results = results_of(scenario, found.bake_variants(RUN), 1.0)
-    found.bake_positions(RUN)
+def baked(scenario: Scenario, *over: str) -> tuple[PrecomputedReport, str]:
+    found = PrecomputedReport(scenario, scenario.variants, read_ranges(over) if over else ())
+    results = results_of(scenario, found.simulate_variants(RUN), 1.0)
+    found.simulate_positions(RUN)
     return found, report(found, results, "dsim report tiny.yaml")
 
 
@@ -57,11 +57,11 @@ def held(html: str) -> Any:
 
 
 @pytest.fixture(scope="module")
-def tiny() -> tuple[Baked, str]:
+def tiny() -> tuple[PrecomputedReport, str]:
     return baked(load_text(TEXT, "tiny.yaml"), "run.load=50%..150%:3", "traffic.users.timeout=[1s, 20ms]")
 
 
-def test_every_position_is_what_a_fresh_run_says(tiny: tuple[Baked, str]) -> None:
+def test_every_position_is_what_a_fresh_run_says(tiny: tuple[PrecomputedReport, str]) -> None:
     of, html = tiny
     states = held(html)["states"]
     assert len(states) == 2 * 3 * 2
@@ -76,13 +76,13 @@ def test_every_position_is_what_a_fresh_run_says(tiny: tuple[Baked, str]) -> Non
             assert entry["point"][name] == expected[name], (state, name)
 
 
-def test_it_says_what_a_change_does(tiny: tuple[Baked, str]) -> None:
+def test_it_says_what_a_change_does(tiny: tuple[PrecomputedReport, str]) -> None:
     first, second, *_ = held(tiny[1])["states"]
     assert first["changed"]["1"]["verdict"] != second["changed"]["0"]["verdict"]
     assert second["point"]["against_file"]["text"] == second["changed"]["0"]["text"]
 
 
-def test_other_runs_and_single_requests_are_there(tiny: tuple[Baked, str]) -> None:
+def test_other_runs_and_single_requests_are_there(tiny: tuple[PrecomputedReport, str]) -> None:
     entry = held(tiny[1])["states"][0]
     shown = {str(entry["point"]["view"]), *entry["others"]}
     assert shown == set("012345")
@@ -91,7 +91,7 @@ def test_other_runs_and_single_requests_are_there(tiny: tuple[Baked, str]) -> No
     assert entry["journeys"]["slow"][2]["took_s"] > entry["journeys"]["typical"][2]["took_s"]
 
 
-def test_it_is_one_file_without_a_network(tiny: tuple[Baked, str]) -> None:
+def test_it_is_one_file_without_a_network(tiny: tuple[PrecomputedReport, str]) -> None:
     html = tiny[1]
     assert "default-src 'none'" in html
     assert not re.search(r"\b(?:src|href)=\"(?!data:)", html)
@@ -99,7 +99,7 @@ def test_it_is_one_file_without_a_network(tiny: tuple[Baked, str]) -> None:
     assert "<b>one</b>" not in html
 
 
-def test_the_same_scenario_gives_the_same_report(tiny: tuple[Baked, str]) -> None:
+def test_the_same_scenario_gives_the_same_report(tiny: tuple[PrecomputedReport, str]) -> None:
     again = baked(load_text(TEXT, "tiny.yaml"))
     assert held(again[1])["states"][0]["point"] == held(tiny[1])["states"][0]["point"]
 
@@ -155,7 +155,7 @@ def test_words_of_simplifications_are_those_of_the_language() -> None:
 def test_a_range_that_makes_no_slider_is_refused(over: str, told: str) -> None:
     scenario = load_text(TEXT, "tiny.yaml")
     with pytest.raises(DsimError, match=re.escape(told)):
-        Baked(scenario, scenario.variants, read_ranges([over]))
+        PrecomputedReport(scenario, scenario.variants, read_ranges([over]))
 
 
 def test_names_prose_and_keys_of_other_features_list_no_simplification() -> None:

@@ -15,9 +15,9 @@ from sim.engine import Run, simulate
 from sim.model import Model
 from sim.scenario import load_text
 from sim.ui.cli import app
-from sim.ui.page.session import Wish
-from sim.ui.page.source_file import Opened
-from sim.ui.page.state_cache import Known, for_page
+from sim.ui.page.session import Query
+from sim.ui.page.source_file import WatchedFile
+from sim.ui.page.state_cache import StateCache, for_page
 from sim.ui.page.worker import simulated
 from tests.ui.page.browser import Tab, opened
 
@@ -237,7 +237,7 @@ def test_the_first_run_begins_before_anybody_asks(file: Path, variant: str, runs
     async def come_late(tab: Tab) -> None:
         while not workers.ended:
             await asyncio.sleep(0.01)
-        lines = tab.session.ask("tab", Wish({**ONE, "variant": variant}))
+        lines = tab.session.ask("tab", Query({**ONE, "variant": variant}))
         async for line in lines:
             if line.get("runs") == 3:
                 break
@@ -248,7 +248,7 @@ def test_the_first_run_begins_before_anybody_asks(file: Path, variant: str, runs
     visit(file, lambda tab: asyncio.wait_for(come_late(tab), 60), workers)
 
 
-def settle(page: Opened) -> int:
+def settle(page: WatchedFile) -> int:
     """As the server does it, without its pauses."""
     for _ in range(3):
         if page.was_saved():
@@ -257,7 +257,7 @@ def settle(page: Opened) -> int:
 
 
 def test_the_page_goes_on_while_the_file_has_a_mistake(file: Path) -> None:
-    page = Opened(file)
+    page = WatchedFile(file)
     assert settle(page) == 0
     file.write_text(TINY.replace("cpu", "cpuu"))
     assert settle(page) == 1
@@ -271,7 +271,7 @@ def test_the_page_goes_on_while_the_file_has_a_mistake(file: Path) -> None:
 
 
 def test_a_deleted_file_is_told_and_waited_for(file: Path) -> None:
-    page = Opened(file)
+    page = WatchedFile(file)
     file.unlink()
     settle(page)
     assert "deleted or renamed" in page.error
@@ -305,9 +305,9 @@ def test_no_run_counts_twice_after_an_edit(file: Path) -> None:
     """Another tab may still simulate the old file when the first run of the new one goes on."""
 
     async def ask() -> None:
-        scenario = Opened(file).scenario
-        before = Known(scenario, Here())  # type: ignore[arg-type]
-        was, now = await before.find(ONE), Known(scenario, Here(), before)  # type: ignore[arg-type]
+        scenario = WatchedFile(file).scenario
+        before = StateCache(scenario, Here())  # type: ignore[arg-type]
+        was, now = await before.find(ONE), StateCache(scenario, Here(), before)  # type: ignore[arg-type]
         found = await now.find(ONE)
         async with found.growing:
             was.runs.append(simulate(was.model))
@@ -321,7 +321,7 @@ def test_included_files_are_watched(file: Path) -> None:
     part = file.with_name("part.yaml")
     part.write_text("services: {api: {cpu: 1ms}}\n")
     file.write_text("scenario: tiny\ninclude: part.yaml\ntraffic: {users: {to: api, arrivals: poisson(50/s)}}\n")
-    page = Opened(file)
+    page = WatchedFile(file)
     part.write_text("services: {api: {cpu: 2ms}}\n")
     assert settle(page) == 1
 
@@ -330,7 +330,7 @@ def test_files_of_numbers_are_watched(file: Path) -> None:
     times = file.with_name("times.csv")
     times.write_text("5\n")
     file.write_text(TINY.replace("exponential(5ms)", "{empirical: {file: times.csv, unit: ms}}"))
-    page = Opened(file)
+    page = WatchedFile(file)
     before = page.scenario.resolve("one")
     times.write_text("50\n")
     assert settle(page) == 1

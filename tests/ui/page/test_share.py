@@ -18,7 +18,7 @@ from sim.ui.page import link, token
 from sim.ui.page.link import LinkContent, LinkedSource, read_link
 from sim.ui.page.patch import save_faults
 from sim.ui.page.sequential_comparison import looks, next_look
-from sim.ui.page.values import edits, numbers, slider
+from sim.ui.page.values import editable_numbers, edits, slider
 from tests.ui.page.test_server import MORE, ONE, TINY, visit
 
 FILE = {"name": "theirs.yaml", "text": TINY.replace("tiny", "theirs"), "changes": []}
@@ -87,15 +87,17 @@ def test_the_scenario_of_a_link_is_shown_and_never_saved(file: Path) -> None:
 @pytest.mark.skipif(os.name != "posix", reason="modes of files")
 def test_the_address_of_a_port_stays_while_it_is_secret(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(token, "cache_root", lambda: tmp_path)
-    first = token.kept_token(8000)
-    assert first == token.kept_token(8000) != token.kept_token(8001) and len(first) == len(token.new_token())
+    first = token.persistent_token(8000)
+    assert first == token.persistent_token(8000) != token.persistent_token(8001) and len(first) == len(
+        token.new_token()
+    )
     (tmp_path / "addresses" / "8000").chmod(0o644)
-    assert token.kept_token(8000) != first
+    assert token.persistent_token(8000) != first
 
 
 def test_each_number_of_a_value_can_have_a_slider() -> None:
     scenario = load_text(TINY.replace("exponential(5ms)", '"lognormal(mean=5ms, cv=0.5)"'), "tiny.yaml")
-    assert [of.found[0] for of in numbers(scenario, "two")] == ["5s", "3", "5ms", "0.5", "2", "50/s"]
+    assert [of.found[0] for of in editable_numbers(scenario, "two")] == ["5s", "3", "5ms", "0.5", "2", "50/s"]
     knob = slider(scenario, "one", "services.api.cpu", 1)
     assert knob and knob["label"] == "CPU time of api: cv" and knob["positions"][knob["at"]]["label"] == "0.5"
     assert knob["positions"][-1] == {"value": '"lognormal(mean=5ms, cv=5)"', "label": "5"}

@@ -10,7 +10,7 @@ import pytest
 import sim
 from sim.engine.lower import lower
 from sim.model import Instance, Node
-from sim.ui.page.structure import MOST_CELLS, Structure, system
+from sim.ui.page.structure import MOST_CELLS, Structure, build_structure
 
 SCENARIOS = sorted(Path("scenarios").rglob("*.yaml"))
 
@@ -29,7 +29,7 @@ def check(found: Structure) -> None:
 @pytest.mark.parametrize("path", SCENARIOS, ids=lambda path: path.stem)
 def test_all_that_runs_stands_in_one_cell(path: Path) -> None:
     for model in sim.load(path).models.values():
-        found = system(model)
+        found = build_structure(model)
         check(found)
         names = sorted(name for cell in found.cells for name in cell.instances)
         assert names == sorted(i.name for service in model.services for i in service.all_instances)
@@ -39,7 +39,7 @@ def test_all_that_runs_stands_in_one_cell(path: Path) -> None:
 def test_calls_are_those_of_the_simulation() -> None:
     model = sim.load("quickstart").resolve("microservices")
     edges = {edge.name for edge in lower(model, 0).edges if not edge.counts}
-    assert {call.name for call in system(model).calls} == edges
+    assert {call.name for call in build_structure(model).calls} == edges
 
 
 def test_columns_stand_in_the_order_of_calls() -> None:
@@ -57,7 +57,7 @@ def test_many_machines_share_rows(machines: int) -> None:
         replace(s, instances=tuple(Instance(f"{s.name}-{n}", f"app-{n}", 4.0) for n in range(machines)))
         for s in model.services
     )
-    found = system(replace(model, nodes=nodes, services=services))
+    found = build_structure(replace(model, nodes=nodes, services=services))
     check(found)
     assert len(found.cells) <= MOST_CELLS
     assert sum(row.machines for row in found.rows) == machines
