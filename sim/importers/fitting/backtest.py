@@ -16,7 +16,7 @@ from sim.importers.fitting.description import FitOptions, describe_traces
 from sim.importers.fitting.periods import Period
 from sim.importers.known import SystemFacts
 from sim.importers.monitoring.loads import combine_loads
-from sim.importers.telemetry.spans import MISSING, Spans
+from sim.importers.telemetry.spans import MISSING, SpanTable
 
 MIN_LOAD_RATIO = 1.4
 """The busiest period must have this many times the load of those that are fitted."""
@@ -63,7 +63,11 @@ class Backtest:
 
 
 def backtest_traces(
-    spans: Spans, sources: Sequence[SystemFacts], options: FitOptions, named: Container[str], periods: Sequence[Period]
+    spans: SpanTable,
+    sources: Sequence[SystemFacts],
+    options: FitOptions,
+    named: Container[str],
+    periods: Sequence[Period],
 ) -> Backtest | None:
     """Fit the traces of the quiet periods and the manifests; None if the load was steady.
 
@@ -104,7 +108,7 @@ def backtest_traces(
     return Backtest(sum(rates), busiest.per_s, predictions)
 
 
-def _spans_of_traces(spans: Spans, traces: np.ndarray) -> Spans:
+def _spans_of_traces(spans: SpanTable, traces: np.ndarray) -> SpanTable:
     """Return the spans of these traces."""
     is_kept = np.isin(spans.trace, traces)
     parent, row = spans.parent[is_kept], np.where(is_kept, np.cumsum(is_kept) - 1, MISSING)

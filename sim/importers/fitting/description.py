@@ -36,7 +36,7 @@ from sim.importers.fitting.writer import ScenarioWriter, Service, WrittenScenari
 from sim.importers.fitting.yaml_text import count_with_noun
 from sim.importers.known import Basis, Fact, SystemFacts
 from sim.importers.loadtests.stage import Stage
-from sim.importers.telemetry.spans import Spans
+from sim.importers.telemetry.spans import SpanTable
 
 
 @dataclass(frozen=True)
@@ -128,7 +128,7 @@ def describe_metrics(sources: Sequence[SystemFacts], options: FitOptions) -> Sys
 
 
 def describe_traces(
-    spans: Spans, sources: Sequence[SystemFacts], options: FitOptions, named: Container[str]
+    spans: SpanTable, sources: Sequence[SystemFacts], options: FitOptions, named: Container[str]
 ) -> SystemDescription:
     """Describe a traced system. `named` are the services that the other sources have."""
     written = {label.service for label in spans.labels}

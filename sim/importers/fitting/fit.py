@@ -32,7 +32,7 @@ from sim.importers.fitting.sources import NEEDED, Sources, read_sources
 from sim.importers.fitting.writer import Service
 from sim.importers.monitoring.server import ADDRESS
 from sim.importers.telemetry.reading import NoSpansError, read_spans
-from sim.importers.telemetry.spans import Spans
+from sim.importers.telemetry.spans import SpanTable
 from sim.model.forms.base import unknown
 from sim.scenario import Scenario, load_text
 from sim.scenario.analysis.ranges import SaturationRange, saturation_range
@@ -183,7 +183,7 @@ def _describe(
     return description, backtest_traces(spans, sources.known, options, named, description.periods)
 
 
-def _read_spans(sources: Sources, progress: Callable[[str, float], None]) -> Spans | None:
+def _read_spans(sources: Sources, progress: Callable[[str, float], None]) -> SpanTable | None:
     """Return the spans; None if the files have none, and other sources know something."""
     try:
         spans = read_spans(sources.traces, lambda done: progress("reading", READING_SHARE * done))

@@ -16,9 +16,9 @@ from sim.importers.fitting.recording import Attempts, RecordedEndpoint, Recordin
 from sim.importers.fitting.roles import classify_spans
 from sim.importers.fitting.splitting import split_by_shape
 from sim.importers.fitting.yaml_text import count_with_noun
-from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, Label
-from sim.importers.telemetry.processes import Process
-from sim.importers.telemetry.spans import NONE, Spans
+from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, SpanLabel
+from sim.importers.telemetry.processes import TracedProcess
+from sim.importers.telemetry.spans import NONE, SpanTable
 
 PROBE = re.compile(r"(^|/|\.)_?(health\w*|ready[z]?|readiness|live[z]?|liveness|ping|metrics|prometheus)(/|$)", re.I)
 FROM_OUTSIDE = 0.2
@@ -32,13 +32,13 @@ EndpointKey = tuple[str, Role, str, str]
 """The identity of an endpoint: service, role, method, operation."""
 
 
-def build_recording(spans: Spans, same: Mapping[str, str]) -> Recording:
+def build_recording(spans: SpanTable, same: Mapping[str, str]) -> Recording:
     """Build a recording from spans. `same` renames services. Raises: DsimError if no span is a request handler."""
     return _RecordingBuilder(spans, same).recording()
 
 
 class _RecordingBuilder:
-    def __init__(self, spans: Spans, same: Mapping[str, str]) -> None:
+    def __init__(self, spans: SpanTable, same: Mapping[str, str]) -> None:
         self.spans, self.labels, self.notes = spans, spans.labels, list(spans.notes)
         self.named = names.service_names(self.labels, np.bincount(spans.label, minlength=len(self.labels)), same)
         self.bare = {bare(raw): name for raw, name in self.named.items()}
@@ -172,10 +172,10 @@ class _RecordingBuilder:
         recording.stores, recording.nameless = self.stores, self._services_without_instance_ids()
         return recording
 
-    def _processes(self) -> tuple[list[Process], np.ndarray]:
+    def _processes(self) -> tuple[list[TracedProcess], np.ndarray]:
         """Return the processes, and the index of each label's process. No two services share a process."""
         keys = [(label.instance, self.named[label.service]) for label in self.labels]
-        found: dict[tuple[str, str], Process] = {}
+        found: dict[tuple[str, str], TracedProcess] = {}
         for key, label in zip(keys, self.labels, strict=True):
             if key not in found or not found[key].language:
                 found[key] = self.spans.processes[label.service, label.instance]
@@ -244,7 +244,7 @@ class _RecordingBuilder:
                 unknown[service, role, method, route] += by_path[path]
         return unknown
 
-    def _untraced_endpoint(self, label: Label) -> EndpointKey:
+    def _untraced_endpoint(self, label: SpanLabel) -> EndpointKey:
         service = names.peer_name(label, self.bare)
         if (
             not (label.peer or label.address or label.store)
@@ -301,7 +301,7 @@ class _RecordingBuilder:
         callee, nobody = np.concatenate([*readers, self.endpoint[follows]]), np.full(len(sent), NONE)
         return Attempts(at_s, at_s, nobody > 0, self.visit[owner], callee, nobody, 0.0 * at_s)
 
-    def _deliveries(self, label: Label, sends: np.ndarray) -> dict[int, np.ndarray]:
+    def _deliveries(self, label: SpanLabel, sends: np.ndarray) -> dict[int, np.ndarray]:
         """Return the sends that reach each consuming endpoint.
 
         Every consumer of a named queue gets every message. Sends that name no queue may go to different ones, so each
@@ -405,18 +405,18 @@ def _merge_rare_endpoints(counts: Counter[EndpointKey]) -> dict[EndpointKey, End
     return found
 
 
-def _queue_name(label: Label) -> str:
+def _queue_name(label: SpanLabel) -> str:
     return (
         label.queue or re.sub(r"\b(publish|send|process|receive|deliver)\b", "", label.operation).strip() or "messages"
     )
 
 
-def _rough_callee(label: Label) -> str:
+def _rough_callee(label: SpanLabel) -> str:
     """Return an approximate name for the target of a client span."""
     return label.peer or label.store or (label.operation.split("/")[1:2] or [label.operation])[0]
 
 
-def _signatures(label: Label) -> list[tuple[str, ...]]:
+def _signatures(label: SpanLabel) -> list[tuple[str, ...]]:
     """Return the keys by which two calls count as similar, the most specific first."""
     where, path = (label.service, label.peer, label.address, label.store), (label.method, label.operation)
     return [

@@ -12,7 +12,7 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.core.words import bare
-from sim.importers.telemetry.labels import ID, Label
+from sim.importers.telemetry.labels import ID, SpanLabel
 from sim.importers.telemetry.patterns import ANY_PATH
 from sim.model.forms.base import unknown
 from sim.model.forms.parameters import as_identifier
@@ -37,7 +37,7 @@ def unique_name(name: str, taken: Container[str]) -> str:
     return next(found for n in range(1, 1 << 30) if (found := name if n == 1 else f"{name}_{n}") not in taken)
 
 
-def service_names(labels: Sequence[Label], counts: np.ndarray, same: Mapping[str, str]) -> dict[str, str]:
+def service_names(labels: Sequence[SpanLabel], counts: np.ndarray, same: Mapping[str, str]) -> dict[str, str]:
     """Map each `service.name` to its scenario name. Aliases get the most used name, and `shop/proxy` joins `shop`.
 
     Raises: DsimError if `same` names an unknown service.
@@ -58,7 +58,7 @@ def service_names(labels: Sequence[Label], counts: np.ndarray, same: Mapping[str
     return {name: chosen[bare(same.get(name, name))] for name in spans}
 
 
-def peer_name(label: Label, services: Mapping[str, str]) -> str:
+def peer_name(label: SpanLabel, services: Mapping[str, str]) -> str:
     """Name an untraced callee from the attributes of its client span. `services` is keyed by normalized name."""
     host = re.sub(r":[0-9]+$", "", label.address.partition("/")[0]).strip("[]")
     peer = re.sub(r":[0-9]+$", "", label.peer) or host

@@ -8,7 +8,7 @@ from typing import Literal, NamedTuple, Self
 
 import numpy as np
 
-from sim.importers.telemetry.processes import Process
+from sim.importers.telemetry.processes import TracedProcess
 
 Role = Literal["serves", "job", "consumes", "untraced", "pool"]
 """The kind of an endpoint: request handler, background job, message consumer, untraced service, or connection pool."""
@@ -92,7 +92,7 @@ class Recording:
     headless: int
     """Number of traces whose root span is missing."""
     notes: list[str] = field(default_factory=list)
-    processes: list[Process] = field(default_factory=list)
+    processes: list[TracedProcess] = field(default_factory=list)
     """Indexed by `Visits.instance`, for the visits of services that write spans."""
     addresses: list[str] = field(default_factory=list)
     """Indexed by `Visits.instance`, for the visits of `untraced` endpoints: the called `host:port/database`."""

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from sim.importers.telemetry.labels import CLIENT, CONSUMER, INTERNAL, PRODUCER, SERVER
-from sim.importers.telemetry.spans import MISSING, NONE, Spans
+from sim.importers.telemetry.spans import MISSING, NONE, SpanTable
 
 MAX_DOUBLINGS = 20
 """Maximum number of pointer-doubling steps towards the root of a trace. Spans in a parent cycle never reach it."""
@@ -41,7 +41,7 @@ class SpanRoles:
     """Whether the chain of ancestors ends at a missing parent."""
 
 
-def classify_spans(spans: Spans, service: np.ndarray) -> SpanRoles:
+def classify_spans(spans: SpanTable, service: np.ndarray) -> SpanRoles:
     """Return the role of each span. `service` holds each span's service index."""
     is_circle = _ancestors(spans.parent, np.zeros(len(spans), bool)) >= 0
     first = _classify(spans, np.where(is_circle, MISSING, spans.parent), service)
@@ -71,7 +71,7 @@ def _safe_index(rows: np.ndarray) -> np.ndarray:
     return np.asarray(np.maximum(rows, 0))
 
 
-def _classify(spans: Spans, parent: np.ndarray, service: np.ndarray) -> SpanRoles:
+def _classify(spans: SpanTable, parent: np.ndarray, service: np.ndarray) -> SpanRoles:
     kind, polls = spans.column("kind"), spans.column("is_polling")
     polls &= np.isin(service, service[(kind == CONSUMER) & ~polls]) | (kind == CLIENT)
     is_idle = (
@@ -108,7 +108,7 @@ def _classify(spans: Spans, parent: np.ndarray, service: np.ndarray) -> SpanRole
     )
 
 
-def _is_duplicate(spans: Spans, parent: np.ndarray) -> np.ndarray:
+def _is_duplicate(spans: SpanTable, parent: np.ndarray) -> np.ndarray:
     """Mark the outer span of each query that both an ORM and its driver traced, as siblings.
 
     SQLAlchemy's span encloses that of psycopg2 without being its parent. Two concurrent queries may look the same, so
@@ -131,7 +131,7 @@ def _is_duplicate(spans: Spans, parent: np.ndarray) -> np.ndarray:
     return found
 
 
-def _is_transparent_sidecar(spans: Spans, parent: np.ndarray, service: np.ndarray) -> np.ndarray:
+def _is_transparent_sidecar(spans: SpanTable, parent: np.ndarray, service: np.ndarray) -> np.ndarray:
     """Return a mask of the spans of sidecars whose services are traced themselves. Such a sidecar counts as network."""
     is_sidecar = spans.column("is_sidecar")
     above = parent[(spans.column("kind") == SERVER) & (parent >= 0)]
@@ -141,7 +141,7 @@ def _is_transparent_sidecar(spans: Spans, parent: np.ndarray, service: np.ndarra
     return np.asarray(is_sidecar & (passed > 0.5 * seen)[service])
 
 
-def _adopt_orphans(spans: Spans, roles: SpanRoles) -> np.ndarray | None:
+def _adopt_orphans(spans: SpanTable, roles: SpanRoles) -> np.ndarray | None:
     """Return new parents that attach orphaned handlers to an enclosing call without a server span, or None if there are
     none.
 

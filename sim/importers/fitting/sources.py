@@ -22,7 +22,7 @@ from sim.importers.manifests.kubernetes.reader import read_kubernetes
 from sim.importers.manifests.nginx_syntax import is_nginx_file
 from sim.importers.monitoring.reading import MonitoringReader
 from sim.importers.monitoring.server import ADDRESS
-from sim.importers.telemetry.documents import NAMED, STANDARD_INPUT, first_bytes, standard_input
+from sim.importers.telemetry.documents import STANDARD_INPUT, TRACE_FILE_NAME, first_bytes, standard_input
 from sim.importers.telemetry.protobuf import is_protobuf
 
 NEEDED = "must be traces, Compose files, manifests of Kubernetes, metrics of Prometheus, access logs, or load tests"
@@ -73,7 +73,7 @@ def is_load_test(file: Path) -> bool:
 def files_in(folder: Path) -> list[Path]:
     """Return the files below a folder that may be sources, judged by their names."""
     inside = [file for file in folder.rglob("*") if file.is_file() and not _is_hidden(file.relative_to(folder))]
-    return sorted(file for file in inside if NAMED.search(file.name) or IN_FOLDERS.search(file.name))
+    return sorted(file for file in inside if TRACE_FILE_NAME.search(file.name) or IN_FOLDERS.search(file.name))
 
 
 def read_objects(locations: Iterable[str | Path]) -> list[ManifestMap]:
@@ -123,7 +123,7 @@ class _SourceClassifier:
                 )
             return self._add_file(path, is_named=True)
         inside = [file for file in path.rglob("*") if file.is_file() and not _is_hidden(file.relative_to(path))]
-        named = [file for file in inside if NAMED.search(file.name) or IN_FOLDERS.search(file.name)]
+        named = [file for file in inside if TRACE_FILE_NAME.search(file.name) or IN_FOLDERS.search(file.name)]
         if not named:
             has = f"{len(inside)} other files, such as {min(inside).name}" if inside else "no files"
             raise DsimError(
@@ -169,7 +169,7 @@ class _SourceClassifier:
         is_json = head.lstrip()[:1] in ("{", "[") and not head.lstrip().startswith("{{")
         if _JSON.match(head) if is_json else _YAML.search(head) or file.suffix.lower() in (".yaml", ".yml"):
             self._add_manifests(file, is_named=is_named)
-        elif is_named or NAMED.search(file.name):
+        elif is_named or TRACE_FILE_NAME.search(file.name):
             self.traces.append(file)
         else:
             raise DsimError(f"{file}: is not in a format that dsim reads")

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 
 import numpy as np
 
-from sim.importers.telemetry.labels import Label
+from sim.importers.telemetry.labels import SpanLabel
 
 MAX_SPLITS = 6
 """Maximum number of endpoints that may be split off from one."""
@@ -20,7 +20,7 @@ MIN_LOG_RATIO = 0.2
 """Median latencies must differ by this logarithm, about 22 %, plus three standard errors."""
 
 
-def split_by_shape(parts: Sequence[tuple[Label, np.ndarray]], length_s: np.ndarray) -> dict[str, list[np.ndarray]]:
+def split_by_shape(parts: Sequence[tuple[SpanLabel, np.ndarray]], length_s: np.ndarray) -> dict[str, list[np.ndarray]]:
     """Return the rows of each new endpoint by the suffix of its operation; the rest has an empty suffix.
 
     `parts` are the rows of one endpoint by their labels, and index `length_s`.

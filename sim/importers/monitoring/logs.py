@@ -16,7 +16,7 @@ from sim.importers.monitoring.latency import QUICK_S, TICK_S, FixedRandom, downs
 from sim.importers.monitoring.lines import parse_log_line
 from sim.importers.monitoring.loads import OTHER, kept_routes
 from sim.importers.telemetry.documents import whole_lines
-from sim.importers.telemetry.labels import METHODS, template
+from sim.importers.telemetry.labels import METHODS, path_template
 
 Behaviour = Callable[[str], tuple[np.ndarray, frozenset[str]]]
 Router = Callable[[Iterable[str], Behaviour], dict[str, str]]
@@ -94,7 +94,7 @@ def _path(method: str, target: str) -> str:
     target = re.sub(r"^\w+://[^/]*", "", target.partition("#")[0].partition(";")[0]) or ("/" if target else "")
     if method not in METHODS or not target.startswith("/"):
         return OTHER
-    return f"{method} {template(re.sub(r'[^/]*[0-9]+[.:][0-9a-f]*[.:][^/]*', '0', target), '/')}"
+    return f"{method} {path_template(re.sub(r'[^/]*[0-9]+[.:][0-9a-f]*[.:][^/]*', '0', target), '/')}"
 
 
 def _close_pauses(rows: np.ndarray, known: SystemFacts) -> float:

@@ -16,7 +16,7 @@ from sim.importers.monitoring import cpu, families
 from sim.importers.monitoring.counting import SeriesIncrease
 from sim.importers.monitoring.latency import latency_from_buckets, latency_from_quantiles
 from sim.importers.monitoring.loads import PROBE, combine_loads, kept_routes, rate_or_count, sum_rate_series
-from sim.importers.monitoring.spelling import meant_label
+from sim.importers.monitoring.spelling import intended_label
 
 _USERS = re.compile(r"load-?gen|locust|fortio|^k6\b|traffic-?gen", re.IGNORECASE)
 _THIRD_PARTY_FAMILIES = ("nginx_ingress", "traces_", "envoy_", "traefik_", "kong_", "calls", "duration_")
@@ -57,9 +57,9 @@ def read_metrics(rows: Rows, known: SystemFacts, configured: Sequence[SystemPart
 def _label_warnings(rows: Rows, known: SystemFacts) -> Iterator[str]:
     """Yield warnings about labels that split one service into several, or merge several into one."""
     firsts = {frozenset(row.labels): row for row in rows}.values()
-    wrong = {key: row for row in firsts for key in row.labels if meant_label(key) not in ("", *row.labels)}
+    wrong = {key: row for row in firsts for key in row.labels if intended_label(key) not in ("", *row.labels)}
     for key, row in wrong.items():
-        yield f"{row.where}: the label {key} is not read. If it names the service, call it {meant_label(key)}."
+        yield f"{row.where}: the label {key} is not read. If it names the service, call it {intended_label(key)}."
     if "" in known.parts and len(known.parts) > 1:
         why = known.parts[""].origin
         yield f"{why} has series that name no service. They became one more; give them a label such as service or job."

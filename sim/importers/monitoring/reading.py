@@ -16,8 +16,8 @@ from sim.importers.monitoring.lines import parse_log_line
 from sim.importers.monitoring.logs import AccessLogs, Router
 from sim.importers.monitoring.metrics import read_metrics
 from sim.importers.monitoring.series import SAMPLE, parse_exposition, parse_query_result
-from sim.importers.monitoring.server import Server
-from sim.importers.monitoring.spelling import as_one
+from sim.importers.monitoring.server import PrometheusClient
+from sim.importers.monitoring.spelling import merge_services
 from sim.importers.telemetry.documents import STANDARD_INPUT, whole_lines
 
 DEFAULT_SINCE_S = 3600.0
@@ -45,7 +45,7 @@ class MonitoringReader:
 
     def ask(self, address: str) -> None:
         """Query a Prometheus server, or scrape a metrics endpoint. Raises: DsimError."""
-        server = Server(address)
+        server = PrometheusClient(address)
         if server.is_target:
             self.scrapes.append(server.scrape())
         else:
@@ -83,7 +83,7 @@ class MonitoringReader:
         if found and not found[0].parts:
             left_out.append(f"{self.logs.files[0]}: has only connections; must have HTTP requests")
         known, rows = SystemFacts(), [row for increases in self.asked.values() for row in increases]
-        named, self.merged = as_one(
+        named, self.merged = merge_services(
             rows + series_increases(list(map(without_exporters, self.scrapes)), known, left_out), self.same
         )
         read_metrics(named, known, configured)

@@ -1,4 +1,4 @@
-"""Ask the server that the user names, and no other: no proxy, no redirect. Source: Prometheus 3, "HTTP API"."""
+"""Query the Prometheus server that the user names, without proxies or redirects. Source: Prometheus 3, "HTTP API"."""
 
 from __future__ import annotations
 
@@ -23,22 +23,23 @@ from sim.importers.monitoring.series import MetricSeries, parse_exposition, pars
 
 ADDRESS = re.compile(r"https?://", re.IGNORECASE)
 TIMEOUT_S = 30.0
-MOST_BYTES = 256 << 20
-STEPS, LEAST_STEP_S = 96, 120.0
-"""A rate needs some scrapes within its step."""
+MAX_BYTES = 256 << 20
+STEPS, MIN_STEP_S = 96, 120.0
+"""Number of steps in a range query, and the minimum step, which must span several scrapes."""
 _CPU_LABELS = (
     *("id", "name", "instance", "k8s_pod_name", families.COMPOSE),
     *(*families.CONTAINER[1:], *families.PROCESS_GROUP, *families.CPU_MODE),
 )
 _HINTS = dict.fromkeys((401, 403), "write USER:PASSWORD@ before the host")
 _HINTS |= {400: "does it need https://?", 404: "is it a Prometheus?"}
-_CERTIFICATES = dict.fromkeys((9, 10), "renew it, or check the clock of this machine")
-_CERTIFICATES |= dict.fromkeys((62, 64), "give the name that the certificate has")
-"""By OpenSSL's `X509_V_ERR_…`: not valid yet, expired; for another name, for another address."""
+_CERTIFICATE_HINTS = dict.fromkeys((9, 10), "renew it, or check the clock of this machine")
+_CERTIFICATE_HINTS |= dict.fromkeys((62, 64), "give the name that the certificate has")
+"""Advice by OpenSSL's `X509_V_ERR_…` code: not yet valid or expired (9, 10); wrong host name or address (62, 64)."""
 
 
-class Server:
-    """`where` is the address without user, password and query: nothing else of it is ever told."""
+class PrometheusClient:
+    """A client for a Prometheus server or a metrics endpoint. Messages show only `where`, which has no credentials or
+    query."""
 
     def __init__(self, address: str) -> None:
         try:
@@ -51,27 +52,29 @@ class Server:
                 "the address must be as http://HOST:9090; in a password, write / as %2F, ? as %3F, # as %23"
             )
         self.tls = ssl.create_default_context() if url.scheme == "https" else None
-        """Checks the certificate and its name, by the system's authorities or those of `SSL_CERT_FILE`."""
+        """Verifies the certificate and host name, with the system's authorities or those in `SSL_CERT_FILE`."""
         self.path = re.sub(r"/(graph|query|api/v1.*)$", "", url.path.rstrip("/"))
         self.where = url.netloc.rpartition("@")[2]
         self.names: list[str] = []
-        """The names of its metrics, once `counted` has asked for them."""
+        """The server's metric names, once `counted` has fetched them."""
         self.now_s = 0.0
-        """By its own clock, at its last answer; 0 if it does not say."""
+        """The server's time at its last response, or 0 if it sent none."""
         login = base64.b64encode(unquote(f"{url.username}:{url.password or ''}").encode()).decode()
         self.headers = {"Authorization": f"Basic {login}"} if url.username or url.password else {}
 
     @property
     def is_target(self) -> bool:
-        """It is a process with metrics, and no Prometheus."""
+        """Whether the address is a process's metrics endpoint and not a Prometheus server."""
         return self.path.endswith(("/metrics", "/actuator/prometheus", "/stats/prometheus"))
 
     def scrape(self) -> Scrape:
         series = parse_exposition(self._get(""), self.where, families.is_wanted)
-        return Scrape(self.where, [MetricSeries(of.name, of.labels, {self.now_s: of.last}) for of in series], None)
+        return Scrape(
+            self.where, [MetricSeries(entry.name, entry.labels, {self.now_s: entry.last}) for entry in series], None
+        )
 
     def _connection(self) -> http.client.HTTPConnection:
-        """With its port in any case: else the end of an IPv6 address is taken for it."""
+        """Open a connection. The port is always explicit, or the end of an IPv6 address would be read as one."""
         if self.tls:
             return http.client.HTTPSConnection(self.host, self.port or 443, timeout=TIMEOUT_S, context=self.tls)
         return http.client.HTTPConnection(self.host, self.port or 80, timeout=TIMEOUT_S)
@@ -80,38 +83,39 @@ class Server:
         until_s, body = time.monotonic() + TIMEOUT_S, bytearray()
         try:
             with closing(self._connection()) as connection:
-                connection.request("GET", self.path + path + f"?{urlencode(query)}" * bool(query), headers=self.headers)
-                answer = connection.getresponse()
-                while chunk := answer.read1(1 << 20):
+                target = self.path + path + (f"?{urlencode(query)}" if query else "")
+                connection.request("GET", target, headers=self.headers)
+                response = connection.getresponse()
+                while chunk := response.read1(1 << 20):
                     body += chunk
-                    if time.monotonic() > until_s or len(body) > MOST_BYTES:
+                    if time.monotonic() > until_s or len(body) > MAX_BYTES:
                         raise TimeoutError
         except TimeoutError:
-            raise DsimError(f"{self.where}: no whole answer in {TIMEOUT_S:g} s; try a shorter --since") from None
+            raise DsimError(f"{self.where}: no complete response in {TIMEOUT_S:g} s; try a shorter --since") from None
         except ssl.SSLCertVerificationError as error:
-            hint = _CERTIFICATES.get(
+            hint = _CERTIFICATE_HINTS.get(
                 error.verify_code, "set SSL_CERT_FILE to the PEM file of the authority that signed it"
             )
             raise DsimError(
-                f"{self.where}: its certificate is refused ({error.verify_message.rstrip('.')}); {hint}"
+                f"{self.where}: its certificate was rejected ({error.verify_message.rstrip('.')}); {hint}"
             ) from None
         except ssl.SSLError as error:
-            reason = (error.reason or "it broke off").lower().replace("_", " ")
+            reason = (error.reason or "the connection was closed").lower().replace("_", " ")
             hint = "dsim has no client certificate" if "certificate" in reason else "if it has none, write http://"
             raise DsimError(f"{self.where}: no connection with TLS ({reason}); {hint}") from None
         except (OSError, http.client.HTTPException, ValueError) as error:
-            reason = getattr(error, "strerror", None) or "it does not answer in HTTP"
-            hint = "check the address and the port" + ", and whether it needs https://" * (not self.tls)
-            raise DsimError(f"{self.where}: cannot be asked ({reason}); {hint}") from None
-        if answer.status != 200 and not (answer.status in (400, 422, 503) and b'"errorType"' in body):
-            moved = "dsim follows no redirect; give the final address" * (300 <= answer.status < 400)
-            hint = moved or _HINTS.get(answer.status, "try again, or a shorter --since")
-            raise DsimError(f"{self.where}: answers with status {answer.status}; {hint}")
-        date = parsedate_tz(answer.getheader("Date", ""))
+            reason = getattr(error, "strerror", None) or "the response is not HTTP"
+            hint = "check the address and the port" + ("" if self.tls else ", and whether it needs https://")
+            raise DsimError(f"{self.where}: cannot be queried ({reason}); {hint}") from None
+        if response.status != 200 and not (response.status in (400, 422, 503) and b'"errorType"' in body):
+            moved = "dsim follows no redirect; give the final address" if 300 <= response.status < 400 else ""
+            hint = moved or _HINTS.get(response.status, "try again, or a shorter --since")
+            raise DsimError(f"{self.where}: responded with status {response.status}; {hint}")
+        date = parsedate_tz(response.getheader("Date", ""))
         self.now_s = float(mktime_tz(date)) if date else 0.0
         return body.decode(errors="replace")
 
-    def _ask(self, query: str, **times: float) -> list[MetricSeries]:
+    def _query(self, query: str, **times: float) -> list[MetricSeries]:
         path = "/api/v1/query_range" if "step" in times else "/api/v1/query"
         return parse_query_result(self._get(path, query=query, **times), self.where)
 
@@ -120,61 +124,75 @@ class Server:
         try:
             return [name for name in json.loads(text)["data"] if re.fullmatch(r"[\w.]+", name)]
         except (ValueError, KeyError, TypeError):
-            raise DsimError(f"{self.where}: does not answer as Prometheus does; give the address of its API") from None
+            raise DsimError(f"{self.where}: does not respond like Prometheus; give the address of its API") from None
 
     def counted(self, since_s: float) -> Iterator[SeriesIncrease]:
-        """Sums are the server's work. Rates are those of the time for which it has data. Raises: DsimError."""
+        """Yield the increase of each relevant series, summed by the server, over the time for which it has data.
+
+        Raises: DsimError.
+        """
         self.names = self._names()
-        metrics = {name: of for name in self.names if (of := families.classify_metric(name))}
-        end_s = self.now_s or max((of.last for of in self._ask("vector(time())")), default=0.0) // 1.0
+        metrics = {name: meaning for name in self.names if (meaning := families.classify_metric(name))}
+        end_s = self.now_s or max((series.last for series in self._query("vector(time())")), default=0.0) // 1.0
         wanted = families.application_metrics(metrics.values())
-        counters = {of.family: name for name, of in metrics.items() if of.piece in ("count", "failed") and of in wanted}
-        spans_s = {family: self._span_s(_selector(name), since_s, end_s) for family, name in counters.items()}
+        counters = {
+            meaning.family: name
+            for name, meaning in metrics.items()
+            if meaning.piece in ("count", "failed") and meaning in wanted
+        }
+        spans_s = {family: self._data_range_s(_selector(name), since_s, end_s) for family, name in counters.items()}
         for name, metric in metrics.items():
             if span_s := spans_s.get(metric.family):
-                yield from self._of_name(_selector(name), metric, *span_s)
+                yield from self._metric_increases(_selector(name), metric, *span_s)
 
     def machines(self) -> Scrape:
-        """Return the current series that tell the cores of machines. Raises: DsimError."""
+        """Return the current series that give the cores of machines. Raises: DsimError."""
         asked = [name for name in families.MACHINE_CORES if name in self.names]
-        found = [series for name in asked for series in self._ask(f'{name}{{mode=~"idle|"}}')]
+        found = [series for name in asked for series in self._query(f'{name}{{mode=~"idle|"}}')]
         return Scrape(self.where, found, None, is_query=True)
 
-    def _span_s(self, selector: str, since_s: float, end_s: float) -> tuple[float, float] | None:
-        """From when to when there is data; asked again in smaller steps if that is only at the end."""
+    def _data_range_s(self, selector: str, since_s: float, end_s: float) -> tuple[float, float] | None:
+        """Return the time range that has data, or None. Query again with smaller steps if all data is at the end."""
         step_s = max(since_s // 500, 1.0)
-        found = self._ask(f"count({selector})", start=end_s - since_s // step_s * step_s, end=end_s, step=step_s)
-        times_s = [at for of in found for at in of.points]
+        found = self._query(f"count({selector})", start=end_s - since_s // step_s * step_s, end=end_s, step=step_s)
+        times_s = [at for series in found for at in series.points]
         if times_s and step_s > 1.0 and (needed_s := end_s - min(times_s) + step_s) < since_s / 10.0:
-            return self._span_s(selector, needed_s, end_s)
+            return self._data_range_s(selector, needed_s, end_s)
         return (min(times_s), max(times_s)) if len(times_s) > 1 else None
 
-    def _of_name(self, selector: str, metric: Metric, start_s: float, end_s: float) -> Iterator[SeriesIncrease]:
+    def _metric_increases(
+        self, selector: str, metric: Metric, start_s: float, end_s: float
+    ) -> Iterator[SeriesIncrease]:
         is_cpu, length_s = metric.kind == "cpu", end_s - start_s
         more = (*families.INSTANCE[1:4], *(_CPU_LABELS if is_cpu else ()))
         by, window = ", ".join((*families.READ, *more, "le", "quantile")), f"{selector}[{length_s:.0f}s]"
         if metric.piece == "quantile":
-            for of in self._ask(f"avg by ({by}) ({selector} > 0)", time=end_s):
-                yield from [SeriesIncrease(metric, of.labels, self.where, of.last)] * ("quantile" in of.labels)
+            for series in self._query(f"avg by ({by}) ({selector} > 0)", time=end_s):
+                if "quantile" in series.labels:
+                    yield SeriesIncrease(metric, series.labels, self.where, series.last)
             return
-        courses = self._courses(selector, by, start_s, end_s) if metric.piece == "count" else {}
-        for of in self._ask(f"sum by ({by}) (increase({window}))", time=end_s):
-            labels = of.labels if is_cpu else families.without_instance(of.labels)
-            yield SeriesIncrease(metric, labels, self.where, of.last, of.last / length_s, courses.get(of.key))
-        if metric.piece == "count" and not is_cpu:  # with nothing counted: they tell the instances that run now
-            for of in self._ask(f"count by ({by}, instance) ({selector})", time=end_s):
-                yield SeriesIncrease(metric, of.labels, self.where, 0.0, 0.0)
+        rate_series = self._rate_series(selector, by, start_s, end_s) if metric.piece == "count" else {}
+        for series in self._query(f"sum by ({by}) (increase({window}))", time=end_s):
+            labels = series.labels if is_cpu else families.without_instance(series.labels)
+            yield SeriesIncrease(
+                metric, labels, self.where, series.last, series.last / length_s, rate_series.get(series.key)
+            )
+        if metric.piece == "count" and not is_cpu:  # Empty series that identify the instances running now.
+            for series in self._query(f"count by ({by}, instance) ({selector})", time=end_s):
+                yield SeriesIncrease(metric, series.labels, self.where, 0.0, 0.0)
 
-    def _courses(
+    def _rate_series(
         self, selector: str, by: str, start_s: float, end_s: float
     ) -> dict[object, tuple[np.ndarray, np.ndarray]]:
-        step_s = max((end_s - start_s) // STEPS, LEAST_STEP_S)
+        step_s = max((end_s - start_s) // STEPS, MIN_STEP_S)
         edges = end_s - step_s * np.arange((end_s - start_s) // step_s, -1.0, -1.0)
         if len(edges) < 4:
             return {}
         query = f"sum by ({by}) (rate({selector}[{step_s:.0f}s]))"
-        found = self._ask(query, start=float(edges[1]), end=end_s, step=step_s)
-        return {of.key: (edges, np.array([of.points.get(at, 0.0) for at in edges[1:].tolist()])) for of in found}
+        found = self._query(query, start=float(edges[1]), end=end_s, step=step_s)
+        return {
+            series.key: (edges, np.array([series.points.get(at, 0.0) for at in edges[1:].tolist()])) for series in found
+        }
 
 
 def _selector(name: str) -> str:

@@ -1,1 +1,1 @@
-"""Traces of real systems as tables of spans, and simulated requests as traces."""
+"""Read the traces of real systems into tables of spans, and export simulated requests as traces."""

@@ -1,7 +1,7 @@
-"""From files, folders and standard input to JSON documents that are small enough to hold.
+"""Stream JSON documents from files and standard input, in pieces small enough to hold in memory.
 
-A file may have one document or many, on lines or not, and may be compressed. A document that is too large to parse at
-once comes in pieces of the same shape: `{"data": [a, b]}` as `{"data": [a]}` and `{"data": [b]}`.
+A file may hold one document or many, with or without line breaks, and may be compressed. A document that is too large
+to parse at once is yielded in pieces of the same shape: `{"data": [a, b]}` as `{"data": [a]}` and `{"data": [b]}`.
 """
 
 from __future__ import annotations
@@ -25,25 +25,25 @@ from sim.core.errors import DsimError
 
 STANDARD_INPUT = "-"
 CHUNK = 1 << 22
-"""Characters. A value that does not end within so many comes in pieces."""
-DEEPEST = 12
+"""Buffer size in characters. A JSON value longer than this is split into pieces."""
+MAX_DEPTH = 12
 GZIP, ZSTD, ZIP = b"\x1f\x8b", b"\x28\xb5\x2f\xfd", b"PK\x03\x04"
-NAMED = re.compile(r"\.(json|jsonl|ndjson|otlp|zst|zstd)(\.|$)", re.IGNORECASE)
-"""Files of a folder that are read."""
+TRACE_FILE_NAME = re.compile(r"\.(json|jsonl|ndjson|otlp|zst|zstd)(\.|$)", re.IGNORECASE)
+"""Matches the names of the files in a folder that are read as traces."""
 NEEDED_FIRST = ("resource", "processes")
-"""Members that say whose the spans beside them are."""
+"""JSON members that identify the source of the spans beside them, and so must come first."""
 _SPACE = re.compile(r"[\s\ufeff]*")
 _BEGUN = re.compile(r"[\w.+\\-]{0,12}\s*")
-"""What is left of a word, a number or an escape where a text ends."""
+"""Matches a truncated word, number or escape at the end of a text."""
 _parse = json.JSONDecoder().raw_decode
 
 
-class CutShortError(DsimError):
+class TruncatedFileError(DsimError):
     """A file ends in the middle of a document, as one does that is still being written."""
 
 
 def first_bytes(file: Path, most: int) -> bytes:
-    """Unpacked. Standard input keeps them for its next reader. Raises: DsimError."""
+    """Return the first `most` decompressed bytes of a file, without consuming standard input. Raises: DsimError."""
     if str(file) == STANDARD_INPUT:
         return standard_input().peek(most)[:most]
     try:
@@ -51,18 +51,24 @@ def first_bytes(file: Path, most: int) -> bytes:
             if not raw.peek(8).startswith((GZIP, ZSTD, ZIP)):
                 return raw.read(most)
             return next(_unpacked(raw, file), b"")[:most]
-    except CutShortError:
+    except TruncatedFileError:
         return b""
     except OSError as error:
         raise DsimError(f"{file}: cannot be read ({error.strerror})") from None
 
 
-def documents(
-    file: Path, of_line: Callable[[str], Any], on_bytes: Callable[[int], None], is_binary: Callable[[bytes], bool]
+def stream_documents(
+    file: Path, decode_line: Callable[[str], Any], on_bytes: Callable[[int], None], is_binary: Callable[[bytes], bool]
 ) -> Iterator[Any]:
-    """`of_line` may decode a line in a quicker way, or return None. `on_bytes` is told how much of the file has been
-    read. A file whose first bytes satisfy `is_binary` is one document: an iterator of its unpacked bytes.
-    Raises: DsimError; CutShortError after all whole ones."""
+    """Yield the JSON documents of a file.
+
+    Args:
+        decode_line: decodes a line faster than the general parser, or returns None.
+        on_bytes: called with the number of bytes read so far.
+        is_binary: if true for the file's first bytes, the only document is an iterator of its decompressed bytes.
+
+    Raises: DsimError; TruncatedFileError after all complete documents.
+    """
     with _opened(file) as raw:
         chunks = _unpacked(raw, file)
         first = next(chunks, b"")
@@ -70,18 +76,18 @@ def documents(
         if is_binary(first[:4096]):
             yield _reporting(chunks, raw, on_bytes)
             return
-        text, told = _Text(_decoded(chunks, file), file), 0
-        while text.next_letter():
+        text, reported = _JsonStream(_decoded(chunks, file), file), 0
+        while text.next_char():
             end = text.text.find("\n", text.at)
-            if end > 0 and (document := of_line(text.text[text.at : end])) is not None:
+            if end > 0 and (document := decode_line(text.text[text.at : end])) is not None:
                 found: Iterable[Any] = [document]
                 text.at = end
             else:
                 found = text.pieces(0)
             for document in found:
                 yield document
-                if text.filled != told:
-                    told = text.filled
+                if text.filled != reported:
+                    reported = text.filled
                     on_bytes(raw.tell() if raw.seekable() else 0)
 
 
@@ -92,12 +98,10 @@ def _reporting(chunks: Iterator[bytes], raw: io.BufferedReader, on_bytes: Callab
 
 
 def whole_lines(file: Path) -> Iterator[str]:
-    """The text of a file, unpacked, in pieces that end with a line; of one that is cut short, what is there.
-
-    Raises: DsimError.
-    """
+    """Yield the decompressed text of a file in chunks of whole lines, as far as it goes if truncated. Raises:
+    DsimError."""
     rest, decoder = "", None
-    with _opened(file) as raw, suppress(CutShortError):
+    with _opened(file) as raw, suppress(TruncatedFileError):
         for chunk in _unpacked(raw, file):
             decoder = decoder or codecs.getincrementaldecoder(encoding_of(chunk))(errors="replace")
             text = (rest + decoder.decode(chunk)).replace("\r\n", "\n").replace("\r", "\n")
@@ -125,7 +129,7 @@ def _opened(file: Path) -> Iterator[io.BufferedReader]:
 
 
 def _unpacked(raw: io.BufferedReader, file: Path) -> Iterator[bytes]:
-    """By its first bytes, whatever its name says."""
+    """Yield the decompressed bytes of a file. The compression is detected from the content, not the name."""
     first = raw.peek(8)[:8]
     if first.startswith(ZIP):
         raise DsimError(f"{file}: is a zip archive; unpack it, and give the folder")
@@ -142,7 +146,7 @@ def _unpacked(raw: io.BufferedReader, file: Path) -> Iterator[bytes]:
             yield from iter(lambda: raw.read(CHUNK), b"")
     except (EOFError, OSError, zlib.error) as error:
         if isinstance(error, EOFError) or "truncated" in str(error).lower():
-            raise CutShortError(f"{file}: ends in the middle of its compressed data") from None
+            raise TruncatedFileError(f"{file}: ends in the middle of its compressed data") from None
         raise DsimError(f"{file}: cannot be unpacked ({error}); copy it again") from None
 
 
@@ -172,8 +176,8 @@ def _decoded(chunks: Iterator[bytes], file: Path) -> Iterator[str]:
         yield decoder.decode(chunk)
 
 
-class _Text:
-    """A window on a long text."""
+class _JsonStream:
+    """Parses JSON values from a long text through a sliding buffer."""
 
     def __init__(self, chunks: Iterator[str], file: Path) -> None:
         self.chunks, self.file = chunks, file
@@ -181,7 +185,7 @@ class _Text:
         self.is_over, self.filled = False, 0
 
     def fill(self, least: int) -> None:
-        """Until so many characters lie ahead, or the text ends."""
+        """Read until at least `least` characters are buffered, or the text ends."""
         if self.is_over or len(self.text) - self.at >= least:
             return
         self.lines_before += self.text.count("\n", 0, self.at)
@@ -191,12 +195,12 @@ class _Text:
             try:
                 parts.append(next(self.chunks))
                 size += len(parts[-1])
-            except (StopIteration, CutShortError):
+            except (StopIteration, TruncatedFileError):
                 self.is_over = True
         self.text, self.at, self.filled = "".join(parts), 0, self.filled + 1
 
-    def next_letter(self) -> str:
-        """Behind white space; empty at the end."""
+    def next_char(self) -> str:
+        """Skip white space and return the next character, or "" at the end."""
         while True:
             self.fill(CHUNK)
             self.at = _SPACE.match(self.text, self.at).end()  # type: ignore[union-attr]
@@ -204,19 +208,19 @@ class _Text:
                 return self.text[self.at : self.at + 1]
 
     def whole(self) -> tuple[Any] | None:
-        """The next value; None where it is too large."""
-        first = self.next_letter()
+        """Return the next value in a 1-tuple, or None if it is larger than the buffer."""
+        first = self.next_char()
         try:
             value, self.at = _parse(self.text, self.at)
         except json.JSONDecodeError as error:
             at_the_end = _BEGUN.fullmatch(self.text, error.pos) or error.msg.startswith("Unterminated")
             if not at_the_end or first not in "{[":
-                raise self.mistake(error.pos) from None
+                raise self.syntax_error(error.pos) from None
             if self.is_over:
-                raise self.cut_short() from None
+                raise self.truncation_error() from None
             return None
         except RecursionError:
-            raise self.mistake(self.at) from None
+            raise self.syntax_error(self.at) from None
         return (value,)
 
     def pieces(self, depth: int) -> Iterator[Any]:
@@ -226,28 +230,26 @@ class _Text:
             yield from self.split(depth)
 
     def split(self, depth: int) -> Iterator[Any]:
-        if depth > DEEPEST:
-            raise self.mistake(self.at)
+        if depth > MAX_DEPTH:
+            raise self.syntax_error(self.at)
         closing, small, was_split = "]" if self.text[self.at] == "[" else "}", dict[str, Any](), False
         self.at += 1
-        while (letter := self.next_letter()) != closing:
-            if not letter:
-                raise self.cut_short()
-            self.at += letter == ","
+        while (char := self.next_char()) != closing:
+            if not char:
+                raise self.truncation_error()
+            self.at += char == ","
             if closing == "]":
                 yield from ([piece] for piece in self.pieces(depth + 1))
                 continue
             key = self.whole()
-            if key is None or not isinstance(key[0], str) or self.next_letter() != ":":
-                raise self.mistake(self.at)
+            if key is None or not isinstance(key[0], str) or self.next_char() != ":":
+                raise self.syntax_error(self.at)
             self.at += 1
             if (value := self.whole()) is None:
                 was_split = True
                 yield from ({**small, key[0]: piece} for piece in self.split(depth + 1))
             elif was_split and key[0] in NEEDED_FIRST:
-                raise DsimError(
-                    f"{self.file}: has {key[0]} behind megabytes of spans; export smaller batches or traces"
-                )
+                raise DsimError(f"{self.file}: has {key[0]} after megabytes of spans; export smaller batches or traces")
             else:
                 small[key[0]] = value[0]
         self.at += 1
@@ -257,12 +259,12 @@ class _Text:
     def line_of(self, at: int) -> int:
         return self.lines_before + self.text.count("\n", 0, at) + 1
 
-    def cut_short(self) -> CutShortError:
-        return CutShortError(f"{self.file}: ends in the middle of the JSON of line {self.line_of(self.at):,}")
+    def truncation_error(self) -> TruncatedFileError:
+        return TruncatedFileError(f"{self.file}: ends in the middle of the JSON of line {self.line_of(self.at):,}")
 
-    def mistake(self, at: int) -> DsimError:
+    def syntax_error(self, at: int) -> DsimError:
         shown = self.text[at : at + 50].partition("\n")[0]
         return DsimError(
-            f"{self.file}:{self.line_of(at)}: got {shown!r}, which is no JSON; must be traces as OTLP/JSON, or "
+            f"{self.file}:{self.line_of(at)}: got {shown!r}, which is not valid JSON; must be traces as OTLP/JSON, or "
             "the JSON of Jaeger, Zipkin or Tempo"
         )

@@ -1,7 +1,7 @@
-"""Simulated requests as OTLP/JSON, with the spans that OpenTelemetry's libraries would write for them.
+"""Export simulated requests as OTLP/JSON, with the spans that OpenTelemetry's libraries would write for them.
 
-A server's span begins when a worker takes the request. Databases and caches show only in the spans of their clients, a
-broker only in those of producers and consumers. A class of traffic is a service whose spans are the roots.
+A server span begins when a worker takes the request. Databases and caches appear only in their clients' spans, and a
+broker only in those of producers and consumers. Each traffic source becomes a service with the root spans.
 """
 
 from __future__ import annotations
@@ -24,14 +24,16 @@ from sim.systems.stores import Store
 EPOCH_NS = 1_767_225_600 * 10**9
 """Time 0: the beginning of 2026."""
 BATCH = 512
-"""Spans of a line, as the batch processor's default."""
+"""Number of spans per batch, as in the batch processor's default."""
 _dense = json.JSONEncoder(separators=(",", ":")).encode
 Span = dict[str, Any]
 
 
-def otlp_of(traced: Traced, model: Model, file: Path) -> tuple[bytes, int]:
-    """The content of a file, and how many spans it has: one message, or a message a line if the name has `.jsonl`;
-    packed if it ends in `.gz`."""
+def encode_otlp(traced: Traced, model: Model, file: Path) -> tuple[bytes, int]:
+    """Return the content of an OTLP/JSON file, and its number of spans.
+
+    The file holds one message, or one per line if its name has `.jsonl`. It is compressed if the name ends in `.gz`.
+    """
     by_instance: dict[tuple[str, str], list[str]] = defaultdict(list)
     for resource, span in _spans(traced, model):
         by_instance[resource].append(_dense(span))
@@ -53,39 +55,54 @@ def _attributes(values: dict[str, str]) -> list[dict[str, Any]]:
 
 
 def _spans(traced: Traced, model: Model) -> Iterator[tuple[tuple[str, str], Span]]:
-    """Each with its service and instance. Those that had not ended with the run are missing, as in any recording.
-    Attempt n is span 2n + 1 at its client, and 2n + 2 at its server."""
+    """Yield each span with its service and instance. Spans still open at the end of the run are omitted.
+
+    Attempt n is span 2n + 1 at its client, and 2n + 2 at its server.
+    """
     service_of = {instance.name: service.name for service in model.services for instance in service.all_instances}
-    stores = {of.name: of.settings for of in model.directories if isinstance(of.settings, Store)}
+    stores = {
+        directory.name: directory.settings for directory in model.directories if isinstance(directory.settings, Store)
+    }
     systems = {name: store.traced_as for name, store in stores.items() if store.traced_as}
     brokers = {name for name in systems if stores[name].has_queues}
     columns = {name: values.tolist() for name, values in traced.span_columns.items()}
     salt, one_in = f"{model.scenario} {model.variant} {model.run.seed}", traced.tracing.one_in
     state = {"traceState": f"ot=th:{2**56 - 2**56 // one_in:014x}".rstrip("0")} if one_in > 1 else {}
     for row, values in enumerate(zip(*columns.values(), strict=True)):
-        of = dict(zip(columns, values, strict=True))
-        trace = hashlib.md5(f"{salt} {of['request']}".encode(), usedforsecurity=False).hexdigest()
-        (service, endpoint), caller = Endpoint.read(of["endpoint"]), service_of.get(of["caller"], of["caller"])
-        parent = 2 * of["parent"] + 2
+        attempt = dict(zip(columns, values, strict=True))
+        trace = hashlib.md5(f"{salt} {attempt['request']}".encode(), usedforsecurity=False).hexdigest()
+        (service, endpoint), caller = (
+            Endpoint.read(attempt["endpoint"]),
+            service_of.get(attempt["caller"], attempt["caller"]),
+        )
+        parent = 2 * attempt["parent"] + 2
         about = {"rpc.system": "dsim", "rpc.service": service, "rpc.method": endpoint}
-        head = {"traceId": trace, **state, "name": of["endpoint"]}
-        is_delivery = of["parent"] >= 0 and caller in brokers
+        head = {"traceId": trace, **state, "name": attempt["endpoint"]}
+        is_delivery = attempt["parent"] >= 0 and caller in brokers
         if is_delivery:
-            about = _queue(systems[caller], columns["endpoint"][of["parent"]])
-        elif of["attempt"] and not math.isnan(of["back_s"]):
-            said = about | {"server.address": service}
+            about = _queue(systems[caller], columns["endpoint"][attempt["parent"]])
+        elif attempt["attempt"] and not math.isnan(attempt["back_s"]):
+            client_attributes = about | {"server.address": service}
             if service in brokers:
-                said = _queue(systems[service], of["endpoint"])
+                client_attributes = _queue(systems[service], attempt["endpoint"])
             elif service in systems:
-                said = {"db.system.name": systems[service], "db.operation.name": endpoint, "peer.service": service}
-                said["server.address"] = of["instance"]
+                client_attributes = {
+                    "db.system.name": systems[service],
+                    "db.operation.name": endpoint,
+                    "peer.service": service,
+                }
+                client_attributes["server.address"] = attempt["instance"]
             kind = PRODUCER if service in brokers else CLIENT
-            sent = _span(2 * row + 1, parent, kind, of["sent_s"], of["back_s"], of["outcome"], said)
-            yield (caller, of["caller"]), head | sent
-        if service not in systems and not math.isnan(of["begun_s"] + of["ended_s"]):
+            sent = _span(
+                2 * row + 1, parent, kind, attempt["sent_s"], attempt["back_s"], attempt["outcome"], client_attributes
+            )
+            yield (caller, attempt["caller"]), head | sent
+        if service not in systems and not math.isnan(attempt["begun_s"] + attempt["ended_s"]):
             above, kind = (parent - 1, CONSUMER) if is_delivery else (2 * row + 1, SERVER)
-            served = _span(2 * row + 2, above, kind, of["begun_s"], of["ended_s"], of["at_server"], about)
-            yield (service, of["instance"]), head | served
+            served = _span(
+                2 * row + 2, above, kind, attempt["begun_s"], attempt["ended_s"], attempt["at_server"], about
+            )
+            yield (service, attempt["instance"]), head | served
 
 
 def _span(

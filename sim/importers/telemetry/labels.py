@@ -1,4 +1,4 @@
-"""What a span is about, from its name and attributes: the same words whichever format it came in.
+"""Normalize a span's name and attributes into a label that is the same for all trace formats.
 
 Source: OpenTelemetry's semantic conventions 1.38 for HTTP, RPC, databases and messaging, with the names that they had
 before 1.21, and OpenTracing's.
@@ -23,7 +23,7 @@ KINDS: dict[Any, int] = {
     for spelling in (number, str(number), name, name.upper(), name.title(), f"SPAN_KIND_{name.upper()}")
 }
 ID = "*"
-"""Stands for a part of a path that differs from request to request."""
+"""Placeholder for a path segment that differs from request to request."""
 UNKNOWN = "unknown"
 METHODS = frozenset({"GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"})
 CONNECTS = ("connect", "pg.connect", "pg-pool.connect")
@@ -55,11 +55,14 @@ _NAMES = {
     "cluster": ("upstream_cluster",),
     "tail": ("tailsampling.policy",),
 }
-WANTED = frozenset(name for names in _NAMES.values() for name in names)
+READ_ATTRIBUTES = frozenset(name for names in _NAMES.values() for name in names)
 """Attributes of spans that are read."""
 INSTANCE = ("service.instance.id", "k8s.pod.name", "container.id", "host.name", "hostname", "client-uuid", "ip")
-"""Attributes of resources that tell the instances of a service apart, the best first."""
-_MEANING = {name: [(of, names.index(name)) for of, names in _NAMES.items() if name in names] for name in WANTED}
+"""Resource attributes that identify the instance of a service, the best first."""
+_MEANING = {
+    name: [(meaning, names.index(name)) for meaning, names in _NAMES.items() if name in names]
+    for name in READ_ATTRIBUTES
+}
 _VARIABLE = re.compile(
     r"[0-9]+|(?=.*[0-9])[0-9a-f-]{8,}|.*[0-9]{3}.*|(?=(?:.*[0-9]){2})[a-z0-9]{10,}|[{<:*].*|.*[@%=].*"
 )
@@ -72,12 +75,13 @@ _IN_PATHS = re.compile(r"\?.*|(?<=[/ ])(?:[0-9]+|[0-9a-f]{8}[0-9a-f-]{8,})(?=[/ 
 _IN_QUERIES = re.compile(r"'[^']*'|(?<=[ (=,:])[0-9][\w.-]*|(?<=[ :])[0-9a-f]{8}[0-9a-f-]{8,}")
 _VALUES = dict.fromkeys(_NAMES["url"], _IN_PATHS) | dict.fromkeys(_NAMES["statement"], _IN_QUERIES)
 _VALUES["w3c.tracestate"] = re.compile(r"(?<=rv:)[0-9a-f]+")
-OF_SERVERS = WANTED - {*_NAMES["host"], *_NAMES["port"]}
-"""Attributes that are read of other spans than those of clients."""
+SERVER_ATTRIBUTES = READ_ATTRIBUTES - {*_NAMES["host"], *_NAMES["port"]}
+"""Attributes that are read from spans other than client spans."""
 
 
 def without_values(attributes: Iterable[tuple[str, Any]]) -> list[tuple[str, Any]]:
-    """With 0 for the ids and numbers that make each path and query another one. Their label stays the same."""
+    """Replace the ids and numbers in paths and queries with 0, so that spans with the same label share a cache
+    entry."""
     return [
         (key, _normalized(key, value) if key in _VALUES and isinstance(value, str) else value)
         for key, value in attributes
@@ -94,38 +98,38 @@ def _zero(found: re.Match[str]) -> str:
     return "?" if found[0][0] == "?" else "0"
 
 
-class Label(NamedTuple):
-    """All that is known of a span but its place and its times. Many spans share one."""
+class SpanLabel(NamedTuple):
+    """Everything about a span except its position in the trace and its times. Many spans share one label."""
 
     service: str
     instance: str
     kind: int
     method: str
-    """Of HTTP."""
+    """The HTTP method."""
     operation: str
     """A path such as `/rooms/*`, a method of RPC, a query, or the span's name."""
     is_route: bool
-    """The program itself named the operation, so no part of it is a value."""
+    """Whether the program itself named the operation, so that no part of it is a parameter value."""
     peer: str
-    """The service that a client says it calls."""
+    """The called service, as named by the client."""
     address: str
-    """Where it calls it: host, port and database."""
+    """The called address: host, port and database."""
     store: str
     """The kind of database or broker."""
     queue: str
     failed: bool
     is_probe: bool
     is_polling: bool
-    """A consumer that waits for messages, and does not handle one."""
+    """Whether the span is a consumer waiting for messages, and not handling one."""
     is_sidecar: bool
-    """Istio's proxy in front of a service."""
+    """Whether the span belongs to Istio's proxy in front of a service."""
     kept: float
-    """The probability with which its trace was sampled; 0: it does not say."""
+    """The sampling probability of the span's trace, or 0 if not recorded."""
     is_tail_sampled: bool
     is_connect: bool
-    """A database client waits for a connection from its pool, or opens one. It sends no query."""
+    """Whether the span is a database client acquiring or opening a connection, without a query."""
     shape: int
-    """Tells apart the SQL statements or the routes that share an operation; 0 if there is nothing to tell apart."""
+    """Distinguishes the SQL statements or routes that share an operation; 0 if there is nothing to distinguish."""
     shape_name: str
     """A few words that describe the shape, such as `count search` or `depth 2`."""
 
@@ -136,46 +140,49 @@ def instance_of(resource: Mapping[str, Any]) -> str:
     return f"{resource.get(name, '')}{f'/{process}' if process else ''}"
 
 
-def label_of(service: str, instance: str, name: str, kind: int, failed: bool, attributes: Mapping[str, Any]) -> Label:
-    """`failed`: by the span's status. A client that was told 404 has its answer, though its status is an error."""
-    of, ranks = dict.fromkeys(_NAMES, ""), dict[str, int]()
+def make_label(
+    service: str, instance: str, name: str, kind: int, failed: bool, attributes: Mapping[str, Any]
+) -> SpanLabel:
+    """Return the label of a span. `failed` is its status, but a 404 counts as a response even if the status is an
+    error."""
+    fields, ranks = dict.fromkeys(_NAMES, ""), dict[str, int]()
     for key, value in attributes.items():
         for meaning, rank in _MEANING[key]:
-            if rank < ranks.get(meaning, len(WANTED)) and value not in (None, ""):
-                of[meaning], ranks[meaning] = str(value), rank
-    status = int(of["status"]) if of["status"].isdecimal() else 0
+            if rank < ranks.get(meaning, len(READ_ATTRIBUTES)) and value not in (None, ""):
+                fields[meaning], ranks[meaning] = str(value), rank
+    status = int(fields["status"]) if fields["status"].isdecimal() else 0
     is_refused = status >= 500 or status in (408, 429)
-    failed = is_refused or (status < 400 and (failed or of["error"].lower() in ("true", "error", "1")))
-    method, operation, is_route = _operation(name, of)
-    host = of["host"] + (f":{of['port']}" if of["port"] and of["host"] else "")
-    address = host or _URL.match(of["full_url"])[1] or ""  # type: ignore[index]
+    failed = is_refused or (status < 400 and (failed or fields["error"].lower() in ("true", "error", "1")))
+    method, operation, is_route = _operation(name, fields)
+    host = fields["host"] + (f":{fields['port']}" if fields["port"] and fields["host"] else "")
+    address = host or _URL.match(fields["full_url"])[1] or ""  # type: ignore[index]
     is_client = kind in SENDERS
-    return Label(
+    return SpanLabel(
         service or UNKNOWN,
         instance,
         kind,
         method,
         operation,
         is_route,
-        of["peer"] if is_client else "",
-        address + (f"/{of['database']}" if of["database"] else "") if is_client else "",
-        of["store"] or of["broker"],
-        of["queue"],
+        fields["peer"] if is_client else "",
+        address + (f"/{fields['database']}" if fields["database"] else "") if is_client else "",
+        fields["store"] or fields["broker"],
+        fields["queue"],
         failed,
-        of["agent"].startswith(
+        fields["agent"].startswith(
             ("kube-probe", "ELB-HealthChecker", "GoogleHC", "Consul Health", "Prometheus", "Envoy/HC")
         ),
-        of["action"] in ("receive", "poll"),
-        kind == SERVER and of["cluster"].startswith("inbound|"),
-        _kept(of),
-        bool(of["tail"]),
-        kind == CLIENT and bool(of["store"]) and name in CONNECTS,
-        *_shape(of),
+        fields["action"] in ("receive", "poll"),
+        kind == SERVER and fields["cluster"].startswith("inbound|"),
+        _sampling_probability(fields),
+        bool(fields["tail"]),
+        kind == CLIENT and bool(fields["store"]) and name in CONNECTS,
+        *_shape(fields),
     )
 
 
 def _shape(attributes: Mapping[str, str]) -> tuple[int, str]:
-    """Return `Label.shape` and `Label.shape_name`."""
+    """Return `SpanLabel.shape` and `SpanLabel.shape_name`."""
     if attributes["statement"]:
         return patterns.statement_shape(attributes["statement"])
     route = attributes["route"]
@@ -187,46 +194,47 @@ def _shape(attributes: Mapping[str, str]) -> tuple[int, str]:
     return shape, ""
 
 
-def _operation(name: str, of: Mapping[str, str]) -> tuple[str, str, bool]:
-    """Method, operation, and whether that is a route."""
+def _operation(name: str, fields: Mapping[str, str]) -> tuple[str, str, bool]:
+    """Return the HTTP method, the operation, and whether the operation is a declared route."""
     words = name.split()
     words = words[1:] if words[1:] and words[0].upper() == "HTTP" else words
-    said = words[0].upper().rstrip(":") if words else ""
-    method = of["method"].upper() or (said if said in METHODS and not of["store"] else "")
-    if of["rpc"]:
-        return "", of["rpc"].rpartition("/")[2], True
-    if of["store"] or of["statement"]:
-        verb = of["operation"] or next(iter(of["statement"].split() or words), "query")
-        table = of["table"] or (found[1] if (found := _TABLE.search(of["statement"][:2000])) else "")
-        return "", template(f"{verb} {table}".strip().lower(), " "), True
-    if of["route"].strip("/*") or of["route"] == "/":
-        return method, route_template(of["route"]), True
-    path = _URL.match(of["url"])[2] or ("/" if of["url"] else "")  # type: ignore[index]
+    first_word = words[0].upper().rstrip(":") if words else ""
+    method = fields["method"].upper() or (first_word if first_word in METHODS and not fields["store"] else "")
+    if fields["rpc"]:
+        return "", fields["rpc"].rpartition("/")[2], True
+    if fields["store"] or fields["statement"]:
+        verb = fields["operation"] or next(iter(fields["statement"].split() or words), "query")
+        table = fields["table"] or (found[1] if (found := _TABLE.search(fields["statement"][:2000])) else "")
+        return "", path_template(f"{verb} {table}".strip().lower(), " "), True
+    if fields["route"].strip("/*") or fields["route"] == "/":
+        return method, route_template(fields["route"]), True
+    path = _URL.match(fields["url"])[2] or ("/" if fields["url"] else "")  # type: ignore[index]
     path = path or next((word for word in words if word.startswith("/")), "")
     if path and method:
-        return method, template(path, "/"), False
+        return method, path_template(path, "/"), False
     if "/" in name and " " not in name and "." in name.rpartition("/")[0]:  # package.Service/Method
         return "", name.rpartition("/")[2].lower(), True
-    return "", template(name.lower(), "/" if "/" in name else " "), "/" not in name
+    return "", path_template(name.lower(), "/" if "/" in name else " "), "/" not in name
 
 
 def route_template(route: str) -> str:
     """Return the readable form of a route that a server declared, which may be a regular expression."""
-    return patterns.readable_route(route) if patterns.is_regex(route) else template(route, "/")
+    return patterns.readable_route(route) if patterns.is_regex(route) else path_template(route, "/")
 
 
-def template(path: str, between: str) -> str:
-    """`/items/*` of `/items/42` and of `/items/<int:key>`."""
+def path_template(path: str, between: str) -> str:
+    """Replace the variable segments of a path: `/items/*` for `/items/42` and for `/items/<int:key>`."""
     parts = path.partition("?")[0].rstrip("/").split(between)
     return between.join(ID if _VARIABLE.fullmatch(part.lower()) else part for part in parts) or "/"
 
 
-def _kept(of: Mapping[str, str]) -> float:
-    """By `ot=th:…` (TraceState: Probability Sampling), by its forerunner `ot=p:…`, or by Jaeger's tags."""
-    if found := _THRESHOLD.search(of["tracestate"]):
+def _sampling_probability(fields: Mapping[str, str]) -> float:
+    """Return the sampling probability from `ot=th:…` (TraceState), its predecessor `ot=p:…`, or Jaeger's tags; else
+    0."""
+    if found := _THRESHOLD.search(fields["tracestate"]):
         return 1.0 - int(found[1].ljust(14, "0"), 16) / 2**56 if found[1] else 2.0 ** -int(found[2])
     try:
-        kept = float(of["sampled"]) if of["sampler"] == "probabilistic" else 0.0
+        kept = float(fields["sampled"]) if fields["sampler"] == "probabilistic" else 0.0
     except ValueError:
         return 0.0
     return kept if 0.0 < kept <= 1.0 else 0.0

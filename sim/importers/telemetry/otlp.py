@@ -1,6 +1,6 @@
-"""OTLP/JSON (OTLP 1.7, "JSON Protobuf Encoding"), and Tempo's, which has other names for the same and ids in base64.
+"""Read OTLP/JSON (OTLP 1.7, "JSON Protobuf Encoding"), and Tempo's variant with other key names and base64 ids.
 
-Only what is declared here is decoded, which is five times as fast as making objects of all.
+Only the fields declared here are decoded, which is five times as fast as decoding everything.
 """
 
 from __future__ import annotations
@@ -15,41 +15,49 @@ from typing import Any
 
 import msgspec
 
-from sim.importers.telemetry.labels import CONSUMER, INTERNAL, KINDS, OF_SERVERS, SENDERS, WANTED, instance_of
+from sim.importers.telemetry.labels import (
+    CONSUMER,
+    INTERNAL,
+    KINDS,
+    READ_ATTRIBUTES,
+    SENDERS,
+    SERVER_ATTRIBUTES,
+    instance_of,
+)
 from sim.importers.telemetry.processes import ASYNC_SCOPES, process_of
-from sim.importers.telemetry.spans import Collector
+from sim.importers.telemetry.spans import SpanCollector
 
 KEYS = ("resourceSpans", "batches", "resource_spans")
 NO_ID = "0" * 16
 ERROR = (2, "2", "STATUS_CODE_ERROR")
 
 
-class _Part(msgspec.Struct, rename="camel", gc=False):
+class _OtlpStruct(msgspec.Struct, rename="camel", gc=False):
     pass
 
 
-class Value(_Part):
+class OtlpValue(_OtlpStruct):
     string_value: str | None = None
     int_value: int | float | str | None = None
     bool_value: bool | None = None
     double_value: float | str | None = None
 
 
-class Attribute(_Part):
+class Attribute(_OtlpStruct):
     key: str = ""
-    value: Value | None = None
+    value: OtlpValue | None = None
 
 
-class Status(_Part):
+class OtlpStatus(_OtlpStruct):
     code: int | float | str | None = None
 
 
-class Link(_Part):
+class OtlpLink(_OtlpStruct):
     trace_id: str = ""
     span_id: str = ""
 
 
-class Span(_Part):
+class Span(_OtlpStruct):
     trace_id: str
     span_id: str
     parent_span_id: str | None = None
@@ -59,80 +67,82 @@ class Span(_Part):
     start_time_unix_nano: int | float | str | None = None
     end_time_unix_nano: int | float | str | None = None
     attributes: list[Attribute] | None = None
-    status: Status | None = None
-    links: list[Link] | None = None
+    status: OtlpStatus | None = None
+    links: list[OtlpLink] | None = None
 
 
-class ScopeName(_Part):
+class ScopeName(_OtlpStruct):
     name: str | None = None
 
 
-class Scope(_Part):
+class OtlpScopeSpans(_OtlpStruct):
     scope: ScopeName | None = None
     spans: list[Span] | None = None
 
 
-class ArrayValue(_Part):
-    values: list[Value | None] | None = None
+class ArrayValue(_OtlpStruct):
+    values: list[OtlpValue | None] | None = None
 
 
-class ResourceValue(Value):
+class ResourceValue(OtlpValue):
     """Only resources have arrays that are read, so the attributes of spans skip them."""
 
     array_value: ArrayValue | None = None
 
 
-class ResourceAttribute(_Part):
+class ResourceAttribute(_OtlpStruct):
     key: str = ""
     value: ResourceValue | None = None
 
 
-class Resource(_Part):
+class Resource(_OtlpStruct):
     attributes: list[ResourceAttribute] | None = None
 
 
-class Batch(_Part):
+class OtlpResourceSpans(_OtlpStruct):
     resource: Resource | None = None
-    scope_spans: list[Scope] | None = None
-    instrumentation_library_spans: list[Scope] | None = None
+    scope_spans: list[OtlpScopeSpans] | None = None
+    instrumentation_library_spans: list[OtlpScopeSpans] | None = None
 
 
-class Message(_Part):
-    resource_spans: list[Batch]
+class OtlpMessage(_OtlpStruct):
+    resource_spans: list[OtlpResourceSpans]
 
 
-_decode = msgspec.json.Decoder(Message).decode
+_decode = msgspec.json.Decoder(OtlpMessage).decode
 
 
-def message_of(line: str) -> Message | None:
-    """None where the line is anything else."""
+def decode_message(line: str) -> OtlpMessage | None:
+    """Decode a line as an OTLP message, or return None if it is anything else."""
     try:
         return _decode(line)
     except (msgspec.DecodeError, RecursionError):
         return None
 
 
-def as_message(document: dict[str, Any]) -> Message:
-    """Raises: ValueError."""
+def as_message(document: dict[str, Any]) -> OtlpMessage:
+    """Convert a parsed JSON document to an OTLP message. Raises: ValueError."""
     batches = (
         _in_camel_case(document)["resourceSpans"]
         if KEYS[2] in document
         else document.get(KEYS[0], document.get(KEYS[1]))
     )
     try:
-        return Message(msgspec.convert(batches or [], list[Batch]))
+        return OtlpMessage(msgspec.convert(batches or [], list[OtlpResourceSpans]))
     except msgspec.ValidationError as error:
         raise ValueError(str(error).partition(" - at ")[0]) from None
 
 
 def _in_camel_case(value: Any) -> Any:
     if isinstance(value, dict):
-        return {re.sub("_(.)", lambda of: of[1].upper(), key): _in_camel_case(item) for key, item in value.items()}
+        return {
+            re.sub("_(.)", lambda match: match[1].upper(), key): _in_camel_case(item) for key, item in value.items()
+        }
     return list(map(_in_camel_case, value)) if isinstance(value, list) else value
 
 
-def number_of(text: str | None) -> int:
-    """The last 64 bits of an id in hex or in base64; 0: there is none."""
+def id_number(text: str | None) -> int:
+    """Return the last 64 bits of an id in hex or base64, or 0 if there is none."""
     if not text:
         return 0
     return int.from_bytes(b64decode(text)[-8:]) if text[-1] == "=" else int(text[-16:], 16)
@@ -143,13 +153,13 @@ def upper_bits(text: str) -> int:
     return int.from_bytes(b64decode(text)[-16:-8]) if text[-1:] == "=" else int(text[-32:-16] or "0", 16)
 
 
-def read_message(message: Message, to: Collector) -> None:
-    """Raises: ValueError for an id or a time that is none."""
+def read_message(message: OtlpMessage, to: SpanCollector) -> None:
+    """Add a message's spans to a collector. Raises: ValueError for an invalid id or time."""
     for batch in message.resource_spans:
         resource = {
-            of.key: of.value.string_value or of.value.int_value
-            for of in (batch.resource and batch.resource.attributes) or ()
-            if of.value
+            attribute.key: attribute.value.string_value or attribute.value.int_value
+            for attribute in (batch.resource and batch.resource.attributes) or ()
+            if attribute.value
         }
         where = str(resource.get("service.name") or ""), instance_of(resource)
         if where not in to.processes:
@@ -178,11 +188,11 @@ def _ids(spans: list[Span]) -> array[int]:
             ids.byteswap()
         return ids
     return array(
-        "Q", [number_of(text) for span in spans for text in (span.trace_id, span.span_id, span.parent_span_id)]
+        "Q", [id_number(text) for span in spans for text in (span.trace_id, span.span_id, span.parent_span_id)]
     )
 
 
-def _read_spans(spans: list[Span], where: tuple[str, str], to: Collector) -> None:
+def _read_spans(spans: list[Span], where: tuple[str, str], to: SpanCollector) -> None:
     ids, numbers, known, (service, instance) = _ids(spans), list[int](), to.known, where
     for span in spans:
         kind = KINDS.get(span.kind, INTERNAL)
@@ -193,7 +203,7 @@ def _read_spans(spans: list[Span], where: tuple[str, str], to: Collector) -> Non
             kind,
             span.status is not None and span.status.code in ERROR,
         )
-        wanted = WANTED if kind in SENDERS else OF_SERVERS
+        wanted = READ_ATTRIBUTES if kind in SENDERS else SERVER_ATTRIBUTES
         for item in span.attributes or ():
             if item.key in wanted and (value := item.value) is not None:
                 about += ((item.key, value.string_value or value.int_value or value.double_value or value.bool_value),)
@@ -202,7 +212,7 @@ def _read_spans(spans: list[Span], where: tuple[str, str], to: Collector) -> Non
         if (label := known.get(about)) is None:
             label = to.label_number(about)
         if kind == CONSUMER and span.links:
-            sender = number_of(span.links[0].trace_id), number_of(span.links[0].span_id)
+            sender = id_number(span.links[0].trace_id), id_number(span.links[0].span_id)
             to.links.extend((len(to) + len(numbers) // 3, *sender))
         start_ns = int(span.start_time_unix_nano or 0)
         numbers += start_ns // 1000, (int(span.end_time_unix_nano or 0) - start_ns) // 1000, label

@@ -6,9 +6,9 @@ import re
 import zlib
 
 ANY_PATH = "**"
-"""Stands for any number of path segments."""
-LONGEST = 20_000
-"""Characters of a statement or a route that are read."""
+"""Placeholder for any number of path segments."""
+MAX_LENGTH = 20_000
+"""Maximum number of characters that are read of a statement or a route."""
 _IS_REGEX = re.compile(r"^/?\^|\$/?$|\(\?|\(\.[*+]\)")
 _IS_CATCH_ALL = re.compile(r"\*\*|<path:|:path\}|\{\*|/\*\w*$")
 _CHARACTERS = re.compile(r"(?:\[(?:\\.|[^\]\\])*\]|\\[dwsDWS])(?:[*+?]|\{[0-9,]+\})*")
@@ -41,7 +41,7 @@ def is_catch_all(route: str) -> bool:
 
 def readable_route(regex: str) -> str:
     r"""Return `/users/{pk}` for `^users/(?P<pk>\d+)/$`. An unnamed group is `*`, or `**` if it spans segments."""
-    text = _CHARACTERS.sub(_ONE, regex[:LONGEST]).replace("\\/", "/")
+    text = _CHARACTERS.sub(_ONE, regex[:MAX_LENGTH]).replace("\\/", "/")
     text = re.sub(r"(?<!\\)\.[*+]\??", _MANY, text)
     for _ in range(20):
         text, groups = _GROUP.subn(_group_text, text)
@@ -69,7 +69,7 @@ def statement_shape(statement: str) -> tuple[int, str]:
     """
     if not _IS_SQL.match(statement[:2000]):
         return 0, ""
-    text = " ".join(_VALUES.sub("?", _COMMENTS.sub("", statement[:LONGEST].lower())).split())
+    text = " ".join(_VALUES.sub("?", _COMMENTS.sub("", statement[:MAX_LENGTH].lower())).split())
     for _ in range(2):  # The values of each row, and then the rows.
         text = _LISTS.sub(lambda found: "(?)" if found[0][0] == "(" else "?", text)
     text = _PAGING.sub("", text)

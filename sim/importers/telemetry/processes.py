@@ -34,7 +34,7 @@ _LANGUAGES = {
 }
 
 
-class Process(NamedTuple):
+class TracedProcess(NamedTuple):
     """One operating-system process. Texts are empty, and `pid` is 0, where the traces do not say."""
 
     language: str = ""
@@ -45,22 +45,22 @@ class Process(NamedTuple):
     """The node or machine. Inside a container, `host.name` is usually the container's own name."""
     pid: int = 0
     server: ServerRuntime = ServerRuntime()
-    """What its command line says, with the language and the event loop of this process."""
+    """The runtime according to its command line, with the language and the event loop of this process."""
     is_event_loop: bool = False
 
-    def with_event_loop(self) -> Process:
+    def with_event_loop(self) -> TracedProcess:
         """Return the same process, known to run an event loop."""
         return self._replace(is_event_loop=True, server=replace(self.server, is_event_loop=True))
 
 
-def process_of(resource: Mapping[str, Any]) -> Process:
+def process_of(resource: Mapping[str, Any]) -> TracedProcess:
     """Return the process that these resource attributes describe. The command is not kept: it may hold secrets."""
     key = next((key for key in COMMAND if resource.get(key)), "")
     server = infer_server(CommandLine("", _command(resource[key]), key)) if key else ServerRuntime()
     language = _language(resource) or server.language
     is_event_loop = server.is_event_loop or language == "nodejs"
     pid = str(resource.get("process.pid") or "")
-    return Process(
+    return TracedProcess(
         language,
         _first(resource, CONTAINER),
         _first(resource, HOST),

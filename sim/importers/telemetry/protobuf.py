@@ -12,10 +12,18 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sim.core.errors import DsimError
-from sim.importers.telemetry.documents import CutShortError
-from sim.importers.telemetry.labels import CONSUMER, INTERNAL, KINDS, OF_SERVERS, SENDERS, WANTED, instance_of
+from sim.importers.telemetry.documents import TruncatedFileError
+from sim.importers.telemetry.labels import (
+    CONSUMER,
+    INTERNAL,
+    KINDS,
+    READ_ATTRIBUTES,
+    SENDERS,
+    SERVER_ATTRIBUTES,
+    instance_of,
+)
 from sim.importers.telemetry.processes import ASYNC_SCOPES, process_of
-from sim.importers.telemetry.spans import Collector
+from sim.importers.telemetry.spans import SpanCollector
 
 if TYPE_CHECKING:
     from opentelemetry.proto.common.v1.common_pb2 import AnyValue
@@ -24,7 +32,7 @@ if TYPE_CHECKING:
 FORMAT = "OTLP in Protocol Buffers"
 STATUS_CODE_ERROR = 2
 LARGEST_BYTES = 1 << 28
-"""The largest length of a message that is believed."""
+"""The largest plausible length of a message."""
 _LENGTH = rb"[\x80-\xff]{0,4}[\x00-\x7f]"
 _MESSAGE = re.compile(rb"\n%b[\n\x12]%b[\n\x10\x12]" % (_LENGTH, _LENGTH))
 """The first field of a message, and within it that of a resource or of its spans."""
@@ -40,7 +48,7 @@ def _is_framed(head: bytes) -> bool:
     return int.from_bytes(head[:4]) <= LARGEST_BYTES and head[:1] != b"\n" and bool(_MESSAGE.match(head, 4))
 
 
-def read_protobuf(chunks: Iterator[bytes], file: Path, to: Collector) -> None:
+def read_protobuf(chunks: Iterator[bytes], file: Path, to: SpanCollector) -> None:
     """Add the spans of unpacked data. Raises: DsimError; CutShortError after all complete messages."""
     from google.protobuf.message import DecodeError
     from opentelemetry.proto.trace.v1.trace_pb2 import ResourceSpans, TracesData
@@ -67,7 +75,7 @@ class _InvalidError(Exception):
     """The data is not a message of traces."""
 
 
-def _read_batch(batch: ResourceSpans, to: Collector) -> None:
+def _read_batch(batch: ResourceSpans, to: SpanCollector) -> None:
     resource = {item.key: _value(item.value) for item in batch.resource.attributes}
     where = str(resource.get("service.name") or ""), instance_of(resource)
     if where not in to.processes:
@@ -81,7 +89,7 @@ def _read_batch(batch: ResourceSpans, to: Collector) -> None:
 
 
 class _Buffer:
-    """Hands out the bytes of a stream piece by piece, so that a large file is never held at once."""
+    """Reads a byte stream incrementally, so that a large file is never held in memory at once."""
 
     def __init__(self, chunks: Iterator[bytes], file: Path) -> None:
         self.chunks, self.file, self.data = chunks, file, bytearray()
@@ -95,7 +103,7 @@ class _Buffer:
         if size > LARGEST_BYTES:
             raise _InvalidError
         if len(taken := self.peek(size)) < size:
-            raise CutShortError(f"{self.file}: ends in the middle of a message of {FORMAT}")
+            raise TruncatedFileError(f"{self.file}: ends in the middle of a message of {FORMAT}")
         del self.data[:size]
         return taken
 
@@ -117,11 +125,11 @@ def _value(value: AnyValue) -> Any:
     return value.string_value or value.int_value
 
 
-def _read_spans(spans: Iterable[Span], where: tuple[str, str], to: Collector) -> None:
+def _read_spans(spans: Iterable[Span], where: tuple[str, str], to: SpanCollector) -> None:
     for span in spans:
         kind = KINDS.get(span.kind, INTERNAL)
         about: list[Any] = [*where, span.name, kind, span.status.code == STATUS_CODE_ERROR]
-        wanted = WANTED if kind in SENDERS else OF_SERVERS
+        wanted = READ_ATTRIBUTES if kind in SENDERS else SERVER_ATTRIBUTES
         for item in span.attributes:
             if (key := item.key) in wanted:
                 value = item.value

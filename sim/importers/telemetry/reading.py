@@ -1,4 +1,4 @@
-"""From files of traces to one table of spans."""
+"""Read trace files into one table of spans."""
 
 from __future__ import annotations
 
@@ -8,64 +8,66 @@ from pathlib import Path
 from types import GeneratorType
 
 from sim.core.errors import DsimError
-from sim.importers.telemetry.documents import STANDARD_INPUT, CutShortError, documents
+from sim.importers.telemetry.documents import STANDARD_INPUT, TruncatedFileError, stream_documents
 from sim.importers.telemetry.formats import read_document
-from sim.importers.telemetry.otlp import message_of
+from sim.importers.telemetry.otlp import decode_message
 from sim.importers.telemetry.protobuf import is_protobuf, read_protobuf
-from sim.importers.telemetry.spans import Collector, Spans
+from sim.importers.telemetry.spans import SpanCollector, SpanTable
 
 NEEDED = "must be traces as OTLP, in JSON or Protocol Buffers, or the JSON of Jaeger, Zipkin (version 2) or Tempo"
-MOST_NAMED = 3
+MAX_NAMED_FILES = 3
 
 
 class NoSpansError(DsimError):
     def __init__(self, files: str) -> None:
-        """`files` says what each has instead."""
+        """Create the error. `files` describes what each file contains instead of spans."""
         self.files = files
         super().__init__(f"{files}; {NEEDED}")
 
 
-def read_spans(places: Iterable[str | Path], progress: Callable[[float], None] = lambda share: None) -> Spans:
-    """Of files and `-`, in any mix of formats. Files without spans are named in the notes, if others have
-    some. Raises: DsimError."""
-    files = list(map(Path, places))
+def read_spans(locations: Iterable[str | Path], progress: Callable[[float], None] = lambda share: None) -> SpanTable:
+    """Read spans from files and `-`, in any mix of formats. Raises: DsimError.
+
+    Files without spans are listed in the notes, provided that other files have some.
+    """
+    files = list(map(Path, locations))
     sizes = [0 if str(file) == STANDARD_INPUT else file.stat().st_size for file in files]
-    collector, notes, without = Collector(), list[str](), list[str]()
+    collector, notes, without = SpanCollector(), list[str](), list[str]()
     done, total, collects = 0, max(sum(sizes), 1), gc.isenabled()
-    gc.disable()  # JSON has no circles, and looking for them takes a third of the time
+    gc.disable()  # JSON has no reference cycles, and looking for them takes a third of the time
     try:
         for file, size in zip(files, sizes, strict=True):
             before = len(collector)
-            other, trouble = _read(file, collector, lambda count, done=done: progress((done + count) / total))  # type: ignore[misc]
+            other, truncation = _read(file, collector, lambda count, done=done: progress((done + count) / total))  # type: ignore[misc]
             if len(collector) == before:
                 without.append(
-                    trouble or f"{file}: {f'has {other}' if other else 'has no spans' if size else 'is empty'}"
+                    truncation or f"{file}: {f'has {other}' if other else 'has no spans' if size else 'is empty'}"
                 )
-            elif trouble:
-                notes.append(f"{trouble}; what stands before that was read.")
+            elif truncation:
+                notes.append(f"{truncation}; the data before that was read.")
             done += size
     finally:
         if collects:
             gc.enable()
-    more = [f"{len(without) - MOST_NAMED} more files have no spans"] * (len(without) > MOST_NAMED)
+    more = [f"{len(without) - MAX_NAMED_FILES} more files have no spans"] if len(without) > MAX_NAMED_FILES else []
     if not len(collector):
-        raise NoSpansError("; ".join(without[:MOST_NAMED] + more) or "got no files")
-    return collector.spans(notes + [f"{text}, and was left out." for text in without[:MOST_NAMED]] + more)
+        raise NoSpansError("; ".join(without[:MAX_NAMED_FILES] + more) or "got no files")
+    return collector.spans(notes + [f"{text}, and was left out." for text in without[:MAX_NAMED_FILES]] + more)
 
 
-def _read(file: Path, to: Collector, on_bytes: Callable[[int], None]) -> tuple[str, str]:
-    """What the file has besides traces, and why it ended early."""
+def _read(file: Path, to: SpanCollector, on_bytes: Callable[[int], None]) -> tuple[str, str]:
+    """Read one file. Return a description of any content other than traces, and the reason if it was truncated."""
     other = ""
     try:
-        for number, document in enumerate(documents(file, message_of, on_bytes, is_protobuf), 1):
+        for number, document in enumerate(stream_documents(file, decode_message, on_bytes, is_protobuf), 1):
             if isinstance(document, GeneratorType):
                 read_protobuf(document, file, to)
                 continue
             try:
                 other = read_document(document, to) or other
             except (KeyError, TypeError, ValueError, AttributeError, OverflowError, RecursionError) as error:
-                what = f"a span without {error}" if isinstance(error, KeyError) else f"a malformed span ({error})"
-                raise DsimError(f"{file}: its JSON number {number:,} has {what}; {NEEDED}") from None
-    except CutShortError as error:
+                problem = f"a span without {error}" if isinstance(error, KeyError) else f"a malformed span ({error})"
+                raise DsimError(f"{file}: its JSON document {number:,} has {problem}; {NEEDED}") from None
+    except TruncatedFileError as error:
         return other, str(error)
     return other, ""

@@ -1,4 +1,4 @@
-"""Spans as columns, each with the row of its parent."""
+"""A columnar table of spans, each with the row of its parent."""
 
 from __future__ import annotations
 
@@ -8,33 +8,33 @@ from typing import Any
 
 import numpy as np
 
-from sim.importers.telemetry.labels import CONSUMER, SENDERS, SERVER, UNKNOWN, Label, label_of, without_values
-from sim.importers.telemetry.processes import ASYNC_SCOPES, Process
+from sim.importers.telemetry.labels import CONSUMER, SENDERS, SERVER, UNKNOWN, SpanLabel, make_label, without_values
+from sim.importers.telemetry.processes import ASYNC_SCOPES, TracedProcess
 
 NONE, MISSING = -1, -2
-"""Instead of the row of a parent: the span has none; it names one that is not in the files."""
-REMEMBERED = 50_000
-"""Names and attributes whose labels are kept. Paths and queries with values in them may never come twice."""
+"""Parent indices for a root span, and for a span whose parent is not in the files."""
+LABEL_CACHE_SIZE = 50_000
+"""Size of the label cache. Paths and queries that contain values may never repeat."""
 _MIX = np.uint64(0x9E3779B97F4A7C15)
 
 
 @dataclass(frozen=True)
-class Spans:
-    """Arrays of shape (spans,), in the order of their starts. Times are in seconds from the first one."""
+class SpanTable:
+    """A table of spans, sorted by start. Arrays have shape (spans,); times are in seconds from the first start."""
 
     trace: np.ndarray
     """The last 64 bits of the trace's id."""
     parent: np.ndarray
-    """Of a consumer: the span that sent its message, if that is known."""
+    """Row of the parent span. For a consumer, the span that sent its message, if that is known."""
     start_s: np.ndarray
     end_s: np.ndarray
     label: np.ndarray
-    """Places in `labels`, which are sorted."""
-    labels: list[Label]
+    """Indices into `labels`, which are sorted."""
+    labels: list[SpanLabel]
     notes: list[str]
-    """What was left out."""
-    processes: dict[tuple[str, str], Process]
-    """The process behind each pair of `Label.service` and `Label.instance`."""
+    """Notes on the data that was left out."""
+    processes: dict[tuple[str, str], TracedProcess]
+    """The process behind each pair of `SpanLabel.service` and `SpanLabel.instance`."""
     epoch_s: float
     """The Unix time of time 0."""
     root_ids: np.ndarray
@@ -44,7 +44,7 @@ class Spans:
         return len(self.label)
 
     def column(self, name: str) -> np.ndarray:
-        """A field of each span's label."""
+        """Return one field of each span's label."""
         return np.asarray(np.array([getattr(label, name) for label in self.labels])[self.label])
 
     def upper_bits(self, trace: np.ndarray) -> np.ndarray:
@@ -57,16 +57,16 @@ class Spans:
 
 
 @dataclass
-class Collector:
-    """Takes spans one by one, in 50 bytes each."""
+class SpanCollector:
+    """Accumulates spans one by one, in 50 bytes each."""
 
     ids: array[int] = field(default_factory=lambda: array("Q"))
     numbers: array[int] = field(default_factory=lambda: array("q"))
     links: array[int] = field(default_factory=lambda: array("Q"))
-    labels: dict[Label, int] = field(default_factory=dict)
+    labels: dict[SpanLabel, int] = field(default_factory=dict)
     known: dict[tuple[Any, ...], int] = field(default_factory=dict)
     root_ids: array[int] = field(default_factory=lambda: array("Q"))
-    processes: dict[tuple[str, str], Process] = field(default_factory=dict)
+    processes: dict[tuple[str, str], TracedProcess] = field(default_factory=dict)
     scopes: dict[tuple[str, str], str] = field(default_factory=dict)
     """The instrumentation scope of each process's server spans."""
 
@@ -74,8 +74,11 @@ class Collector:
         return len(self.ids) // 3
 
     def add(self, ids: tuple[int, int, int], start_us: int, length_us: int, about: tuple[Any, ...]) -> None:
-        """`ids`: of its trace, itself and its parent. `about`: service, instance, name, kind, whether it failed,
-        and then its attributes as pairs."""
+        """Add a span.
+
+        `ids` are those of its trace, itself and its parent. `about` holds the service, instance, name, kind and whether
+        it failed, followed by its attributes as pairs.
+        """
         if (label := self.known.get(about)) is None:
             label = self.label_number(about)
         self.numbers.extend((start_us, length_us, label))
@@ -85,23 +88,24 @@ class Collector:
         """Return the number of the label for a description that is not in `known` as it stands."""
         about = *about[:5], *without_values(about[5:])
         if (label := self.known.get(about)) is None:
-            if len(self.known) >= REMEMBERED:
+            if len(self.known) >= LABEL_CACHE_SIZE:
                 self.known.clear()
-            found = label_of(str(about[0]), str(about[1]), str(about[2]), about[3], about[4], dict(about[5:]))
+            found = make_label(str(about[0]), str(about[1]), str(about[2]), about[3], about[4], dict(about[5:]))
             label = self.known[about] = self.labels.setdefault(found, len(self.labels))
         return label
 
     def link(self, trace: int, span: int) -> None:
-        """The last span handles a message that this one sent."""
+        """Record that the last added span handles a message sent by the given span."""
         self.links.extend((len(self) - 1, trace, span))
 
-    def spans(self, notes: list[str]) -> Spans:
-        """Each span once, in an order that depends neither on the files nor on their order."""
+    def spans(self, notes: list[str]) -> SpanTable:
+        """Return the table of spans without duplicates, in an order that does not depend on the files or their
+        order."""
         trace, span, parent = np.frombuffer(self.ids, np.uint64).reshape(-1, 3).T
         start_us, length_us, label = np.frombuffer(self.numbers, np.int64).reshape(-1, 3).T
         labels = sorted(self.labels)
-        label = np.argsort([self.labels[of] for of in labels])[label]
-        kind = np.array([of.kind for of in labels])[label]
+        label = np.argsort([self.labels[entry] for entry in labels])[label]
+        kind = np.array([entry.kind for entry in labels])[label]
         own, above = _key(trace, span), np.where(parent == 0, 0, _key(trace, parent))
         links = np.frombuffer(self.links, np.uint64).reshape(-1, 3)
         linked = np.zeros_like(own)
@@ -113,18 +117,18 @@ class Collector:
         rows = rows[np.append(True, (own[rows][1:] != own[rows][:-1]) | (np.diff(kind[rows]) != 0))[: len(rows)]]
         rows = rows[np.lexsort((-length_us[rows], start_us[rows]))]  # Ties stay in the order of their ids.
         counts = {"have no start or no length": len(own) - len(timed), "came twice": len(timed) - len(rows)}
-        notes = notes + [f"{count:,} spans {what}, and were left out." for what, count in counts.items() if count]
+        notes = notes + [f"{count:,} spans {problem}, and were left out." for problem, count in counts.items() if count]
         start_s = (start_us[rows] - (start_us[rows[0]] if len(rows) else 0)) / 1e6
         parents = _parents(own[rows], above[rows], linked[rows], kind[rows])
         ends_s = start_s + length_us[rows] / 1e6
         epoch_s = float(start_us[rows[0]]) / 1e6 if len(rows) else 0.0
         roots = np.frombuffer(self.root_ids, np.uint64).reshape(-1, 2)
         roots = roots[np.argsort(roots[:, 0])]
-        return Spans(
+        return SpanTable(
             trace[rows], parents, start_s, ends_s, label[rows], labels, notes, self._processes(), epoch_s, roots
         )
 
-    def _processes(self) -> dict[tuple[str, str], Process]:
+    def _processes(self) -> dict[tuple[str, str], TracedProcess]:
         return {
             (str(service) or UNKNOWN, str(instance)): (
                 process.with_event_loop() if self.scopes.get((service, instance)) in ASYNC_SCOPES else process
@@ -138,8 +142,11 @@ def _key(trace: np.ndarray, span: np.ndarray) -> np.ndarray:
 
 
 def _parents(own: np.ndarray, above: np.ndarray, linked: np.ndarray, kind: np.ndarray) -> np.ndarray:
-    """In Zipkin, the two sides of a call may share an id. Then the server's side is a child of the client's, and the
-    parent of all others."""
+    """Return the row of each span's parent.
+
+    In Zipkin, both sides of a call may share an id. The server span is then the client span's child, and the parent of
+    all others.
+    """
     if not len(own):
         return np.zeros(0, np.int64)
     order = np.lexsort((~np.isin(kind, (SERVER, CONSUMER)), own))

@@ -34,7 +34,7 @@ def trace(
     with exit_status("nothing was written"):
         from sim.experiment.folder import check_file, write_atomically
         from sim.experiment.live import trace_requests
-        from sim.importers.telemetry.export import otlp_of
+        from sim.importers.telemetry.export import encode_otlp
         from sim.scenario.analysis import explain_scenario
         from sim.ui.cli.progress import announce_compilation
 
@@ -52,7 +52,7 @@ def trace(
             raise DsimError(f"{file}: makes about {calls:,.0f} calls; at most {MOST_CALLS:,} can be traced; {advice}")
         announce_compilation(not quiet)
         traced = trace_requests(scenario, model.variant, from_s=model.run.warmup_s, one_in=one_in)
-        content, spans = otlp_of(traced, model, out)
+        content, spans = encode_otlp(traced, model, out)
         write_atomically(out, content)
         if not quiet:
             print(printable(f"{out} is written: {spans:,} spans of {len(traced.request_columns['index']):,} requests."))

@@ -14,7 +14,7 @@ from typing import Any
 
 import sim
 from sim.importers.fitting.fit import Fit
-from sim.importers.telemetry.export import otlp_of
+from sim.importers.telemetry.export import encode_otlp
 from sim.scenario import Scenario
 from tests.validation.ordinary.systems import Tree, text_of
 
@@ -91,7 +91,7 @@ def load(tree: Tree, changes: dict[str, str] | None = None) -> Scenario:
 
 def traces_of(scenario: Scenario, file: Path, one_in: int = 1) -> Path:
     model = scenario.resolve(scenario.baseline)
-    file.write_bytes(otlp_of(sim.trace(scenario, from_s=model.run.warmup_s, one_in=one_in), model, file)[0])
+    file.write_bytes(encode_otlp(sim.trace(scenario, from_s=model.run.warmup_s, one_in=one_in), model, file)[0])
     return file
 
 

@@ -20,7 +20,7 @@ from sim.importers.telemetry.labels import CLIENT, CONSUMER, PRODUCER, SERVER, r
 from sim.importers.telemetry.patterns import statement_shape
 from sim.importers.telemetry.processes import process_of
 from sim.importers.telemetry.reading import read_spans
-from sim.importers.telemetry.spans import Spans
+from sim.importers.telemetry.spans import SpanTable
 from tests.importers.fitting.recorded import START_US, Span, jaeger, otlp, zipkin
 
 POSTGRES = {"db.system": "postgresql"}
@@ -42,7 +42,7 @@ def child(parent: Span, start_ms: float, end_ms: float, about: dict[str, Any], *
     return replace(span, start_us=start_us, end_us=end_us, **changes)
 
 
-def read(document: Any, folder: Path) -> Spans:
+def read(document: Any, folder: Path) -> SpanTable:
     (file := folder / "traces.json").write_text(json.dumps(document))
     return read_spans([file])
 

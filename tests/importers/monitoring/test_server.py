@@ -94,7 +94,7 @@ def test_a_server_is_asked_for_the_time_that_it_has() -> None:
         (lambda *_: (200, "<html>"), "does not answer as Prometheus"),
         (lambda *_: (200, '{"data": ["up"]}'), "counted no request"),
         (lambda *_: (0, ""), "cannot be asked"),
-        (lambda *_: (time.sleep(0.7), ""), "no whole answer in 0.5 s"),
+        (lambda *_: (time.sleep(0.7), ""), "no complete response in 0.5 s"),
     ],
 )
 def test_what_goes_wrong_is_said_without_the_password(monkeypatch, answer, told: str) -> None:
