@@ -97,9 +97,9 @@ def _find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Wa
 def check_plan(replications: int | None, seed: int | None) -> None:
     """Check that overrides of the replications and the seed are within the scenario's limits. Raises: DsimError."""
     from sim.model.forms.fields import LARGEST_SEED  # workers need no language
-    from sim.scenario.document import MOST_REPLICATIONS
+    from sim.scenario.document import MAX_REPLICATIONS
 
-    _check_number("replications", replications, 1, MOST_REPLICATIONS)
+    _check_number("replications", replications, 1, MAX_REPLICATIONS)
     _check_number("seed", seed, 0, LARGEST_SEED)
 
 

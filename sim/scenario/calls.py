@@ -1,4 +1,4 @@
-"""Who calls whom, and how: references to endpoints, call policies by precedence, the steps of a service."""
+"""Resolve calls: references to endpoints, call policies by precedence, and the steps of a service."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from sim.model.forms.policy import DEFAULT_BALANCE, Lost
 from sim.model.steps.cached import Cached
 from sim.model.steps.call import Call
 from sim.model.steps.step import EndpointName, Step, calls_in
-from sim.scenario.channels import Channels
+from sim.scenario.channels import ChannelResolver
 from sim.scenario.findings import Findings
 from sim.scenario.scales import scaled_steps
 from sim.scenario.services import EVERY_CALLEE, INLINE, EndpointParts, ServiceForm
@@ -25,12 +25,12 @@ from sim.systems.registries import Registry
 from sim.systems.stores import BrokerStore, CacheStore, usual
 
 MAIN = "main"
-OF_SERVERS = ("balance", "balance_by", "locality", "subset", "stick", "transport")
-"""Keys of a call policy that say to which server a call goes, and how."""
+SERVER_SELECTION_KEYS = ("balance", "balance_by", "locality", "subset", "stick", "transport")
+"""Call-policy keys that select the server of a call and the transport to it."""
 
 
-class Callees:
-    """The endpoints that references lead to."""
+class EndpointDirectory:
+    """Resolves references to the endpoints of services and stores."""
 
     def __init__(
         self,
@@ -39,16 +39,19 @@ class Callees:
         findings: Findings,
         brokers: Mapping[str, Registry] | None = None,
     ) -> None:
-        """`answering`: names of endpoints, and the number of instances, of services that are not the file's; those of
-        `brokers` are queues."""
+        """Index the endpoints.
+
+        `answering` has the endpoint names and the instance count of each built-in service, such as a store. The
+        endpoints of `brokers` are queues.
+        """
         self.brokers = brokers or {}
         self.findings = findings
         self._endpoints = {name: dict.fromkeys(names, EndpointParts(())) for name, (names, _) in answering.items()}
         self._endpoints |= {name: endpoints_of(form) for name, form in services.items()}
         self.running = {name: count for name, (_, count) in answering.items()}
-        """How many instances of each run at first."""
+        """The initial number of instances of each service."""
         self.sets = {name: [count] for name, count in self.running.items()}
-        """How many there may be of each version: the old one, canaries, the new one."""
+        """The maximum number of instances of each service, by version: the old one, canaries, the new one."""
         self.running |= {name: form.running for name, form in services.items()}
         self.sets |= {name: [form.bounds[1]] for name, form in services.items()}
 
@@ -56,17 +59,17 @@ class Callees:
         return self._endpoints[service]
 
     def find(self, reference: str) -> tuple[str, str]:
-        """(service, endpoint) of `service.endpoint`, or of `service` with its only endpoint or its `main`.
+        """Resolve `service.endpoint`, or `service` with its only or its `main` endpoint, to (service, endpoint).
 
-        Raises MistakesError; an empty one where what the reference may mean could not be read.
+        Raises: MistakesError, which is empty if the target is in a part of the file that could not be read.
         """
         service, _, endpoint = reference.partition(".")
         self.check_service(service)
         endpoints = self._endpoints[service]
         if not endpoint:
             if len(endpoints) != 1 and MAIN not in endpoints:
-                ways = listed([f"{service}.{name}" for name in endpoints], "or")
-                self._fail(f"got {service}, which has several endpoints; must be {ways}", service)
+                choices = listed([f"{service}.{name}" for name in endpoints], "or")
+                self._fail(f"got {service}, which has several endpoints; must be {choices}", service)
             return service, next(iter(endpoints)) if len(endpoints) == 1 else MAIN
         if endpoint not in endpoints:
             names = [f"{service}.{name}" for name in endpoints]
@@ -76,18 +79,18 @@ class Callees:
         return service, endpoint
 
     def queue(self, reference: str) -> tuple[str, str]:
-        """(broker, queue) of `broker.queue`. Raises as `find`, and MistakeError for what is no queue."""
+        """Resolve `broker.queue` to (broker, queue). Raises as `find` does, and MistakeError if it is not a queue."""
         for broker in sorted(self.brokers):
             if reference in self._endpoints[broker]:
                 raise MistakeError(f"got {reference}, without its broker; write {broker}.{reference}")
         service, endpoint = self.find(reference)
         if service not in self.brokers:
             broker = f"stores: {{jobs: {usual(BrokerStore).example}}}"
-            raise MistakeError(f"got {reference}, which is no queue; write e.g. {broker}, and here jobs.mail")
+            raise MistakeError(f"got {reference}, which is not a queue; write e.g. {broker}, and here jobs.mail")
         return service, endpoint
 
     def check_service(self, service: str) -> None:
-        """Raises MistakesError where there is no such service."""
+        """Raise MistakesError if there is no such service."""
         if service not in self._endpoints:
             names = {*self._endpoints, *self.findings.names_removed("services")}
             self._fail(unknown("service", service, names), service)
@@ -97,99 +100,112 @@ class Callees:
         raise MistakesError([Mistake((), text)] if judged else [])
 
 
-class Policies:
-    """Call policies merged: built-in, the network's transport, `defaults.calls`, the caller's `default`, per service,
-    per endpoint, inline."""
+class CallPolicyResolver:
+    """Merges the layers of call policies.
+
+    From lowest to highest precedence: built-in, the network's transport, `defaults.calls`, the caller's `default`, per
+    service, per endpoint, inline.
+    """
 
     def __init__(
         self,
         transport: Transport | None,
         defaults: CallPolicyForm,
-        callees: Callees,
+        callees: EndpointDirectory,
         caches: Collection[str],
         findings: Findings,
         balances: Mapping[str, str] | None = None,
     ) -> None:
-        """`caches`: the stores that keep answers for others. `balances`: by store, the policy that it demands."""
+        """Create a resolver. `caches` names the cache stores; `balances` has the balancing policy that each store
+        requires."""
         self.caches, self.balances = caches, balances or {}
         self.transport = transport
         self.defaults = defaults
         self.callees = callees
         self.findings = findings
         self._checks: dict[tuple[str, str], list[tuple[int, CallPolicyForm, HealthCheck | None]]] = {}
-        """By caller and callee, the health checks of calls: how narrow the policy is that says so, and which it is."""
+        """The health checks by caller and callee, each with the precedence of its layer and that layer."""
         self._lost: dict[tuple[int, str], Lost] = {}
         self._held: set[tuple[int, str]] = set()
-        """Keys of layers that hold for some calls."""
+        """The keys of layers that take effect for at least one call."""
         self._layers: dict[tuple[Location, EndpointName], list[CallPolicyForm]] = {}
 
-    def towards(
+    def for_call(
         self, name: str, caller: ServiceForm, service: str, endpoint: str, inline: CallPolicyForm
     ) -> CallPolicy:
         names = (EVERY_CALLEE, service, f"{service}.{endpoint}")
-        places = [self.defaults, *map(caller.calls.get, names), inline]
-        layers = [layer for layer in places if layer is not None]
+        all_layers = [self.defaults, *map(caller.calls.get, names), inline]
+        layers = [layer for layer in all_layers if layer is not None]
         self._layers.setdefault((("services", name), (service, endpoint)), []).extend(reversed(layers))
-        policy = self.merged(layers, [service], [layer for layer in places[:2] if layer is not None])
+        policy = self.merged(layers, [service], [layer for layer in all_layers[:2] if layer is not None])
         if any("health" in layer.model_fields_set for layer in layers):
-            giver = _last_with("health", layers)
-            rank = max(rank for rank, layer in enumerate(places) if layer is giver)
-            self._checks.setdefault((name, service), []).append((rank, giver, policy.health))
+            source_layer = _last_layer_with("health", layers)
+            rank = max(rank for rank, layer in enumerate(all_layers) if layer is source_layer)
+            self._checks.setdefault((name, service), []).append((rank, source_layer, policy.health))
         return policy
 
     def checks(self, caller: str, service: str) -> list[HealthCheck | None]:
-        """To be asked when all calls are known. A caller has one list of a service's instances, so the narrowest
-        `health` holds for all its calls there. Several are a contradiction."""
+        """Return the health checks of a caller for a service. Call this after all calls are resolved.
+
+        A caller has one list of a service's instances, so the most specific `health` applies to all its calls there.
+        More than one result is a conflict.
+        """
         found = self._checks.get((caller, service), [])
         narrowest = max((rank for rank, _, _ in found), default=0)
         holding = [check for rank, _, check in found if rank == narrowest]
-        for _, giver, check in found:
-            text = f"another call from {caller} to {service} says how its instances are checked"
-            self.findings.weigh(giver, ("health",), check in holding, text)
+        for _, layer, check in found:
+            text = f"another call from {caller} to {service} sets how its instances are checked"
+            self.findings.weigh(layer, ("health",), check in holding, text)
         return holding
 
-    def of_source(self, name: str, form: CallPolicyForm, callees: Iterable[EndpointName]) -> CallPolicy:
-        """Traffic has its own policy, and no other."""
+    def for_source(self, name: str, form: CallPolicyForm, callees: Iterable[EndpointName]) -> CallPolicy:
+        """Return the policy of a traffic source, which inherits no other layers."""
         self._layers |= {(("traffic", name), callee): [form] for callee in callees}
         return self.merged([form], dict.fromkeys(service for service, _ in callees))
 
     def merged(
         self, layers: Sequence[CallPolicyForm], services: Iterable[str], wide: Sequence[CallPolicyForm] = ()
     ) -> CallPolicy:
-        """The policy of some layers, the widest first, held against the services that it will be used for. Those that
-        are `wide` are for many calls, and hold where they can."""
+        """Merge layers, from least to most specific, and validate the result for the services that it applies to.
+
+        `wide` layers cover many calls, and apply only where they can.
+        """
         try:
             policy, lost = merge_policies(layers, self.transport or Ideal())
         except MistakesError as error:
-            self.findings.add_error(_last_with(str(error.found[0].location[0]), layers), error)
+            self.findings.add_error(_last_layer_with(str(error.found[0].location[0]), layers), error)
             return CallPolicy(Balance(DEFAULT_BALANCE))
         policy = replace(policy, mirror=self._mirror(policy, layers))
         self._check_cache(policy, layers)
         for service in services:
-            policy = self._fitting(policy, service, layers, wide, lost)
-        self._remember(layers, lost, wide)
+            policy = self._adapted_to(policy, service, layers, wide, lost)
+        self._record_effective_keys(layers, lost, wide)
         return policy
 
-    def giver(self, key: str, place: Location, callee: EndpointName) -> CallPolicyForm | None:
-        """Whose key holds for the calls from a service, or of a source, to an endpoint."""
+    def deciding_layer(self, key: str, place: Location, callee: EndpointName) -> CallPolicyForm | None:
+        """Return the layer whose key applies to the calls from a service or a source to an endpoint."""
         found = self._layers.get((place, callee), ())
         return next((layer for layer in found if key in layer.model_fields_set), None)
 
     def weigh(self) -> None:
-        """To be asked when all calls are known: which keys held for none of them?"""
+        """Report the keys that applied to no call. Call this after all calls are resolved."""
         for place, lost in self._lost.items():
             if place not in self._held:
                 self.findings.weigh(lost.layer, (lost.key,), False, lost.reason)
 
-    def _remember(self, layers: Sequence[CallPolicyForm], lost: Sequence[Lost], wide: Sequence[CallPolicyForm]) -> None:
-        gone = {(id(of.layer), of.key): of for of in lost}
-        for of in lost:
-            if of.is_incomplete and not any(of.layer is layer for layer in wide):
-                self.findings.add(of.layer, (of.key,), of.reason)
-        self._lost |= {key: of for key, of in gone.items() if not of.is_incomplete or any(of.layer is w for w in wide)}
+    def _record_effective_keys(
+        self, layers: Sequence[CallPolicyForm], lost: Sequence[Lost], wide: Sequence[CallPolicyForm]
+    ) -> None:
+        gone = {(id(entry.layer), entry.key): entry for entry in lost}
+        for entry in lost:
+            if entry.is_incomplete and not any(entry.layer is layer for layer in wide):
+                self.findings.add(entry.layer, (entry.key,), entry.reason)
+        self._lost |= {
+            key: entry for key, entry in gone.items() if not entry.is_incomplete or any(entry.layer is w for w in wide)
+        }
         self._held |= {(id(layer), key) for layer in layers for key in layer.model_fields_set} - gone.keys()
 
-    def _fitting(
+    def _adapted_to(
         self,
         policy: CallPolicy,
         service: str,
@@ -197,42 +213,49 @@ class Policies:
         wide: Sequence[CallPolicyForm],
         lost: list[Lost],
     ) -> CallPolicy:
-        """The policy as it can hold for a service. What was written for this service has to fit."""
+        """Return the policy adapted to a service. A setting written for this very service that does not fit is an
+        error."""
         if service in self.callees.brokers and "cache" in policy.filters:
             lost.append(
-                Lost(_last_with("cache", layers), "cache", "a message is no question whose answer could be kept")
+                Lost(_last_layer_with("cache", layers), "cache", "a published message has no response to cache")
             )
             policy = replace(policy, filters=_without_cache(policy.filters))
         if service in self.balances:
             if any("balance" in layer.model_fields_set for layer in layers):
-                lost.append(Lost(_last_with("balance", layers), "balance", f"{service} says which server has a key"))
+                lost.append(
+                    Lost(_last_layer_with("balance", layers), "balance", f"{service} decides which server holds a key")
+                )
             policy = replace(policy, balance=Balance(self.balances[service]))
         if service in self.callees.brokers and self.callees.brokers[service].finds_its_servers:
             reason = f"the client of {service} finds its servers and connects to them by itself; remove it"
             lost += [
-                Lost(layer, key, reason) for layer in layers for key in OF_SERVERS if key in layer.model_fields_set
+                Lost(layer, key, reason)
+                for layer in layers
+                for key in SERVER_SELECTION_KEYS
+                if key in layer.model_fields_set
             ]
         policy = replace(policy, balance=self._for_all_instances(policy.balance, service))
-        name, text = self._wrong_length(policy.balance, service)
-        if text:
-            layer = _last_with("balance", layers)
-            if any(layer is of for of in wide):
-                lost.append(Lost(layer, "balance", text.removeprefix("got ").replace(" for ", " do not fit ", 1)))
+        if mismatch := self._length_mismatch(policy.balance, service):
+            name, given, expected = mismatch
+            layer = _last_layer_with("balance", layers)
+            if any(layer is wide_layer for wide_layer in wide):
+                lost.append(Lost(layer, "balance", f"{given} do not fit {expected}"))
                 policy = replace(policy, balance=Balance(DEFAULT_BALANCE))
             else:
                 location = ("balance", policy.balance.policy, name)
-                self.findings.add(layer, location, text, ("services", service, "instances"))
-        if text := self._wrong_probe(policy.health, service):
+                self.findings.add(layer, location, f"got {given} for {expected}", ("services", service, "instances"))
+        if text := self._probe_error(policy.health, service):
             assert policy.health is not None
-            layer = _last_with("health", layers)
-            if any(layer is of for of in wide):
+            layer = _last_layer_with("health", layers)
+            if any(layer is wide_layer for wide_layer in wide):
                 return replace(policy, health=replace(policy.health, endpoint=None))
             location = ("health", policy.health.system, "endpoint")
             self.findings.add(layer, location, text, ("services", service, "endpoints"))
         return policy
 
     def _mirror(self, policy: CallPolicy, layers: Sequence[CallPolicyForm]) -> Mirror | None:
-        """Where copies of the calls go: as the calls themselves, but without retries or filters."""
+        """Return the mirror target of a policy. Mirrored calls keep the timeout and transport, but have no retries or
+        filters."""
         layer = next((layer for layer in reversed(layers) if "mirror" in layer.model_fields_set), None)
         if layer is None or layer.mirror is None:
             return None
@@ -245,17 +268,17 @@ class Policies:
         return Mirror(*place, layer.mirror.share, plain)
 
     def _check_cache(self, policy: CallPolicy, layers: Sequence[CallPolicyForm]) -> None:
-        """A shared cache is one of the stores, and one that keeps answers."""
+        """Check that each shared cache of a policy names a cache store."""
         for store in shared_caches(policy):
             if store not in self.caches:
                 known = f"must be {listed(self.caches, 'or')}" if self.caches else "there is none"
-                text = f"got {store}, which is no store that keeps answers; {known}"
-                way = f"write e.g. stores: {{{store}: {usual(CacheStore).example}}}"
-                place = ("cache", "shared", "in")
-                self.findings.add(_last_with("cache", layers), place, f"{text}; {way}", ("stores", store))
+                text = f"got {store}, which is not a cache store; {known}"
+                advice = f"write e.g. stores: {{{store}: {usual(CacheStore).example}}}"
+                location = ("cache", "shared", "in")
+                self.findings.add(_last_layer_with("cache", layers), location, f"{text}; {advice}", ("stores", store))
 
-    def _wrong_probe(self, health: HealthCheck | None, service: str) -> str:
-        """Probes ask for an endpoint that the service has."""
+    def _probe_error(self, health: HealthCheck | None, service: str) -> str:
+        """Return an error message if a health check probes an endpoint that the service lacks, else ""."""
         endpoints = self.callees.endpoints(service)
         if health is None or health.endpoint is None or health.endpoint in endpoints:
             return ""
@@ -263,46 +286,47 @@ class Policies:
         return f"{text}; remove it to probe by a connection"
 
     def _for_all_instances(self, balance: Balance, service: str) -> Balance:
-        """Instances that start later, and those of a new version, have the weights of the first ones, in turn."""
+        """Repeat per-instance weights cyclically for instances that start later or belong to a new version."""
         sets = self.callees.sets[service]
         more = {
             name: tuple(value[number % len(value)] for count in sets for number in range(count))
-            for name, value in _lists_of(balance).items()
+            for name, value in _per_instance_params(balance).items()
             if len(value) in (self.callees.running[service], sets[0])
         }
         return replace(balance, params={**balance.params, **more}) if more else balance
 
-    def _wrong_length(self, balance: Balance, service: str) -> tuple[str, str]:
-        """Lists that a policy keeps by endpoint have an item for each instance; the name of one that has not."""
+    def _length_mismatch(self, balance: Balance, service: str) -> tuple[str, str, str] | None:
+        """Find a per-instance list of the wrong length. Return its name, what was given and what is expected, or
+        None."""
         count = self.callees.running[service]
-        for name, value in _lists_of(balance).items():
+        for name, value in _per_instance_params(balance).items():
             if len(value) != sum(self.callees.sets[service]):
                 has = f"{count} instance{'s' if count > 1 else ''}"
-                return name, f"got {len(value)} {name} for {service}, which has {has}; must be one for each instance"
-        return "", ""
+                return name, f"{len(value)} {name}", f"{service}, which has {has}; must be one for each instance"
+        return None
 
 
-def _lists_of(balance: Balance) -> dict[str, tuple[Any, ...]]:
-    """Its parameters that have an item for each instance."""
+def _per_instance_params(balance: Balance) -> dict[str, tuple[Any, ...]]:
+    """Return the balancing parameters that have one item per instance."""
     given = {name: balance.params.get(name) for name in POLICIES[balance.policy].server_state}
     return {name: value for name, value in given.items() if isinstance(value, tuple)}
 
 
 class CallerScope:
-    """What the steps of one service may ask while they are resolved (`sim.model.forms.StepScope`)."""
+    """The context in which the steps of one service are resolved (`sim.model.forms.StepScope`)."""
 
     def __init__(
         self,
         name: str,
         caller: ServiceForm,
-        callees: Callees,
-        policies: Policies,
+        callees: EndpointDirectory,
+        policies: CallPolicyResolver,
         stores: Sequence[str],
         findings: Findings,
     ) -> None:
         self.name = name
         self.caller = caller
-        self.channels = Channels(name, caller, self, findings)
+        self.channels = ChannelResolver(name, caller, self, findings)
         self.stores = stores
         self.callees = callees
         self.policies = policies
@@ -319,18 +343,20 @@ class CallerScope:
         return tuple(result)
 
     def _behind_cache(self, step: Step) -> Step:
-        """A call whose policy has a shared cache asks that first. Raises MistakeError."""
+        """Wrap a call whose policy has a shared cache, so that it reads the cache first. Raises: MistakeError."""
         stores = [store for call in step.calls_made() for store in shared_caches(call.policy)]
         if not set(stores) & set(self.policies.caches):
             return step
         if not isinstance(step, Call):
             raise MistakeError("calls with a shared cache, which only the step call can use; write cache: none there")
         store, ttl_s = stores[0], step.policy.filters["cache"][0].params["ttl"]
-        ask, keep = (Call(store, of, self._past_caches(store, of), True) for of in ("get", "set"))
+        ask, keep = (
+            Call(store, operation, self._policy_without_cache(store, operation), True) for operation in ("get", "set")
+        )
         policy = replace(step.policy, filters=_without_cache(step.policy.filters))
         return Cached(ask, replace(step, policy=policy), keep, ttl_s or None)
 
-    def _past_caches(self, store: str, endpoint: str) -> CallPolicy:
+    def _policy_without_cache(self, store: str, endpoint: str) -> CallPolicy:
         policy = self.policy(store, endpoint, CallPolicyForm())
         return replace(policy, filters=_without_cache(policy.filters))
 
@@ -344,16 +370,18 @@ class CallerScope:
         return self.channels.find(name)
 
     def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
-        return self.policies.towards(self.name, self.caller, service, endpoint, inline)
+        return self.policies.for_call(self.name, self.caller, service, endpoint, inline)
 
     def check_store(self, store: str) -> None:
         if store in self.policies.caches and store not in self.stores:
-            raise MistakeError(f"got {store}, which keeps no locks; write e.g. stores: {{locks: etcd}}, and use that")
+            raise MistakeError(
+                f"got {store}, which does not support locks; write e.g. stores: {{locks: etcd}}, and use that"
+            )
         if store not in self.stores:
             names = {*self.stores, *self.findings.names_removed("stores")}
-            way = f"add stores: {{{store}: etcd}}"
+            advice = f"add stores: {{{store}: etcd}}"
             can_judge = self.findings.can_judge(("stores", store), ("registry",))
-            raise MistakesError([Mistake((), unknown("store", store, names, way))] if can_judge else [])
+            raise MistakesError([Mistake((), unknown("store", store, names, advice))] if can_judge else [])
 
     def check_function(self, function: str) -> None:
         module_name, _, name = function.partition(":")
@@ -371,7 +399,7 @@ class CallerScope:
             )
 
     def _check_calls(self) -> None:
-        """Every key of `calls:` names something."""
+        """Check that every key of `calls:` names a service or an endpoint."""
         for reference in self.caller.calls:
             if reference == EVERY_CALLEE:
                 continue
@@ -385,7 +413,7 @@ class CallerScope:
 
 
 def endpoints_of(form: ServiceForm) -> dict[str, EndpointParts]:
-    """In whichever way the service has them."""
+    """Return the endpoints of a service, whether written as `endpoints`, as `steps`, or inline."""
     if form.endpoints is not None:
         return dict(form.endpoints)
     if form.steps is not None:
@@ -395,7 +423,7 @@ def endpoints_of(form: ServiceForm) -> dict[str, EndpointParts]:
 
 
 def shared_caches(policy: CallPolicy) -> list[str]:
-    """The store in which a caller keeps answers, if there is one."""
+    """Return the stores that a policy uses as shared caches."""
     return [use.params["in"] for use in policy.filters.get("cache", ()) if use.name == "shared"]
 
 
@@ -403,14 +431,14 @@ def _without_cache(filters: Mapping[str, tuple[Use, ...]]) -> dict[str, tuple[Us
     return {stage: uses for stage, uses in filters.items() if stage != "cache"}
 
 
-def _last_with(key: str, layers: Sequence[CallPolicyForm]) -> CallPolicyForm:
+def _last_layer_with(key: str, layers: Sequence[CallPolicyForm]) -> CallPolicyForm:
     return next(layer for layer in reversed(layers) if key in layer.model_fields_set)
 
 
 def calls_of(
     services: Sequence[Service], sources: Sequence[Source]
 ) -> Iterator[tuple[tuple[str, str], EndpointName, CallPolicy]]:
-    """Where a caller stands in the file, which endpoint it calls, and how."""
+    """Yield each call as the caller's section and name, the called endpoint, and the policy."""
     for service in services:
         yield from ((("services", service.name), call.callee, call.policy) for call in calls_in(service.steps))
     for source in sources:

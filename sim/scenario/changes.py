@@ -1,4 +1,4 @@
-"""What differs between two scenarios, or two variants: key by key, as they are written."""
+"""Compare two scenarios or variants key by key, as they are written."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ from sim.scenario.validation import judge
 
 
 @dataclass(frozen=True)
-class Change:
-    """None where the key is not there."""
+class KeyChange:
+    """A difference at one key path. `old` or `new` is None if the key is absent on that side."""
 
     path: Path
     old: Any
@@ -30,19 +30,21 @@ class Change:
         old, new = ("not set" if value is None else written(value) for value in (self.old, self.new))
         return f"{path_text(self.path)}: {old} → {new}"
 
-    def parts(self, depth: int) -> Iterator[Change]:
-        """A mapping that comes or goes as a whole, as changes of its keys: down to paths of this length."""
+    def parts(self, depth: int) -> Iterator[KeyChange]:
+        """Split an added or removed mapping into changes of its keys, down to paths of length `depth`."""
         whole = self.new if self.old is None else self.old if self.new is None else None
         if len(self.path) >= depth or not isinstance(whole, Mapping) or not whole:
             yield self
             return
         for key, value in whole.items():
-            yield from Change((*self.path, key), *((None, value) if self.old is None else (value, None))).parts(depth)
+            yield from KeyChange((*self.path, key), *((None, value) if self.old is None else (value, None))).parts(
+                depth
+            )
 
 
 @dataclass(frozen=True)
-class Side:
-    """A variant. `is_whole`: its file's other variants are compared too."""
+class ComparedVariant:
+    """One side of a comparison. With `is_whole`, the other variants of its file are compared too."""
 
     scenario: Scenario
     variant: str
@@ -58,7 +60,7 @@ class Side:
 
     @cached_property
     def tree(self) -> dict[str, Any]:
-        """With the usual names of keys, which judging it writes. Unlike the form, it has the lines without effect."""
+        """The variant's document with canonical key names. Unlike the form, it keeps the lines that have no effect."""
         assert self.scenario.file is not None
         whole = self.scenario.file.document.tree
         patched, _ = apply_variant(without(whole, *FILE_ONLY), read_variants(whole)[0][self.model.variant])
@@ -68,19 +70,20 @@ class Side:
         return found | {key: whole[key] for key in sections if self.is_whole and key in whole}
 
 
-def changes(old: Any, new: Any, path: Path = ()) -> Iterator[Change]:
-    """Mappings, and lists of one length, are compared entry by entry. `1s` and `1000ms` are the same."""
+def changes(old: Any, new: Any, path: Path = ()) -> Iterator[KeyChange]:
+    """Yield the differences between two documents. Mappings and equally long lists are compared by entry; `1s` equals
+    `1000ms`."""
     if isinstance(old, Mapping) and isinstance(new, Mapping):
         for key in {**old, **new}:
             yield from changes(old.get(key), new.get(key), (*path, key))
     elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new) and isinstance([*old, 0][0], Mapping):
         for number, pair in enumerate(zip(old, new, strict=True)):
             yield from changes(*pair, (*path, number))
-    elif old != new and _meaning(old) != _meaning(new):
-        yield Change(path, old, new)
+    elif old != new and _parsed_quantity(old) != _parsed_quantity(new):
+        yield KeyChange(path, old, new)
 
 
-def _meaning(value: Any) -> Any:
+def _parsed_quantity(value: Any) -> Any:
     for parse in (parse_duration, parse_size, parse_rate, parse_share) if isinstance(value, str) else ():
         with suppress(UnitError):
             return parse, parse(value)

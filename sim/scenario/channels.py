@@ -1,4 +1,4 @@
-"""Go's channels inside the instances of a service, and the workers that range over them."""
+"""Resolve Go-style channels inside the instances of a service, and the workers that range over them."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from sim.scenario.findings import Findings
 from sim.scenario.services import ServiceForm
 
 
-class Channels:
-    """The channels of one service, while the steps that send into them are resolved."""
+class ChannelResolver:
+    """Resolves the channels of one service, while the steps that send into them are resolved."""
 
     def __init__(self, service: str, form: ServiceForm, scope: StepScope, findings: Findings) -> None:
         self.service, self.form, self.scope, self.findings = service, form, scope, findings
@@ -25,10 +25,11 @@ class Channels:
         self._sent: set[str] = set()
 
     def find(self, channel: str) -> tuple[str, str, tuple[Any, ...]]:
-        """The service, a channel, and what is done with its work: nothing as long as just that is being resolved."""
+        """Return the service, the channel and its workers' steps. The steps are empty while they are themselves being
+        resolved."""
         if channel not in self.form.channels:
-            way = f"add channels: {{{channel}: {{buffer: 100}}}} to the service"
-            raise MistakesError([Mistake((), unknown("channel", channel, self.form.channels, way))])
+            advice = f"add channels: {{{channel}: {{buffer: 100}}}} to the service"
+            raise MistakesError([Mistake((), unknown("channel", channel, self.form.channels, advice))])
         self._sent.add(channel)
         over = [name for name, workers in self.form.workers.items() if channel in workers.range]
         return self.service, channel, self._work(over[0]) if over else ()
@@ -43,13 +44,13 @@ class Channels:
         return any(channel in workers.range for workers in self.form.workers.values())
 
     def workers(self, endpoints: Iterable[str]) -> tuple[Workers, ...]:
-        """All workers of the service; called when its endpoints are resolved."""
+        """Return all workers of the service. Call this after its endpoints are resolved."""
         found = tuple(Workers(n, f.count, f.range, self._work(n)) for n, f in self.form.workers.items())
         self._check(set(endpoints))
         return found
 
     def _check(self, endpoints: set[str]) -> None:
-        """Each channel has senders, and workers of one kind."""
+        """Check that each channel has senders and exactly one group of workers."""
         add, over = self.findings.add, dict[str, str]()
         for name, workers in self.form.workers.items():
             if name in endpoints:
@@ -66,28 +67,28 @@ class Channels:
         for channel in self.form.channels:
             place = ("channels", channel)
             if channel not in over and channel not in self._sent:
-                self.findings.weigh(self.form, place, False, "nobody sends or receives there; remove it")
+                self.findings.weigh(self.form, place, False, "the channel has no senders or receivers; remove it")
             elif channel not in over:
-                text = f"nobody receives from {channel}, so what is sent there waits for ever"
-                way = f"add workers: {{{channel}_workers: {{range: {channel}, steps: [...]}}}}"
-                add(self.form, place, f"{text}; {way}", senders[-1])
+                text = f"no worker receives from {channel}, so items sent to it wait forever"
+                advice = f"add workers: {{{channel}_workers: {{range: {channel}, steps: [...]}}}}"
+                add(self.form, place, f"{text}; {advice}", senders[-1])
             elif channel not in self._sent:
-                text = f"nobody sends into {channel}; add the step {{send: {channel}}}, or remove it"
+                text = f"no step sends into {channel}; add the step {{send: {channel}}}, or remove it"
                 self.findings.weigh(self.form, place, False, text)
 
 
-def programs_of(services: Iterable[Service]) -> dict[EndpointName, Sequence[Any]]:
-    """What is done with the work of each channel, as if the channels were endpoints."""
+def channel_programs(services: Iterable[Service]) -> dict[EndpointName, Sequence[Any]]:
+    """Return the steps that process the items of each channel, keyed as if the channels were endpoints."""
     return {name_of(s.name, channel): w.steps for s in services for w in s.workers for channel in w.channels}
 
 
 def report_deadlock(form: ScenarioForm, cycle: Sequence[EndpointName], findings: Findings) -> None:
-    """Say which channels wait for each other."""
+    """Report a cycle of channels that wait for each other."""
     service = cycle[0][0]
     names = [name.removeprefix("channel ") for _, name in cycle]
-    way = " → ".join([*names, names[0]])
+    chain = " → ".join([*names, names[0]])
     text = (
-        f"these channels can only deadlock: {way}; the workers of {listed(names)} always send on, no work ever ends, "
+        f"these channels can only deadlock: {chain}; the workers of {listed(names)} always send on, no work ever ends, "
         "and once the buffers are full all wait for each other; remove one of these sends, or put it into a select "
         "with else:"
     )

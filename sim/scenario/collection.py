@@ -1,4 +1,4 @@
-"""The scenarios of a project that say what they expect."""
+"""Collect the scenarios of a project that have an `expect` section."""
 
 from __future__ import annotations
 
@@ -13,31 +13,31 @@ from sim.scenario.loader import Overrides, Scenario, load
 _EXPECTS = re.compile(r"^expect\s*:", re.MULTILINE)
 
 
-def expects(file: Path) -> bool:
-    """Is it a YAML file with a section `expect`?"""
+def has_expectations(file: Path) -> bool:
+    """Return whether a file is YAML with an `expect` section."""
     return file.suffix in SUFFIXES and bool(_EXPECTS.search(file.read_text(encoding="utf-8", errors="replace")))
 
 
 def load_expecting(
     paths: Iterable[Path], overrides: Overrides = (), plugins: Iterable[Path] = ()
 ) -> dict[str, Scenario]:
-    """The scenarios by path: files, and all files with an `expect:` in folders.
+    """Load the given files, and all files with an `expect:` in the given folders. Return them by path.
 
-    Raises: ScenarioErrors with the mistakes of all files; DsimError where nothing is expected.
+    Raises: ScenarioErrors with the errors of all files; DsimError if a folder has no such scenario.
     """
     found: dict[str, Scenario] = {}
-    mistakes: list[str] = []
+    errors: list[str] = []
     for file in _files(paths):
         try:
             scenario = load(file, overrides, plugins=plugins)
         except ScenarioErrors as error:
-            mistakes += error.messages
+            errors += error.messages
             continue
         if not scenario.expectations:
-            mistakes.append(f"{file}: expects nothing; add e.g. expect: [availability >= 99.5%]")
+            errors.append(f"{file}: expects nothing; add e.g. expect: [availability >= 99.5%]")
         found[str(file)] = scenario
-    if mistakes:
-        raise ScenarioErrors(mistakes)
+    if errors:
+        raise ScenarioErrors(errors)
     return found
 
 
@@ -46,7 +46,7 @@ def _files(paths: Iterable[Path]) -> Iterator[Path]:
         if not path.is_dir():
             yield path
             continue
-        inside = sorted(file for file in path.rglob("*") if file.is_file() and expects(file))
+        inside = sorted(file for file in path.rglob("*") if file.is_file() and has_expectations(file))
         if not inside:
             raise DsimError(f"{path}: no scenario in this folder has an expect:; name a file, or another folder")
         yield from inside

@@ -49,7 +49,7 @@ def _service_with_plain_key(tree: Map, key: str) -> Map | None:
     return service if isinstance(service, Map) else None
 
 
-def blamed(findings: tuple[Finding, ...], values: Assignment) -> list[Unknown]:
+def unknowns_with_errors(findings: tuple[Finding, ...], values: Assignment) -> list[Unknown]:
     """Return the unknowns at whose values errors were found."""
     keys = {finding.mark.path[1] for finding in findings if finding.mark.path[:1] == (KEY,)}
     return [unknown for unknown in values if unknown.key in keys]

@@ -1,9 +1,9 @@
-"""Endless recursion: calls that a request makes for certain and that lead back to where they began.
+"""Detect endless recursion: cycles of calls that every request makes.
 
-A call is certain when nothing that the scenario says can prevent it: it stands in no `choose` with a branch that lacks
-it, and no step before it can end the handler — a `fail` above 0%, or a required call to an endpoint that can fail so.
-Timeouts, full queues and crashes do not count: they happen under load, not by design. What is not certain is guarded
-by the depth limit when it runs.
+A call is certain if nothing in the scenario can prevent it: it is not in a `choose` with a branch that lacks it, and no
+earlier step can end the handler (a `fail` above 0%, or a required call to an endpoint that can fail that way).
+Timeouts, full queues and crashes do not count: they happen under load, not by design. Uncertain cycles are bounded by
+the depth limit at run time.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ Programs = Mapping[EndpointName, Sequence[Any]]
 
 
 def certain_cycles(programs: Programs) -> list[tuple[EndpointName, ...]]:
-    """Each cycle once, as the endpoints in order of calling, beginning with the first in the file."""
+    """Return each cycle of certain calls once, as its endpoints in call order, starting with the first in the file."""
     failing = _failing(programs)
     calls = {name: course_of(steps, failing).calls for name, steps in programs.items()}
     try:
@@ -34,15 +34,15 @@ def _cycles(calls: Mapping[EndpointName, Sequence[EndpointName]]) -> list[tuple[
     graph = nx.DiGraph(calls)
     found: dict[frozenset[EndpointName], tuple[EndpointName, ...]] = {}
     for start in calls:
-        ways = [nx.shortest_path(graph, callee, start) for callee in calls[start] if nx.has_path(graph, callee, start)]
-        if ways:
-            cycle = (start, *min(ways, key=len)[:-1])
+        paths = [nx.shortest_path(graph, callee, start) for callee in calls[start] if nx.has_path(graph, callee, start)]
+        if paths:
+            cycle = (start, *min(paths, key=len)[:-1])
             found.setdefault(frozenset(cycle), cycle)
     return list(found.values())
 
 
 def _failing(programs: Programs) -> frozenset[EndpointName]:
-    """Endpoints that can fail by design: the least fixed point."""
+    """Return the endpoints that can fail by design, as a least fixed point."""
     failing: frozenset[EndpointName] = frozenset()
     while True:
         grown = frozenset(name for name, steps in programs.items() if course_of(steps, failing).can_fail)

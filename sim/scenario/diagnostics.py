@@ -1,4 +1,4 @@
-"""All notes of a scenario: lines that change nothing, and policies that never act in this system."""
+"""Collect the notes on a scenario: lines that have no effect, and policies that can never act in this system."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ IDLE_WARM_UP = 0.25
 
 
 def notes(scenario: Scenario, variants: Sequence[str] = ()) -> tuple[Note, ...]:
-    """Those of some variants, by default of all that can run."""
+    """Return the notes on the given variants, by default on all that can run."""
     chosen = [variant for variant in variants or scenario.variants if variant in scenario.models]
     lines = [note for note in scenario.notes if not note.variants or set(note.variants) & set(chosen)]
     having: dict[str, list[str]] = {}
@@ -24,7 +24,9 @@ def notes(scenario: Scenario, variants: Sequence[str] = ()) -> tuple[Note, ...]:
         for sentence in ineffective_policies(model):
             having.setdefault(sentence.rstrip("."), []).append(variant)
     everywhere = len(chosen)
-    policies = [Note(text, "", variants=() if len(of) == everywhere else (*of,)) for text, of in having.items()]
+    policies = [
+        Note(text, "", variants=() if len(names) == everywhere else (*names,)) for text, names in having.items()
+    ]
     return (*_caveats(scenario, chosen), *lines, *policies)
 
 
@@ -59,15 +61,17 @@ def _idle_warm_ups(model: Model) -> Iterator[str]:
 
 def ineffective_policies(model: Model) -> tuple[str, ...]:
     """Return a sentence for each policy of the model that can never act."""
-    if not _is_guarded(model):
+    if not _has_protective_policies(model):
         return ()
     from sim.scenario.analysis import explain
 
     return explain(model).idle
 
 
-def _is_guarded(model: Model) -> bool:
-    """Is it worth the time to look?"""
+def _has_protective_policies(model: Model) -> bool:
+    """Return whether a model has filters, deadlines or limits. If not, the analysis can be skipped."""
     policies: list[CallPolicy] = [source.policy for source in model.sources]
     policies += [call.policy for service in model.services for call in calls_in(service.steps)]
-    return any(of.filters or of.deadline_s for of in policies) or any(service.limits for service in model.services)
+    return any(policy.filters or policy.deadline_s for policy in policies) or any(
+        service.limits for service in model.services
+    )

@@ -1,4 +1,4 @@
-"""A scenario file as people write it: the sections, their keys, defaults and shorthand."""
+"""The schema of a scenario file: its sections, keys, defaults and shorthands."""
 
 from __future__ import annotations
 
@@ -43,9 +43,9 @@ from sim.systems.failures.chaos import ChaosForm
 from sim.systems.registries import RegistryField, StoreField
 
 DEFAULT_RECORD_SHARE = 0.01
-MOST_REPLICATIONS = 10_000
-MOST_SERVICES = 16_384
-A_SERVICE = "{api: {cpu: exponential(8ms)}}"
+MAX_REPLICATIONS = 10_000
+MAX_SERVICES = 16_384
+EXAMPLE_SERVICE = "{api: {cpu: exponential(8ms)}}"
 MISSING = "the key services is missing"
 
 
@@ -122,14 +122,14 @@ class RunForm(Form):
     )
     load: Load = declare("a factor on all arrivals, with the same random draws", "150%", "100%")
     drain: DurationOrZero = declare("the longest wait at the end for requests that are still open", "30s", "30s")
-    window: Duration | None = declare("step of the time series", "1s", left_out="`1s`, longer for long runs")
-    seed: Seed = declare("of all random draws", 1, 1)
-    replications: Annotated[int, *count_field(1, MOST_REPLICATIONS)] = declare("independent repetitions", 5, 5)
-    record: Record = declare("a row for each request", "sample", "none")
+    window: Duration | None = declare("interval of the time series", "1s", left_out="`1s`, longer for long runs")
+    seed: Seed = declare("the seed of all random draws", 1, 1)
+    replications: Annotated[int, *count_field(1, MAX_REPLICATIONS)] = declare("independent repetitions", 5, 5)
+    record: Record = declare("which requests get a row in the results", "sample", "none")
     max_in_flight: Annotated[int, *count_field(1, 10**6)] = declare(
         "more requests than this in the system stop the run; at most `1M`", "100k", "100k"
     )
-    depth_limit: Annotated[int, *count_field(1, 10_000)] = declare("deepest chain of calls", 64, 64)
+    depth_limit: Annotated[int, *count_field(1, 10_000)] = declare("maximum depth of nested calls", 64, 64)
 
 
 CHECKS = ("raft", "linearizable", "fencing", "swim", "views")
@@ -146,13 +146,13 @@ def _read_checks(value: Any) -> tuple[str, ...]:
 
 
 Checks = Annotated[tuple[str, ...], *read_by(_read_checks, list_schema(choices_schema(*CHECKS), uniqueItems=True))]
-"""What runs are held against while they go on."""
+"""The invariants that are checked during each run."""
 
 
 class DefaultsForm(Form):
     shape = "a mapping such as {calls: {timeout: 250ms}}"
 
-    calls: CallPolicyForm = declare("the widest call policy", "{timeout: 250ms}", CallPolicyForm())
+    calls: CallPolicyForm = declare("the default policy for all calls", "{timeout: 250ms}", CallPolicyForm())
 
 
 Rate = Annotated[float, *field_of(Parameter("rate", above=0.0))]
@@ -173,22 +173,22 @@ class RecordedForm(Form):
 
 
 def _count_services(value: Any) -> Any:
-    """Before any of them is read, which takes a while."""
-    if isinstance(value, Mapping) and len(value) > MOST_SERVICES:
-        raise MistakeError(f"got {len(value):,}; must be at most {MOST_SERVICES:,}; let some of them be one service")
+    """Check the number of services before they are read, which takes a while."""
+    if isinstance(value, Mapping) and len(value) > MAX_SERVICES:
+        raise MistakeError(f"got {len(value):,}; must be at most {MAX_SERVICES:,}; merge some of them into one service")
     return value
 
 
-def _no_entry_has(section: str, key: str, what: Any = False) -> dict[str, Any]:
-    return {"properties": {section: {"additionalProperties": {"properties": {key: what}}}}}
+def _no_entry_has(section: str, key: str, schema: Any = False) -> dict[str, Any]:
+    return {"properties": {section: {"additionalProperties": {"properties": {key: schema}}}}}
 
 
-_FOLLOWS_THE_CLOCK = ("ramp", "spike", "diurnal", "trace")
+_TIME_VARYING_ARRIVALS = ("ramp", "spike", "diurnal", "trace")
 _STEADY = {
     "additionalProperties": {
         "properties": {
             "arrivals": {
-                "properties": dict.fromkeys(_FOLLOWS_THE_CLOCK, False),
+                "properties": dict.fromkeys(_TIME_VARYING_ARRIVALS, False),
                 "not": {"type": "string", "pattern": r"^\s*trace\s*\("},
             }
         }
@@ -213,7 +213,7 @@ class ScenarioForm(Form):
         {"anyOf": [{"required": [key], "properties": {key: {"minProperties": 1}}} for key in ("services", "stores")]},
         {
             "properties": {
-                "services": {"propertyNames": {"not": {"const": EVERY_CALLEE}}, "maxProperties": MOST_SERVICES}
+                "services": {"propertyNames": {"not": {"const": EVERY_CALLEE}}, "maxProperties": MAX_SERVICES}
             }
         },
         {"anyOf": [{"required": ["nodes"]}, _no_entry_has("services", "nodes")]},
@@ -245,23 +245,25 @@ class ScenarioForm(Form):
     )
     nodes: dict[Identifier, PoolForm] = declare("machines, in groups", "{app: {count: 6, cores: 4}}", {})
     network: NetworkForm = declare(
-        "latency, loss and bandwidth between places",
+        "latency, loss and bandwidth between nodes, zones and regions",
         "{across_zones: {latency: 1ms}}",
         NetworkForm(),
         left_out="no latency",
     )
-    defaults: DefaultsForm = declare("`calls:`, the widest call policy", "{calls: {timeout: 250ms}}", DefaultsForm())
+    defaults: DefaultsForm = declare(
+        "`calls:`, the default policy for all calls", "{calls: {timeout: 250ms}}", DefaultsForm()
+    )
     services: Annotated[dict[Identifier, ServiceForm], BeforeValidator(_count_services)] = declare(
-        "the programs that run", A_SERVICE, {}, left_out="required, unless there are `stores`"
+        "the services of the system", EXAMPLE_SERVICE, {}, left_out="required, unless there are `stores`"
     )
     registry: RegistryField | None = declare(
         "how clients learn where services are", "{etcd: {members: 3}}", left_out="`static`"
     )
     stores: dict[Identifier, StoreField] = declare(
-        "ready-made servers: locks, caches, queues, databases", "{locks: {etcd: {members: 5}}}", {}
+        "built-in servers: locks, caches, queues, databases", "{locks: {etcd: {members: 5}}}", {}
     )
     traffic: Annotated[dict[Identifier, TrafficForm], NonEmpty] = require(
-        "who calls the services, and how often", "{users: {to: api, arrivals: poisson(100/s)}}"
+        "the clients of the services, and their request rates", "{users: {to: api, arrivals: poisson(100/s)}}"
     )
     failures: dict[Label, Faults] = declare(
         "faults on a schedule or at random", "{app 2 dies: {at: 40s, crash: app-2, for: 20s}}", {}
@@ -286,7 +288,7 @@ class ScenarioForm(Form):
     )
     expect: Annotated[list[ExpectForm], NonEmpty] = declare("claims about the results", "[availability >= 99.5%]", [])
     play: Annotated[Any, WithJsonSchema(PLAY_SCHEMA)] = declare(
-        "what readers may change on the page", "{run.load: 50%..300%}"
+        "the settings that can be changed on the interactive page", "{run.load: 50%..300%}"
     )
     unknowns: Annotated[Any, WithJsonSchema(UNKNOWNS_SCHEMA)] = declare(
         "keys whose true value is not known, with their pessimistic and optimistic values",
@@ -302,5 +304,5 @@ class ScenarioForm(Form):
 
     def problems(self) -> Iterator[Mistake]:
         if not self.services and not self.stores:
-            what = "got an empty mapping; must have at least one entry" if "services" in self.given else MISSING
-            yield Mistake(("services",), f"{what}; write e.g. services: {A_SERVICE}", A_SERVICE)
+            problem = "got an empty mapping; must have at least one entry" if "services" in self.given else MISSING
+            yield Mistake(("services",), f"{problem}; write e.g. services: {EXAMPLE_SERVICE}", EXAMPLE_SERVICE)

@@ -26,35 +26,35 @@ def with_value(text: str, path: Sequence[str], value: Any) -> str:
     A list, an alias or an empty mapping on the path is rewritten as a whole. The caller should load the result,
     because a change below an anchor also changes its aliases.
     """
-    place = whole = top(text)
+    node = whole = top(text)
     keys: list[str] = []
     for depth, part in enumerate(path):
-        key = _spelling(place, keys, part)
+        key = _spelling(node, keys, part)
         if key is None:
             entries = _changed(None, path[depth:], value)
             if value is None:
                 return text
             if depth == 0 and len(path) > 1 and not whole.is_flow:
                 return _with_section(text, part, entries[part], whole)
-            return with_entries(text, place, entries, indent_step(whole))
-        parent, place, rest = place, place.entries[key], path[depth + 1 :]
+            return with_entries(text, node, entries, indent_step(whole))
+        parent, node, rest = node, node.entries[key], path[depth + 1 :]
         keys.append(key)
-        if rest and not place.entries:
-            return _replaced(text, place, _changed(_data(text, keys), rest, value))
+        if rest and not node.entries:
+            return _replaced(text, node, _changed(_data(text, keys), rest, value))
     if value is not None:
-        return _replaced(text, place, value)
+        return _replaced(text, node, value)
     if len(parent.entries) == 1:
         return with_value(text, keys[:-1], None)
     if parent.is_flow:
-        before = re.search(r",\s*\Z", text[: place.key_start])
-        after = re.match(r"\s*,\s*", text[place.end :])
+        before = re.search(r",\s*\Z", text[: node.key_start])
+        after = re.match(r"\s*,\s*", text[node.end :])
         start, end = (
-            before.start() if before and not after else place.key_start,
-            place.end + (after.end() if after else 0),
+            before.start() if before and not after else node.key_start,
+            node.end + (after.end() if after else 0),
         )
         return text[:start] + text[end:]
-    line_end = text.find("\n", place.end)
-    return text[: text.rfind("\n", 0, place.key_start) + 1] + (text[line_end + 1 :] if line_end >= 0 else "")
+    line_end = text.find("\n", node.end)
+    return text[: text.rfind("\n", 0, node.key_start) + 1] + (text[line_end + 1 :] if line_end >= 0 else "")
 
 
 def _with_section(text: str, name: str, entries: Mapping[str, Any], whole: Place) -> str:
@@ -67,12 +67,12 @@ def _with_section(text: str, name: str, entries: Mapping[str, Any], whole: Place
     return text[: line_end.start()] + section + text[line_end.start() :]
 
 
-def _spelling(place: Place, keys: Sequence[str], part: str) -> str | None:
+def _spelling(node: Place, keys: Sequence[str], part: str) -> str | None:
     """Return the key as the file spells it, which may be an alias such as `replicas`."""
-    if part in place.entries:
+    if part in node.entries:
         return part
     wanted = key_path(".".join([*keys, part]))
-    return next((key for key in place.entries if key_path(".".join([*keys, key])) == wanted), None)
+    return next((key for key in node.entries if key_path(".".join([*keys, key])) == wanted), None)
 
 
 def _data(text: str, keys: Sequence[str]) -> Any:
@@ -93,11 +93,11 @@ def _changed(data: Any, path: Sequence[str], value: Any) -> Any:
     return {key: item for key, item in entries.items() if key != path[0] or item is not None}
 
 
-def _replaced(text: str, place: Place, value: Any) -> str:
-    gap = re.compile(r"\s*:[ \t]*").match(text, place.key_end)
-    is_on_line = gap is not None and gap.end() < place.end and text[gap.end()] not in "\r\n#"
+def _replaced(text: str, node: Place, value: Any) -> str:
+    gap = re.compile(r"\s*:[ \t]*").match(text, node.key_end)
+    is_on_line = gap is not None and gap.end() < node.end and text[gap.end()] not in "\r\n#"
     lead = gap[0] if gap and is_on_line else ": "
-    return f"{text[: place.key_end]}{lead}{written(value)}{text[place.end :]}"
+    return f"{text[: node.key_end]}{lead}{written(value)}{text[node.end :]}"
 
 
 def without_layout(text: str) -> str:

@@ -1,4 +1,4 @@
-"""Services whose instances elect a leader: `leader_elected`."""
+"""Resolve leader election for services with `leader_elected`."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from sim.scenario.findings import Findings
 from sim.systems.registries.election import Election
 
 
-def leads(name: str, scope: CallerScope, sessions: Sequence[str]) -> tuple[Leads, ...]:
-    """What stands before the steps of each endpoint of a service that elects a leader; nothing of another.
+def leadership_steps(name: str, scope: CallerScope, sessions: Sequence[str]) -> tuple[Leads, ...]:
+    """Return the step that precedes each endpoint of a service that elects a leader; none for other services.
 
-    `sessions`: the stores that keep the locks of a living process alive.
+    `sessions` names the stores that renew the locks of a live process.
     """
     elected = scope.caller.leader_elected
     if elected is None:
@@ -26,9 +26,9 @@ def leads(name: str, scope: CallerScope, sessions: Sequence[str]) -> tuple[Leads
     try:
         scope.check_store(elected.store)
         if elected.store not in sessions:
-            know = f"; must be {listed(sessions, 'or')}" if sessions else f"; write stores: {{{elected.store}: etcd}}"
+            advice = f"; must be {listed(sessions, 'or')}" if sessions else f"; write stores: {{{elected.store}: etcd}}"
             text = f"got {elected.store}, which cannot renew a lock, so no leader could keep it"
-            raise MistakeError(f"{text}{know}")
+            raise MistakeError(f"{text}{advice}")
     except (MistakeError, MistakesError) as error:
         scope.findings.add_error(scope.caller, error, "leader_elected", "store")
         return ()
@@ -36,7 +36,7 @@ def leads(name: str, scope: CallerScope, sessions: Sequence[str]) -> tuple[Leads
 
 
 def elections(form: ScenarioForm, services: Iterable[Service], findings: Findings) -> tuple[Election, ...]:
-    """One for each service that elects a leader."""
+    """Return one election for each service that elects a leader."""
     needed = [(s, step) for s in services for step in locks_in(s.steps)]
     found = {step.key: step for _, step in needed if isinstance(step, Leads)}
     for service, step in needed:

@@ -1,4 +1,4 @@
-"""`expect:`: what a scenario claims about its own results, parsed strictly. `dsim check` judges it.
+"""Parse `expect:`, a scenario's claims about its own results. `dsim check` evaluates them.
 
 expect:
   - availability >= 99.5% and errors < 0.1%           # every variant, all traffic taken together
@@ -35,15 +35,15 @@ _FACTOR = Parameter("percentage", above=0.0)
 
 
 @dataclass(frozen=True, slots=True)
-class Known:
-    """What claims about a variant may name; None where that part of the file cannot be read."""
+class ClaimContext:
+    """The sources and the run that claims about a variant may refer to; None if that part of the file is unreadable."""
 
     sources: Collection[str] | None
     run: RunPlan | None
 
 
 def _read_that(value: Any) -> str:
-    """All claims of a list must hold."""
+    """Read a claim or a list of claims, which are joined with `and`."""
     texts = value if isinstance(value, list) and value else [value]
     return " and ".join(read_value(Parameter("text"), text) for text in texts)
 
@@ -68,14 +68,14 @@ class ExpectForm(Form):
 def claim_schema() -> dict[str, Any]:
     """JSON schema of claims joined by `and`."""
     claimed = dict(sorted(CLAIMED.items()))
-    quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(of.limit)}" for name, of in claimed.items()]
+    quantities = [rf"{name}\s*[<>]=?\s*{quantity_pattern(measure.limit)}" for name, measure in claimed.items()]
     share = rf"(?:{'|'.join(claimed)})\s*[<>]=?\s*{quantity_pattern(_FACTOR)}\s+of\s+{IDENTIFIER.pattern}"
     one = rf"(?:[^\s.<>=]+\.)?(?:{'|'.join([*quantities, share])})"
     return pattern_schema(rf"(?:{one}(?:\s+and\s+(?=\S)|(?=\s*$)))+", f"a claim such as {_EXAMPLE}")
 
 
 def parse_claims(text: str) -> tuple[Claim, ...]:
-    """The claims of `[source.]metric < quantity and …`; a quantity may be `50% of VARIANT`. Raises MistakeError."""
+    """Parse `[source.]metric < quantity and …`, where a quantity may be `50% of VARIANT`. Raises: MistakeError."""
     parts = _AND.split(text.strip())
     claims = tuple(map(_parse_claim, parts))
     note(text, " and ".join(map(usual_of, parts)))
@@ -83,11 +83,11 @@ def parse_claims(text: str) -> tuple[Claim, ...]:
 
 
 def read_expectations(
-    tree: Map, name: str, variants: Mapping[str, Known], *, explored: bool
+    tree: Map, name: str, variants: Mapping[str, ClaimContext], *, explored: bool
 ) -> tuple[tuple[Expectation, ...], list[Problem]]:
-    """The claims of a scenario file called `name`, held against what each variant has.
+    """Parse the claims of the scenario file `name`, and validate them against each variant.
 
-    Who explores with overrides, say with a shorter run, may lose claims about parts that the run no longer has.
+    With `explored` (the user gave overrides, such as a shorter run), claims about times outside the run are dropped.
     """
     found: list[Expectation] = []
     problems: list[Problem] = []
@@ -107,7 +107,7 @@ def read_expectations(
 
 
 def with_spans(model: Model, expectations: Iterable[Expectation]) -> Model:
-    """The model, told to measure the parts of a run that claims about it name."""
+    """Return the model, set to measure the time ranges that its claims refer to."""
     claims = [c for e in expectations for c in e.claims if model.variant in (e.variant or model.variant, c.of)]
     spans = dict.fromkeys(span for claim in claims if (span := model.run.span(claim.after_s, claim.before_s)))
     return replace(model, run=replace(model.run, spans=tuple(spans))) if spans else model
@@ -126,13 +126,16 @@ def _parse_claim(text: str) -> Claim:
     if source is not None and CLAIMED[metric].shared:
         raise MistakeError(f"got {source}.{metric}, but {CLAIMED[metric].shared}; write {metric} {op} {quantity}")
     share_of = _SHARE_OF.fullmatch(quantity)
-    limit, of = (share_of[1], share_of[2]) if share_of else (quantity, None)
-    number = read_value(_FACTOR if of else CLAIMED[metric].limit, limit)
-    note(text, f"{f'{source}.' if source else ''}{metric} {op} {usual_of(limit)}{f' of {of}' if of else ''}")
-    return Claim(text, metric, cast(Op, op), number, of, source)
+    limit, reference = (share_of[1], share_of[2]) if share_of else (quantity, None)
+    number = read_value(_FACTOR if reference else CLAIMED[metric].limit, limit)
+    note(
+        text,
+        f"{f'{source}.' if source else ''}{metric} {op} {usual_of(limit)}{f' of {reference}' if reference else ''}",
+    )
+    return Claim(text, metric, cast(Op, op), number, reference, source)
 
 
-def _expectation(item: Any, variants: Mapping[str, Known], explored: bool) -> Expectation | None:
+def _expectation(item: Any, variants: Mapping[str, ClaimContext], explored: bool) -> Expectation | None:
     form = read_as(ExpectForm, item)
     if form.variant is not None and form.variant not in variants:
         with inside("variant"):
@@ -143,8 +146,10 @@ def _expectation(item: Any, variants: Mapping[str, Known], explored: bool) -> Ex
         for claim in claims:
             _check_names(claim, form.variant, variants)
             if CLAIMED[claim.metric].whole_run_only and (form.after, form.before) != (None, None):
-                raise MistakeError(f"got {claim.metric}, which is known of the whole run only; remove after and before")
-    for key, text in _wrong_times(form, variants):
+                raise MistakeError(
+                    f"got {claim.metric}, which is measured only over the whole run; remove after and before"
+                )
+    for key, text in _time_range_errors(form, variants):
         if explored:
             return None
         with inside(key):
@@ -152,7 +157,7 @@ def _expectation(item: Any, variants: Mapping[str, Known], explored: bool) -> Ex
     return Expectation(tuple(claims), form.variant)
 
 
-def _check_names(claim: Claim, variant: str | None, variants: Mapping[str, Known]) -> None:
+def _check_names(claim: Claim, variant: str | None, variants: Mapping[str, ClaimContext]) -> None:
     if claim.of is not None and claim.of not in variants:
         raise MistakeError(unknown("variant", claim.of, variants))
     if claim.of is not None and {claim.of} == ({variant} if variant else set(variants)):
@@ -164,8 +169,8 @@ def _check_names(claim: Claim, variant: str | None, variants: Mapping[str, Known
             raise MistakeError(unknown("source", str(claim.source), known) + note)
 
 
-def _wrong_times(form: ExpectForm, variants: Mapping[str, Known]) -> Iterator[tuple[str, str]]:
-    """The key of a time that some run does not have, with a sentence."""
+def _time_range_errors(form: ExpectForm, variants: Mapping[str, ClaimContext]) -> Iterator[tuple[str, str]]:
+    """Yield the key and the error message for the first claim time that lies outside a variant's run."""
     given = "before" if form.after is None else "after"
     for run in [variants[name].run for name in ([form.variant] if form.variant else variants)]:
         span = run.span(form.after, form.before) if run else None

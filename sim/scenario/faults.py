@@ -1,4 +1,4 @@
-"""What breaks when, and whom it strikes."""
+"""Resolve `failures` and `chaos` into injected faults with their times and targets."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ from sim.systems.failures.overlaps import Dead, overlaps
 from sim.systems.failures.system import System
 from sim.systems.registries import REGISTRIES, STORES
 
-MOST_EPISODES = 100_000
-"""Of one random fault in a run."""
-NEEDS = (("nodes",), ("services",), ("traffic",), ("network",), ("failures",))
-"""Sections that decide what `chaos` draws."""
+MAX_EPISODES = 100_000
+"""Maximum number of episodes of one random fault in a run."""
+CHAOS_INPUT_SECTIONS = (("nodes",), ("services",), ("traffic",), ("network",), ("failures",))
+"""The sections that determine which faults `chaos` draws."""
 
 
-def system_of(
+def fault_targets(
     form: ScenarioForm,
     placement: Placement,
     services: Sequence[Service],
@@ -37,25 +37,27 @@ def system_of(
     network: Network,
     added: Added,
 ) -> System:
-    """What there is to break."""
+    """Return the description of the system from which faults select their targets."""
     made = [(service.name, call) for service in services for call in calls_in(service.steps)]
     calls = dict.fromkeys([*((caller, call.service) for caller, call in made), *added.talks])
     dialled = {call.service for _, call in made if isinstance(call.policy.transport, Tcp)}
     dialled |= {t.service for source in sources for t in source.targets if isinstance(source.policy.transport, Tcp)}
-    crowds = [crowd for source in sources for crowd in source.crowds]
-    clients_in = {crowd.name: _places(crowd.site, crowd.region, placement.sites) for crowd in crowds if crowd.site}
+    client_groups = [group for source in sources for group in source.crowds]
+    clients_in = {
+        group.name: _client_location(group.site, group.region, placement.sites) for group in client_groups if group.site
+    }
     world = placement.nodes, placement.pools, placement.instances
     dialled |= added.looked_up
     return System(
         *(*world, services, sources, network, calls, clients_in, dialled, added.clusters),
         registry_kinds=frozenset(REGISTRIES),
         wall_clocks=added.wall_clocks,
-        clock_readers=[of.kind for of in (*REGISTRIES.values(), *STORES.values()) if of.reads_wall_clocks],
+        clock_readers=[kind.kind for kind in (*REGISTRIES.values(), *STORES.values()) if kind.reads_wall_clocks],
     )
 
 
-def _places(site: str, region_of_clients: str, sites: Sites) -> dict[str, str | None]:
-    """The zone, rack, region and vertex of clients."""
+def _client_location(site: str, region_of_clients: str, sites: Sites) -> dict[str, str | None]:
+    """Return the zone, rack, region and vertex of a client group."""
     if region_of_clients:
         return {"region": region_of_clients}
     if not isinstance(sites, Vertices):
@@ -65,14 +67,17 @@ def _places(site: str, region_of_clients: str, sites: Sites) -> dict[str, str | 
     return {"zone": spot.zone, "rack": spot.rack, "region": region, "vertex": site}
 
 
-def faults(
+def resolve_faults(
     form: ScenarioForm, run: RunPlan, system: System, findings: Findings
 ) -> tuple[tuple[Fault, ...], Chaos | None]:
-    """One for each target; a fault with several has the target in its name. What `chaos` drew is at the end."""
-    found = {name: _strikes(failure, name, run, system, findings) for name, failure in form.failures.items()}
+    """Return one fault per target, followed by those that `chaos` drew, and the record of that draw.
+
+    If an entry has several targets, each fault has its target in its name.
+    """
+    found = {name: _resolve_failure(failure, name, run, system, findings) for name, failure in form.failures.items()}
     idle = overlaps([strike.fault for strikes in found.values() for strike in strikes], system.node_of)
     at = f"the run ends at {format_duration(run.duration_s)}; write an earlier time, or a longer run"
-    struck: list[Fault] = []
+    effective: list[Fault] = []
     for name, strikes in found.items():
         reasons = {s.fault.name: at if _is_late(s.fault, run) else idle.get(s.fault.name, "") for s in strikes}
         for strike in strikes:
@@ -80,17 +85,17 @@ def faults(
                 part = "" if all(reasons.values()) else strike.fault.target
                 findings.weigh(form, ("failures", name), False, reason, part=part)
             elif strike.is_felt:
-                struck.append(strike.fault)
-    declared = tuple(struck)
+                effective.append(strike.fault)
+    declared = tuple(effective)
     if form.chaos is None:
         return declared, None
     seed = run.seed if form.chaos.seed is None else form.chaos.seed
-    drawn = _drawn(form, form.chaos, seed, run, system, declared, findings)
+    drawn = _draw_chaos(form, form.chaos, seed, run, system, declared, findings)
     more = tuple(strike.fault for one in drawn for strike in one.strikes)
     return (*declared, *more), Chaos(seed, tuple((one.name, written(one.entry)) for one in drawn))
 
 
-def _drawn(
+def _draw_chaos(
     form: ScenarioForm,
     chaos: ChaosForm,
     seed: int,
@@ -102,7 +107,7 @@ def _drawn(
     dead = Dead(system.node_of)
     for fault in declared:
         dead.add(fault)
-    if not findings.can_judge(*NEEDS):
+    if not findings.can_judge(*CHAOS_INPUT_SECTIONS):
         return []
     try:
         drawn = chaos.draw(seed, run.duration_s, system, dead)
@@ -120,8 +125,8 @@ def _drawn(
     return drawn
 
 
-def _strikes(failure: FaultForm, name: str, run: RunPlan, system: System, findings: Findings) -> list[Strike]:
-    """What comes of one entry, held against the run."""
+def _resolve_failure(failure: FaultForm, name: str, run: RunPlan, system: System, findings: Findings) -> list[Strike]:
+    """Resolve one entry of `failures` to its targets, and validate it against the run."""
     _check_episodes(failure, run, findings)
     try:
         strikes = failure.strikes(name, system)
@@ -142,6 +147,6 @@ def _check_episodes(failure: FaultForm, run: RunPlan, findings: Findings) -> Non
     when = failure.when
     if isinstance(when, Renewal):
         episodes = run.duration_s / (when.mtbf.mean() + when.mttr.mean())
-        if episodes > MOST_EPISODES:
+        if episodes > MAX_EPISODES:
             text = f"makes about {episodes:,.0f} episodes in a run of {format_duration(run.duration_s)}"
-            findings.add(failure, ("mtbf",), f"{text}; must make at most {MOST_EPISODES:,}", ("run", "duration"))
+            findings.add(failure, ("mtbf",), f"{text}; must make at most {MAX_EPISODES:,}", ("run", "duration"))

@@ -1,4 +1,4 @@
-"""Mistakes on their way to the reader: each with its place, each told once."""
+"""Collect the errors and notes of a scenario, each with its location and reported once."""
 
 from __future__ import annotations
 
@@ -12,15 +12,17 @@ from sim.scenario.tree import Map, Mark, locate
 
 
 class Finding(NamedTuple):
+    """An error message with its location in the file."""
+
     mark: Mark
     text: str
 
 
 class Findings:
-    """Gathers what is wrong with one variant.
+    """Collects the errors and the ineffective lines of one variant.
 
-    `removed` are the places of the document that could not be read, and were taken out or replaced. What depends on
-    them is not judged: an endpoint whose steps are misspelt is no unknown endpoint.
+    `removed` are the locations in the document that could not be read, and were removed or replaced. Checks that depend
+    on them are skipped: an endpoint with misspelt steps is not reported as unknown.
     """
 
     def __init__(self, removed: Collection[Location] = ()) -> None:
@@ -37,28 +39,28 @@ class Findings:
         return len(self._found)
 
     def can_judge(self, *needs: Location) -> bool:
-        """Is nothing removed at, above or below the places that a judgement needs?"""
+        """Return whether a check can run: nothing was removed at, above or below the locations that it needs."""
         return not any(
             need in self._above_removed or any(need[:n] in self.removed for n in range(len(need) + 1)) for need in needs
         )
 
     def add(self, form: Form, location: Location, text: str, *needs: Location) -> None:
-        """A mistake at a location inside a form."""
+        """Record an error at a location inside a form, unless it or one of `needs` could not be read."""
         assert isinstance(form.given, Map), f"{type(form).__name__} was not read from a file"
         mark = locate(form.given, location)
         if self.can_judge(in_document(mark), *needs):
             self._found[Finding(mark, text)] = None
 
     def add_error(self, form: Form, error: MistakeError | MistakesError, *location: str | int) -> None:
-        """What was raised while something at a location inside a form was judged."""
-        for mistake in error.found if isinstance(error, MistakesError) else (Mistake((), error.text),):
-            self.add(form, (*location, *mistake.location), mistake.text)
+        """Record an exception that was raised while validating a location inside a form."""
+        for item in error.found if isinstance(error, MistakesError) else (Mistake((), error.text),):
+            self.add(form, (*location, *item.location), item.text)
 
     def weigh(self, form: Form, location: Location, useful: bool, text: str, *, part: str = "") -> None:
-        """Does what stands at a location inside a form change anything? What never does becomes a note.
+        """Record whether the setting at a location inside a form has an effect. One that never does becomes a note.
 
-        `text` completes "No effect, since …", and says after a semicolon what to do. `part`: of what stands there, only
-        this changes nothing.
+        `text` completes "No effect, since …", with advice after a semicolon. `part` limits the note to one part of the
+        setting.
         """
         assert isinstance(form.given, Map), f"{type(form).__name__} was not read from a file"
         mark = locate(form.given, location)
@@ -71,15 +73,15 @@ class Findings:
 
     @property
     def idle(self) -> dict[Mark, str]:
-        """Places that change nothing in this variant, with a sentence each. A line that holds for several calls is not
-        among them if it matters for one."""
+        """The locations without effect in this variant, each with its reason. A line that matters for any call is
+        excluded."""
         return {mark: text for mark, text in self._idle.items() if mark not in self._useful}
 
     def names_removed(self, section: str) -> set[str]:
-        """Entries of a section that could not be read at all."""
+        """Return the entries of a section that could not be read at all."""
         return {str(gone[1]) for gone in self.removed if len(gone) == 2 and gone[0] == section}
 
 
 def in_document(mark: Mark) -> Location:
-    """The path in the variant's document of what the patch may have brought."""
+    """Return a mark's path in the variant's document, without the `variants.NAME` prefix of a patch."""
     return mark.path[2:] if mark.path[:1] == ("variants",) else mark.path

@@ -1,7 +1,7 @@
-"""The usual spelling in a scenario file. Comments and layout stay, and so does what the file means.
+"""Rewrite a scenario file with canonical spellings, keeping its comments, layout and meaning.
 
-The readers note what they read in another spelling. A text may stand in several places with several meanings, so a
-change is kept only if the file then gives the same scenario.
+The readers record each non-canonical spelling that they accept. The same text may have different meanings in different
+places, so a change is kept only if the file still gives the same scenario.
 """
 
 from __future__ import annotations
@@ -22,8 +22,8 @@ from sim.scenario.renames import RENAMES
 from sim.scenario.syntax import NOT_YAML, events
 
 
-class Change(NamedTuple):
-    """Of the characters from `start` up to `end`."""
+class Respelling(NamedTuple):
+    """A replacement of the characters from `start` up to `end` by their canonical spelling."""
 
     start: int
     end: int
@@ -33,7 +33,8 @@ class Change(NamedTuple):
 
 
 def formatted(text: str, file: Path) -> tuple[str, list[str]]:
-    """The text in the usual spelling, and a sentence for each change. Raises: DsimError for a file with mistakes."""
+    """Return the text with canonical spellings, and a message for each change. Raises: DsimError for an invalid
+    file."""
 
     def meaning(text: str) -> Any:
         return _meaning(load_text(text, str(file), folder=file.parent))
@@ -43,25 +44,29 @@ def formatted(text: str, file: Path) -> tuple[str, list[str]]:
     noted |= {old[-1]: {new: None} for old, new in RENAMES.items()}
     tidy = _tidy(text, str(file))
 
-    def is_same(changes: list[Change]) -> bool:
+    def is_same(changes: list[Respelling]) -> bool:
         with suppress(DsimError):
-            return bool(meaning(_changed(tidy, changes)) == meant)
+            return bool(meaning(_apply_respellings(tidy, changes)) == meant)
         return False
 
-    ways = list(_ways(tidy, noted))
-    kept = [way[0] for way in ways]
+    candidates = list(_candidate_respellings(tidy, noted))
+    kept = [options[0] for options in candidates]
     if not is_same(kept):
         kept = []
-        for way in ways:
-            kept += next(([change] for change in way if is_same([*kept, change])), [])
-    told = [f"{file}:{change.line}: {change.given} → {change.usual}" for change in kept]
-    told += [f"{file}: plain spaces and quotes, and no fence"] * (tidy != text.replace("\r\n", "\n"))
-    result = _changed(tidy, kept)
-    return result.replace("\n", "\r\n") if "\r\n" in text else result, told
+        for options in candidates:
+            kept += next(([change] for change in options if is_same([*kept, change])), [])
+    messages = [f"{file}:{change.line}: {change.given} → {change.usual}" for change in kept]
+    if tidy != text.replace("\r\n", "\n"):
+        messages.append(f"{file}: normalized spaces and quotes, and removed code fences")
+    result = _apply_respellings(tidy, kept)
+    return result.replace("\n", "\r\n") if "\r\n" in text else result, messages
 
 
 def _meaning(scenario: Scenario) -> Any:
-    claims = [(of.variant, [replace(claim, text="") for claim in of.claims]) for of in scenario.expectations]
+    claims = [
+        (expectation.variant, [replace(claim, text="") for claim in expectation.claims])
+        for expectation in scenario.expectations
+    ]
     return scenario.name, scenario.texts, scenario.models, claims, len(scenario.play)
 
 
@@ -74,18 +79,20 @@ def _tidy(text: str, name: str) -> str:
     return tidy
 
 
-def _ways(text: str, noted: Spellings) -> Iterator[list[Change]]:
-    """For each word or value that may have another spelling, what it may become."""
+def _candidate_respellings(text: str, noted: Spellings) -> Iterator[list[Respelling]]:
+    """Yield the possible replacements for each word or value that may have a non-canonical spelling."""
     for event in events(text):
         if isinstance(event, ScalarEvent) and event.anchor is None and event.start_mark and event.end_mark:
             start, end = event.start_mark.index, event.end_mark.index
             value = (unquoted(event.value) if not event.style else None) or event.value
             usual = noted.get(value) or ([value] if value != event.value else [])
             if usual:
-                yield [Change(start, end, event.start_mark.line + 1, text[start:end], of) for of in usual]
+                yield [
+                    Respelling(start, end, event.start_mark.line + 1, text[start:end], spelling) for spelling in usual
+                ]
 
 
-def _changed(text: str, changes: list[Change]) -> str:
+def _apply_respellings(text: str, changes: list[Respelling]) -> str:
     for change in reversed(changes):
         text = text[: change.start] + change.usual + text[change.end :]
     return text

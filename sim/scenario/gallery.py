@@ -11,14 +11,14 @@ from functools import cache
 from pathlib import Path
 
 from sim.core.errors import ScenarioErrors
-from sim.scenario.files import STANDARD_INPUT, SUFFIXES, similar
+from sim.scenario.files import STANDARD_INPUT, SUFFIXES, similar_scenario_file
 
 FIRST = "quickstart"
 
 
 @cache
 def gallery() -> dict[str, Path]:
-    """Each scenario's file by its name: the first one to try, then the others in alphabetical order."""
+    """Return each scenario's file by name: the quickstart first, then the others in alphabetical order."""
     package = Path(__file__).resolve().parents[1]
     shipped, checkout = package / "gallery", package.parent / "scenarios"
     files = (shipped if shipped.is_dir() else checkout).rglob("*.yaml")
@@ -26,9 +26,9 @@ def gallery() -> dict[str, Path]:
 
 
 def locate(given: str | Path) -> Path:
-    """The file that a person means: a path, with or without its `.yaml`, or else a name of the gallery.
+    """Resolve a path, with or without its `.yaml`, or the name of a gallery scenario to a file.
 
-    Raises: ScenarioErrors with the nearest name where there is none.
+    Raises: ScenarioErrors with the nearest name if there is none.
     """
     for path in (str(given) or ".", *(f"{given}{suffix}" for suffix in SUFFIXES)):
         if os.path.exists(path) or path == STANDARD_INPUT:
@@ -36,7 +36,7 @@ def locate(given: str | Path) -> Path:
     name = Path(given).stem
     if name in gallery() and gallery()[name].as_posix().endswith(f"/{Path(given).as_posix()}.yaml"):
         return gallery()[name]
-    close = similar(Path(given)) or next(iter(difflib.get_close_matches(name, gallery(), 1)), "")
+    close = similar_scenario_file(Path(given)) or next(iter(difflib.get_close_matches(name, gallery(), 1)), "")
     advice = f"did you mean {close}? Or" if close else "give the path of a scenario file, or"
     folder = Path(given).parent
     nor = "" if close or folder.is_dir() else f", nor a directory {folder}"
@@ -44,6 +44,6 @@ def locate(given: str | Path) -> Path:
 
 
 def plugins_of(file: Path) -> list[Path]:
-    """A scenario of the gallery brings its own policies along, in the Python file of its name beside it."""
+    """Return the plugin of a gallery scenario: the Python file of the same name beside it, if there is one."""
     plugin = file.resolve().with_suffix(".py")
     return [plugin] if file.resolve() in gallery().values() and plugin.exists() else []

@@ -1,8 +1,8 @@
-"""`include:`: other scenario files, laid under the one that names them.
+"""Resolve `include:`, which merges other scenario files under the including one.
 
-A file's own sections are a JSON merge patch (RFC 7396) on those of the files that it includes, one after the other in
-the order of the list. Every value keeps the file and the line that it was written in. An included file may include
-others; names of files are relative to the file that they stand in.
+A file's own sections are a JSON merge patch (RFC 7396) on those of the files that it includes, in the order of the
+list. Every value keeps the file and the line that it was written in. An included file may include others; file names
+are relative to the file that contains them.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from typing import Any
 from sim.core.errors import ScenarioErrors
 from sim.model.forms import show
 from sim.model.forms.parameters import as_identifier
-from sim.scenario.files import LARGEST_BYTES, read_scenario
+from sim.scenario.files import MAX_FILE_BYTES, read_scenario
 from sim.scenario.kinds import scenario
 from sim.scenario.notes import Renamed
 from sim.scenario.patch import Problems, merge, usual_keys
@@ -25,14 +25,14 @@ from sim.scenario.renames import with_new_names
 from sim.scenario.tree import Map, Mark, Seq, copy_tree, size, without
 
 KEY = "include"
-MOST_FILES = 50
-DEEPEST_INCLUDE = 8
+MAX_FILES = 50
+MAX_INCLUDE_DEPTH = 8
 
 
 @dataclass(frozen=True)
 class Document:
-    """A scenario file with all that it includes: one tree, what is wrong with it, the texts by relative path, and keys
-    that have another name by now."""
+    """A scenario file merged with its includes: the tree, its problems, the texts by relative path, and the renamed
+    keys."""
 
     tree: Map
     problems: Problems
@@ -41,8 +41,8 @@ class Document:
 
 
 @dataclass(frozen=True)
-class _Place:
-    """A file that is being read: its path as shown, relative to the scenario file, and as the system knows it."""
+class _IncludedFile:
+    """A file that is being read: its path for messages, its path relative to the scenario file, and its real path."""
 
     shown: str
     relative: Path
@@ -59,11 +59,11 @@ class _Includer:
     files: dict[str, str] = field(default_factory=dict)
     renamed: list[Renamed] = field(default_factory=list)
     reads: int = 0
-    letters: int = 0
+    characters: int = 0
     values: int = 0
 
-    def tree(self, text: str, chain: tuple[_Place, ...]) -> Map:
-        """One file's tree with its includes under it; the last place of `chain` is the file's."""
+    def tree(self, text: str, chain: tuple[_IncludedFile, ...]) -> Map:
+        """Return one file's tree merged over its includes. The file is the last entry of `chain`."""
         here = chain[-1]
         own, problems = read_tree(text, here.shown, self._folder(here) if len(chain) > 1 else None)
         self.problems += problems
@@ -77,12 +77,12 @@ class _Includer:
         parts = [self._included(name, mark, chain, seen) for name, mark in self._names(own)]
         first, *others = [part for part in parts if part is not None] or [Map(own.mark)]
         for part in (*others, copy_tree(without(own, KEY))):
-            lay_over(first, part, self.problems)
+            merge_document(first, part, self.problems)
         first.mark = own.mark
         return first
 
-    def _folder(self, place: _Place) -> Path:
-        return self.folder / place.relative.parent
+    def _folder(self, file: _IncludedFile) -> Path:
+        return self.folder / file.relative.parent
 
     def _names(self, own: Map) -> Iterator[tuple[str, Mark]]:
         given = own[KEY]
@@ -95,40 +95,40 @@ class _Includer:
                 text = f"got {show(name)}; must be the path of a scenario file, or a list of them"
                 self._refuse(mark, f"{text}; write e.g. include: parts/network.yaml")
             elif self.is_foreign:
-                self._refuse(mark, f"got {show(name)}; a scenario from elsewhere must include no file")
+                self._refuse(mark, f"got {show(name)}; a scenario from an untrusted source must not include files")
             elif os.path.isabs(name):
                 self._refuse(mark, f"got {show(name)}; must be a path relative to this file")
             else:
                 yield str(name), mark
 
-    def _included(self, name: str, mark: Mark, chain: tuple[_Place, ...], seen: set[str]) -> Map | None:
+    def _included(self, name: str, mark: Mark, chain: tuple[_IncludedFile, ...], seen: set[str]) -> Map | None:
         relative = chain[-1].relative.parent / name
-        place = _Place(str(self.folder / relative), relative, os.path.realpath(self.folder / relative))
-        circle = [above.shown for above in chain if above.real == place.real]
-        if circle:
-            way = " → ".join([*(above.shown for above in chain), *circle])
-            self._refuse(mark, f"{way} is a circle; must end somewhere; remove one of these includes")
-        elif place.real in seen:
+        file = _IncludedFile(str(self.folder / relative), relative, os.path.realpath(self.folder / relative))
+        cycle = [above.shown for above in chain if above.real == file.real]
+        if cycle:
+            cycle_text = " → ".join([*(above.shown for above in chain), *cycle])
+            self._refuse(mark, f"{cycle_text} is a cycle; includes must not be recursive; remove one of these includes")
+        elif file.real in seen:
             self._refuse(mark, f"got {show(name)} a second time; remove one of the two")
-        elif len(chain) > DEEPEST_INCLUDE:
-            self._refuse(mark, f"files included more than {DEEPEST_INCLUDE} deep; must be flatter")
-        elif self.reads >= MOST_FILES:
-            self._refuse(mark, f"got more than {MOST_FILES} included files; must be fewer")
+        elif len(chain) > MAX_INCLUDE_DEPTH:
+            self._refuse(mark, f"files included more than {MAX_INCLUDE_DEPTH} deep; must be flatter")
+        elif self.reads >= MAX_FILES:
+            self._refuse(mark, f"got more than {MAX_FILES} included files; must be fewer")
         else:
             self.reads += 1
-            seen.add(place.real)
-            return self._read(place, mark, chain)
+            seen.add(file.real)
+            return self._read(file, mark, chain)
         return None
 
-    def _read(self, place: _Place, mark: Mark, chain: tuple[_Place, ...]) -> Map | None:
+    def _read(self, file: _IncludedFile, mark: Mark, chain: tuple[_IncludedFile, ...]) -> Map | None:
         try:
-            text = read_scenario(place.shown)
+            text = read_scenario(file.shown)
         except ScenarioErrors as error:
             for message in error.messages:
                 self._refuse(mark, message)
             return None
         try:
-            return self.tree(text, (*chain, place))
+            return self.tree(text, (*chain, file))
         except ScenarioErrors as error:
             self.messages += error.messages
             return None
@@ -136,31 +136,31 @@ class _Includer:
     def _refuse(self, mark: Mark, text: str) -> None:
         self.messages.append(mark.text(self.scenario) + text)
 
-    def _count(self, tree: Map, text: str, here: _Place) -> None:
-        """The limits of one file hold for all of them together."""
-        self.letters += len(text)
+    def _count(self, tree: Map, text: str, here: _IncludedFile) -> None:
+        """Enforce the size limits of one file on all included files together."""
+        self.characters += len(text)
         self.values += size(tree)
-        if self.letters > LARGEST_BYTES or self.values > MOST_VALUES:
-            limit = f"{LARGEST_BYTES:,} letters and {MOST_VALUES:,} values, aliases expanded"
+        if self.characters > MAX_FILE_BYTES or self.values > MOST_VALUES:
+            limit = f"{MAX_FILE_BYTES:,} characters and {MOST_VALUES:,} values, aliases expanded"
             raise ScenarioErrors([f"{here.shown}: with this file there are more than {limit}; must be fewer"])
 
 
 def read_document(text: str, name: str, folder: Path | None, *, is_foreign: bool = False) -> Document:
-    """A scenario's text and the files that it includes, relative to `folder`. Raises ScenarioErrors."""
+    """Parse a scenario's text with the files that it includes, relative to `folder`. Raises: ScenarioErrors."""
     base = folder or Path()
     relative = Path(Path(name).name)
-    place = _Place(name, relative, os.path.realpath(base / relative) if "\0" not in name else name)
+    file = _IncludedFile(name, relative, os.path.realpath(base / relative) if "\0" not in name else name)
     includer = _Includer(base, name, is_foreign)
-    tree = includer.tree(text, (place,))
+    tree = includer.tree(text, (file,))
     if includer.messages:
         raise ScenarioErrors(includer.messages)
-    _name(tree, relative.stem)
+    _set_scenario_name(tree, relative.stem)
     return Document(tree, includer.problems, includer.files, tuple(includer.renamed))
 
 
-def _name(tree: Map, of_file: str) -> None:
-    """A scenario without a name has that of its file. One in words is its title too."""
-    given, mark = tree.get("scenario", of_file), tree.marks.get("scenario", replace(tree.mark, path=("scenario",)))
+def _set_scenario_name(tree: Map, file_stem: str) -> None:
+    """Default a scenario's name to that of its file. A name with spaces becomes an identifier, and also the title."""
+    given, mark = tree.get("scenario", file_stem), tree.marks.get("scenario", replace(tree.mark, path=("scenario",)))
     given = given.replace("\xa0", " ") if isinstance(given, str) else ""
     name = as_identifier(given)
     if "scenario" not in tree:
@@ -171,8 +171,9 @@ def _name(tree: Map, of_file: str) -> None:
             tree.put("title", given, mark)
 
 
-def lay_over(target: Map, document: Map, problems: Problems) -> None:
-    """Merge a file into what it includes, in place. Within a variant, null is content: the variant's own deletion."""
+def merge_document(target: Map, document: Map, problems: Problems) -> None:
+    """Merge a file over its includes, in place. A null inside a variant is kept, since it is the variant's own
+    deletion."""
     merge(target, copy_tree(without(document, "variants")), scenario(), problems, rename=True)
     if "variants" not in document:
         return

@@ -16,10 +16,10 @@ from sim.model.claims import Expectation
 from sim.model.forms import unknown
 from sim.model.forms.named_files import noting_files, only_files
 from sim.model.forms.spellings import is_noting
-from sim.scenario.corners import Assignment, VariantDocument, blamed, judge_with
+from sim.scenario.corners import Assignment, VariantDocument, judge_with, unknowns_with_errors
 from sim.scenario.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
-from sim.scenario.expectations import Known, read_expectations, with_spans
-from sim.scenario.files import other_kind, read_scenario
+from sim.scenario.expectations import ClaimContext, read_expectations, with_spans
+from sim.scenario.files import manifest_kind, read_scenario
 from sim.scenario.findings import Finding
 from sim.scenario.gallery import locate, plugins_of
 from sim.scenario.includes import Document, read_document
@@ -197,7 +197,7 @@ class Scenario:
         judgement = self._judge(self.documents[variant].tree, values, variant)
         if judgement.form and judgement.model and not judgement.findings:
             return Assigned(judgement.form, with_spans(judgement.model, self.expectations))
-        culprits = blamed(judgement.findings, values)
+        culprits = unknowns_with_errors(judgement.findings, values)
         in_file = self._judge(without(self.file.document.tree, *FILE_ONLY), values, variant).findings
         if not culprits or set(in_file) & set(judgement.findings):
             name, advice = self.file.name, "(with the values under unknowns:; --set unknowns=null ignores them)"
@@ -228,7 +228,7 @@ def load(path: str | Path, overrides: Overrides = (), *, plugins: Iterable[str |
     try:
         return load_text(text, str(file), overrides, folder=file.parent)
     except ScenarioErrors:
-        if what := other_kind(text):
+        if what := manifest_kind(text):
             raise ScenarioErrors([f"{file}: is {what}, not a scenario; dsim fit {file} makes one of it"]) from None
         raise
 
@@ -282,7 +282,7 @@ def _read(
     patches = {variant: patch for variant, patch in patches.items() if are_all or variant in (only or ())}
     base = without(document.tree, *FILE_ONLY)
     judged: dict[str, Judgement] = {}
-    known: dict[str, Known] = {}
+    known: dict[str, ClaimContext] = {}
     documents: dict[str, Map] = {}
     named_files, like = set[str](), None
     for variant, patch in patches.items():
@@ -295,7 +295,7 @@ def _read(
             judgement = judge(tree, variant, folder, (read or {}).get(variant, like))
         judged[variant] = judgement.with_problems(patch_problems)
         model, like = judgement.model, like or judgement.form
-        known[variant] = Known(entries_of(tree, "traffic"), model.run if model else None)
+        known[variant] = ClaimContext(entries_of(tree, "traffic"), model.run if model else None)
     claims = document.tree if only is None else without(document.tree, "expect")  # they may name other variants
     expectations, wrong_claims = read_expectations(claims, name, known, explored=bool(changes))
     play, wrong_knobs = read_play(document.tree)

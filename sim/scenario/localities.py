@@ -9,7 +9,7 @@ from sim.model import Node, Service, Source, Use, zones_of
 from sim.model.filters.locality_weights import EnvoyWeighted
 from sim.model.filters.zone_aware import ZoneAware
 from sim.model.forms import CallPolicyForm
-from sim.scenario.calls import Policies, calls_of
+from sim.scenario.calls import CallPolicyResolver, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
@@ -18,7 +18,7 @@ from sim.scenario.placement import Placement
 def weigh_localities(
     form: ScenarioForm,
     placement: Placement,
-    policies: Policies,
+    policies: CallPolicyResolver,
     services: Sequence[Service],
     sources: Sequence[Source],
     registered: set[str],
@@ -29,7 +29,7 @@ def weigh_localities(
     calls = list(calls_of(services, sources))
     primaries = {(s.name, e.name) for s in services if s.has_primary for e in s.endpoints if not e.role}
     for place, callee, policy in calls:
-        giver = policies.giver("locality", place, callee)
+        giver = policies.deciding_layer("locality", place, callee)
         for use in policy.filters.get("locality", ()) if giver else ():
             assert giver is not None
             _check_weights(giver, callee[0], hosts.get(callee[0], ()), use, findings)

@@ -14,7 +14,7 @@ from sim.model.messaging import BrokerRules, Consume, Consuming, Consumption
 from sim.model.steps.call import Call
 from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.step import calls_in
-from sim.scenario.calls import MAIN, Callees
+from sim.scenario.calls import MAIN, EndpointDirectory
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.services import ServiceForm
@@ -25,7 +25,9 @@ CONNECTION = CallPolicy(Balance(DEFAULT_BALANCE))
 """Of deliveries: the broker picks the consumer, and waits for its acknowledgement as long as it lives."""
 
 
-def consumptions(name: str, form: ServiceForm, callees: Callees, findings: Findings) -> tuple[Consumption, ...]:
+def consumptions(
+    name: str, form: ServiceForm, callees: EndpointDirectory, findings: Findings
+) -> tuple[Consumption, ...]:
     """What a service consumes."""
     found = []
     for reference, values in form.consume.items():

@@ -14,7 +14,7 @@ from sim.model.steps.guard import Guard
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock, locks_in
 from sim.model.steps.step import calls_in, walk
-from sim.scenario.calls import Policies, calls_of
+from sim.scenario.calls import CallPolicyResolver, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
@@ -223,7 +223,11 @@ def _declared(form: ScenarioForm) -> Iterator[tuple[Location, str, Registry]]:
 
 
 def health_checks(
-    form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], policies: Policies, findings: Findings
+    form: ScenarioForm,
+    services: Sequence[Service],
+    sources: Sequence[Source],
+    policies: CallPolicyResolver,
+    findings: Findings,
 ) -> tuple[HealthChecks, ...]:
     """One component for all health checks, or none."""
     watches: dict[tuple[str, str], HealthCheck | None] = {}

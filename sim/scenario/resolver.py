@@ -13,12 +13,12 @@ from sim.model import Accepting, Component, Endpoint, Model, Service, Source, Ta
 from sim.model.forms import MistakeError, MistakesError, shares
 from sim.model.limits import bounded
 from sim.model.steps.step import loops_in
-from sim.scenario.calls import Callees, CallerScope, Policies, shared_caches
-from sim.scenario.channels import programs_of, report_deadlock
+from sim.scenario.calls import CallerScope, CallPolicyResolver, EndpointDirectory, shared_caches
+from sim.scenario.channels import channel_programs, report_deadlock
 from sim.scenario.cycles import certain_cycles
 from sim.scenario.document import ScenarioForm
-from sim.scenario.elections import elections, leads
-from sim.scenario.faults import faults, system_of
+from sim.scenario.elections import elections, leadership_steps
+from sim.scenario.faults import fault_targets, resolve_faults
 from sim.scenario.findings import Findings
 from sim.scenario.localities import weigh_localities
 from sim.scenario.network import Zones
@@ -58,12 +58,12 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
         run = replace(run, judged_by=form.judge_by[0], judged_as=form.judge_by[1])
     sites = Zones(form, findings) if form.network.topology is None else Vertices(form, findings)
     placement = Placement(form, sites, findings)
-    callees = Callees(form.services, answering(form), findings, brokers_of(form))
+    callees = EndpointDirectory(form.services, answering(form), findings, brokers_of(form))
     for name, count in placement.standby.items():
         callees.sets[name].append(count)
     placement.seats.check(placement.standby, findings)
     versions = Versions(form, run, callees, findings)
-    policies = Policies(
+    policies = CallPolicyResolver(
         form.network.transport, form.defaults.calls, callees, caches_of(form), findings, balances_of(form)
     )
     stores, sessions = stores_of(form), sessions_of(form)
@@ -93,8 +93,8 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     elected = elections(form, services, findings)
     checks = health_checks(form, services, sources, policies, findings)
     network = sites.network()
-    system = system_of(form, placement, everything, sources, network, added)
-    struck, chaos = faults(form, run, system, findings)
+    system = fault_targets(form, placement, everything, sources, network, added)
+    struck, chaos = resolve_faults(form, run, system, findings)
     check_steady(form, findings)
     check_users(form, sources, findings)
     sites.check(placement.nodes.values(), services, sources)
@@ -159,7 +159,7 @@ def _endpoints(
 ) -> tuple[Endpoint, ...]:
     """Of a service; one that elects a leader first asks whether it leads. Sizes that an endpoint does not give are its
     service's."""
-    first, service = leads(name, scope, sessions), scope.caller
+    first, service = leadership_steps(name, scope, sessions), scope.caller
     return tuple(
         Endpoint(
             endpoint,
@@ -214,7 +214,7 @@ def _check_nesting(form: ScenarioForm, services: Iterable[Service], findings: Fi
 
 
 def _check_cycles(form: ScenarioForm, services: Iterable[Service], findings: Findings) -> None:
-    channels = programs_of(services)
+    channels = channel_programs(services)
     for cycle in certain_cycles({(s.name, e.name): e.steps for s in services for e in s.endpoints} | channels):
         if all(name in channels for name in cycle):
             report_deadlock(form, cycle, findings)
@@ -231,7 +231,13 @@ def _check_cycles(form: ScenarioForm, services: Iterable[Service], findings: Fin
 
 
 def _source(
-    name: str, form: TrafficForm, load: float, callees: Callees, policies: Policies, sites: Sites, findings: Findings
+    name: str,
+    form: TrafficForm,
+    load: float,
+    callees: EndpointDirectory,
+    policies: CallPolicyResolver,
+    sites: Sites,
+    findings: Findings,
 ) -> Source:
     targets = _targets(form, callees, findings)
     _check_trace(form, targets, findings)
@@ -245,7 +251,7 @@ def _source(
                 regions = sites.regions_of_clients(form.from_)
         except (MistakeError, MistakesError) as error:
             findings.add_error(form, error, "from")
-    policy = policies.of_source(name, form, [(target.service, target.endpoint) for target in targets])
+    policy = policies.for_source(name, form, [(target.service, target.endpoint) for target in targets])
     if policy.filters.get("locality") and form.from_ is None:
         text = "these clients have no place, so no server is near; write from: {zone: a}, or remove it"
         findings.weigh(form, ("locality",), False, text)
@@ -280,7 +286,7 @@ def _check_trace(form: TrafficForm, targets: Iterable[Target], findings: Finding
             findings.add(form, ("to",), f"{text}; add it to the mix", ("services",))
 
 
-def _targets(form: TrafficForm, callees: Callees, findings: Findings) -> tuple[Target, ...]:
+def _targets(form: TrafficForm, callees: EndpointDirectory, findings: Findings) -> tuple[Target, ...]:
     """The mix, with shares that sum to 1."""
     try:
         share = dict(zip(form.to, shares(list(form.to.values())), strict=True))

@@ -13,7 +13,7 @@ from sim.model.forms import MistakeError, MistakesError, unknown
 from sim.model.forms.base import read_as
 from sim.model.limits import bounded
 from sim.model.steps.step import calls_in
-from sim.scenario.calls import Callees, endpoints_of
+from sim.scenario.calls import EndpointDirectory, endpoints_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.kinds import service
@@ -31,7 +31,7 @@ Resolve = Callable[[str, ServiceForm, Mapping[str, EndpointParts]], tuple[Endpoi
 class Versions:
     """The new versions of services that a scenario rolls out."""
 
-    def __init__(self, form: ScenarioForm, run: RunPlan, callees: Callees, findings: Findings) -> None:
+    def __init__(self, form: ScenarioForm, run: RunPlan, callees: EndpointDirectory, findings: Findings) -> None:
         self._form, self._run, self._findings = form, run, findings
         self._new: dict[str, tuple[RolloutForm, ServiceForm]] = {}
         """By service."""

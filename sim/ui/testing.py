@@ -24,9 +24,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFile | None:
     if not parent.config.getoption("--dsim") or file_path.suffix not in (".yaml", ".yml"):
         return None
-    from sim.scenario.collection import expects
+    from sim.scenario.collection import has_expectations
 
-    return ScenarioFile.from_parent(parent, path=file_path) if expects(file_path) else None
+    return ScenarioFile.from_parent(parent, path=file_path) if has_expectations(file_path) else None
 
 
 class ClaimError(Exception):

@@ -75,8 +75,8 @@ def test_a_graph_with_more_than_256_vertices_runs() -> None:
 
 
 def test_too_many_services_are_refused_before_they_are_read(monkeypatch: pytest.MonkeyPatch) -> None:
-    assert CAPACITY["service"] == document.MOST_SERVICES
-    monkeypatch.setattr(document, "MOST_SERVICES", 2)
+    assert CAPACITY["service"] == document.MAX_SERVICES
+    monkeypatch.setattr(document, "MAX_SERVICES", 2)
     with pytest.raises(ScenarioErrors, match=re.escape("services: got 3; must be at most 2")):
         scenario_of(SMALL + "services: {api: {cpu: 1ms}, b: {cpu: 1ms}, c: {cpu: nonsense}}\n")
 

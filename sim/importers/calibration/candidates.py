@@ -14,7 +14,7 @@ from sim.model.steps.io import Io
 from sim.model.steps.step import walk
 from sim.scenario import Scenario
 from sim.scenario.analysis.latency import cores_of
-from sim.scenario.changes import Side
+from sim.scenario.changes import ComparedVariant
 from sim.scenario.patch import value_of
 from sim.scenario.unknowns import Unknown, key_path
 
@@ -36,7 +36,7 @@ class CandidateParameters:
 
     def __init__(self, scenario: Scenario, evaluator: Evaluator) -> None:
         self.evaluator, self.form = evaluator, scenario.forms[scenario.baseline]
-        self.tree = Side(scenario, scenario.baseline).tree
+        self.tree = ComparedVariant(scenario, scenario.baseline).tree
         self.unknowns = {key_path(unknown.key): unknown for unknown in scenario.unknowns_in(scenario.baseline)}
         self.work: dict[str, SelfTime] = {}
         for service in evaluator.model.services:

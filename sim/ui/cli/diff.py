@@ -14,7 +14,7 @@ from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json, printable
 
 if TYPE_CHECKING:
-    from sim.scenario.changes import Side
+    from sim.scenario.changes import ComparedVariant
 
 
 def diff(
@@ -39,13 +39,13 @@ def diff(
 ) -> None:
     """Show what a scenario or a variant changes, also as patches for Kubernetes."""
     with exit_status("nothing was written"):
-        from sim.scenario.changes import Side, changes
+        from sim.scenario.changes import ComparedVariant, changes
 
         _check_options(other is not None or variant is not None, as_, bool(manifests or out), as_json)
         first = options.read(file, None, plugins, strict=False)
         second = options.read(other, None, plugins, strict=False) if other else first
-        old = Side(first, first.baseline, variant is None)
-        new = Side(second, variant or second.baseline, variant is None)
+        old = ComparedVariant(first, first.baseline, variant is None)
+        new = ComparedVariant(second, variant or second.baseline, variant is None)
         found = list(changes(old.tree, new.tree))
         if as_:
             _output_patches(old, new, manifests or (), file.parent, out)
@@ -68,7 +68,9 @@ def _check_options(has_two: bool, as_: str | None, is_for_patches: bool, as_json
         raise DsimError("--json and --as: patches are YAML; give one of them")
 
 
-def _output_patches(old: Side, new: Side, manifests: Sequence[Path], beside: Path, out: Path | None) -> None:
+def _output_patches(
+    old: ComparedVariant, new: ComparedVariant, manifests: Sequence[Path], beside: Path, out: Path | None
+) -> None:
     from sim.experiment.folder import check_file, write_atomically
     from sim.importers.fitting.sources import read_objects
     from sim.importers.manifests.kubernetes.patches import Patch, origins_of

@@ -184,7 +184,7 @@ def test_what_a_scenario_cannot_have_is_left_out_with_the_reason(tmp_path) -> No
 @pytest.mark.parametrize(
     "text, told",
     [
-        ("services: {a: {extends: b}, b: {extends: a}}", "in a circle"),
+        ("services: {a: {extends: b}, b: {extends: a}}", "in a cycle"),
         ("services:\n\ta: {image: x}", "not tabs"),
         ("services: {jaeger: {image: jaegertracing/all-in-one}}", "only tools"),
         ("services: {a: {cpu: 1ms}}\ntraffic: {}", "is a scenario already"),

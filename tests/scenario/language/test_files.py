@@ -10,7 +10,7 @@ import pytest
 
 from sim.core.errors import ScenarioErrors
 from sim.scenario import load, load_text
-from sim.scenario.files import LARGEST_BYTES
+from sim.scenario.files import MAX_FILE_BYTES
 from sim.scenario.reader import DEEPEST, MOST_VALUES
 
 PLAIN = """\
@@ -92,7 +92,7 @@ def test_windows_line_ends_are_fine(tmp_path: Path) -> None:
 
 def test_huge_file(tmp_path: Path) -> None:
     path = tmp_path / "huge.yaml"
-    path.write_bytes(b"#" * (LARGEST_BYTES + 1))
+    path.write_bytes(b"#" * (MAX_FILE_BYTES + 1))
     assert refusal(path) == "huge.yaml: has 1,048,577 bytes; a scenario has at most 1,048,576; is it the right file?"
 
 

@@ -16,8 +16,8 @@ from hypothesis import strategies as st
 
 from sim.core.errors import ScenarioErrors
 from sim.scenario import Scenario, load, load_text
-from sim.scenario.files import LARGEST_BYTES
-from sim.scenario.includes import DEEPEST_INCLUDE, MOST_FILES, read_document
+from sim.scenario.files import MAX_FILE_BYTES
+from sim.scenario.includes import MAX_FILES, MAX_INCLUDE_DEPTH, read_document
 from tests.scenario.language.test_variants import DOCUMENTS, merged_by_the_rfc
 
 SHOP = """\
@@ -126,7 +126,8 @@ def test_a_circle_by_a_symlink_ends(folder: Path) -> None:
     os.symlink(folder / "main.yaml", folder / "again.yaml")
     [sentence] = told(folder, "include: again.yaml\n")
     assert sentence == (
-        "main.yaml:1: include: main.yaml → main.yaml is a circle; must end somewhere; remove one of these includes"
+        "main.yaml:1: include: main.yaml → main.yaml is a cycle; includes must not be recursive; "
+        "remove one of these includes"
     )
 
 
@@ -137,9 +138,9 @@ def test_files_are_included_only_so_deep(folder: Path) -> None:
             (folder / f"p{n}.yaml").write_text(below)
         return "include: p0.yaml\n"
 
-    assert loaded(folder, chain(DEEPEST_INCLUDE)).name == "shop"
-    [sentence] = told(folder, chain(DEEPEST_INCLUDE + 1))
-    assert sentence == f"p{DEEPEST_INCLUDE - 1}.yaml:1: include: files included more than 8 deep; must be flatter"
+    assert loaded(folder, chain(MAX_INCLUDE_DEPTH)).name == "shop"
+    [sentence] = told(folder, chain(MAX_INCLUDE_DEPTH + 1))
+    assert sentence == f"p{MAX_INCLUDE_DEPTH - 1}.yaml:1: include: files included more than 8 deep; must be flatter"
 
 
 def test_there_are_only_so_many_files(folder: Path) -> None:
@@ -150,19 +151,19 @@ def test_there_are_only_so_many_files(folder: Path) -> None:
     for side in "ab":
         (folder / f"{side}7.yaml").write_text("run: {seed: 2}\n")
     sentences = told(folder, "include: [a0.yaml, b0.yaml]\n")
-    assert all(s.endswith(f"got more than {MOST_FILES} included files; must be fewer") for s in sentences)
+    assert all(s.endswith(f"got more than {MAX_FILES} included files; must be fewer") for s in sentences)
 
 
 def test_all_files_together_have_one_limit(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Of fewer values than in earnest, which take seconds to read."""
     for module in ("includes", "reader"):
         monkeypatch.setattr(f"sim.scenario.{module}.MOST_VALUES", 1000)
-    (folder / "long.yaml").write_text("#" * (LARGEST_BYTES - 100) + "\nrun: {seed: 3}\n")
+    (folder / "long.yaml").write_text("#" * (MAX_FILE_BYTES - 100) + "\nrun: {seed: 3}\n")
     (folder / "wide.yaml").write_text(f"failures: [{', '.join(['1'] * 995)}]\n")
     assert loaded(folder, "include: [parts/shop.yaml]\nrun: {seed: 2}").name == "shop"
     for name in ("long.yaml", "wide.yaml"):
         [sentence] = told(folder, f"include: [parts/shop.yaml, {name}]\n")
-        assert sentence.startswith(f"{name}: with this file there are more than 1,048,576 letters and 1,000 values")
+        assert sentence.startswith(f"{name}: with this file there are more than 1,048,576 characters and 1,000 values")
 
 
 def test_every_wrong_include_is_told(folder: Path) -> None:

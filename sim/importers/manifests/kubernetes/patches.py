@@ -22,7 +22,7 @@ from sim.importers.manifests.kubernetes.origins import (
 from sim.importers.manifests.kubernetes.pod_edits import EDITS, ServiceChange
 from sim.model import CallPolicy
 from sim.scenario.calls import calls_of
-from sim.scenario.changes import Change, Side, changes
+from sim.scenario.changes import ComparedVariant, KeyChange, changes
 from sim.scenario.tree import locate
 
 Edge = tuple[str, str, str]
@@ -32,7 +32,7 @@ BUILT_IN = ("apps", "extensions", "autoscaling", "policy", "v1")
 """Groups whose lists `kubectl patch` merges by name."""
 
 
-def origins_of(*sides: Side) -> dict[str, ServiceOrigin]:
+def origins_of(*sides: ComparedVariant) -> dict[str, ServiceOrigin]:
     """Return the Kubernetes origin of each service. Raises: DsimError if no service came from manifests."""
     sources = [(key, origin.source) for side in sides for key, origin in side.scenario.origins.items()]
     found = parse_origins(dict.fromkeys(text for side in sides for text in side.scenario.files.values()), sources)
@@ -50,7 +50,7 @@ class Patch:
         manifests: the manifests that contain the existing routes.
     """
 
-    def __init__(self, old: Side, new: Side, manifests: Sequence[ManifestMap] = ()) -> None:
+    def __init__(self, old: ComparedVariant, new: ComparedVariant, manifests: Sequence[ManifestMap] = ()) -> None:
         self.old, self.new, self.origins = old, new, origins_of(old, new)
         self.edits: dict[ObjectName, ObjectEdit] = {}
         self.left: list[str] = []
@@ -65,7 +65,7 @@ class Patch:
                 except InexpressibleError as error:
                     self.left.append(f"{change} ({error})")
 
-    def _edits(self, change: Change) -> Iterator[ObjectEdit]:
+    def _edits(self, change: KeyChange) -> Iterator[ObjectEdit]:
         match change.path:
             case ("services", str(caller), "calls", str(to), str(key), *_):
                 yield from self._calls(change, key, ("services", caller), to.partition(".")[0])
@@ -91,7 +91,7 @@ class Patch:
             raise InexpressibleError(f"no workload is known for {service}")
         return self.origins[service]
 
-    def _service(self, change: Change, name: str, key: str) -> Iterator[ObjectEdit]:
+    def _service(self, change: KeyChange, name: str, key: str) -> Iterator[ObjectEdit]:
         sides = self.old, self.new
         old, new = (side.tree["services"][name].get("memory", {}) for side in sides)
         yield from EDITS[key](
@@ -99,9 +99,9 @@ class Patch:
         )
         self._report_unsupported(change, 3, pod_edits.UNSUPPORTED_KEYS.get(key, ()))
 
-    def _report_unsupported(self, change: Change, first: int, unsupported: Sequence[str]) -> None:
+    def _report_unsupported(self, change: KeyChange, first: int, unsupported: Sequence[str]) -> None:
         """Report the changed settings that the patch cannot express, also where one kind of policy replaces another."""
-        parts = change.parts(9) if change.new is None else Change(change.path, None, change.new).parts(9)
+        parts = change.parts(9) if change.new is None else KeyChange(change.path, None, change.new).parts(9)
         for part in parts:
             is_own = part.path[-2:] == ("kubernetes", "tolerance")
             if is_own or set(part.path[first:]) & set(unsupported):
@@ -111,7 +111,7 @@ class Patch:
         rollout = self.new.scenario.forms[variant].rollouts[name]
         yield from pod_edits.strategy_edits(self._origin(rollout.service), rollout.by)
 
-    def _calls(self, change: Change, key: str, caller: tuple[str, str] | None, to: str) -> Iterator[ObjectEdit]:
+    def _calls(self, change: KeyChange, key: str, caller: tuple[str, str] | None, to: str) -> Iterator[ObjectEdit]:
         if key not in (*mesh_edits.ROUTE_KEYS, *mesh_edits.DESTINATION_KEYS) or self._variable_hint(change):
             raise InexpressibleError(self._variable_hint(change) or NO_PATCH)
         olds, news = self._policies
@@ -142,7 +142,7 @@ class Patch:
                 found[0].remarks.append(f"Its {key} also applies to {other[1]}, which has another one in the scenario.")
         return found
 
-    def _variable_hint(self, change: Change) -> str:
+    def _variable_hint(self, change: KeyChange) -> str:
         """Return advice to change the variable or option named in a value's comment, or "". Its syntax is the program's
         own."""
         mark = locate(self.old.form.given, change.path)
@@ -179,7 +179,7 @@ class Patch:
         return self.comments() + "".join(f"---\n{_edit_yaml(edit, 'FILE')}" for edit in self.edits.values())
 
 
-def _policies(side: Side) -> dict[Edge, CallPolicy]:
+def _policies(side: ComparedVariant) -> dict[Edge, CallPolicy]:
     model = side.model
     return {(*caller, callee): policy for caller, (callee, _), policy in calls_of(model.services, model.sources)}
 
