@@ -94,9 +94,9 @@ class Sweep(NotebookDisplay):
 
     def plot(self, metric: str = "latency_p99_s") -> Figure:
         """Plot a metric of `Results.estimates` along the range, with its 95 % intervals."""
-        from sim.ui.report.sweep_lines import along
+        from sim.ui.report.sweep_lines import plot_sweep
 
-        return along(self, metric)
+        return plot_sweep(self, metric)
 
     def to_frame(self) -> pd.DataFrame:
         """Return one row per variant, point and traffic class, with `_low` and `_high` columns for each 95 % interval.

@@ -1,4 +1,4 @@
-"""What clients knew, on logs made by hand: each number can be worked out by reading the log."""
+"""Service discovery, on logs made by hand: each number can be worked out by reading the log."""
 
 from __future__ import annotations
 

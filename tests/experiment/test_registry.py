@@ -1,4 +1,4 @@
-"""What clients knew, over replications: means over events, sums a replication, and what is never given a time."""
+"""Service discovery, over replications: means over events, sums a replication, and what is never given a time."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 
 from sim.engine.observed.outline import FaultOutline
 from sim.experiment.registry import discovery_metrics, registry_table
-from sim.ui.report.discovery import knowledge_grids
+from sim.ui.report.discovery import discovery_grids
 from tests.experiment import fakes
 from tests.experiment.journals import results, run
 
@@ -74,5 +74,5 @@ def test_deaths_are_told_by_the_fault_that_brought_them() -> None:
     assert found.registry("death").set_index("instance")["fault"].to_dict() == {"api-1": "kill", "api-2": ""}
     by_fault = discovery_metrics(found)[0].by_fault
     assert (by_fault["kill"].mean_s.value, by_fault["kill"].seen, by_fault[""].unseen) == (3.0, 1, 1)
-    [_, grid], _ = knowledge_grids(found)
+    [_, grid], _ = discovery_grids(found)
     assert [row[0] for row in grid.rows] == ["kill", "no fault of the file"]

@@ -108,7 +108,7 @@ def _search_range(
     """Run the search of `--over`, and print the first value at which the claim holds."""
     from sim.answer.least import find_least
     from sim.experiment.cluster import executor_of
-    from sim.ui.report.screen import say
+    from sim.ui.report.screen import print_paragraph
 
     with executor_of(given.cluster) as executor, _progress(stage, given.quiet) as show_status:
         found = find_least(
@@ -126,7 +126,7 @@ def _search_range(
         print_json({**document, "confirmation": fresh, "answer": found.sentences})
     elif not given.quiet:
         for sentence in found.sentences:
-            print_rich(partial(say, text=sentence))
+            print_rich(partial(print_paragraph, text=sentence))
 
 
 def _progress(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
@@ -151,10 +151,10 @@ def _write(found: Capacities, out: Path) -> None:
 def _print(found: Capacities, out: Path | None, console: Console) -> None:
     from sim.core.grid import to_rich
     from sim.ui.report.capacity import answers, curve_grid, remarks
-    from sim.ui.report.screen import say
+    from sim.ui.report.screen import print_paragraph
 
     for sentence in (*answers(found), *remarks(found)):
-        say(console, sentence)
+        print_paragraph(console, sentence)
     console.print()
     console.print(to_rich(curve_grid(found), console.width))
     if out is not None:

@@ -109,9 +109,8 @@ def with_run_options(*, without: str = "") -> Callable[[Callable[..., None]], Ca
                 if own.name == "given"
                 else [own]
             )
-        gathering.__signature__ = inspect.Signature(
-            [parameter.replace(kind=parameter.KEYWORD_ONLY) for parameter in found]
-        )  # type: ignore[attr-defined]
+        keywords = [parameter.replace(kind=parameter.KEYWORD_ONLY) for parameter in found]
+        gathering.__signature__ = inspect.Signature(keywords)  # type: ignore[attr-defined]
         gathering.__annotations__ = {parameter.name: parameter.annotation for parameter in found}
         return gathering
 

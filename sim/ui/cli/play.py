@@ -100,7 +100,7 @@ def _serve(opened: WatchedFile | LinkedSource, listener: socket, token: str, fra
     """Serve the page until Ctrl-C."""
     from sim.ui.page.server import PageServer
     from sim.ui.page.session import PageSession
-    from sim.ui.page.workers import Workers
+    from sim.ui.page.workers import WorkerPool
 
     address = f"http://{HOST}:{listener.getsockname()[1]}/{token}/{fragment}"
     shown = browser and _open(address)
@@ -113,7 +113,7 @@ def _serve(opened: WatchedFile | LinkedSource, listener: socket, token: str, fra
     tune_collector()
     gc.set_threshold(50_000)  # the state of a large system has about this many long-lived objects
     exit_quietly_on_interrupt()
-    PageServer(PageSession(opened, Workers()), left).run(listener, token)
+    PageServer(PageSession(opened, WorkerPool()), left).run(listener, token)
 
 
 def _open(address: str) -> bool:

@@ -71,11 +71,11 @@ def _document(sweep: Sweep) -> object:
 
 def _print(sweep: Sweep, out: Path | None, console: Console) -> None:
     from sim.core.grid import to_rich
-    from sim.ui.report.screen import say
+    from sim.ui.report.screen import print_paragraph
     from sim.ui.report.sweep import heading, sweep_grid, sweep_sentences
 
     for sentence in (heading(sweep), *sweep_sentences(sweep)):
-        say(console, sentence)
+        print_paragraph(console, sentence)
     console.print()
     console.print(to_rich(sweep_grid(sweep), console.width))
     if out is not None:
@@ -87,15 +87,18 @@ def _write(sweep: Sweep, out: Path) -> None:
     made."""
     from sim.engine.measures import MEASURES
     from sim.experiment.folder import new_folder
-    from sim.ui.report.pictures import drawn
-    from sim.ui.report.sweep import told
-    from sim.ui.report.sweep_lines import along
+    from sim.ui.report.pictures import render
+    from sim.ui.report.sweep import reported_metrics
+    from sim.ui.report.sweep_lines import plot_sweep
 
     table = sweep.to_frame()
     content = {
         "points.csv": table.to_csv(index=False).encode(),
         "points.parquet": table.to_parquet(index=False),
-        **{f"{MEASURES[metric].label}.png": drawn(along(sweep, metric), "png") for metric in told(sweep)},
+        **{
+            f"{MEASURES[metric].label}.png": render(plot_sweep(sweep, metric), "png")
+            for metric in reported_metrics(sweep)
+        },
     }
     with new_folder(out) as folder:
         for name, data in content.items():

@@ -28,7 +28,7 @@ from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.patch import patch_text
 from sim.ui.page.request_path import request_trace, sampling_ratio
 from sim.ui.page.state_cache import for_page
-from sim.ui.page.view_data import Seen, point, through_time
+from sim.ui.page.view_data import SimulatedState, run_timeline, state_json
 
 MOST_POSITIONS = 1000
 GOLDEN = 0.618034
@@ -87,7 +87,7 @@ class PrecomputedReport:
                 )
         self._knobs = {variant: [knob for knob in knobs if knob] for variant, knobs in found.items()}
         self._moved = [_State(v, moved) for v in self.variants for moved in _positions(self._knobs[v])]
-        self.own: dict[str, Seen] = {}
+        self.own: dict[str, SimulatedState] = {}
         """The results of each variant as written in the file."""
         self.structures: list[Figures] = []
         self.states: list[Figures] = []
@@ -110,7 +110,7 @@ class PrecomputedReport:
             runs = [run for run in experiment.runs if run.variant == model.variant]
             state = _State(model.variant, {}).to_dict()
             knobs, limit = self._knobs[model.variant], outlook_if_shown(self.scenario, model.variant)
-            self.own[model.variant] = Seen(state, model, runs, knobs, experiment.warmup, outlook=limit)
+            self.own[model.variant] = SimulatedState(state, model, runs, knobs, experiment.warmup, outlook=limit)
         traced = {}
         for variant, result in self.own.items():
             self.own[variant], traced[variant] = _with_messages(result, sampling_ratio(result.model, JOURNEY_SAMPLE))
@@ -119,7 +119,7 @@ class PrecomputedReport:
             file = None if variant == self.variants[0] else self.own[self.variants[0]]
             entry = self._entry(result, file, others)
             entry["others"] = {
-                run.replication: {"view": run.replication, **through_time(result, run)}
+                run.replication: {"view": run.replication, **run_timeline(result, run)}
                 for run in result.runs
                 if run.sample is None
             }
@@ -143,7 +143,9 @@ class PrecomputedReport:
         def take(group: int, experiment: Experiment) -> None:
             number = order[group]
             state, own = self._moved[number], self.own[self._moved[number].variant]
-            result = Seen(state.to_dict(), experiment.models[0], list(experiment.runs), own.knobs, experiment.warmup)
+            result = SimulatedState(
+                state.to_dict(), experiment.models[0], list(experiment.runs), own.knobs, experiment.warmup
+            )
             result.outlook = outlooks[group]
             result, _ = _with_messages(result, sampling_ratio(result.model, MESSAGE_SAMPLE))
             found[number] = self._entry(result, own, {self.variants.index(state.variant): own})
@@ -159,7 +161,9 @@ class PrecomputedReport:
         run_all(groups, take)
         self.states += [found[number] for number in sorted(found)]
 
-    def _entry(self, result: Seen, file: Seen | None, before: Mapping[int, Seen]) -> Figures:
+    def _entry(
+        self, result: SimulatedState, file: SimulatedState | None, before: Mapping[int, SimulatedState]
+    ) -> Figures:
         """Return the report's entry for one state. `before` maps indices in `states` to the states that can precede
         it."""
         runs = len(result.runs)
@@ -170,8 +174,10 @@ class PrecomputedReport:
             "state": {"variant": result.state["variant"], "set": result.state["set"]},
             "structure": self.structures.index(structure),
             "patch": patch_text(self.scenario, result.state),
-            "point": point(result, None, file, None, runs),
-            "changed": {place: point(result, other, None, None, runs)["changed"] for place, other in before.items()},
+            "point": state_json(result, None, file, None, runs),
+            "changed": {
+                place: state_json(result, other, None, None, runs)["changed"] for place, other in before.items()
+            },
             "others": {},
         }
 
@@ -199,9 +205,9 @@ def _positions(knobs: Sequence[Knob]) -> Iterator[dict[str, str]]:
             yield moved
 
 
-def _with_messages(result: Seen, one_in: int) -> tuple[Seen, Traced]:
+def _with_messages(result: SimulatedState, one_in: int) -> tuple[SimulatedState, Traced]:
     """Simulate the most informative run again with tracing, and return the state with its messages, and the traces."""
-    view = result.most_telling
+    view = result.representative_run
     run = simulate(result.model, view, tracing=Tracing(one_in=one_in))
     assert run.traced is not None
     shown = copy(result)  # keeps the cached summaries, which tracing does not change

@@ -32,8 +32,8 @@ from sim.ui.page.source_file import WatchedFile
 from sim.ui.page.spawn import AHEAD
 from sim.ui.page.state_cache import CachedState, State, StateCache
 from sim.ui.page.values import editable_numbers
-from sim.ui.page.view_data import growing, point
-from sim.ui.page.workers import Workers
+from sim.ui.page.view_data import partial_run_json, state_json
+from sim.ui.page.workers import WorkerPool
 
 Line = dict[str, Any]
 Send = Callable[[Line], None]
@@ -64,7 +64,7 @@ class Query:
 class PageSession:
     """Serves all tabs of a browser. Each tab has one query at a time; a new one cancels the previous."""
 
-    def __init__(self, opened: WatchedFile | LinkedSource, workers: Workers) -> None:
+    def __init__(self, opened: WatchedFile | LinkedSource, workers: WorkerPool) -> None:
         self.opened, self._workers = opened, workers
         self._read = StateCache(opened.scenario, workers)
         self.probed = 0
@@ -233,7 +233,7 @@ class PageSession:
 
         def grow(windows: Series) -> None:
             busy.cancel()
-            send(growing(cached.model, windows))
+            send(partial_run_json(cached.model, windows))
 
         def tell_all(windows: Series) -> None:
             for watch in cached.watching:
@@ -296,7 +296,7 @@ class PageSession:
             async with now.growing:
                 done = min(len(now.runs), wanted)
                 ready = [other if other and len(other.runs) >= done else None for other in (before, file)]
-                send(found := await asyncio.to_thread(point, now, ready[0], ready[1], view, *look))
+                send(found := await asyncio.to_thread(state_json, now, ready[0], ready[1], view, *look))
             if done >= wanted and sum(other is not None for other in ready) == len(others):
                 return found
             await asyncio.gather(*(self._add(cached, min(2 * done, wanted)) for cached in (now, *others)))

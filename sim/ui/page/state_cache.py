@@ -18,8 +18,8 @@ from sim.ui.page.controls import Knob, knobs, overlaps_any
 from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.probe import probe
 from sim.ui.page.values import slider
-from sim.ui.page.view_data import Seen
-from sim.ui.page.workers import Watch, Workers
+from sim.ui.page.view_data import SimulatedState
+from sim.ui.page.workers import Watch, WorkerPool
 
 State = dict[str, Any]
 
@@ -31,7 +31,7 @@ LATEST, MOST_SCOPES = 6, 10_000
 
 
 @dataclass(eq=False)
-class CachedState(Seen):
+class CachedState(SimulatedState):
     """A state's results, shared between tabs: one tab simulates while the others wait."""
 
     growing: asyncio.Lock = field(default_factory=asyncio.Lock)
@@ -43,7 +43,7 @@ class StateCache:
     """Cached results for one version of the file; `before` is the previous version's. Slow work runs once, in a
     thread."""
 
-    def __init__(self, scenario: Scenario, workers: Workers, before: StateCache | None = None) -> None:
+    def __init__(self, scenario: Scenario, workers: WorkerPool, before: StateCache | None = None) -> None:
         self.scenario, self._workers, self._before = scenario, workers, before
         if before:
             before._before = None  # two are enough

@@ -1,4 +1,4 @@
-"""All that the page draws of a state, made from its runs."""
+"""Build the JSON that the page draws for one state, from its runs."""
 
 from __future__ import annotations
 
@@ -32,36 +32,36 @@ Figures = dict[str, Any]
 
 
 @dataclass(eq=False)
-class Seen:
-    """A state with what was simulated of it: replications 0, 1, 2 … in order."""
+class SimulatedState:
+    """A page state with the runs simulated so far, in order of replication."""
 
     state: Figures
     model: Model
     runs: list[Run]
     knobs: list[Figures]
     warmup: Warmup | None = None
-    """What was found, where the scenario left it to be found."""
+    """The detected warm-up, if the scenario has `warmup: auto`."""
     given: Any = None
-    """The variant as it is written, to tell what an edit of the file changed."""
+    """The variant as written, used to describe what an edit of the file changed."""
     outlook: Outlook | None = None
     """The saturation range and the unknowns of the state."""
-    _looks: dict[int, StateResults] = field(default_factory=dict, init=False, repr=False)
+    _results: dict[int, StateResults] = field(default_factory=dict, init=False, repr=False)
 
-    def look(self, replications: int) -> StateResults:
-        """At the first runs. The file, and the state before a change, are compared again and again."""
-        if replications not in self._looks:
+    def first_runs(self, replications: int) -> StateResults:
+        """Return the results of the first `replications` runs. They are cached, since comparisons reuse them."""
+        if replications not in self._results:
             runs = self.runs[:replications]
             outlines = {self.model.variant: self.outline}
             outlooks = {self.model.variant: self.outlook} if self.outlook else {}
-            self._looks[replications] = StateResults(
+            self._results[replications] = StateResults(
                 Results(outlines, runs, 0.0, warmup=self.warmup, outlooks=outlooks)
             )
-        return self._looks[replications]
+        return self._results[replications]
 
     @property
-    def most_telling(self) -> int:
-        """The first replication of those that the answer speaks of."""
-        return _most_telling(self.look(len(self.runs)))
+    def representative_run(self) -> int:
+        """Return the replication to display: the first bad run if there is one, otherwise the first run."""
+        return _representative_run(self.first_runs(len(self.runs)))
 
     @cached_property
     def system(self) -> Structure:
@@ -72,33 +72,38 @@ class Seen:
         return outline_of(plain(self.model))
 
 
-def _most_telling(found: StateResults) -> int:
+def _representative_run(found: StateResults) -> int:
     return min(found.bad_runs.runs) if found.bad_runs else 0
 
 
-def point(
-    now: Seen, before: Seen | None, file: Seen | None, view: int | None, of: int, confidence: float = CONFIDENCE
+def state_json(
+    now: SimulatedState,
+    before: SimulatedState | None,
+    file: SimulatedState | None,
+    view: int | None,
+    planned: int,
+    confidence: float = CONFIDENCE,
 ) -> Figures:
-    """What was measured in a state so far.
+    """Return everything measured in a state so far, as JSON for the page.
 
     Args:
-        before, file: what it is compared with: the state before the last change, and that of the file; they have at
-            least as many runs.
-        view: the replication that is shown through time; None: one of those that the answer speaks of.
-        of: how many replications there will be; further ones are left out.
-        confidence: of the comparisons.
+        before, file: the states to compare with: the one before the last change, and the file's own. They must have
+            at least as many runs.
+        view: the replication to plot over time; by default a representative one.
+        planned: the planned number of replications; any further runs are ignored.
+        confidence: the confidence level of the comparisons.
     """
-    found = now.look(min(len(now.runs), of))
-    runs, trouble = found.results.runs, found.bad_runs
+    found = now.first_runs(min(len(now.runs), planned))
+    runs, bad_runs = found.results.runs, found.bad_runs
     if view is None or view >= len(runs):
-        view = _most_telling(found)
-    fates_differ = trouble is not None and len(trouble.runs) < len(runs)
+        view = _representative_run(found)
+    is_bimodal = bad_runs is not None and len(bad_runs.runs) < len(runs)
     answer = headline(found)
-    change = _compared(now, before, len(runs), "before", confidence)
-    against_file = _compared(now, file, len(runs), "in the file", confidence)
+    change = _comparison_json(now, before, len(runs), "before", confidence)
+    against_file = _comparison_json(now, file, len(runs), "in the file", confidence)
     return {
         "runs": len(runs),
-        "of": of,
+        "of": planned,
         "view": view,
         "answer": answer,
         "outlook": _outlook(found.answer.first_lines),
@@ -106,12 +111,12 @@ def point(
         "unfolded": _unfolded(now.system, found.answer.cause),
         "changed": change,
         "against_file": against_file,
-        "unsure": any(is_undecided(told) for told in (change, against_file) if told),
+        "unsure": any(is_undecided(verdict) for verdict in (change, against_file) if verdict),
         "squares": run_markers(found),
-        "lines": _lines(found, runs[view]) if fates_differ else _labelled(found.answer),
+        "lines": _single_run_lines(found, runs[view]) if is_bimodal else _labelled(found.answer),
         "alerts": list(alerts(found, answer)),
-        "others": [good_series(other) for other in runs if other is not runs[view]] if fates_differ else [],
-        **through_time(now, now.runs[view]),
+        "others": [good_series(other) for other in runs if other is not runs[view]] if is_bimodal else [],
+        **run_timeline(now, now.runs[view]),
     }
 
 
@@ -122,12 +127,12 @@ def _outlook(lines: dict[str, str]) -> str:
 
 
 def _unfolded(system: Structure, cause: Cause | None) -> list[int]:
-    """The groups of the picture that are open at first: the way to the culprit."""
+    """Return the diagram's groups that are initially expanded: those on the path to the culprit."""
     return sorted(system.folding().opened((*cause.chain, *cause.culprits) if cause else ()))
 
 
-def _lines(found: StateResults, run: Run) -> list[tuple[str, str]]:
-    """Of one run alone, where a mean would describe none."""
+def _single_run_lines(found: StateResults, run: Run) -> list[tuple[str, str]]:
+    """Return the summary lines of a single run, for bimodal outcomes in which a mean would describe no run."""
     alone = StateResults(replace(found.results, runs=[run]))
     return [("Shown", f"run {run.replication + 1} alone"), *_labelled(alone.answer)]
 
@@ -138,35 +143,37 @@ def _labelled(answer: Answer) -> list[tuple[str, str]]:
     return [*answer.lines.items(), *simplified]
 
 
-def through_time(seen: Seen, run: Run) -> Figures:
-    """What happened in one run."""
+def run_timeline(simulated: SimulatedState, run: Run) -> Figures:
+    """Return the time series, outages and events of one run, as JSON."""
     outages = Outages(run)
     return {
-        "course": traffic_series(run.windows, seen.model.run.window_s),
-        "cells": cell_series(run, seen.system, outages.spans),
+        "course": traffic_series(run.windows, simulated.model.run.window_s),
+        "cells": cell_series(run, simulated.system, outages.spans),
         "flows": flows(run),
         "out": outages.instance_spans(),
-        "down": outages.in_rows(seen.system),
-        "down_cells": outages.in_cells(seen.system),
-        "hurt": degraded_rows(run, seen.system, seen.model.faults),
-        "hurt_instances": degraded_instances(run, seen.model),
+        "down": outages.in_rows(simulated.system),
+        "down_cells": outages.in_cells(simulated.system),
+        "hurt": degraded_rows(run, simulated.system, simulated.model.faults),
+        "hurt_instances": degraded_instances(run, simulated.model),
         "shaded": fault_bands(run),
         "events": events(run),
         "stopped": run.stopped or "",
-        **animated_messages(run.sample, seen.system),
+        **animated_messages(run.sample, simulated.system),
     }
 
 
-def _compared(now: Seen, other: Seen | None, replications: int, then: str, confidence: float) -> Figures | None:
+def _comparison_json(
+    now: SimulatedState, other: SimulatedState | None, replications: int, then: str, confidence: float
+) -> Figures | None:
     if other is None:
         return None
-    faults = [dict.fromkeys(fault.cause for fault in seen.model.faults) for seen in (other, now)]
-    what = what_changed(other.state, now.state, now.knobs, *faults)
+    faults = [dict.fromkeys(fault.cause for fault in simulated.model.faults) for simulated in (other, now)]
+    description = what_changed(other.state, now.state, now.knobs, *faults)
     if other.state == now.state and (edited := list(edits(other.given, now.given))):
-        what = f"{what}. {', '.join(first_few(edited, MAX_LISTED_CHANGES))}"
-    return change_verdict(other.look(replications), now.look(replications), what, then, confidence)
+        description = f"{description}. {', '.join(first_few(edited, MAX_LISTED_CHANGES))}"
+    return change_verdict(other.first_runs(replications), now.first_runs(replications), description, then, confidence)
 
 
-def growing(model: Model, windows: Series) -> Figures:
-    """Of a run that goes on, from its windows so far."""
+def partial_run_json(model: Model, windows: Series) -> Figures:
+    """Return the time series of an unfinished run so far, as JSON."""
     return {"growing": True, "course": traffic_series(windows, model.run.window_s)}

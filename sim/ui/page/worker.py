@@ -1,6 +1,6 @@
-"""The process that simulates for the page. It does the newest job that it was given, and ends with who started it.
+"""The worker process that simulates for the page. It runs only its newest job, and exits with its parent.
 
-Jobs come through standard input, answers leave through standard output; what a plugin prints goes to standard error.
+Jobs arrive on standard input and replies leave on standard output; a plugin's prints go to standard error.
 """
 
 from __future__ import annotations
@@ -27,30 +27,34 @@ from sim.experiment.pool import Cancelled
 from sim.model import Model
 
 
-class Job(NamedTuple):
-    """Any newer job cancels it. `what`: the pickled arguments of `follow` but for its functions; nothing ends a run."""
+class WorkerJob(NamedTuple):
+    """A job for the worker, cancelled by any newer one.
+
+    `payload` is the pickled (model, replication, tracing); an empty one only cancels the current run.
+    """
 
     number: int
     plugins: tuple[Plugin, ...] = ()
-    what: bytes = b""
+    payload: bytes = b""
 
 
-class Answer(NamedTuple):
-    """To the job of a number. `part` comes with windows, `run` with a Run, `error` with an exception."""
+class WorkerReply(NamedTuple):
+    """A reply to job `number`. Its payload is the windows so far (`part`), a `Run` (`run`) or an exception
+    (`error`)."""
 
     number: int
     kind: Literal["begun", "compiling", "part", "run", "error"]
-    what: Any = None
+    payload: Any = None
 
 
-def simulated(
+def simulate_for_page(
     model: Model,
     replication: int,
     tracing: Tracing | None,
     watch: Callable[[Series], None],
     is_wanted: Callable[[], bool],
 ) -> Run:
-    """With no more than the page shows; the way of one request needs all of its trace."""
+    """Simulate one run, keeping only what the page shows. The trace of a single request is kept in full."""
     is_brief = tracing is not None and tracing.thins
     return follow(model, watch, replication, is_wanted=is_wanted, tracing=tracing, is_brief=is_brief)
 
@@ -58,47 +62,47 @@ def simulated(
 class Worker:
     def __init__(self, jobs: BinaryIO, answers: BinaryIO) -> None:
         self._jobs, self._answers = jobs, answers
-        self._waiting: SimpleQueue[Job] = SimpleQueue()
+        self._waiting: SimpleQueue[WorkerJob] = SimpleQueue()
         self._newest = self._present = 0
 
     def work(self) -> None:
-        Unit.before_compiling = staticmethod(lambda: self._say("compiling"))
+        Unit.before_compiling = staticmethod(lambda: self._reply("compiling"))
         Thread(target=self._listen, daemon=True).start()
         while True:
             job = self._waiting.get()
             self._present = job.number
-            self._say("begun")
-            if job.what and self._is_wanted():
+            self._reply("begun")
+            if job.payload and self._is_wanted():
                 self._do(job)
 
     def _listen(self) -> None:
-        """Without who started it, nobody wants what this process does."""
+        """Read jobs from the parent process, and exit when it has gone."""
         while True:
             try:
-                job: Job = pickle.load(self._jobs)
+                job: WorkerJob = pickle.load(self._jobs)
             except (EOFError, OSError, pickle.UnpicklingError):
                 os._exit(0)
             self._newest = job.number
             self._waiting.put(job)
 
-    def _do(self, job: Job) -> None:
+    def _do(self, job: WorkerJob) -> None:
         try:
             for path, source in job.plugins:
                 load_plugin(path, source)
-            model, replication, tracing = pickle.loads(job.what)
-            watch = partial(self._say, "part")
-            self._say("run", simulated(model, replication, tracing, watch, self._is_wanted))
+            model, replication, tracing = pickle.loads(job.payload)
+            watch = partial(self._reply, "part")
+            self._reply("run", simulate_for_page(model, replication, tracing, watch, self._is_wanted))
         except Cancelled:
             pass
         except Exception as error:
             error.add_note(traceback.format_exc())
-            self._say("error", error)
+            self._reply("error", error)
 
     def _is_wanted(self) -> bool:
         return self._present == self._newest
 
-    def _say(self, kind: Any, what: Any = None) -> None:
-        self._answers.write(pickle.dumps(Answer(self._present, kind, what), pickle.HIGHEST_PROTOCOL))
+    def _reply(self, kind: Any, payload: Any = None) -> None:
+        self._answers.write(pickle.dumps(WorkerReply(self._present, kind, payload), pickle.HIGHEST_PROTOCOL))
         self._answers.flush()
 
 

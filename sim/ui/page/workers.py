@@ -1,4 +1,4 @@
-"""Two processes that simulate for the page's server: a first look while it grows, and more replications."""
+"""The pool of two worker processes behind the page: a first run with live progress, and further replications."""
 
 from __future__ import annotations
 
@@ -19,24 +19,25 @@ from sim.engine.observed.traces import Tracing
 from sim.model import Model
 from sim.scenario import load_text
 from sim.ui.page.spawn import PROCESSES, spawn
-from sim.ui.page.worker import Answer, Job
+from sim.ui.page.worker import WorkerJob, WorkerReply
 
 Watch = Callable[[Series], None]
 
-PATIENCE_S = 1.0
-"""A process that does not let go of a run in this time is ended."""
+CANCEL_GRACE_S = 1.0
+"""A process that does not stop a cancelled run within this many seconds is killed."""
 BUSY_S = 10.0
-"""A first look that waits for so long is told why it does not begin."""
+"""A first run that waits this many seconds for a process fails with an explanation."""
 BUSY = "Other tabs are simulating large systems, and this one has to wait. Close one of them, or try again later."
 SMALL = "{scenario: small, services: {api: {cpu: 1ms}}, traffic: {users: {arrivals: poisson(10/s), to: api}}}"
 
 
 class DisplacedError(Exception):
-    """Somebody more urgent needs the process."""
+    """A more urgent run needs the process."""
 
 
-class Workers:
-    """Runs equal those of `sim.run`. To end a run, cancel the task that waits for it."""
+class WorkerPool:
+    """Runs simulations in worker processes, with the same results as `sim.run`. Cancel the awaiting task to stop a
+    run."""
 
     def __init__(self) -> None:
         self._all = [_Process() for _ in range(PROCESSES)]
@@ -47,17 +48,16 @@ class Workers:
 
     @property
     def compiling(self) -> bool:
-        """Is anything being compiled? That happens once, and takes a while."""
+        """Return whether a worker is compiling the kernel, which happens once and takes a while."""
         return any(process.compiling for process in self._all)
 
     @property
     def processes(self) -> list[int]:
-        """Their numbers."""
+        """Return the process ids of the workers."""
         return [process.number for process in self._all]
 
     async def start(self, count: int = PROCESSES) -> None:
-        """Start processes up to so many, and let each run something small. The first compiles the kernel, if that has
-        to be."""
+        """Start up to `count` processes, and warm each up with a small run. The first compiles the kernel if needed."""
         small, new = load_text(SMALL, "small").resolve("baseline"), self._all[self._started : count]
         self._started += len(new)
         for process in new:
@@ -67,10 +67,9 @@ class Workers:
             self._give_back(process)
 
     async def first(self, model: Model, replication: int, on_part: Watch, tracing: Tracing | None = None) -> Run:
-        """The first look, which waits for no run of `more`. `on_part` is called with the windows of the sources that
-        have ended so far, again and again.
+        """Run a replication with priority over those of `more`. `on_part` is called repeatedly with the windows so far.
 
-        Raises: DsimError for what cannot run, and where others keep all processes busy.
+        Raises: DsimError if the model cannot run, or if other tabs keep all processes busy.
         """
         if not self._idle:
             any(process.displace() for process in self._narrowing)
@@ -81,7 +80,7 @@ class Workers:
             self._give_back(process)
 
     async def more(self, model: Model, replication: int, tracing: Tracing | None = None) -> Run:
-        """One more replication, as soon as a process is free. Ask for several at once, and both processes work."""
+        """Run one more replication as soon as a process is free. Concurrent calls use both processes."""
         while True:
             process = await self._borrow(urgent=False)
             self._narrowing.append(process)
@@ -132,7 +131,7 @@ class Workers:
 
 
 class _Process:
-    """Simulates one run at a time. It is started anew after it was killed."""
+    """One worker process, which simulates one run at a time and is restarted if it is killed."""
 
     def __init__(self) -> None:
         self.compiling = self._awake = False
@@ -153,68 +152,68 @@ class _Process:
         self, model: Model, replication: int, tracing: Tracing | None = None, watch: Watch = lambda windows: None
     ) -> Run:
         for _ in range(2):
-            with suppress(EOFError):  # somebody killed it: once more, in a new one
+            with suppress(EOFError):  # the process was killed: retry once in a new one
                 return await self._try(pickle.dumps((model, replication, tracing)), watch)
         raise DsimError(
             "the process that simulates was killed twice, perhaps for lack of memory; make the system smaller"
         )
 
-    async def _try(self, what: bytes, watch: Watch) -> Run:
+    async def _try(self, payload: bytes, watch: Watch) -> Run:
         if self._process is None:
             self.start()
         self._answer, self._watch = asyncio.get_running_loop().create_future(), watch
-        self._send(loaded_plugins(), what)
+        self._send(loaded_plugins(), payload)
         try:
             return await self._answer
         except (asyncio.CancelledError, DisplacedError):
             self._send()
-            asyncio.get_running_loop().call_later(PATIENCE_S, self._end_if_stuck, self._process, self._number)
+            asyncio.get_running_loop().call_later(CANCEL_GRACE_S, self._end_if_stuck, self._process, self._number)
             raise
 
     def displace(self) -> bool:
-        """End a run that will begin again later. False: it has ended already."""
+        """Abort the current run so that it restarts later. Return False if it has already finished."""
         if self._answer is None or self._answer.done():
             return False
         self._answer.set_exception(DisplacedError())
         return True
 
-    def _send(self, *what: Any) -> None:
-        """A job; without anything, what is being done ends."""
+    def _send(self, *payload: Any) -> None:
+        """Send a job to the process. An empty job cancels the current run."""
         self._number += 1
         if self._process and self._process.stdin:
             with suppress(OSError):  # it has ended: `_listen` will notice
-                self._process.stdin.write(pickle.dumps(Job(self._number, *what)))
+                self._process.stdin.write(pickle.dumps(WorkerJob(self._number, *payload)))
                 self._process.stdin.flush()
 
     def _end_if_stuck(self, process: subprocess.Popen[bytes] | None, number: int) -> None:
         if self.compiling or not self._awake:
-            asyncio.get_running_loop().call_later(PATIENCE_S, self._end_if_stuck, process, number)
+            asyncio.get_running_loop().call_later(CANCEL_GRACE_S, self._end_if_stuck, process, number)
         elif process and process is self._process and self._heard < number:
             process.kill()
 
     def _listen(self, process: subprocess.Popen[bytes], loop: asyncio.AbstractEventLoop) -> None:
-        """In a thread, as long as the process lives."""
+        """Forward the process's replies to the event loop. This runs in a thread for as long as the process lives."""
         assert process.stdout
         with suppress(RuntimeError):  # the loop has ended
             with suppress(EOFError, OSError, pickle.UnpicklingError):
                 while True:
                     loop.call_soon_threadsafe(self._take, pickle.load(process.stdout))
             process.wait()
-            loop.call_soon_threadsafe(self._lose, process)
+            loop.call_soon_threadsafe(self._on_exit, process)
 
-    def _take(self, answer: Answer) -> None:
+    def _take(self, answer: WorkerReply) -> None:
         self._heard, self._awake, self.compiling = answer.number, True, answer.kind == "compiling"
         if self._answer is None or self._answer.done() or answer.number != self._number:
             return
         if answer.kind == "part":
-            self._watch(answer.what)
+            self._watch(answer.payload)
         elif answer.kind == "run":
-            self._answer.set_result(answer.what)
+            self._answer.set_result(answer.payload)
         elif answer.kind == "error":
-            self._answer.set_exception(answer.what)
+            self._answer.set_exception(answer.payload)
 
-    def _lose(self, process: subprocess.Popen[bytes]) -> None:
-        """The process has ended. Start another at once, unless this one never worked."""
+    def _on_exit(self, process: subprocess.Popen[bytes]) -> None:
+        """Handle the exit of the process: restart it at once, unless it never worked."""
         if process is not self._process:
             return
         self._process, has_worked = None, self._awake

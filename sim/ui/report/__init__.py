@@ -1,4 +1,4 @@
-"""What a person, or a machine, reads of the results."""
+"""Present results as terminal tables, HTML, plots and JSON."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Where the places of a network stand in its picture, in inches: switches above hosts, rings round, zones by region."""
+"""Layout of the network plot, in inches: switches above hosts, rings as circles, and zones by region."""
 
 from __future__ import annotations
 
@@ -15,9 +15,12 @@ WIDEST_IN = 26.0
 SEED = 1
 
 
-def arranged(graph: nx.Graph) -> Positions:
-    """Positions of a graph's vertices: a hub in the middle of its leaves; a circle; layers by the distance from the
-    hosts, where every edge leads from one layer to the next; else with edges of about one length."""
+def graph_layout(graph: nx.Graph) -> Positions:
+    """Return positions for a graph's vertices.
+
+    A star gets its hub in the centre, a ring becomes a circle, and a layered graph is ordered by distance from the
+    hosts. Any other graph gets a force-directed layout.
+    """
     degrees = dict(graph.degree)
     leaves = [vertex for vertex in graph if degrees[vertex] == 1]
     hub = max(graph, key=degrees.__getitem__)
@@ -28,11 +31,11 @@ def arranged(graph: nx.Graph) -> Positions:
     heights = _heights(graph, leaves)
     if heights and all(abs(heights[a] - heights[b]) == 1 for a, b in graph.edges):
         return _layers(graph, heights)
-    return _free(graph)
+    return _force_directed(graph)
 
 
-def in_columns(regions: Mapping[str, str], width_in: float, heights_in: Mapping[str, float]) -> Positions:
-    """Boxes of zones: on a circle, or in a column for each region where there are several."""
+def zone_layout(regions: Mapping[str, str], width_in: float, heights_in: Mapping[str, float]) -> Positions:
+    """Return positions for the zones' boxes: on a circle, or in one column per region if there are several regions."""
     columns: dict[str, list[str]] = {}
     for zone, region in regions.items():
         columns.setdefault(region, []).append(zone)
@@ -57,7 +60,7 @@ def _circle(names: list[str]) -> Positions:
 
 
 def _heights(graph: nx.Graph, leaves: list[str]) -> dict[str, int]:
-    """Links to the nearest leaf; nothing where a vertex reaches none."""
+    """Return each vertex's distance to the nearest leaf, or {} if some vertex reaches none."""
     heights: dict[str, int] = {}
     for level, vertices in enumerate(nx.bfs_layers(graph, leaves) if leaves else ()):
         heights |= dict.fromkeys(vertices, level)
@@ -65,7 +68,7 @@ def _heights(graph: nx.Graph, leaves: list[str]) -> dict[str, int]:
 
 
 def _layers(graph: nx.Graph, heights: Mapping[str, int]) -> Positions:
-    """From the bottom: each vertex above the middle of those below it, and all of a layer evenly apart."""
+    """Return a layered layout, built bottom-up: each layer is evenly spaced and ordered by its neighbours below."""
     rows = [[vertex for vertex in graph if heights[vertex] == level] for level in range(max(heights.values()) + 1)]
     order = {vertex: float(i) for i, vertex in enumerate(_by_switch(graph, rows[0]))}
     apart = min(APART_IN if len(rows[0]) > 12 else ROOMY_IN, WIDEST_IN / max(len(rows[0]), 1))
@@ -82,14 +85,14 @@ def _layers(graph: nx.Graph, heights: Mapping[str, int]) -> Positions:
 
 
 def _by_switch(graph: nx.Graph, hosts: list[str]) -> list[str]:
-    """Hosts of one switch beside each other."""
+    """Return the hosts ordered so that those of one switch are adjacent."""
     switches: dict[str, list[str]] = {}
     for host in hosts:
         switches.setdefault(next(iter(graph[host])), []).append(host)
     return [host for group in switches.values() for host in group]
 
 
-def _free(graph: nx.Graph) -> Positions:
+def _force_directed(graph: nx.Graph) -> Positions:
     size = min(max(4.0, 1.1 * math.sqrt(len(graph)) * 1.6), 14.0)
     place = nx.kamada_kawai_layout if len(graph) <= 150 and nx.is_connected(graph) else nx.spring_layout
     options = {} if place is nx.kamada_kawai_layout else {"seed": SEED}

@@ -1,4 +1,4 @@
-"""Availability accounts and blast radii as tables, for the summary and for notebooks."""
+"""Tables of availability and blast radius, for the summary and for notebooks."""
 
 from __future__ import annotations
 
@@ -15,69 +15,73 @@ from sim.experiment.blast_radius import OVERLAPPED, Blast, blasts, impacts
 from sim.experiment.downtime import DOWN_BELOW
 
 SERVICES_SHOWN = 8
-"""Services that were down; more are counted in the caption."""
+"""Maximum number of services with downtime that get a row; the rest are counted in the caption."""
 BLASTS_SHOWN = 12
-EPISODES_TOLD = 10_000
-"""Above this the summary would take seconds for its blast radii."""
+MAX_EPISODES = 10_000
+"""With more fault episodes than this, the blast radius is omitted, since it would take seconds to compute."""
 CAUSES_SHOWN = 2
 
 
-def is_told(results: Results) -> bool:
-    """Is there anything to account for: a fault that struck, or an objective?"""
+def has_availability_data(results: Results) -> bool:
+    """Return whether availability is worth reporting: a fault occurred, or an objective is declared."""
     objectives = (source.slo_availability for model in results.models.values() for source in model.sources)
-    return any(run.faults for run in results.runs) or any(of is not None for of in objectives)
+    return any(run.faults for run in results.runs) or any(objective is not None for objective in objectives)
 
 
 def availability_grids(results: Results) -> tuple[list[Grid], list[str]]:
-    """Accounts and, where faults struck, their blast radii; with what is to be known of them. Nothing where there is
-    neither a fault nor an objective."""
-    if not is_told(results):
+    """Return the availability and blast-radius tables with their footnotes; empty without a fault or an objective."""
+    if not has_availability_data(results):
         return [], []
     found = availability_reports(results)
-    grids = [_accounts_grid(results, found)]
+    grids = [_availability_grid(results, found)]
     sentences = [down_sentence(results), *_notes(found)]
     replications = {variant: len(results.of(variant)) for variant in results.variants}
     episodes = sum(len(run.faults) for run in results.runs) * len(results.sources)
-    if episodes > EPISODES_TOLD:
+    if episodes > MAX_EPISODES:
         sentences.append(f"Blast radius: {episodes:,} episodes and classes; results.blast_radius() has them.")
-    elif struck := blasts(impacts(results), replications):
-        grids.append(_blasts_grid(results, struck))
-        sentences += _overlapped(struck)
+    elif radii := blasts(impacts(results), replications):
+        grids.append(_blasts_grid(results, radii))
+        sentences += _overlap_sentences(radii)
     return grids, sentences
 
 
 def down_sentence(results: Results) -> str:
-    """What counts as down in these tables."""
+    """Return the footnote that defines downtime in these tables."""
     lengths = {model.run.window_s for model in results.models.values()}
     window = f"a window of {format_duration(min(lengths))}" if len(lengths) == 1 else "a window (run.window)"
     return (
-        f"Down: {window} in which more than {100 * (1 - DOWN_BELOW):g} % of the requests that ended were not good; "
-        "times are known to a window."
+        f"Down: {window} in which more than {100 * (1 - DOWN_BELOW):g} % of the finished requests failed or were late; "
+        "times are accurate to one window."
     )
 
 
-def _accounts_grid(results: Results, found: Sequence[AvailabilityReport]) -> Grid:
-    sources = [of for of in found if of.kind == "source"]
+def _availability_grid(results: Results, found: Sequence[AvailabilityReport]) -> Grid:
+    sources = [report for report in found if report.kind == "source"]
     services = sorted(
-        (of for of in found if of.kind == "service" and of.downtimes), key=lambda of: of.availability.value
+        (report for report in found if report.kind == "service" and report.downtimes),
+        key=lambda report: report.availability.value,
     )
     shown = [*sources, *services[:SERVICES_SHOWN]]
     several = len(results.variants) > 1
-    budgets = any(of.objective is not None for of in shown)
+    budgets = any(report.objective is not None for report in shown)
     columns = {
-        "variant": (lambda of: of.variant) if several else None,
-        "of": lambda of: of.name if of.kind == "source" else f"service {of.name}",
-        "availability": lambda of: measured(of.availability, "share"),
-        "nines": lambda of: measured(of.nines),
-        "budget used": (lambda of: measured(of.budget_used, "share")) if budgets else None,
-        f"worst burn rate in {_burn_window(shown)}": (lambda of: measured(of.worst_burn_rate)) if budgets else None,
-        "downtimes": lambda of: write(of.downtimes / of.replications),
-        "MTTR": lambda of: measured(of.mttr_s, "time"),
-        "MTBF": lambda of: measured(of.mtbf_s, "time"),
+        "variant": (lambda report: report.variant) if several else None,
+        "of": lambda report: report.name if report.kind == "source" else f"service {report.name}",
+        "availability": lambda report: measured(report.availability, "share"),
+        "nines": lambda report: measured(report.nines),
+        "budget used": (lambda report: measured(report.budget_used, "share")) if budgets else None,
+        f"worst burn rate in {_burn_window(shown)}": (lambda report: measured(report.worst_burn_rate))
+        if budgets
+        else None,
+        "downtimes": lambda report: write(report.downtimes / report.replications),
+        "MTTR": lambda report: measured(report.mttr_s, "time"),
+        "MTBF": lambda report: measured(report.mtbf_s, "time"),
         "during": _causes,
     }
-    title = "Availability: good requests, and downtimes a replication"
-    grid = Grid.of(title, sorted(shown, key=lambda of: results.variants.index(of.variant)), columns, names=1 + several)
+    title = "Availability: good requests, and downtimes per replication"
+    grid = Grid.of(
+        title, sorted(shown, key=lambda report: results.variants.index(report.variant)), columns, names=1 + several
+    )
     hidden = len(services) - SERVICES_SHOWN
     return replace(grid, caption=f"and {hidden} more services that were down") if hidden > 0 else grid
 
@@ -85,30 +89,30 @@ def _accounts_grid(results: Results, found: Sequence[AvailabilityReport]) -> Gri
 def _blasts_grid(results: Results, found: Sequence[Blast]) -> Grid:
     several = len(results.variants) > 1
     columns = {
-        "variant": (lambda of: of.variant) if several else None,
-        "fault": lambda of: of.cause,
-        "requests of": lambda of: of.name,
-        "episodes": lambda of: f"{of.episodes:,}",
-        "failed": lambda of: measured(of.failed),
-        "of all": lambda of: measured(of.failed_share, "share"),
-        "lasts longer by": lambda of: measured(of.beyond_s, "time"),
-        "not over": lambda of: f"{of.not_recovered:,}" if of.not_recovered else MISSING,
+        "variant": (lambda blast: blast.variant) if several else None,
+        "fault": lambda blast: blast.cause,
+        "requests of": lambda blast: blast.name,
+        "episodes": lambda blast: f"{blast.episodes:,}",
+        "failed": lambda blast: measured(blast.failed),
+        "of all": lambda blast: measured(blast.failed_share, "share"),
+        "lasts longer by": lambda blast: measured(blast.beyond_s, "time"),
+        "not over": lambda blast: f"{blast.not_recovered:,}" if blast.not_recovered else MISSING,
     }
-    title = "Blast radius: what an episode of each fault cost, beyond the level before it"
-    ranked = sorted(found, key=lambda of: (results.variants.index(of.variant), -of.failed.value))
+    title = "Blast radius: the cost of one episode of each fault, above the baseline"
+    ranked = sorted(found, key=lambda blast: (results.variants.index(blast.variant), -blast.failed.value))
     return Grid.of(title, ranked, columns, names=2 + several, most=BLASTS_SHOWN, more="more: results.blast_radius()")
 
 
-def _overlapped(found: Sequence[Blast]) -> list[str]:
-    """Faults whose failures cannot be told from those of others."""
+def _overlap_sentences(found: Sequence[Blast]) -> list[str]:
+    """Return a sentence about faults whose failures cannot be separated from those of other faults."""
     from sim.scenario.analysis import words
 
-    causes = list(dict.fromkeys(of.cause for of in found if of.overlapping == of.episodes))
+    causes = list(dict.fromkeys(blast.cause for blast in found if blast.overlapping == blast.episodes))
     return [f"Blast radius of {words.short_list(causes)}: {OVERLAPPED}."] if causes else []
 
 
 def _burn_window(found: Iterable[AvailabilityReport]) -> str:
-    lengths = [of.burn_window_s for of in found]
+    lengths = [report.burn_window_s for report in found]
     return format_duration(float(f"{max(lengths):.3g}"))
 
 
@@ -121,19 +125,19 @@ def _causes(account: AvailabilityReport) -> str:
 
 
 def _notes(found: Sequence[AvailabilityReport]) -> list[str]:
-    """Why numbers are missing, and what they leave out; each once, with whom it concerns."""
+    """Return footnotes about missing or partial numbers, each once, with the classes and services that it concerns."""
     concerned: dict[str, dict[str, list[str]]] = {}
-    for of in found:
-        if of.kind == "source" or of.downtimes:
-            scheduled = [f"MTBF: {of.mtbf_s.reason}"] if of.downtimes and of.mtbf_s.reason else []
-            for text in (*of.notes, *scheduled):
-                concerned.setdefault(text, {}).setdefault(of.name, []).append(of.variant)
-    variants = {of.variant for of in found}
-    return [f"{', '.join(_whose(names, len(variants)))}: {text}." for text, names in concerned.items()]
+    for report in found:
+        if report.kind == "source" or report.downtimes:
+            scheduled = [f"MTBF: {report.mtbf_s.reason}"] if report.downtimes and report.mtbf_s.reason else []
+            for text in (*report.notes, *scheduled):
+                concerned.setdefault(text, {}).setdefault(report.name, []).append(report.variant)
+    variants = {report.variant for report in found}
+    return [f"{', '.join(_qualified_names(names, len(variants)))}: {text}." for text, names in concerned.items()]
 
 
-def _whose(variants_by_name: Mapping[str, Sequence[str]], all_variants: int) -> Iterator[str]:
-    """Names, with their variants where it does not concern all."""
+def _qualified_names(variants_by_name: Mapping[str, Sequence[str]], all_variants: int) -> Iterator[str]:
+    """Yield each name, with its variants unless all variants are concerned."""
     for name, variants in variants_by_name.items():
         distinct = list(dict.fromkeys(variants))
         yield name if len(distinct) == all_variants else f"{name} of {listed(distinct)}"

@@ -1,4 +1,4 @@
-"""The availability timeline: what was up when, with the share of good requests above and the faults behind."""
+"""The availability timeline plot: what was up when, below the share of good requests, with faults shaded."""
 
 from __future__ import annotations
 
@@ -22,23 +22,23 @@ from sim.ui.report.lanes import draw_spans, name_rows
 
 UP, DOWN, STALLED, IMPAIRED = "#CFE6DC", style.VERMILLION, style.ORANGE, style.SKY
 KINDS = {"down": DOWN, "paused": STALLED, "impaired": IMPAIRED}
-"""What a bar says of a time, and its colour; in the order in which they cover each other."""
+"""The colour of each state in a bar; earlier ones are drawn over later ones."""
 ROWS_SHOWN = 30
 CLOSE = 5000
-"""Part of the picture's time in which spans cannot be told apart."""
+"""Spans closer than the plot's time range divided by this are merged."""
 ROW_IN, SHARES_IN, AROUND_IN = 0.25, 2.2, 1.6
 
 
 @dataclass(frozen=True, slots=True)
-class Bar:
-    """One row: what it is called, and when it was not simply up."""
+class TimelineRow:
+    """One row of the timeline: its label, and the spans in which it was not fully up."""
 
     label: str
     spans: Mapping[str, Sequence[Span]]
-    """By kind of KINDS."""
+    """The spans of each state in `KINDS`."""
 
     @property
-    def struck(self) -> bool:
+    def is_affected(self) -> bool:
         return any(self.spans.values())
 
 
@@ -46,13 +46,16 @@ class Bar:
 def availability(
     results: Results, variant: str | None = None, source: str | None = None, replication: int = 0
 ) -> style.Picture:
-    """Of one replication of one variant (by default the first of each). Above: the share of good requests by window, a
-    line a source. Below: a row a source, a node and an instance; what is not up is coloured. Shaded: faults."""
+    """Plot the availability timeline of one replication of one variant, by default the first of each.
+
+    The upper panel shows the share of good requests per window, one line per traffic class. The lower panel has a row
+    for each class, node and instance, coloured where it was not up. Faults are shaded.
+    """
     variant = results.variants[0] if variant is None else variant
     run = results.run_of(variant, replication)
     model = results.models[variant]
     sources = [name for name in chosen_sources(results, source) if variant in results.variants_with(name)]
-    bars, hidden = _shown(_bars(run, model, sources), len(sources))
+    bars, hidden = _select_rows(_bars(run, model, sources), len(sources))
     height_in = SHARES_IN + ROW_IN * len(bars)
     figure = style.Picture(figsize=(style.WIDTH_IN, AROUND_IN + height_in), layout="constrained")
     shares, rows = figure.subplots(2, 1, sharex=True, height_ratios=[SHARES_IN, max(ROW_IN * len(bars), 0.4)])
@@ -62,33 +65,33 @@ def availability(
     title = style.title_of(results, variant, "what was up, and who was served")
     lines = style.line_handles(sources) if len(sources) > 1 else []
     style.legend(figure, title, [*lines, *style.patches(colours)])
-    style.footnote(figure, *_reading(results, run, model, hidden))
+    style.footnote(figure, *_footnotes(results, run, model, hidden))
     return figure
 
 
-def _bars(run: Run, model: Outline, sources: Sequence[str]) -> list[Bar]:
-    """Sources, then each node with the instances on it."""
+def _bars(run: Run, model: Outline, sources: Sequence[str]) -> list[TimelineRow]:
+    """Return the rows: the traffic classes, then each node followed by its instances."""
     lag_s = failure_lag_s(model)
     bars = []
     for name in sources:
         windows = windows_of(run, "source", name)
         all_of_them = replace(windows, measured=np.ones(len(windows.measured), bool))
         seen = uptime_history(run, all_of_them, model.faults, lag_s, DOWN_BELOW)
-        bars.append(Bar(name, {"down": [(episode.start_s, episode.end_s) for episode in seen.episodes]}))
+        bars.append(TimelineRow(name, {"down": [(episode.start_s, episode.end_s) for episode in seen.episodes]}))
     states = _states(run, {fault.name: fault for fault in model.faults})
     for node in model.nodes:
-        bars.append(Bar(node.name, states.get(("node", node.name), {})))
+        bars.append(TimelineRow(node.name, states.get(("node", node.name), {})))
         for service in model.services:
             for instance in service.instances:
                 if instance.node == node.name:
                     own = [states.get(place, {}) for place in (("instance", instance.name), ("node", node.name))]
-                    spans = {kind: [span for of in own for span in of.get(kind, ())] for kind in KINDS}
-                    bars.append(Bar(f"    {instance.name}", spans))
+                    spans = {kind: [span for by_kind in own for span in by_kind.get(kind, ())] for kind in KINDS}
+                    bars.append(TimelineRow(f"    {instance.name}", spans))
     return bars
 
 
 def _states(run: Run, faults: Mapping[str, FaultOutline]) -> dict[tuple[str, str], dict[str, list[Span]]]:
-    """When which node and which instance was not simply up, by kind."""
+    """Return the spans in which each node and instance was not fully up, by state."""
     states: dict[tuple[str, str], dict[str, list[Span]]] = {}
     until_s = run.end_s
     for name, start_s, end_s in run.faults:
@@ -96,16 +99,16 @@ def _states(run: Run, faults: Mapping[str, FaultOutline]) -> dict[tuple[str, str
             fault = faults[name]
             kind = "paused" if fault.condition.startswith("paused") else "down"
             for place in fault.takes_down or [fault.target]:
-                of = states.setdefault(place, {})
-                of.setdefault(kind if fault.takes_down else "impaired", []).append((start_s, min(end_s, until_s)))
+                by_kind = states.setdefault(place, {})
+                by_kind.setdefault(kind if fault.takes_down else "impaired", []).append((start_s, min(end_s, until_s)))
     return states
 
 
-def _shown(bars: list[Bar], always: int) -> tuple[list[Bar], int]:
-    """All of them, or where they are many those that something happened to; and how many are left out."""
+def _select_rows(bars: list[TimelineRow], always: int) -> tuple[list[TimelineRow], int]:
+    """Return the rows to draw and the number omitted. If there are many, only affected ones are drawn."""
     if len(bars) <= ROWS_SHOWN:
         return bars, 0
-    chosen = [*bars[:always], *(bar for bar in bars[always:] if bar.struck)][:ROWS_SHOWN]
+    chosen = [*bars[:always], *(bar for bar in bars[always:] if bar.is_affected)][:ROWS_SHOWN]
     return chosen, len(bars) - len(chosen)
 
 
@@ -129,7 +132,7 @@ def _draw_shares(axes: Axes, run: Run, sources: Sequence[str], until_s: float) -
         axes.axvspan(start_s, end_s, color=style.FAULT, zorder=0.6)
 
 
-def _draw_rows(axes: Axes, bars: Sequence[Bar], until_s: float) -> None:
+def _draw_rows(axes: Axes, bars: Sequence[TimelineRow], until_s: float) -> None:
     for row, bar in enumerate(bars):
         draw_spans(axes, row - 0.36, 0.72, [(0.0, until_s)], UP)
         for kind in reversed(KINDS):
@@ -141,12 +144,12 @@ def _draw_rows(axes: Axes, bars: Sequence[Bar], until_s: float) -> None:
     for label, bar in zip(axes.get_yticklabels(), bars, strict=True):
         label.set_horizontalalignment("left")
         label.set_fontweight("normal" if bar.label.startswith(" ") else "bold")
-    width_in = style.LETTER_IN * max((len(bar.label) for bar in bars), default=1)
+    width_in = style.CHAR_WIDTH_IN * max((len(bar.label) for bar in bars), default=1)
     axes.tick_params(axis="y", pad=72 * width_in)
     axes.grid(visible=False)
 
 
-def _reading(results: Results, run: Run, model: Outline, hidden: int) -> list[str]:
+def _footnotes(results: Results, run: Run, model: Outline, hidden: int) -> list[str]:
     window = format_duration(model.run.window_s)
     which = "The run" if len(results.of(run.variant)) == 1 else f"Replication {run.replication}"
     sentences = [
@@ -154,5 +157,5 @@ def _reading(results: Results, run: Run, model: Outline, hidden: int) -> list[st
         "requests are answered in time (dashed). Shaded: warm-up and faults."
     ]
     if hidden:
-        sentences.append(f"{hidden} nodes and instances that nothing happened to are left out, or did not fit.")
+        sentences.append(f"{hidden} nodes and instances are omitted, because they were unaffected or did not fit.")
     return sentences

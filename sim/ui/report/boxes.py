@@ -1,4 +1,5 @@
-"""What the picture of an architecture says: a box for each source, service and shared node, and the calls between."""
+"""The content of the architecture diagram: boxes for traffic classes, services and shared nodes, and the calls
+between."""
 
 from __future__ import annotations
 
@@ -18,17 +19,17 @@ from sim.scenario.analysis.explanation import StationLoad
 from sim.scenario.analysis.grouping import fold
 
 NAMES_SHOWN = 4
-"""Instances in the box of a node."""
+"""Maximum number of instances listed in a node's box."""
 FAULTS_SHOWN = 4
 SERVICES_APART = 30
-"""More are folded. The page folds sooner, since its groups open and its room is small."""
+"""With more services than this, groups are collapsed. The page collapses sooner, since its groups can be expanded."""
 CELLS_APART = 8
-"""With more shared nodes than this, those that are alike share a box."""
+"""With more shared nodes than this, similar ones share a box."""
 
 
 @dataclass(frozen=True)
 class Box:
-    """A name and lines below it; a bar for the busiest of its own stations; what is broken in it, and when."""
+    """One box of the diagram: a name, detail lines, a bar for its most utilized station, and its faults."""
 
     name: str
     lines: tuple[str, ...]
@@ -37,7 +38,7 @@ class Box:
     zone: str = ""
     count: int = 1
     blame: str = ""
-    """The word for it, where a run found it to be the cause."""
+    """The label that marks it as the cause of a run's problem, or ""."""
 
     @property
     def is_full(self) -> bool:
@@ -53,14 +54,15 @@ def service_key(name: str) -> str:
 
 
 def boxes_of(model: Model, found: Explanation) -> dict[str, Box]:
-    """Of sources and services, by key."""
+    """Return the boxes of traffic classes and services, by key."""
     own = _own_hosts(model)
     boxes = {source_key(source.name): _source_box(source.name, model, found) for source in model.sources}
     return boxes | {service_key(service.name): _service_box(service, model, found, own) for service in model.services}
 
 
 def call_graph(model: Model, found: Explanation) -> nx.DiGraph:
-    """Edges carry `rate_per_s`, the attempts at the declared load, or nan where Python decides."""
+    """Return the call graph. Each edge has `rate_per_s`: attempts at the declared load, or nan for Python
+    behaviours."""
     graph = nx.DiGraph()
     graph.add_nodes_from(source_key(source.name) for source in model.sources)
     graph.add_nodes_from(service_key(service.name) for service in model.services)
@@ -77,7 +79,7 @@ def call_graph(model: Model, found: Explanation) -> nx.DiGraph:
 
 
 def folded(boxes: Mapping[str, Box], graph: nx.DiGraph, wanted: Iterable[str]) -> tuple[dict[str, Box], nx.DiGraph]:
-    """With one box for each closed group of a large system, as on the page. The boxes with the `wanted` keys stay."""
+    """Collapse each group of a large system into one box, as on the page. The boxes with the `wanted` keys stay."""
     sources = [key for key, box in boxes.items() if key == source_key(box.name)]
     if len(boxes) - len(sources) <= SERVICES_APART:
         return dict(boxes), graph
@@ -99,22 +101,22 @@ def folded(boxes: Mapping[str, Box], graph: nx.DiGraph, wanted: Iterable[str]) -
 
 
 def node_cells(model: Model, found: Explanation) -> list[Box]:
-    """Of the nodes that services share, in the order of their zones; alike ones together where they are many."""
+    """Return the boxes of the nodes that services share, ordered by zone; similar ones are merged if there are many."""
     own = _own_hosts(model)
     cells = [_node_box(node, model, found) for node in model.nodes if node.name not in own]
     zones = list(dict.fromkeys(cell.zone for cell in cells))
     cells.sort(key=lambda cell: zones.index(cell.zone))
-    return cells if len(cells) <= CELLS_APART else list(_together(cells, model))
+    return cells if len(cells) <= CELLS_APART else list(_merge_similar(cells, model))
 
 
 def add_call(graph: nx.DiGraph, caller: str, callee: str, rate_per_s: float) -> None:
-    """Calls between the same two are one edge."""
+    """Add a call rate to the edge between two boxes, creating the edge if needed."""
     known = graph.get_edge_data(caller, callee, {"rate_per_s": 0.0})["rate_per_s"]
     graph.add_edge(caller, callee, rate_per_s=known + rate_per_s)
 
 
 def _own_hosts(model: Model) -> dict[str, str]:
-    """Hosts that a service without `nodes` has to itself, and whose they are."""
+    """Return the dedicated hosts of services without `nodes`, mapped to their service."""
     return {
         instance.node: service.name
         for service in model.services
@@ -138,13 +140,13 @@ def _service_box(service: Service, model: Model, found: Explanation, own: dict[s
     hosts = {instance.node for instance in service.instances if own.get(instance.node) == service.name}
     mine = [s for s in found.stations if s.name in (hosts if s.kind == "node" else names)]
     bar = max(mine, key=lambda station: (station.limits, station.utilization), default=None)
-    struck = [(f, n) for f in model.faults for n in _struck(f, names, hosts)]
+    targets = [(f, n) for f in model.faults for n in _fault_targets(f, names, hosts)]
     several = f"{len(service.instances):,} × " if len(service.instances) > 1 else ""
-    lines = (several + _concurrency(service), _where(service, hosts))
-    return Box(service.name, lines, bar, _box_lines([_broken(*of) for of in struck], FAULTS_SHOWN))
+    lines = (several + _concurrency(service), _placement_text(service, hosts))
+    return Box(service.name, lines, bar, _box_lines([_fault_label(*target) for target in targets], FAULTS_SHOWN))
 
 
-def _struck(fault: Fault, names: set[str], hosts: set[str]) -> Iterator[str]:
+def _fault_targets(fault: Fault, names: set[str], hosts: set[str]) -> Iterator[str]:
     yield from (name for name in fault.instances if name in names)
     yield from (name for name in fault.nodes if name in hosts)
 
@@ -161,7 +163,7 @@ def _concurrency(service: Service) -> str:
             return "goroutines"
 
 
-def _where(service: Service, hosts: set[str]) -> str:
+def _placement_text(service: Service, hosts: set[str]) -> str:
     if hosts:
         return "a host of its own" if len(hosts) == 1 else f"{len(hosts):,} hosts of its own"
     nodes = list(dict.fromkeys(instance.node for instance in service.instances))
@@ -172,7 +174,7 @@ def _node_box(node: Node, model: Model, found: Explanation) -> Box:
     speed = "" if node.speed == 1.0 else f", speed {words.number(node.speed)}"
     cores = f"{words.number(node.cores)} core{'s' if node.cores != 1 else ''}{speed}"
     instances = [i.name for service in model.services for i in service.instances if i.node == node.name]
-    broken = _box_lines([_broken(fault, "") for fault in model.faults if node.name in fault.nodes], FAULTS_SHOWN)
+    broken = _box_lines([_fault_label(fault, "") for fault in model.faults if node.name in fault.nodes], FAULTS_SHOWN)
     return Box(
         node.name,
         (cores, *(_box_lines(instances, NAMES_SHOWN) or ["idle"])),
@@ -182,8 +184,8 @@ def _node_box(node: Node, model: Model, found: Explanation) -> Box:
     )
 
 
-def _together(cells: Sequence[Box], model: Model) -> Iterator[Box]:
-    """Neighbours that hold the same services and are equally busy as one box."""
+def _merge_similar(cells: Sequence[Box], model: Model) -> Iterator[Box]:
+    """Merge adjacent boxes of nodes that host the same services and have the same utilization."""
     services = {
         node.name: tuple(s.name for s in model.services for i in s.instances if i.node == node.name)
         for node in model.nodes
@@ -206,18 +208,18 @@ def _together(cells: Sequence[Box], model: Model) -> Iterator[Box]:
 
 
 def _box_lines(texts: Iterable[str], most: int) -> tuple[str, ...]:
-    """As many as a box has room for, each once."""
+    """Return the distinct texts, truncated to the `most` lines that fit in a box."""
     unique = tuple(dict.fromkeys(texts))
     shown = first_few(unique, most - 1, least_hidden=2)
     return (*shown[:-1], f"and {shown[-1]}") if len(unique) > most else unique
 
 
-def _broken(fault: Fault, name: str) -> str:
-    """What is broken from when on; a box has no room for how long."""
+def _fault_label(fault: Fault, name: str) -> str:
+    """Return a fault's label with its start time; a box has no room for its duration."""
     start = "random" if isinstance(fault.when, Renewal) else format_duration(fault.when.at_s)
     return f"{name} {fault.condition} at {start}".strip()
 
 
 def rows_of(items: Iterable[Box]) -> list[tuple[str, list[Box]]]:
-    """Cells by zone."""
+    """Group consecutive boxes by zone."""
     return [(zone, list(group)) for zone, group in groupby(items, key=lambda box: box.zone)]

@@ -16,7 +16,7 @@ from sim.importers.calibration.evidence import MEAN, StageStatistics
 from sim.importers.calibration.result import Calibration, StageResult
 from sim.scenario.analysis.ranges import SaturationRange
 from sim.ui.report.lint import print_command
-from sim.ui.report.screen import heading, say, show
+from sim.ui.report.screen import heading, print_paragraph, print_parts
 
 MOST_SHOWN = 8
 
@@ -80,16 +80,16 @@ def print_calibration(calibration: Calibration, file: str, console: Console, ful
     """Print the result of a calibration whose scenario was written to `file`."""
     most, count = None if full else MOST_SHOWN, len(calibration.stages)
     heading(console, f"{file} is written", f"calibrated against {count} {'stage' if count == 1 else 'stages'}")
-    say(console, headline(calibration))
+    print_paragraph(console, headline(calibration))
     changes = changes_grid(calibration, most) if calibration.changed else "No value had to be changed."
-    show(console, [changes, *undetermined_sentences(calibration, most), stages_grid(calibration)])
+    print_parts(console, [changes, *undetermined_sentences(calibration, most), stages_grid(calibration)])
     for label, sentences in (("Warning: ", calibration.warnings), ("Note: ", calibration.notes)):
         shown = sentences if full or label.startswith("Warning") else sentences[:MOST_SHOWN]
         if shown:
             console.print()
         for sentence in shown:
-            say(console, sentence, label, indent=len(label))
-    show(console, ["Simulate it:"])
+            print_paragraph(console, sentence, label, indent=len(label))
+    print_parts(console, ["Simulate it:"])
     print_command(console, "", f"dsim run {shlex.quote(file)}")
 
 

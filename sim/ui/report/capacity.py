@@ -1,4 +1,4 @@
-"""The answer of `dsim capacity`: sentences, the curve as a table, and a picture of it."""
+"""The output of `dsim capacity`: sentences, and the load curve as a table and a plot."""
 
 from __future__ import annotations
 
@@ -22,161 +22,174 @@ from sim.scenario.analysis.sentences import name_stations
 from sim.ui.report import style
 
 CLOSE = 0.05
-"""Relative to the answer."""
+"""Loads within this share of the capacity are omitted from the table."""
 NEAR = 1.1
-"""Fates up to this factor beyond the answer are worth a word."""
+"""Bimodal outcomes up to this multiple of the capacity are reported."""
 HALF = 0.5
-"""If even the busiest part is less busy, something else than its capacity breaks the claim."""
+"""If even the busiest resource has a lower utilization, something other than its capacity breaks the claim."""
 
 
 def answers(found: Capacities) -> list[str]:
-    """A sentence a variant, the one that carries most first; then those that have no answer, with the reason."""
+    """Return one sentence per variant, the highest capacity first, then why any other variant has none."""
     first, *others = found
     name = first.variant if others or found.without else found.scenario
     if first.across:
         lines = [f"{name} {first.across.sentence(found.claim)}"]
     else:
-        lines = [f"{name} carries {_amount(first)} with {found.claim}; {_first_full(first)}"]
-    for of in others:
-        if of.across:
-            is_repeated = first.across and set(of.across.depends_on) <= set(first.across.depends_on)
-            across = replace(of.across, depends_on=()) if is_repeated else of.across
-            lines.append(f"{of.variant} {across.sentence(found.claim)}")
+        lines = [f"{name} carries {_capacity_text(first)} with {found.claim}; {_bottleneck_text(first)}"]
+    for capacity in others:
+        if capacity.across:
+            is_repeated = first.across and set(capacity.across.depends_on) <= set(first.across.depends_on)
+            across = replace(capacity.across, depends_on=()) if is_repeated else capacity.across
+            lines.append(f"{capacity.variant} {across.sentence(found.claim)}")
             continue
         if first.values == "pessimistic" or not first.is_limit:
-            lines.append(f"{of.variant} carries {_amount(of)}; {_first_full(of)}")
+            lines.append(f"{capacity.variant} carries {_capacity_text(capacity)}; {_bottleneck_text(capacity)}")
             continue
-        share = 1.0 - _size(of) / _size(first)
+        share = 1.0 - _comparable_amount(capacity) / _comparable_amount(first)
         less = f"{abs(100.0 * share):.0f} % {'less' if share > -0.005 else 'more'}"
-        lines.append(f"{of.variant} carries {_amount(of)}, {less}; {_first_full(of)}")
+        lines.append(f"{capacity.variant} carries {_capacity_text(capacity)}, {less}; {_bottleneck_text(capacity)}")
     return [*lines, *found.without.values()]
 
 
-def _size(of: Capacity) -> float:
-    """In what the answer is given: variants may declare different loads."""
-    return of.users.value if of.declared_users else of.rate_per_s.value
+def _comparable_amount(capacity: Capacity) -> float:
+    """Return the capacity in users or requests per second. Load factors are not comparable between variants."""
+    return capacity.users.value if capacity.declared_users else capacity.rate_per_s.value
 
 
 def remarks(found: Capacities) -> list[str]:
-    """What has to be known of the answers; each sentence once, with the variants that it is about."""
+    """Return the caveats about the capacities, each once, prefixed by its variants unless it applies to all."""
     best = found.found[0]
-    of_the_file = f"{_rate(best, best.load.value)} is {words.factor(best.load.value)} the load in the file."
-    whose: dict[str, list[Capacity]] = {of_the_file: list(found.found)}
-    for of in found:
-        for text in _remarks(of):
-            whose.setdefault(text, []).append(of)
+    load_ratio = f"{_load_text(best, best.load.value)} is {words.factor(best.load.value)} the load in the file."
+    by_text: dict[str, list[Capacity]] = {load_ratio: list(found.found)}
+    for capacity in found:
+        for text in _remarks(capacity):
+            by_text.setdefault(text, []).append(capacity)
     return [
-        text if len(about) == len(found.found) else f"{listed([of.variant for of in about])}: {text}"
-        for text, about in whose.items()
+        text if len(about) == len(found.found) else f"{listed([capacity.variant for capacity in about])}: {text}"
+        for text, about in by_text.items()
     ]
 
 
-def _remarks(of: Capacity) -> Iterator[str]:
-    if of.outlook and (beyond := of.outlook.extrapolation(of.rate_per_s.value)):
-        yield f"This is an extrapolation: {words.rate(of.rate_per_s.value)} is {beyond}."
-    if of.across:
-        yield f"Latencies and loads below are those of the {of.values} values."
-        yield f"With the {of.values} values, {_first_full(of)}."
-    if not of.is_limit:
+def _remarks(capacity: Capacity) -> Iterator[str]:
+    if capacity.outlook and (beyond := capacity.outlook.extrapolation(capacity.rate_per_s.value)):
+        yield f"This is an extrapolation: {words.rate(capacity.rate_per_s.value)} is {beyond}."
+    if capacity.across:
+        yield f"Latencies and loads below are those of the {capacity.values} values."
+        yield f"With the {capacity.values} values, {_bottleneck_text(capacity)}."
+    if not capacity.is_limit:
         yield "The claim held at the highest load that was tried; higher loads were not simulated."
-    elif isinstance(of.binding, KeepsUp):
-        yield "The claim alone would allow more, but beyond this load the queues grow without end."
-    elif len(of.goals) > 1:
-        yield f"{of.binding.claim.text} fails first."
-    if of.growing and _full_at(of):
+    elif isinstance(capacity.binding, KeepsUp):
+        yield "The claim alone would allow more, but beyond this load the queues grow without bound."
+    elif len(capacity.goals) > 1:
+        yield f"{capacity.binding.claim.text} fails first."
+    if capacity.growing and _saturation_text(capacity):
         yield (
-            f"Each load arrives at once, and the autoscaler of {listed(of.growing)} needs time to follow. With all "
-            f"instances that it may start, the system saturates at {_full_at(of)}."
+            f"Each load arrives at once, and the autoscaler of {listed(capacity.growing)} needs time to follow. "
+            f"With all instances that it may start, the system saturates at {_saturation_text(capacity)}."
         )
-    if of.confirmation and of.refuted_load is not None:
-        yield f"The search found {_rate(of, of.refuted_load)}, but fresh runs failed there, so the answer is lower."
-    if of.confirmation:
-        yield f"{of.confirmation.sentence}."
-    if of.refuted_load is None and of.values != "pessimistic" and of.load.half_width > PRECISION * of.load.value:
+    if capacity.confirmation and capacity.refuted_load is not None:
+        refuted = _load_text(capacity, capacity.refuted_load)
+        yield f"The search found {refuted}, but fresh runs failed there, so the answer is lower."
+    if capacity.confirmation:
+        yield f"{capacity.confirmation.sentence}."
+    if (
+        capacity.refuted_load is None
+        and capacity.values != "pessimistic"
+        and capacity.load.half_width > PRECISION * capacity.load.value
+    ):
         yield (
-            f"After {of.replications} runs of each load the answer is known to "
-            f"±{100.0 * of.load.half_width / of.load.value:.0f} %; longer runs (run.duration) narrow it."
+            f"After {capacity.replications} runs of each load the answer is known to "
+            f"±{100.0 * capacity.load.half_width / capacity.load.value:.0f} %; longer runs (run.duration) narrow it."
         )
-    for point in of.curve:
-        if point.fates and of.at.load <= point.load <= NEAR * of.load.value:
+    for point in capacity.curve:
+        if point.fates and capacity.at.load <= point.load <= NEAR * capacity.load.value:
             worse, better = point.fates[0].groups
             yield (
-                f"Stay well below: at {_rate(of, point.load)}, {worse.count} of {worse.count + better.count} runs "
-                f"{point.fates[0].happened}."
+                f"Stay well below: at {_load_text(capacity, point.load)}, "
+                f"{worse.count} of {worse.count + better.count} runs {point.fates[0].happened}."
             )
             return
 
 
-def _amount(of: Capacity) -> str:
-    """`812/s (798 to 826)`, `40 users (38 to 41)`, or both where there are both."""
-    parts = [_with_ends(of.rate_per_s, "/s")] if of.declared_per_s else []
-    if of.declared_users:
-        value, low, high = (math.floor(users + 1e-9) for users in (of.users.value, of.users.low, of.users.high))
-        parts.append(_with_ends(Estimate(value, low, high), " users"))
+def _capacity_text(capacity: Capacity) -> str:
+    """Return `812/s (798 to 826)`, `40 users (38 to 41)`, or both for mixed traffic."""
+    parts = [_with_interval(capacity.rate_per_s, "/s")] if capacity.declared_per_s else []
+    if capacity.declared_users:
+        value, low, high = (
+            math.floor(users + 1e-9) for users in (capacity.users.value, capacity.users.low, capacity.users.high)
+        )
+        parts.append(_with_interval(Estimate(value, low, high), " users"))
     return " and ".join(parts)
 
 
-def _with_ends(estimate: Estimate, unit: str) -> str:
-    """With as many decimals as the interval leaves."""
+def _with_interval(estimate: Estimate, unit: str) -> str:
+    """Format an estimate with its interval, with as many decimals as the interval justifies."""
     half_width = estimate.half_width if estimate.half_width > 0.0 else estimate.value / 100.0
     decimals = max(0, -math.floor(math.log10(half_width))) if half_width > 0.0 else 0
     value, low, high = (f"{number:,.{decimals}f}" for number in (estimate.value, estimate.low, estimate.high))
     return f"{value}{unit} ({low} to {high})" if estimate.has_interval else f"{value}{unit}"
 
 
-def _first_full(of: Capacity) -> str:
-    busiest = of.at.busiest
+def _bottleneck_text(capacity: Capacity) -> str:
+    busiest = capacity.at.busiest
     if busiest is None:
-        return "nothing in it was seen to be full"
+        return "no resource was seen to saturate"
     stations = name_stations(busiest.stations)
     stations = stations[0].lower() + stations[1:]
-    what = "saturates first" if busiest.share >= HALF else "busiest, but far from saturated"
-    full_at = _full_at(of) if any(station.limits for station in busiest.stations) else ""
-    return f"{what}: {stations} ({_busy(of.at)} utilization{full_at and f', saturates at {full_at}'})"
+    label = "saturates first" if busiest.share >= HALF else "busiest, but far from saturated"
+    full_at = _saturation_text(capacity) if any(station.limits for station in busiest.stations) else ""
+    return (
+        f"{label}: {stations} ({_utilization_text(capacity.at)} utilization{full_at and f', saturates at {full_at}'})"
+    )
 
 
-def _full_at(of: Capacity) -> str:
-    """As `dsim explain` and `dsim run` say it; empty where that is not known, or the runs contradict it."""
-    if of.across:
+def _saturation_text(capacity: Capacity) -> str:
+    """Return the saturation load as `dsim explain` gives it, or "" if it is unknown or the runs contradict it."""
+    if capacity.across:
         return ""  # one figure would contradict the range
-    is_known = of.explained is not None and 0.0 < of.explained.factor < math.inf and not of.declared_users
-    if not (of.explained and is_known):
+    is_known = (
+        capacity.explained is not None and 0.0 < capacity.explained.factor < math.inf and not capacity.declared_users
+    )
+    if not (capacity.explained and is_known):
         return ""
-    predicted_per_s = of.declared_per_s * of.explained.factor
-    return "" if of.at.busiest and of.at.busiest.contradicts(predicted_per_s) else words.rate(predicted_per_s)
+    predicted_per_s = capacity.declared_per_s * capacity.explained.factor
+    return (
+        "" if capacity.at.busiest and capacity.at.busiest.contradicts(predicted_per_s) else words.rate(predicted_per_s)
+    )
 
 
-def _rate(of: Capacity, load: float) -> str:
-    if of.declared_per_s:
-        return f"{words.number(of.declared_per_s * load, 4)}/s"
-    return f"{math.floor(of.declared_users * load + 1e-9):,} users"
+def _load_text(capacity: Capacity, load: float) -> str:
+    if capacity.declared_per_s:
+        return f"{words.number(capacity.declared_per_s * load, 4)}/s"
+    return f"{math.floor(capacity.declared_users * load + 1e-9):,} users"
 
 
 def curve_grid(found: Capacities) -> Grid:
-    """A row a variant and load."""
-    rows = [(of, point) for of in found for point in _shown(of)]
+    """Return the table of the load curve, with one row per variant and load."""
+    rows = [(capacity, point) for capacity in found for point in _table_points(capacity)]
     several = len(found.found) > 1
     columns: dict[str, Any] = {
         "variant": (lambda row: row[0].variant) if several else None,
-        "load": lambda row: _rate(row[0], row[1].load),
+        "load": lambda row: _load_text(row[0], row[1].load),
         "% of the file's": lambda row: words.number(100.0 * row[1].load),
     }
     for number, goal in enumerate(found.found[0].goals):
         columns[goal.metric] = lambda row, n=number: row[0].goals[n].write(row[1].values[n].value)
-    columns["busiest"] = lambda row: _busy(row[1])
+    columns["busiest"] = lambda row: _utilization_text(row[1])
     columns["runs"] = lambda row: str(row[1].replications)
     columns["holds"] = lambda row: "yes" if row[1].holds else "no"
     return Grid.of("Loads that were tried", rows, columns, names=1 + several)
 
 
-def _busy(point: LoadPoint) -> str:
+def _utilization_text(point: LoadPoint) -> str:
     return "–" if point.busiest is None else f"{100.0 * point.busiest.share:.0f} %"
 
 
-def _shown(of: Capacity) -> list[LoadPoint]:
-    """Without the steps of the search close to the answer, except for its two neighbours."""
-    beyond = next((point for point in of.curve if not point.holds), None)
-    return [p for p in of.curve if p in (of.at, beyond) or abs(p.load / of.load.value - 1.0) > CLOSE]
+def _table_points(capacity: Capacity) -> list[LoadPoint]:
+    """Return the loads to list: without the search steps close to the result, except for the final bracket."""
+    beyond = next((point for point in capacity.curve if not point.holds), None)
+    return [p for p in capacity.curve if p in (capacity.at, beyond) or abs(p.load / capacity.load.value - 1.0) > CLOSE]
 
 
 def capacity_html(found: Capacities) -> str:
@@ -185,22 +198,22 @@ def capacity_html(found: Capacities) -> str:
 
 @style.styled
 def draw_capacity(found: Capacities) -> style.Picture:
-    """A panel for each part of the claim: its metric against the load, its limit, and where each variant meets it."""
+    """Plot each metric of the claim against the load, with its limit and each variant's capacity."""
     goals = found.found[0].goals
     figure, panels = style.panels(len(goals), columns=1)
-    looks = style.line_styles([of.variant for of in found])
+    looks = style.line_styles([capacity.variant for capacity in found])
     for number, (axes, goal) in enumerate(zip(panels, goals, strict=True)):
         if goal.is_latency:
             axes.set_yscale("log")
             axes.yaxis.set_major_locator(LogLocator(subs=(1.0, 2.0, 5.0)))
             axes.yaxis.set_minor_locator(NullLocator())
         axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _, goal=goal: goal.write(value)))
-        for of in found:
-            look = {**looks[of.variant], "linewidth": 1.8}
-            unit = of.declared_per_s or of.declared_users
-            shown = [(point.load * unit, point.values[number].value) for point in of.curve]
+        for capacity in found:
+            look = {**looks[capacity.variant], "linewidth": 1.8}
+            unit = capacity.declared_per_s or capacity.declared_users
+            shown = [(point.load * unit, point.values[number].value) for point in capacity.curve]
             axes.plot(*np.array([at for at in shown if math.isfinite(at[1])]).T, marker="o", markersize=4, **look)
-            axes.axvline(of.load.value * unit, **{**look, "linewidth": 1.0, "alpha": 0.6})
+            axes.axvline(capacity.load.value * unit, **{**look, "linewidth": 1.0, "alpha": 0.6})
         limit = goal.claim.limit
         axes.axhline(limit, color=style.GREY, linewidth=1.0)
         axes.annotate(
@@ -209,12 +222,12 @@ def draw_capacity(found: Capacities) -> style.Picture:
         )  # fmt: skip
         axes.set_ylabel(goal.metric)
         axes.set_xlabel("requests a second" if found.found[0].declared_per_s else "users")
-    style.heading(figure, answers(found)[0].partition(";")[0], [of.variant for of in found])
+    style.heading(figure, answers(found)[0].partition(";")[0], [capacity.variant for capacity in found])
     return figure
 
 
 def capacity_document(found: Capacities) -> dict[str, Any]:
-    """Plain data; numbers may be inf or nan."""
+    """Return the result as plain data for `--json`; numbers may be inf or nan."""
     return {
         "scenario": found.scenario,
         "claim": found.claim,
@@ -223,7 +236,7 @@ def capacity_document(found: Capacities) -> dict[str, Any]:
         "variants": found.summary().reset_index().to_dict("records"),
         "ranges": {one.variant: _range(one) for one in found},
         "confirmations": {one.variant: one.confirmation and one.confirmation.document() for one in found},
-        "first_full": {of.variant: _stations(of) for of in found},
+        "first_full": {capacity.variant: _stations(capacity) for capacity in found},
         "curve": found.curve().to_dict("records"),
         "without": dict(found.without),
     }
@@ -243,8 +256,8 @@ def _range(capacity: Capacity) -> dict[str, Any]:
     }
 
 
-def _stations(of: Capacity) -> list[dict[str, Any]]:
-    busiest = of.at.busiest
+def _stations(capacity: Capacity) -> list[dict[str, Any]]:
+    busiest = capacity.at.busiest
     if busiest is None:
         return []
     return [{"kind": station.kind, "name": station.name, "busy": busiest.share} for station in busiest.stations]

@@ -1,4 +1,4 @@
-"""What `dsim compare` prints: the verdicts, a table of values, and with `--full` the evidence."""
+"""The output of `dsim compare`: the verdicts, a table of values, and with `--full` all metrics."""
 
 from __future__ import annotations
 
@@ -16,20 +16,20 @@ from sim.core.numbers import MISSING, measured
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
 from sim.experiment.differences import Difference, Outcome
-from sim.ui.report.screen import heading, say, show, show_fitting
+from sim.ui.report.screen import heading, print_paragraph, print_parts, show_fitting
 from sim.ui.report.summary import (
     cell,
     done_cells,
-    explained,
     first_lines_html,
     last_cells,
-    minority_lines,
+    outlier_lines,
     print_claims,
     print_first_lines,
     print_notes,
     request_cells,
     simplified_lines,
     variants_grid,
+    with_caption,
 )
 
 STYLES: dict[Outcome, str] = {
@@ -37,37 +37,46 @@ STYLES: dict[Outcome, str] = {
     "better": "bold blue", "worse": "bold red", "differs": "bold", "equal": "dim", "undecided": "bold yellow",
 }  # fmt: skip
 MOST_COLUMNS = 3
-"""More variants than these are rows of the table of values."""
+"""With more variants than this, the table of values has a row per variant instead of a column."""
 MOST_VERDICTS = 8
-MEANINGS = 10
-"""Columns of the verdicts' first word."""
+VERDICT_WIDTH = 10
+"""Width of the column that holds a verdict's first word."""
 
 
 def print_comparison(results: Results, comparison: Comparison, console: Console, *, full: bool = False) -> None:
-    """The verdicts, then the values. Of many variants the values come first, with the verdicts as a column."""
+    """Print the verdicts, then the values. With many variants, the values come first, with the verdicts as a column."""
     found = answers(results, most_services=0)
     many = len(found) > MAX_UNSORTED_VARIANTS
     heading(console, results.title, runs_sentence(results))
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
-    print_first_lines([*comparison_lines(comparison, outlooks), *minority_lines(found)], console)
+    print_first_lines([*comparison_lines(comparison, outlooks), *outlier_lines(found)], console)
     console.print()
     if many:
         show_fitting(console, variants_grid(found, comparison))
         console.print()
     if full or not many or comparison.replications == 1:
-        say(console, against(comparison))
-    names = max(len(of.variant) for of in found) + 2
-    for of in found:
-        for alert in of.alerts:
-            say(console, alert, _first("!", of.variant, names, "bold red"), indent=MEANINGS + names)
-        for release in of.releases:
-            say(console, release.sentence, _first("released", of.variant, names, "bold"), indent=MEANINGS + names)
+        print_paragraph(console, baseline_sentence(comparison))
+    names = max(len(summary.variant) for summary in found) + 2
+    for summary in found:
+        for alert in summary.alerts:
+            print_paragraph(
+                console, alert, _verdict_prefix("!", summary.variant, names, "bold red"), indent=VERDICT_WIDTH + names
+            )
+        for release in summary.releases:
+            print_paragraph(
+                console,
+                release.sentence,
+                _verdict_prefix("released", summary.variant, names, "bold"),
+                indent=VERDICT_WIDTH + names,
+            )
     if full or not many:
         _print_verdicts(comparison, console, names, full)
-    for of in (of for of in found if of.why and (full or not many)):
-        say(console, of.why, _first("why", of.variant, names, "bold"), indent=MEANINGS + names)
+    for summary in (summary for summary in found if summary.why and (full or not many)):
+        print_paragraph(
+            console, summary.why, _verdict_prefix("why", summary.variant, names, "bold"), indent=VERDICT_WIDTH + names
+        )
     for sentence in comparison.notes:
-        say(console, sentence)
+        print_paragraph(console, sentence)
     if not many:
         console.print()
         show_fitting(console, values_grid(found))
@@ -77,74 +86,74 @@ def print_comparison(results: Results, comparison: Comparison, console: Console,
     if full:
         from sim.ui.report.evidence import evidence
 
-        show(console, (*differences(comparison), *evidence(results)))
+        print_parts(console, (*difference_grids(comparison), *evidence(results)))
 
 
 def _print_verdicts(comparison: Comparison, console: Console, names: int, full: bool) -> None:
-    told = verdicts(comparison)
-    most = len(told) if full or len(told) <= MOST_VERDICTS + 1 else MOST_VERDICTS
-    for verdict in told[:most]:
-        first = _first(verdict.meaning, verdict.variant, names, STYLES[verdict.meaning])
-        say(console, verdict.text, first, indent=MEANINGS + names)
-    if most < len(told):
-        say(console, f"and {len(told) - most} more: --full")
+    found = verdicts(comparison)
+    most = len(found) if full or len(found) <= MOST_VERDICTS + 1 else MOST_VERDICTS
+    for verdict in found[:most]:
+        first = _verdict_prefix(verdict.meaning, verdict.variant, names, STYLES[verdict.meaning])
+        print_paragraph(console, verdict.text, first, indent=VERDICT_WIDTH + names)
+    if most < len(found):
+        print_paragraph(console, f"and {len(found) - most} more: --full")
     for sentence in not_compared(comparison):
-        say(console, sentence)
+        print_paragraph(console, sentence)
 
 
-def _first(word: str, variant: str, names: int, style: str) -> Text:
-    return Text.assemble((f"{word:<{MEANINGS}}", style), f"{variant:<{names}}")
+def _verdict_prefix(word: str, variant: str, names: int, style: str) -> Text:
+    return Text.assemble((f"{word:<{VERDICT_WIDTH}}", style), f"{variant:<{names}}")
 
 
-def against(comparison: Comparison) -> str:
-    """What the verdicts hold against what, and how sure they are."""
+def baseline_sentence(comparison: Comparison) -> str:
+    """Return the sentence that names the baseline and the number of runs."""
     if comparison.replications == 1:
         return f"Compared with {comparison.baseline}: one run shows no spread, so there is no verdict; run at least two"
     return f"Compared with {comparison.baseline}, {comparison.replications} runs each:"
 
 
 def values_grid(found: Sequence[Answer]) -> Grid:
-    """The variants side by side, or a row each where there are many."""
+    """Return the table of values: the variants side by side, or one row each if there are many."""
     if len(found) > MOST_COLUMNS:
         return variants_grid(found)
     cells = {"availability": cell("availability", spread=True), **request_cells(found, spread=True)}
     if found[0].done:
         cells["all work done"] = cell("done_share", spread=True)
         cells |= done_cells(found, "until then, ", PERCENTILES, spread=True)
-    cells |= {"throughput": cell("throughput_per_s", spread=True), **last_cells(found[0], "how busy")}
-    rows = [[label, *map(of, found)] for label, of in cells.items()]
-    return explained(Grid("", ["", *(of.variant for of in found)], rows), found)
+    cells |= {"throughput": cell("throughput_per_s", spread=True), **last_cells(found[0], "utilization")}
+    rows = [[label, *map(cell_of, found)] for label, cell_of in cells.items()]
+    return with_caption(Grid("", ["", *(summary.variant for summary in found)], rows), found)
 
 
-def differences(comparison: Comparison) -> Iterator[Grid]:
-    """Every metric of every variant, with what common random numbers achieved."""
-    several = len({of.source for of in comparison.differences}) > 1
+def difference_grids(comparison: Comparison) -> Iterator[Grid]:
+    """Yield the table of every metric of every variant, with the gain from common random numbers."""
+    several = len({difference.source for difference in comparison.differences}) > 1
     columns: dict[str, Callable[[Difference], str] | None] = {
-        "variant": lambda of: of.variant,
-        "traffic": (lambda of: of.source) if several else None,
-        "metric": lambda of: of.measure.label,
-        "": lambda of: of.verdict if of.primary else f"({of.verdict})",
-        "value": lambda of: measured(of.other, of.measure.unit),
-        comparison.baseline: lambda of: measured(of.base, of.measure.unit),
-        "narrower": _narrower,
+        "variant": lambda difference: difference.variant,
+        "traffic": (lambda difference: difference.source) if several else None,
+        "metric": lambda difference: difference.measure.label,
+        "": lambda difference: difference.verdict if difference.primary else f"({difference.verdict})",
+        "value": lambda difference: measured(difference.other, difference.measure.unit),
+        comparison.baseline: lambda difference: measured(difference.base, difference.measure.unit),
+        "narrower": _interval_gain,
     }
     yield Grid.of(
-        "All metrics. Those in brackets are exploratory: one in twenty differs by chance. Narrower: how many times "
-        "the same requests in all variants made the interval of the difference narrower",
+        "All metrics. Those in brackets are exploratory: one in twenty differs by chance. Narrower: the factor by "
+        "which common random numbers narrowed the interval of the difference",
         comparison.differences,
         columns,
         names=3 + several,
     )
 
 
-def _narrower(of: Difference) -> str:
-    paired, unpaired = of.difference.half_width, of.unpaired.half_width
+def _interval_gain(difference: Difference) -> str:
+    paired, unpaired = difference.difference.half_width, difference.unpaired.half_width
     return f"{unpaired / paired:.1f} ×" if paired > 0.0 and math.isfinite(unpaired / paired) else MISSING
 
 
 def comparison_html(comparison: Comparison) -> str:
-    """For a notebook: the verdicts, and the primary metrics side by side."""
+    """Return the verdicts of a comparison as HTML, for a notebook."""
     rows = [[verdict.meaning, verdict.variant, verdict.text] for verdict in verdicts(comparison)]
-    table = to_html(Grid(against(comparison), ["", "", ""], rows, names=3))
+    table = to_html(Grid(baseline_sentence(comparison), ["", "", ""], rows, names=3))
     first = first_lines_html(comparison_lines(comparison))
     return first + table + paragraph([*not_compared(comparison), *comparison.notes])

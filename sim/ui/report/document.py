@@ -17,7 +17,7 @@ from sim.experiment.corner_verdicts import Robustness
 from sim.experiment.estimates import gauge_estimates
 from sim.experiment.judging import judge_all
 from sim.ui.report.faults import fault_sentences
-from sim.ui.report.wasted_work import unheard_sentences
+from sim.ui.report.wasted_work import wasted_work_sentences
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 def document(results: Results) -> dict[str, Any]:
-    """Numbers are null where they are withheld or infinite; then `reason` is a sentence."""
+    """Return the JSON document of `dsim run --json`. A withheld or infinite number is null, and `reason` says why."""
     first = results.runs[0]
     found = _plain(
         {
@@ -37,9 +37,11 @@ def document(results: Results) -> dict[str, Any]:
             "directory": None if results.directory is None else str(results.directory),
             "variants": {variant: _variant(results, variant) for variant in results.variants},
             "warmup": None if results.warmup is None else asdict(results.warmup),
-            "fates": [{**asdict(of), "sentence": sentence} for of, sentence in bimodal_sentences(results).items()],
+            "fates": [
+                {**asdict(outcome), "sentence": sentence} for outcome, sentence in bimodal_sentences(results).items()
+            ],
             "faults": fault_sentences(results),
-            "wasted_work": unheard_sentences(results),
+            "wasted_work": wasted_work_sentences(results),
             **{name: table.to_dict("records") for name, table in _tables(results).items()},
             "violations": results.violations(),
             "notes": [asdict(note) | {"sentence": str(note)} for note in results.notes],
@@ -50,12 +52,12 @@ def document(results: Results) -> dict[str, Any]:
 
 
 def _tables(results: Results) -> dict[str, pd.DataFrame]:
-    """Accounts and blast radii where there is anything to account for, what clients knew where anything told them."""
+    """Return the availability, blast-radius and registry tables that apply to these results."""
     from sim.experiment.registry import has_control_plane_events
-    from sim.ui.report.availability import is_told
+    from sim.ui.report.availability import has_availability_data
 
     tables = {}
-    if is_told(results):
+    if has_availability_data(results):
         tables = {"availability": results.availability().reset_index(), "blast_radius": results.blast_radius()}
     if has_control_plane_events(results):
         known = results.registry().reset_index().astype({"seen": object, "unseen": object})
@@ -64,12 +66,15 @@ def _tables(results: Results) -> dict[str, pd.DataFrame]:
 
 
 def comparison_document(results: Results, comparison: Comparison) -> dict[str, Any]:
-    """The document of the results, and `comparison`: every difference of a variant from the baseline."""
+    """Return the results' document plus `comparison`, which has each variant's differences from the baseline."""
     found = {
         "baseline": comparison.baseline,
         "replications": comparison.replications,
         "verdicts": [asdict(verdict) for verdict in verdicts(comparison)],
-        "differences": [{field.name: getattr(of, field.name) for field in fields(of)} for of in comparison.differences],
+        "differences": [
+            {field.name: getattr(difference, field.name) for field in fields(difference)}
+            for difference in comparison.differences
+        ],
         "notes": comparison.notes,
         "across_unknowns": {entry.variant: _robustness(entry) for entry in comparison.robustness},
     }
@@ -92,14 +97,14 @@ def _answer(found: Answer, outlook: Outlook | None) -> dict[str, Any]:
 
 def _variant(results: Results, variant: str) -> dict[str, Any]:
     runs, found = results.of(variant), answer(results, variant)
-    older = {"instance_hours": found.instance_hours, "lost_writes": found.lost_writes}  # than `extras`
+    older = {"instance_hours": found.instance_hours, "lost_writes": found.lost_writes}  # keys that predate `extras`
     kinds = ("node", "disk", "link")
     return {
         "replications": len(runs),
         "stopped": [run.stopped for run in runs],
         "answer": {
             **_answer(found, found.outlook or results.outlook(variant)),
-            **{name: of and asdict(of) for name, of in older.items()},
+            **{name: estimate and asdict(estimate) for name, estimate in older.items()},
             "lines": found.lines,
         },
         "sources": {traffic.name: traffic.estimates for traffic in found.classes},
@@ -108,7 +113,7 @@ def _variant(results: Results, variant: str) -> dict[str, Any]:
 
 
 def _plain(value: Any) -> Any:
-    """What JSON can hold: null instead of numbers that are not finite."""
+    """Convert a value to JSON-compatible data, with None for numbers that are not finite."""
     match value:
         case float():
             return value if math.isfinite(value) else None

@@ -1,4 +1,5 @@
-"""Who led when: a lane a member, terms of leaders as bars, and when the cluster could not commit."""
+"""The elections plot: one lane per member, leadership terms as bars, and the times when the cluster could not
+commit."""
 
 from __future__ import annotations
 
@@ -12,21 +13,21 @@ from sim.experiment import Results
 from sim.experiment.coordination import outages
 from sim.experiment.registry import journal_of
 from sim.ui.report import style
-from sim.ui.report.lanes import TRUTHS, UNWRITABLE, draw_spans, open_lanes, truths_seen
+from sim.ui.report.lanes import STATE_COLOURS, UNWRITABLE, draw_spans, open_lanes, state_legend
 
 LEADS = style.GREEN
-LETTER_S = 1 / 100
-"""Of the picture's time, the width of a letter."""
+CHAR_WIDTH = 1 / 100
+"""Width of one character, as a fraction of the plot's time range."""
 
 
 @dataclass(frozen=True, slots=True)
-class Reign:
+class Leadership:
     """One member's leadership: from its election until it stepped down, died, or the run ended."""
 
     member: str
     component: str
-    said: str
-    """With its election: `term 3`."""
+    label: str
+    """The detail of its election, such as `term 3`."""
     start_s: float
     end_s: float
 
@@ -39,27 +40,29 @@ def elections(
     from_s: float = 0.0,
     until_s: float | None = None,
 ) -> style.Picture:
-    """Of one replication of one variant: who was elected when and led how long. Two lanes may lead at once: a leader
-    that is cut off does not know of its successor."""
+    """Plot who was elected when and for how long, in one replication of one variant.
+
+    Two lanes may lead at once, because a partitioned leader does not know of its successor.
+    """
     variant = results.variants[0] if variant is None else variant
     journal = journal_of(results, variant, replication)
-    found = reigns(journal)
+    found = leaderships(journal)
     if not found:
-        raise DsimError(f"{variant}: nobody was elected there; its registry or store needs members that elect a leader")
+        raise DsimError(f"{variant}: has no elections; its registry or store needs members that elect a leader")
     end_s = journal.end_s if until_s is None else min(until_s, journal.end_s)
-    elected = {reign.member for reign in found}
+    elected = {leadership.member for leadership in found}
     groups = [[i.name for i in service.instances] for service in results.models[variant].services]
     lanes = [name for names in groups if elected & set(names) for name in names]
     lanes += sorted(elected - set(lanes))
     figure, axes = open_lanes(lanes, journal, from_s, end_s)
     for row, member in enumerate(lanes):
-        fate = journal.fate(member)
-        draw_spans(axes, row - 0.36, 0.72, outside(fate.down, journal.end_s), style.PALE)
-        for kind, spans in (("paused", fate.paused), ("down", fate.down)):
-            draw_spans(axes, row - 0.36, 0.72, spans, TRUTHS[kind])
-    for reign in found:
-        _draw_reign(axes, lanes.index(reign.member), reign, from_s, end_s)
-    colours = {"leads": LEADS, "follows": style.PALE, **truths_seen(journal, lanes)}
+        history = journal.fate(member)
+        draw_spans(axes, row - 0.36, 0.72, outside(history.down, journal.end_s), style.PALE)
+        for kind, spans in (("paused", history.paused), ("down", history.down)):
+            draw_spans(axes, row - 0.36, 0.72, spans, STATE_COLOURS[kind])
+    for leadership in found:
+        _draw_leadership(axes, lanes.index(leadership.member), leadership, from_s, end_s)
+    colours = {"leads": LEADS, "follows": style.PALE, **state_legend(journal, lanes)}
     colours.pop("stopping", None)
     if outages(journal):
         colours["cannot commit"] = UNWRITABLE
@@ -69,14 +72,14 @@ def elections(
 
 
 def variants_with_elections(results: Results) -> list[str]:
-    """Those whose first replication had an election after time 0."""
+    """Return the variants whose first replication had an election after time 0."""
     firsts = {variant: results.of(variant)[0].control for variant in results.variants}
     return [v for v, lines in firsts.items() if ((lines["event"] == "elected") & (lines["time_s"] > 0.0)).any()]
 
 
-def reigns(journal: Journal) -> list[Reign]:
-    """In order of election. A member that is elected while it leads begins a new reign."""
-    found: list[Reign] = []
+def leaderships(journal: Journal) -> list[Leadership]:
+    """Return all leaderships in order of election. A leader that is re-elected starts a new one."""
+    found: list[Leadership] = []
     for line in journal.of_registries():
         if line.event == "elected":
             ends = (start_s for start_s, _ in journal.fate(line.subject).down if start_s >= line.time_s)
@@ -89,14 +92,16 @@ def reigns(journal: Journal) -> list[Reign]:
                 and other.time_s > line.time_s
             )
             until_s = min(next(ends, journal.end_s), next(later, journal.end_s))
-            found.append(Reign(line.subject, line.component, line.detail, line.time_s, until_s))
+            found.append(Leadership(line.subject, line.component, line.detail, line.time_s, until_s))
     return found
 
 
-def _draw_reign(axes: Axes, row: int, reign: Reign, from_s: float, end_s: float) -> None:
-    start_s, until_s = max(reign.start_s, from_s), min(reign.end_s, end_s)
+def _draw_leadership(axes: Axes, row: int, leadership: Leadership, from_s: float, end_s: float) -> None:
+    start_s, until_s = max(leadership.start_s, from_s), min(leadership.end_s, end_s)
     if start_s >= until_s:
         return
     draw_spans(axes, row - 0.26, 0.52, [(start_s, until_s)], LEADS)
-    if until_s - start_s >= len(reign.said) * LETTER_S * (end_s - from_s):
-        axes.text((start_s + until_s) / 2, row, reign.said, ha="center", va="center", size=style.SMALL, color="white")
+    if until_s - start_s >= len(leadership.label) * CHAR_WIDTH * (end_s - from_s):
+        axes.text(
+            (start_s + until_s) / 2, row, leadership.label, ha="center", va="center", size=style.SMALL, color="white"
+        )

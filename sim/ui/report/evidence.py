@@ -1,5 +1,4 @@
-"""What `--full` adds: how available everything was and why not, what caches did, what clients knew, when what broke,
-and what to know of the numbers."""
+"""The details that `--full` adds: availability, caches, service discovery, faults, and notes on the measurements."""
 
 from __future__ import annotations
 
@@ -13,27 +12,27 @@ from sim.core.statistics import Estimate, Shares
 from sim.engine.observed.run import Scope
 from sim.experiment import Results
 from sim.ui.report.availability import availability_grids
-from sim.ui.report.discovery import knowledge_grids, violation_sentences
+from sim.ui.report.discovery import discovery_grids, violation_sentences
 from sim.ui.report.faults import fault_sentences
-from sim.ui.report.wasted_work import unheard_sentences
+from sim.ui.report.wasted_work import wasted_work_sentences
 
 
 def evidence(results: Results) -> Iterator[Grid | str]:
-    """Tables, and sentences."""
+    """Yield the tables and sentences of `--full`."""
     grids, sentences = availability_grids(results)
-    known, of_knowledge = knowledge_grids(results)
+    known, footnotes = discovery_grids(results)
     yield from grids
     yield from caches_grid(results)
     yield from known
-    yield from (*sentences, *of_knowledge, *remarks(results))
+    yield from (*sentences, *footnotes, *remarks(results))
 
 
 def remarks(results: Results) -> list[str]:
-    """Fates, faults, wasted work, limits, broken rules, and what was measured."""
+    """Return sentences on bimodal outcomes, faults, wasted work, stopped runs, violations and the measured interval."""
     return [
         *(f"{sentence}." for sentence in bimodal_sentences(results).values()),
         *fault_sentences(results),
-        *unheard_sentences(results),
+        *wasted_work_sentences(results),
         *stop_sentences(results),
         *violation_sentences(results),
         measured_sentence(results),
@@ -45,31 +44,31 @@ def stop_sentences(results: Results) -> list[str]:
     for variant, sentence in results.unstable().items():
         runs = results.of(variant)
         stopped = sum(run.stopped is not None for run in runs)
-        of = f" of {variant}" if len(results.variants) > 1 else ""
+        suffix = f" of {variant}" if len(results.variants) > 1 else ""
         sentences.append(
-            f"Unstable{of}: {sentence.rstrip('.')}. "
-            f"This ended {stopped} of {len(runs)} runs; the numbers reach up to there."
+            f"Unstable{suffix}: {sentence.rstrip('.')}. "
+            f"This ended {stopped} of {len(runs)} runs; the numbers cover the time until then."
         )
     return sentences
 
 
 def measured_sentence(results: Results) -> str:
-    """From when to when requests were counted."""
+    """Return the sentence that says which interval was measured."""
     if results.warmup is not None:
         return f"{results.warmup.sentence[:1].upper()}{results.warmup.sentence[1:]}."
     spans: dict[tuple[float, float], list[str]] = {}
     for variant, model in results.models.items():
         spans.setdefault((model.run.warmup_s, model.run.duration_s), []).append(variant)
     parts = [
-        f"from {start_s:.6g} to {end_s:.6g} s" + (f" in {', '.join(of)}" if len(spans) > 1 else "")
-        for (start_s, end_s), of in spans.items()
+        f"from {start_s:.6g} to {end_s:.6g} s" + (f" in {', '.join(variants)}" if len(spans) > 1 else "")
+        for (start_s, end_s), variants in spans.items()
     ]
     before = "; before that is warm-up" if any(start_s for start_s, _ in spans) else ""
     return f"Measured: requests that arrive {', '.join(parts)}{before}."
 
 
-class Cached(NamedTuple):
-    """Shares of the calls along an edge."""
+class CacheShares(NamedTuple):
+    """The shares of the calls along one edge that hit the cache, joined a pending miss, or missed."""
 
     variant: str
     calls: str
@@ -79,26 +78,26 @@ class Cached(NamedTuple):
 
 
 def caches_grid(results: Results) -> Iterator[Grid]:
-    """Nothing where there is no cache."""
-    found = [_cached(variant, name, scopes) for (variant, name), scopes in _edges(results).items()]
+    """Yield the table of cache hit ratios, if there is a cache."""
+    found = [_cache_shares(variant, name, scopes) for (variant, name), scopes in _cached_call_scopes(results).items()]
     columns = {
-        "variant": (lambda of: of.variant) if len(results.variants) > 1 else None,
-        "calls": lambda of: of.calls,
-        "hits": lambda of: measured(of.hits, "share"),
-        "shared a miss": lambda of: measured(of.joined, "share"),
-        "missed": lambda of: measured(of.missed, "share"),
+        "variant": (lambda shares: shares.variant) if len(results.variants) > 1 else None,
+        "calls": lambda shares: shares.calls,
+        "hits": lambda shares: measured(shares.hits, "share"),
+        "shared a miss": lambda shares: measured(shares.joined, "share"),
+        "missed": lambda shares: measured(shares.missed, "share"),
     }
     if found:
         yield Grid.of(
-            "Caches: calls that they answered, that waited for the answer to the same call, and that found nothing",
+            "Caches: calls that hit, that waited for an identical call in flight, and that missed",
             found,
             columns,
             names=1 + (len(results.variants) > 1),
         )
 
 
-def _edges(results: Results) -> dict[tuple[str, str], list[Scope]]:
-    """What each replication measured of the calls that pass a cache."""
+def _cached_call_scopes(results: Results) -> dict[tuple[str, str], list[Scope]]:
+    """Return each replication's scope for the calls that pass through a cache, by variant and edge."""
     found: dict[tuple[str, str], list[Scope]] = {}
     for run in results.runs:
         for scope in run.scopes:
@@ -107,8 +106,8 @@ def _edges(results: Results) -> dict[tuple[str, str], list[Scope]]:
     return found
 
 
-def _cached(variant: str, name: str, scopes: list[Scope]) -> Cached:
+def _cache_shares(variant: str, name: str, scopes: list[Scope]) -> CacheShares:
     calls = [scope.cohort.offered for scope in scopes]
-    hits, joined = ([scope.cached[of] for scope in scopes] for of in ("hits", "joined"))
+    hits, joined = ([scope.cached[counter] for scope in scopes] for counter in ("hits", "joined"))
     missed = [every - hit - other for every, hit, other in zip(calls, hits, joined, strict=True)]
-    return Cached(variant, name, *(Shares(part, calls).estimate() for part in (hits, joined, missed)))
+    return CacheShares(variant, name, *(Shares(part, calls).estimate() for part in (hits, joined, missed)))

@@ -1,4 +1,4 @@
-"""When what broke, in which variants."""
+"""Sentences that say when each fault occurred, and in which variants."""
 
 from __future__ import annotations
 
@@ -12,99 +12,103 @@ from sim.core.names import drawn_kind
 from sim.experiment import Results
 from sim.experiment.downtime import causes_of
 
-MOST_TOLD = 3
-"""Episodes of one fault, and faults of one entry of `failures`, that are told one by one."""
+MAX_LISTED = 3
+"""Maximum number of episodes of one fault, or of faults of one entry of `failures`, that are listed individually."""
 CHAOS = "chaos"
 
 
 @dataclass(frozen=True, slots=True)
 class Episode:
-    """A fault of the first replications, and the variants that it struck. `end_s` is at most the end of the run."""
+    """A fault episode in the first replication, with the variants that have it. `end_s` is at most the end of the
+    run."""
 
     name: str
-    """What it is told as: the fault itself, the entry of `failures` where that has many, or `chaos`."""
+    """The display name: the fault's own, its entry of `failures` if that has many faults, or `chaos`."""
     start_s: float
     end_s: float
     variants: tuple[str, ...]
     lasts: bool
-    """Until the end."""
+    """True if it lasted until the end of the run."""
     fault: str
 
 
 def episodes(results: Results) -> list[Episode]:
-    """In order of time, the same fault of several variants once."""
-    struck: dict[tuple[str, str, float, float, bool], list[str]] = {}
+    """Return the episodes in time order; one that several variants share is listed once."""
+    occurred: dict[tuple[str, str, float, float, bool], list[str]] = {}
     for variant in results.variants:
-        first, told_as = results.of(variant)[0], _told_as(results, variant)
+        first, display_names = results.of(variant)[0], _display_names(results, variant)
         for fault, start_s, end_s in first.faults:
             lasts = end_s >= first.stopped_at_s
             end = min(end_s, first.duration_s, first.stopped_at_s) if lasts else end_s
-            struck.setdefault((told_as.get(fault, fault), fault, start_s, end, lasts), []).append(variant)
+            occurred.setdefault((display_names.get(fault, fault), fault, start_s, end, lasts), []).append(variant)
     found = [
         Episode(name, start_s, end, tuple(variants), lasts, fault)
-        for (name, fault, start_s, end, lasts), variants in struck.items()
+        for (name, fault, start_s, end, lasts), variants in occurred.items()
     ]
     return sorted(found, key=lambda episode: episode.start_s)
 
 
-def _told_as(results: Results, variant: str) -> dict[str, str]:
-    """Names of faults, and what stands for them."""
+def _display_names(results: Results, variant: str) -> dict[str, str]:
+    """Return the display names of the faults that are grouped under their entry or under `chaos`."""
     drawn = {name for name, _ in _chaos(results, variant).get("entries", ())}
     causes = causes_of(results.models[variant].faults)
-    many = {cause for cause, count in Counter(causes.values()).items() if count > MOST_TOLD}
+    many = {cause for cause, count in Counter(causes.values()).items() if count > MAX_LISTED}
     return {name: CHAOS if name in drawn else cause for name, cause in causes.items() if name in drawn or cause in many}
 
 
 def _chaos(results: Results, variant: str) -> Mapping[str, Any]:
-    """What `chaos` drew, and its seed; nothing without it."""
+    """Return the faults that `chaos` drew, and its seed; empty without chaos."""
     return results.origin.models.get(variant, {}).get("chaos") or {}
 
 
-def in_which(episode: Episode, results: Results) -> str:
-    """`, in two_zones`; nothing where it struck all."""
+def variants_suffix(episode: Episode, results: Results) -> str:
+    """Return `, in two_zones`, or "" if the episode occurred in all variants."""
     return "" if list(episode.variants) == results.variants else f", in {', '.join(episode.variants)}"
 
 
 def fault_sentences(results: Results) -> list[str]:
-    """One sentence an episode; one for all of a fault that strikes often."""
+    """Return one sentence per episode, or a single one for a fault with many episodes."""
     by_fault: dict[tuple[str, tuple[str, ...]], list[Episode]] = {}
     for episode in episodes(results):
         by_fault.setdefault((episode.name, episode.variants), []).append(episode)
-    told: list[tuple[float, str]] = []
-    for those in by_fault.values():
-        scheduled = all(_is_scheduled(episode, results) for episode in those)
-        if scheduled and len(those) <= MOST_TOLD and those[0].name != CHAOS:
-            sentences = [_sentence(episode, results) for episode in those]
+    timed: list[tuple[float, str]] = []
+    for group in by_fault.values():
+        scheduled = all(_is_scheduled(episode, results) for episode in group)
+        if scheduled and len(group) <= MAX_LISTED and group[0].name != CHAOS:
+            sentences = [_sentence(episode, results) for episode in group]
         else:
-            by_clock = scheduled and not _declared_at_random(those[0], results)
-            sentences = [_several(those, results) if by_clock else _often(those, results)]
-        told += zip((e.start_s for e in those), sentences, strict=False)
-    return [sentence for _, sentence in sorted(told)] + _spared(results)
+            by_clock = scheduled and not _declared_at_random(group[0], results)
+            sentences = [
+                _scheduled_episodes_sentence(group, results) if by_clock else _random_episodes_sentence(group, results)
+            ]
+        timed += zip((e.start_s for e in group), sentences, strict=False)
+    return [sentence for _, sentence in sorted(timed)] + _never_occurred(results)
 
 
-def at_random(results: Results) -> bool:
-    """Do faults strike one replication otherwise than another?"""
+def has_random_faults(results: Results) -> bool:
+    """Return whether the faults differ between the replications of a variant."""
     return any(
         run.faults != results.of(variant)[0].faults for variant in results.variants for run in results.of(variant)
     )
 
 
-def _spared(results: Results) -> list[str]:
-    """A sentence for each declared fault that never struck: what it would have done is not in the numbers."""
+def _never_occurred(results: Results) -> list[str]:
+    """Return a sentence for each declared fault that never occurred, since its effect is missing from the results."""
     spared: dict[str, list[str]] = {}
     for variant in results.variants:
-        struck = {name for run in results.of(variant) for name, _, _ in run.faults}
+        occurred = {name for run in results.of(variant) for name, _, _ in run.faults}
         for fault in results.models[variant].faults:
-            if fault.name not in struck:
+            if fault.name not in occurred:
                 spared.setdefault(fault.name, []).append(variant)
     return [
-        f"Fault “{name}”: struck in no replication" + ("." if of == results.variants else f" of {', '.join(of)}.")
-        for name, of in spared.items()
+        f"Fault “{name}”: occurred in no replication"
+        + ("." if variants == results.variants else f" of {', '.join(variants)}.")
+        for name, variants in spared.items()
     ]
 
 
 def _is_scheduled(episode: Episode, results: Results) -> bool:
-    """Does it strike every replication at this time?"""
+    """Return whether the episode starts at the same time in every replication."""
     runs = [run for variant in episode.variants for run in results.of(variant)]
     return all((episode.fault, episode.start_s) in [(name, start_s) for name, start_s, _ in run.faults] for run in runs)
 
@@ -118,36 +122,37 @@ def _sentence(episode: Episode, results: Results) -> str:
     when = (
         f"at {episode.start_s:.6g} s" if episode.end_s == episode.start_s else f"from {episode.start_s:.6g} s to {end}"
     )
-    return f"{_called(episode.name, results)}: {when}{in_which(episode, results)}."
+    return f"{_fault_title(episode.name, results)}: {when}{variants_suffix(episode, results)}."
 
 
-def _several(those: list[Episode], results: Results) -> str:
-    """Episodes that strike every replication: those of one entry, or what chaos drew."""
-    struck_s = sum(episode.end_s - episode.start_s for episode in those)
-    first, last_s = those[0], max(episode.end_s for episode in those)
-    many = f"{len(those):,} episodes from {first.start_s:.6g} s to {last_s:.6g} s, {struck_s:.3g} s in all"
-    return f"{_what(those, results)}: {many}{in_which(first, results)}."
+def _scheduled_episodes_sentence(group: list[Episode], results: Results) -> str:
+    """Return one sentence for the episodes of an entry, or of chaos, that occur in every replication."""
+    active_s = sum(episode.end_s - episode.start_s for episode in group)
+    first, last_s = group[0], max(episode.end_s for episode in group)
+    many = f"{len(group):,} episodes from {first.start_s:.6g} s to {last_s:.6g} s, {active_s:.3g} s in all"
+    return f"{_episodes_title(group, results)}: {many}{variants_suffix(first, results)}."
 
 
-def _called(name: str, results: Results) -> str:
-    """`Fault “app dies”`, or `Roll-out “version 2”`."""
+def _fault_title(name: str, results: Results) -> str:
+    """Return `Fault “app dies”` or `Roll-out “version 2”`."""
     rollouts = {line.detail for run in results.runs for line in release_events(run)}
     return f"{'Roll-out' if name in rollouts else 'Fault'} “{name}”"
 
 
-def _what(those: list[Episode], results: Results) -> str:
-    """`Fault “app dies”`, or `Chaos with seed 7 (3 crash, 1 pause)`."""
-    chaos = _chaos(results, those[0].variants[0])
-    if those[0].name != CHAOS or not chaos:
-        return _called(those[0].name, results)
-    kinds = Counter(drawn_kind(episode.fault) for episode in those)
+def _episodes_title(group: list[Episode], results: Results) -> str:
+    """Return `Fault “app dies”` or `Chaos with seed 7 (3 crash, 1 pause)`."""
+    chaos = _chaos(results, group[0].variants[0])
+    if group[0].name != CHAOS or not chaos:
+        return _fault_title(group[0].name, results)
+    kinds = Counter(drawn_kind(episode.fault) for episode in group)
     drawn = ", ".join(f"{count} {kind}" for kind, count in kinds.most_common())
     return f"Chaos with seed {chaos['seed']} ({drawn})"
 
 
-def _often(those: list[Episode], results: Results) -> str:
-    """Episodes at random differ from one replication to the next."""
-    struck_s = sum(episode.end_s - episode.start_s for episode in those)
-    many = f"{len(those):,} episode{'s' if len(those) > 1 else ''} in the first replication, {struck_s:.3g} s in all"
-    first = those[0]
-    return f"{_called(first.name, results)}: {many}, the first at {first.start_s:.6g} s{in_which(first, results)}."
+def _random_episodes_sentence(group: list[Episode], results: Results) -> str:
+    """Return one sentence for random episodes, which describes the first replication."""
+    active_s = sum(episode.end_s - episode.start_s for episode in group)
+    many = f"{len(group):,} episode{'s' if len(group) > 1 else ''} in the first replication, {active_s:.3g} s in all"
+    first = group[0]
+    title, suffix = _fault_title(first.name, results), variants_suffix(first, results)
+    return f"{title}: {many}, the first at {first.start_s:.6g} s{suffix}."

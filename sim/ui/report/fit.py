@@ -1,4 +1,4 @@
-"""What `dsim fit` says: the system, recorded beside simulated, what was assumed, and what to try next."""
+"""The output of `dsim fit`: the system, recorded against simulated figures, the assumptions, and next steps."""
 
 from __future__ import annotations
 
@@ -30,10 +30,10 @@ from sim.ui.report.calibration import (
     undetermined_sentences,
 )
 from sim.ui.report.lint import print_command, suspicion_document
-from sim.ui.report.screen import heading, say, show
+from sim.ui.report.screen import heading, print_paragraph, print_parts
 
 ROWS_SHOWN = 20
-MOST_TOLD = 3
+MAX_LISTED = 3
 SUSPECTED = "What may hurt first. These are suspicions; nothing was simulated yet:"
 
 
@@ -44,25 +44,30 @@ def forecast(found: Fit) -> list[str]:
 
 
 def verdict(found: Fit) -> list[str]:
-    """Whether the scenario gives again what was recorded."""
-    differing = [of for of in found.agreements if of.difference]
+    """Return sentences on how well the scenario reproduces the recording."""
+    differing = [agreement for agreement in found.agreements if agreement.difference]
     if differing:
-        more = [f"{len(differing) - MOST_TOLD} more classes of traffic differ: --full"] * (len(differing) > MOST_TOLD)
-        return [f"Simulated {of.source} differs: {of.difference}" for of in differing[:MOST_TOLD]] + more
+        hidden = len(differing) - MAX_LISTED
+        more = [f"{hidden} more classes of traffic differ: --full"] if hidden > 0 else []
+        return [
+            f"Simulated {agreement.source} differs: {agreement.difference}" for agreement in differing[:MAX_LISTED]
+        ] + more
     if not found.agreements and found.calibration:
         return []
     if not found.agreements:
         return ["It runs, but no request of yours was recorded: its figures rest on the assumptions below."]
-    if not (known := [of for of in found.agreements if of.recorded.count >= 200]):
+    if not (known := [agreement for agreement in found.agreements if agreement.recorded.count >= 200]):
         return ["Too few requests were recorded to say how well the scenario agrees with them."]
     within = []
     for key in ("p50", "p99"):
-        pairs = [(getattr(of.recorded, f"{key}_s"), getattr(of.simulated, f"{key}_s")) for of in known]
+        pairs = [
+            (getattr(agreement.recorded, f"{key}_s"), getattr(agreement.simulated, f"{key}_s")) for agreement in known
+        ]
         if apart := [abs(now / was - 1.0) for was, now in pairs if was > 0.0 < now]:
             within.append(f"{key} within {math.ceil(100 * max(apart))} %")
     if not within:
-        return ["It runs, but no p50 or p99 was recorded to hold it against."]
-    return [f"The scenario gives the recorded {', and '.join(within)}."]
+        return ["It runs, but no p50 or p99 was recorded to compare it with."]
+    return [f"The scenario reproduces the recorded {', and '.join(within)}."]
 
 
 def _has_limit(service: Service) -> bool:
@@ -70,27 +75,28 @@ def _has_limit(service: Service) -> bool:
 
 
 def services_grid(found: Fit, most: int | None) -> Grid:
-    """Of many services those with a limit, then the busiest."""
+    """Return the table of services. If there are many, those with a limit come first, then the busiest."""
     shown = found.services
     if most is not None and len(shown) > most:
-        shown = tuple(sorted(shown, key=lambda of: (not _has_limit(of), -of.per_s)))
+        shown = tuple(sorted(shown, key=lambda service: (not _has_limit(service), -service.per_s)))
     columns: dict[str, Any] = {
-        "service": lambda of: of.name + f" × {of.instances}" * (of.instances > 1),
-        "calls": lambda of: ", ".join(first_few(of.calls, 4)),
-        "limit": lambda of: of.limit,
+        "service": lambda service: f"{service.name} × {service.instances}" if service.instances > 1 else service.name,
+        "calls": lambda service: ", ".join(first_few(service.calls, 4)),
+        "limit": lambda service: service.limit,
     }
-    if any(math.isfinite(of.per_s) for of in shown):
-        columns["requests"] = lambda of: write(of.per_s, "rate")
+    if any(math.isfinite(service.per_s) for service in shown):
+        columns["requests"] = lambda service: write(service.per_s, "rate")
     return Grid.of("", shown, columns, names=len(columns) - 1, most=most, more="more services: --full")
 
 
 def agreement_grid(found: Fit, most: int | None) -> Grid:
     def both(key: str, kind: Any) -> Any:
-        return lambda of: " → ".join(
-            write(getattr(side, key), kind, 2 if kind == "share" else 3) for side in (of.recorded, of.simulated)
+        return lambda agreement: " → ".join(
+            write(getattr(side, key), kind, 2 if kind == "share" else 3)
+            for side in (agreement.recorded, agreement.simulated)
         )
 
-    columns: dict[str, Any] = {"traffic": _name, "load": lambda of: write(of.per_s, "rate")}
+    columns: dict[str, Any] = {"traffic": _traffic_label, "load": lambda agreement: write(agreement.per_s, "rate")}
     columns |= {"p50": both("p50_s", "time"), "p99": both("p99_s", "time"), "errors": both("errors", "share")}
     return Grid.of("Recorded → simulated", found.agreements, columns, most=most, more="more: --full")
 
@@ -102,52 +108,59 @@ def _grids(found: Fit, most: int | None) -> list[Grid]:
     return grids
 
 
-def _name(of: Agreement) -> str:
-    return f"{of.source} ({of.shown[:40]})" if "/" in of.shown else of.source
+def _traffic_label(agreement: Agreement) -> str:
+    return f"{agreement.source} ({agreement.shown[:40]})" if "/" in agreement.shown else agreement.source
 
 
 def questions(found: Fit, file: str, most: int | None) -> Iterator[tuple[str, str]]:
-    """Each with the line to change."""
-    for of in found.assumptions[:most]:
-        yield f"{of.question} {of.assumed} {_when(of)}".rstrip(), f"{file}:{of.line}: write e.g. {of.write}"
+    """Yield each open question, with the line of the file to change."""
+    for assumption in found.assumptions[:most]:
+        yield (
+            f"{assumption.question} {assumption.assumed} {_relevance_text(assumption)}".rstrip(),
+            f"{file}:{assumption.line}: write e.g. {assumption.write}",
+        )
 
 
-def _when(of: Assumption) -> str:
-    if not of.from_load:
+def _relevance_text(assumption: Assumption) -> str:
+    if not assumption.from_load:
         return ""
-    if math.isinf(of.from_load):
+    if math.isinf(assumption.from_load):
         return "It matters when that service is slow or fails."
-    return (
-        f"It may matter {'already' if of.from_load < 1.25 else f'from {write(of.from_load, digits=2)} times the load'}."
-    )
+    if assumption.from_load < 1.25:
+        return "It may matter already."
+    return f"It may matter from {write(assumption.from_load, digits=2)} times the load."
 
 
-def suspected(found: Fit, file: str, most: int = MOST_TOLD) -> list[dict[str, Any]]:
-    """The likeliest suspicions of `dsim lint`, each with the command that shows it."""
+def suspected(found: Fit, file: str, most: int = MAX_LISTED) -> list[dict[str, Any]]:
+    """Return the likeliest suspicions of `dsim lint`, each with the command that reproduces it."""
     system = LintedSystem(found.scenario, found.scenario.baseline, file)
     return [
-        suspicion_document(of) | {"likewise": others, "trial": of.likely.text, "command": command(system, of.likely)}
-        for of, others in likeliest(system, most)
+        suspicion_document(suspicion)
+        | {"likewise": others, "trial": suspicion.likely.text, "command": command(system, suspicion.likely)}
+        for suspicion, others in likeliest(system, most)
     ]
 
 
-def _suspicion(of: dict[str, Any]) -> str:
-    likewise = f" Likewise: {', '.join(first_few(of['likewise'], 4))}." if of["likewise"] else ""
-    return f"{of['title']} ({of['place']}).{likewise} See it{' when ' * bool(of['trial'])}{of['trial']}:"
+def _suspicion_text(suspicion: dict[str, Any]) -> str:
+    likewise = f" Likewise: {', '.join(first_few(suspicion['likewise'], 4))}." if suspicion["likewise"] else ""
+    when = f" when {suspicion['trial']}" if suspicion["trial"] else ""
+    return f"{suspicion['title']} ({suspicion['place']}).{likewise} See it{when}:"
 
 
 def _print_suspicions(found: Fit, file: str, console: Console, full: bool) -> None:
-    if suspicions := suspected(found, file, len(RULES) if full else MOST_TOLD):
-        show(console, [SUSPECTED])
-    for of in suspicions:
-        say(console, _suspicion(of), "  - ", indent=4)
-        print_command(console, "", of["command"])
+    if suspicions := suspected(found, file, len(RULES) if full else MAX_LISTED):
+        print_parts(console, [SUSPECTED])
+    for suspicion in suspicions:
+        print_paragraph(console, _suspicion_text(suspicion), "  - ", indent=4)
+        print_command(console, "", suspicion["command"])
 
 
-def commands(found: Fit, file: str) -> list[tuple[str, str]]:
-    slowest_s = max((of.recorded.p99_s for of in found.agreements if of.recorded.p99_s > 0.0), default=0.5)
+def next_commands(found: Fit, file: str) -> list[tuple[str, str]]:
+    slowest_s = max(
+        (agreement.recorded.p99_s for agreement in found.agreements if agreement.recorded.p99_s > 0.0), default=0.5
+    )
     limit, file = time_text(2.0 * slowest_s, 1), shlex.quote(file)
-    lint = f"dsim lint {file}", "what hurts first? Each finding with a simulated proof and a cure"
+    lint = f"dsim lint {file}", "what hurts first? Each finding is simulated, with a fix"
     if math.isinf(found.saturation.low):
         return [
             lint,
@@ -166,28 +179,28 @@ def print_fit(found: Fit, file: str, console: Console, full: bool) -> None:
     heading(console, f"{file} is written", found.recorded)
     console.print()
     for text in found.warnings:
-        say(console, text, "! ", indent=2)
+        print_paragraph(console, text, "! ", indent=2)
     for text in (*forecast(found), *verdict(found)):
-        say(console, text)
-    show(console, _grids(found, most))
-    show(console, undetermined_sentences(found.calibration) if found.calibration else ())
+        print_paragraph(console, text)
+    print_parts(console, _grids(found, most))
+    print_parts(console, undetermined_sentences(found.calibration) if found.calibration else ())
     if found.assumptions:
-        show(console, ["Your files cannot tell the following. Most influential first:"])
+        print_parts(console, ["Your files cannot tell the following. Most influential first:"])
     for number, (question, line) in enumerate(questions(found, file, None if full else MAX_QUESTIONS), 1):
-        say(console, question, f"{number}. ", indent=4)
-        say(console, line, indent=4, style="dim")
+        print_paragraph(console, question, f"{number}. ", indent=4)
+        print_paragraph(console, line, indent=4, style="dim")
     if not full and len(found.assumptions) > MAX_QUESTIONS:
-        say(console, f"and {len(found.assumptions) - MAX_QUESTIONS:,} more: --full", indent=4)
-    show(console, filter(None, [" ".join(found.notes)]))
+        print_paragraph(console, f"and {len(found.assumptions) - MAX_QUESTIONS:,} more: --full", indent=4)
+    print_parts(console, filter(None, [" ".join(found.notes)]))
     _print_suspicions(found, file, console, full)
-    show(console, ["Next:"])
-    width = max(len(text) for text, _ in commands(found, file))
-    for text, what in commands(found, file):
-        console.print(f"  {text:{width}}   {what}", highlight=False, markup=False, soft_wrap=True)
+    print_parts(console, ["Next:"])
+    width = max(len(text) for text, _ in next_commands(found, file))
+    for text, purpose in next_commands(found, file):
+        console.print(f"  {text:{width}}   {purpose}", highlight=False, markup=False, soft_wrap=True)
 
 
 def fit_document(found: Fit, file: str) -> dict[str, Any]:
-    """Plain data; numbers may be inf or nan."""
+    """Return the result of a fit as plain data for `--json`; numbers may be inf or nan."""
     lists: dict[str, Any] = {"services": found.services, "traffic": found.agreements, "assumptions": found.assumptions}
     head = {
         "file": file,
@@ -202,11 +215,11 @@ def fit_document(found: Fit, file: str) -> dict[str, Any]:
         "notes": found.notes,
         "suspicions": suspected(found, file, len(RULES)),
     }
-    return head | {key: [asdict(of) for of in items] for key, items in lists.items()}
+    return head | {key: [asdict(item) for item in items] for key, items in lists.items()}
 
 
 def fit_html(found: Fit) -> str:
-    """For a notebook."""
+    """Return the result of a fit as HTML, for a notebook."""
     asked = "".join(
         f"<li>{escape(a)}<br><code>{escape(b)}</code></li>"
         for a, b in questions(found, found.scenario.name, MAX_QUESTIONS)
@@ -214,8 +227,8 @@ def fit_html(found: Fit) -> str:
     grids = "".join(map(to_html, _grids(found, ROWS_SHOWN)))
     head = f"<h4>{escape(found.recorded)}</h4>{paragraph([*found.warnings, *forecast(found), *verdict(found)])}"
     suspicions = "".join(
-        f"<li>{escape(_suspicion(of))}<br><code>{escape(of['command'])}</code></li>"
-        for of in suspected(found, f"{found.scenario.name}.yaml")
+        f"<li>{escape(_suspicion_text(suspicion))}<br><code>{escape(suspicion['command'])}</code></li>"
+        for suspicion in suspected(found, f"{found.scenario.name}.yaml")
     )
     end = f"{paragraph([SUSPECTED])}<ul>{suspicions}</ul>{paragraph(['sim.lint(fit.scenario) proves them.'])}"
     return f"{head}{grids}<ol>{asked}</ol>{paragraph(found.notes)}{end if suspicions else ''}"

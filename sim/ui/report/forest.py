@@ -1,4 +1,4 @@
-"""The forest plot: every variant's difference from the baseline, with its interval and what it means."""
+"""The forest plot: each variant's difference from the baseline, with its confidence interval and verdict."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ from sim.ui.report import style
 
 ROW_HEIGHT_IN, AXIS_HEIGHT_IN = 0.62, 0.9
 HALF_BAND = 0.2
-"""Of what counts as equal, in rows."""
+"""Half the height of the band that counts as equal, in rows."""
 Row = tuple[str, str | None]
-"""A source and a variant, or a source alone."""
+"""A traffic class and a variant, or a class alone for a heading row."""
 TEXT: dict[str, Any] = {"ha": "center", "path_effects": [withStroke(linewidth=3, foreground="white")]}
 
 
 @dataclass(frozen=True, slots=True)
-class Sign:
-    """How a verdict looks. Colour and shape say the same."""
+class VerdictStyle:
+    """The colour and marker of a verdict; either one identifies it."""
 
     label: str
     colour: str
@@ -37,19 +37,22 @@ class Sign:
     filled: bool = True
 
 
-SIGNS: dict[Meaning, Sign] = {
-    "better": Sign("better", style.BLUE, "o"),
-    "worse": Sign("worse", style.VERMILLION, "D"),
-    "differs": Sign("differs", style.BLACK, "o"),
-    "equal": Sign("equal", style.GREY, "s"),
-    "undecided": Sign("undecided", style.GREY, "o", filled=False),
+VERDICT_STYLES: dict[Meaning, VerdictStyle] = {
+    "better": VerdictStyle("better", style.BLUE, "o"),
+    "worse": VerdictStyle("worse", style.VERMILLION, "D"),
+    "differs": VerdictStyle("differs", style.BLACK, "o"),
+    "equal": VerdictStyle("equal", style.GREY, "s"),
+    "undecided": VerdictStyle("undecided", style.GREY, "o", filled=False),
 }
 
 
 @style.styled
 def forest(comparison: Comparison) -> style.Picture:
-    """A panel for each primary metric that can be compared, in its own unit. A row a variant (below the name of its
-    source, where there are several), with the interval of its difference from the baseline, also in percent."""
+    """Plot each variant's difference from the baseline with its interval, one panel per comparable primary metric.
+
+    There is one row per variant, grouped by traffic class if there are several. Differences are in the metric's unit,
+    and also given in percent.
+    """
     primary = [difference for difference in comparison.differences if difference.primary]
     known = [difference for difference in primary if math.isfinite(difference.difference.value)]
     metrics = list(dict.fromkeys(difference.metric for difference in known or primary))
@@ -59,22 +62,22 @@ def forest(comparison: Comparison) -> style.Picture:
     for axes, metric in zip(panels, metrics, strict=True):
         _draw(axes, [difference for difference in primary if difference.metric == metric], rows)
     _name_rows(panels[0], rows)
-    signs = dict.fromkeys(SIGNS[difference.meaning] for difference in known)
+    signs = dict.fromkeys(VERDICT_STYLES[difference.meaning] for difference in known)
     style.legend(
         figure,
         f"Difference from {comparison.baseline}",
         [*map(_handle, signs), Patch(color=style.PALE, label="counts as equal")],
     )
-    lines = f"Lines: 95 % intervals of {comparison.replications} pairs of runs, which hold all at once."
+    lines = f"Lines: 95 % intervals of {comparison.replications} pairs of runs, which hold jointly."
     style.footnote(figure, lines, *not_compared(comparison))
     return figure
 
 
 def _rows(differences: Sequence[Difference]) -> list[Row]:
-    """Downwards."""
+    """Return the plot's rows from top to bottom."""
     sources: dict[str, dict[Row, None]] = {}
-    for of in differences:
-        sources.setdefault(of.source, {})[of.source, of.variant] = None
+    for difference in differences:
+        sources.setdefault(difference.source, {})[difference.source, difference.variant] = None
     if len(sources) == 1:
         return [row for rows in sources.values() for row in rows]
     return [row for source, rows in sources.items() for row in ((source, None), *rows)]
@@ -87,45 +90,46 @@ def _draw(axes: Axes, differences: Sequence[Difference], rows: Sequence[Row]) ->
     axes.axvline(0, color=style.GREY, linewidth=1.0, zorder=1)
     axes.grid(axis="y", visible=False)
     axes.tick_params(axis="y", length=0, labelcolor=style.BLACK)
-    places = [len(rows) - 1 - rows.index((of.source, of.variant)) for of in differences]
+    places = [len(rows) - 1 - rows.index((entry.source, entry.variant)) for entry in differences]
     for difference, y in zip(differences, places, strict=True):
         _draw_row(axes, difference, y, unit)
     _set_axis(axes, differences, unit)
     for difference, y in zip(differences, places, strict=True):
-        _point_beyond(axes, difference, y, unit)
+        _draw_overflow_arrows(axes, difference, y, unit)
 
 
-def _draw_row(axes: Axes, of: Difference, y: int, unit: Unit) -> None:
-    value, margin = of.difference.value / unit.scale, of.margin / unit.scale
+def _draw_row(axes: Axes, change: Difference, y: int, unit: Unit) -> None:
+    value, margin = change.difference.value / unit.scale, change.margin / unit.scale
     if math.isfinite(margin):
         axes.fill_betweenx([y - HALF_BAND, y + HALF_BAND], -margin, margin, color=style.PALE, linewidth=0, zorder=0)
-    sign = SIGNS[of.meaning]
-    axes.text(0.5, y + HALF_BAND, in_words(of), transform=axes.get_yaxis_transform(), color=sign.colour, **TEXT)
+    sign = VERDICT_STYLES[change.meaning]
+    axes.text(
+        0.5, y + HALF_BAND, difference_label(change), transform=axes.get_yaxis_transform(), color=sign.colour, **TEXT
+    )
     if not math.isfinite(value):
         return
-    if of.difference.has_interval:
-        ends = [of.difference.low / unit.scale, of.difference.high / unit.scale]
-        axes.plot(ends, [y, y], color=sign.colour, linewidth=2.0, solid_capstyle="butt", label=of.variant)
+    if change.difference.has_interval:
+        ends = [change.difference.low / unit.scale, change.difference.high / unit.scale]
+        axes.plot(ends, [y, y], color=sign.colour, linewidth=2.0, solid_capstyle="butt", label=change.variant)
     axes.plot([value], [y], **_point(sign))
 
 
-def in_words(of: Difference) -> str:
-    """`−38 ms (−12 %)`: the second relative to the baseline's value; `∞ → 538 ms` where there is no difference."""
-    kind, value, base = of.measure.unit, of.difference.value, of.base.value
+def difference_label(change: Difference) -> str:
+    """Return `−38 ms (−12 %)`, relative to the baseline, or `∞ → 538 ms` if the difference is not finite."""
+    kind, value, base = change.measure.unit, change.difference.value, change.base.value
     if not math.isfinite(value):
-        return MISSING if math.isnan(base) else f"{write(base, kind)} → {write(of.other.value, kind)}"
-    if of.verdict != "differs":
-        return "about equal" if of.verdict == "equal" else "may be chance"
-    way = "+" if value > 0.0 else ""
-    text = way + measured(of.difference, kind, spread=False)
+        return MISSING if math.isnan(base) else f"{write(base, kind)} → {write(change.other.value, kind)}"
+    if change.verdict != "differs":
+        return "about equal" if change.verdict == "equal" else "may be noise"
+    sign = "+" if value > 0.0 else ""
+    text = sign + measured(change.difference, kind, spread=False)
     if kind == "share":
         return text.replace("%", "points")
-    return f"{text} ({way}{write(value / base, 'share', 2)})" if base else text
+    return f"{text} ({sign}{write(value / base, 'share', 2)})" if base else text
 
 
 def _set_axis(axes: Axes, differences: Sequence[Difference], unit: Unit) -> None:
-    """From the least to the greatest end, margins and zero within, and room for the words. A few ends that lie far
-    beyond the others are left out."""
+    """Scale the axis to the intervals, the margins and zero, with room for labels. Far outliers are cut off."""
     ends = [end for d in differences for end in (d.difference.value, d.difference.low, d.difference.high)]
     longest = style.longest_shown([abs(end) for end in ends if math.isfinite(end)])
     ends = [min(max(end, -longest), longest) for end in ends]
@@ -141,18 +145,18 @@ def _set_axis(axes: Axes, differences: Sequence[Difference], unit: Unit) -> None
     axes.set_xlabel({"%": "percentage points", "/s": "per second"}.get(unit.symbol, unit.symbol))
 
 
-def _point_beyond(axes: Axes, of: Difference, y: int, unit: Unit) -> None:
-    """An arrow at the edge where an interval goes on."""
+def _draw_overflow_arrows(axes: Axes, change: Difference, y: int, unit: Unit) -> None:
+    """Draw an arrow at the edge of the panel where an interval extends beyond it."""
     low, high = axes.get_xlim()
     look: dict[str, Any] = {
-        "color": SIGNS[of.meaning].colour,
+        "color": VERDICT_STYLES[change.meaning].colour,
         "markersize": 9,
         "linestyle": "none",
         "clip_on": False,
     }
-    if of.difference.low / unit.scale < low:
+    if change.difference.low / unit.scale < low:
         axes.plot([low], [y], marker="<", **look)
-    if of.difference.high / unit.scale > high:
+    if change.difference.high / unit.scale > high:
         axes.plot([high], [y], marker=">", **look)
 
 
@@ -164,10 +168,10 @@ def _name_rows(axes: Axes, rows: Sequence[Row]) -> None:
             label.set_fontweight("bold")
 
 
-def _point(sign: Sign) -> dict[str, Any]:
+def _point(sign: VerdictStyle) -> dict[str, Any]:
     face = sign.colour if sign.filled else "white"
     return {"color": sign.colour, "marker": sign.marker, "markersize": 6, "markerfacecolor": face, "linestyle": "none"}
 
 
-def _handle(sign: Sign) -> Line2D:
+def _handle(sign: VerdictStyle) -> Line2D:
     return Line2D([], [], label=sign.label, **_point(sign))

@@ -1,4 +1,4 @@
-"""Queues through time: how many messages wait, and for how long the oldest of them has waited."""
+"""The queue lag plot: the number of waiting messages and the age of the oldest, over time."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ from sim.experiment import Results
 from sim.systems.stores import BrokerStore, usual
 from sim.ui.report import style
 from sim.ui.report.faults import episodes
-from sim.ui.report.groups import Group
+from sim.ui.report.groups import PlotGroup
 from sim.ui.report.time_series import AROUND_IN, ROW_IN, shade
 
 
 @style.styled
 def lag(results: Results) -> style.Picture:
-    """A row a queue of each variant, with the mean of all runs. Shaded: the warm-up and the faults."""
+    """Plot the backlog of each queue and variant, averaged over the runs. The warm-up and faults are shaded."""
     found = [(variant, queue) for variant in results.variants for queue in queues_in(results.of(variant)[0])]
     if not found:
         raise DsimError(f"no variant has a queue; write e.g. stores: {{jobs: {usual(BrokerStore).example}}}")
@@ -30,14 +30,14 @@ def lag(results: Results) -> style.Picture:
     for panels, (variant, queue) in zip(grid, found, strict=True):
         runs = results.of(variant)
         windows = windows_of(runs[0], "source", results.sources[0])
-        struck = episodes(Group(variant, variant, runs).alone(results))
+        faults = episodes(PlotGroup(variant, variant, runs).alone(results))
         names = {"queue": "messages waiting", "oldest_s": "age of oldest, s"}
         for axes, (column, name) in zip(panels, names.items(), strict=True):
             mean = _mean(runs, queue, column)
             axes.plot((windows.start_s + windows.end_s)[: len(mean)] / 2, mean, color=style.SLOW, linewidth=2.0)
             axes.set_ylabel(name)
             axes.set_ylim(bottom=0)
-            shade(axes, runs[0].warmup_s, until_s, struck)
+            shade(axes, runs[0].warmup_s, until_s, faults)
         most_s = float(_mean(runs, queue, "oldest_s").max())
         label = variant if len(queues_in(runs[0])) == 1 else f"{variant}, {queue}"
         behind = f"up to {write(most_s, 'time')}" if most_s > 0.0 else "never"
@@ -54,7 +54,7 @@ def queues_in(run: Run) -> list[str]:
 
 
 def _mean(runs: Sequence[Run], queue: str, column: str) -> np.ndarray:
-    """Window by window, as far as all runs came."""
+    """Return a queue's column per window, averaged over the runs and cut to the shortest run."""
     found = [dict(run.windows.of("queue"))[queue][column] for run in runs]
-    together: np.ndarray = np.mean([of[: min(map(len, found))] for of in found], axis=0)
+    together: np.ndarray = np.mean([series[: min(map(len, found))] for series in found], axis=0)
     return together

@@ -1,4 +1,4 @@
-"""Pictures with a lane for each instance, of one replication of one variant through simulated time."""
+"""Helpers for plots with one lane per instance, which show one replication over simulated time."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from sim.engine.observed.control_plane import Journal, Span
 from sim.experiment.coordination import outages
 from sim.ui.report import style
 
-TRUTHS = {"up": "#CFE6DC", "down": style.VERMILLION, "paused": style.ORANGE, "stopping": style.SKY}
+STATE_COLOURS = {"up": "#CFE6DC", "down": style.VERMILLION, "paused": style.ORANGE, "stopping": style.SKY}
 UNWRITABLE = "#F3E9D2"
 LANE_IN, AROUND_IN = 0.36, 1.5
 
 
 def open_lanes(names: Sequence[str], journal: Journal, from_s: float, until_s: float) -> tuple[style.Picture, Axes]:
-    """A picture with a row for each name, the first at the top; shaded where a registry could not commit."""
+    """Return a figure with one lane per name, the first at the top, shaded where a registry could not commit."""
     figure = style.Picture(figsize=(style.WIDTH_IN, AROUND_IN + LANE_IN * len(names)), layout="constrained")
     axes = figure.subplots()
     name_rows(axes, names)
@@ -35,12 +35,16 @@ def name_rows(axes: Axes, names: Sequence[str]) -> None:
 
 
 def draw_spans(axes: Axes, top: float, height: float, spans: Iterable[Span], colour: str) -> None:
-    """`top` counts lanes from the middle of the first one, downwards."""
+    """Draw time spans as bars. `top` is in lanes, measured downwards from the middle of the first."""
     lengths = [(start_s, end_s - start_s) for start_s, end_s in spans]
     axes.broken_barh(lengths, (top, height), color=colour, linewidth=0)
 
 
-def truths_seen(journal: Journal, names: Iterable[str]) -> dict[str, str]:
-    """For the legend: what instances were besides up, with its colour."""
-    fates = [journal.fate(name) for name in names]
-    return {kind: colour for kind, colour in TRUTHS.items() if any(getattr(fate, kind, ()) for fate in fates)}
+def state_legend(journal: Journal, names: Iterable[str]) -> dict[str, str]:
+    """Return the states other than `up` that these instances were in, with their colours."""
+    histories = [journal.fate(name) for name in names]
+    return {
+        kind: colour
+        for kind, colour in STATE_COLOURS.items()
+        if any(getattr(history, kind, ()) for history in histories)
+    }

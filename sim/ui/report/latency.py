@@ -1,7 +1,7 @@
-"""The picture of latency: which share of the requests was slower than x, variant by variant.
+"""The latency plot (CCDF): the share of requests slower than each latency, for each variant.
 
-Failures rank as infinitely slow, so that a curve ends in a plateau at the share that failed. On two logarithmic axes
-every quantile has the same room: p50 stands at 50 %, p99 at 1 %.
+Failed requests count as infinitely slow, so a curve ends in a plateau at the failure rate. Both axes are logarithmic,
+so every quantile gets equal room: p50 is at 50 %, p99 at 1 %.
 """
 
 from __future__ import annotations
@@ -21,20 +21,22 @@ from sim.ui.report import style
 from sim.ui.report.groups import chosen_sources, groups_of
 
 TAIL_OBSERVATIONS_MIN = 10
-"""A curve ends where fewer requests of all replications together are slower."""
+"""A curve ends where fewer than this many requests of all replications are slower."""
 INSTANT_S = 1e-6, 1e-3
-"""The axis where no answer takes any time."""
+"""The range of the latency axis if all responses are instantaneous."""
 FAST_SHARE = 0.1
-"""Of a curve's requests, that are faster than where the axis of latencies begins."""
+"""Share of a curve's fastest requests that lie left of the latency axis."""
 
 ENDLESS_S = 1e9
-"""Beyond every axis of latencies, also one that a reader widens."""
+"""A latency beyond any axis range, even one that the user widens."""
 
 
 @dataclass(frozen=True, slots=True)
 class Exceedance:
-    """Shape (points,): the share of the offered requests that took longer than each latency, over all replications
-    together. The shares tend to `failed`."""
+    """A latency CCDF over all replications: the `share` of offered requests slower than each `latency_s`.
+
+    Both arrays have shape (points,). The shares tend to `failed`.
+    """
 
     latency_s: np.ndarray
     share: np.ndarray
@@ -43,12 +45,12 @@ class Exceedance:
 
     @property
     def end(self) -> float:
-        """The least share that is known well enough to be shown."""
+        """Return the smallest share that is estimated well enough to plot."""
         return max(self.failed, TAIL_OBSERVATIONS_MIN / self.offered)
 
 
 def exceedance(scopes: Sequence[Scope]) -> Exceedance:
-    """Of one source in some replications of one variant."""
+    """Return the latency CCDF of one traffic class, pooled over the given replications."""
     histogram = np.sum([scope.latency.histogram for scope in scopes], axis=0)
     offered = sum(scope.wanted for scope in scopes)
     occupied = np.flatnonzero(histogram)
@@ -61,12 +63,12 @@ def exceedance(scopes: Sequence[Scope]) -> Exceedance:
 
 @style.styled
 def latency_ccdf(results: Results, source: str | None = None) -> style.Picture:
-    """A panel a source (or one, for the source named), a curve a variant; two where its replications had two fates."""
+    """Plot the latency CCDF: one panel per traffic class (or only `source`), one curve per variant, two if bimodal."""
     names = chosen_sources(results, source)
     figure, axes = style.panels(len(names), columns=2, sharey=True)
     curves = {name: _curves(results, name) for name in names}
-    looks = style.line_styles(list(dict.fromkeys(label for of in curves.values() for label in of)))
-    ends = [curve.end for of in curves.values() for curve in of.values()]
+    looks = style.line_styles(list(dict.fromkeys(label for by_label in curves.values() for label in by_label)))
+    ends = [curve.end for by_label in curves.values() for curve in by_label.values()]
     style.quantile_axis(axes[0], 0.7 * min(ends, default=0.01))
     for panel, name in zip(axes, names, strict=True):
         _draw(panel, curves[name], looks, ticks=8 if len(names) == 1 else 4)
@@ -78,9 +80,9 @@ def latency_ccdf(results: Results, source: str | None = None) -> style.Picture:
 
 
 def _curves(results: Results, source: str) -> dict[str, Exceedance]:
-    """By name; where nothing was answered there is none."""
+    """Return the curves by label, omitting groups without a successful request."""
     groups = groups_of(results, source)
-    curves = {of.label: exceedance([run.scope("source", source) for run in of.runs]) for of in groups}
+    curves = {group.label: exceedance([run.scope("source", source) for run in group.runs]) for group in groups}
     return {label: curve for label, curve in curves.items() if len(curve.share)}
 
 
@@ -105,9 +107,8 @@ def _draw_curve(axes: Axes, label: str, curve: Exceedance, look: Mapping[str, An
 
 
 def _limits(curves: Sequence[Exceedance]) -> tuple[float, float]:
-    """The axis of latencies, in seconds: from where something happens to beyond the slowest. Answers that take no time,
-    as those of a client's own cache, lie to the left of it."""
-    shown_s = np.concatenate([of.latency_s[np.searchsorted(-of.share, FAST_SHARE - 1) - 1 :] for of in curves])
+    """Return the range of the latency axis in seconds. Instant responses, such as client cache hits, lie left of it."""
+    shown_s = np.concatenate([curve.latency_s[np.searchsorted(-curve.share, FAST_SHARE - 1) - 1 :] for curve in curves])
     shown_s = shown_s[shown_s > bin_edges()[1]]
     if not len(shown_s):
         return INSTANT_S

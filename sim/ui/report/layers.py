@@ -1,6 +1,9 @@
-"""A picture's layout of a directed graph in layers from left to right (Sugiyama, Tagawa & Toda, IEEE Transactions on
-Systems, Man and Cybernetics 11(2), 1981): layers by the longest way from the left, lanes for edges that pass a layer,
-an order within the layers with few crossings, then heights close to the neighbours'."""
+"""Layered layout of a directed graph, from left to right.
+
+It follows Sugiyama, Tagawa & Toda (IEEE Transactions on Systems, Man and Cybernetics 11(2), 1981): longest-path
+layering, lanes for edges that span a layer, an order within each layer with few crossings, and then heights close to
+the neighbours'.
+"""
 
 from __future__ import annotations
 
@@ -14,13 +17,16 @@ import numpy as np
 
 SWEEPS = 8
 LANE_HEIGHT = 0.28
-"""Of an edge that passes between two boxes, in the units of the heights."""
+"""Height reserved for an edge that passes between two boxes, in the units of the node heights."""
 
 
 @dataclass(frozen=True)
-class Layout:
-    """`layer` and height `y` (upwards, 0 in the middle) of every node; `lanes`: the heights at which an edge passes the
-    layers between its ends; `back`: edges that lead to the left or stay in their layer."""
+class LayeredLayout:
+    """The `layer` and height `y` (upwards, 0 in the middle) of every node.
+
+    `lanes` holds the heights at which each edge crosses intermediate layers, and `back` the edges that point left or
+    stay in their layer.
+    """
 
     layer: dict[Any, int]
     y: dict[Any, float]
@@ -28,8 +34,8 @@ class Layout:
     back: frozenset[tuple[Any, Any]]
 
 
-def layered(graph: nx.DiGraph, heights: Mapping[Hashable, float], gap: float, roots: frozenset[Any]) -> Layout:
-    """Lay out a graph whose nodes have these heights, `gap` apart. `roots` alone stand in layer 0."""
+def layered(graph: nx.DiGraph, heights: Mapping[Hashable, float], gap: float, roots: frozenset[Any]) -> LayeredLayout:
+    """Lay out a graph whose nodes have the given heights, at least `gap` apart. Only `roots` are in layer 0."""
     back = _back_edges(graph, roots)
     forward = nx.DiGraph(graph)
     forward.remove_edges_from(back)
@@ -41,18 +47,18 @@ def layered(graph: nx.DiGraph, heights: Mapping[Hashable, float], gap: float, ro
     order = _ordered(chains, layer)
     y = _placed(chains, order, height, gap)
     lanes = {(a, b): [y[_lane(a, b, i)] for i in range(layer[a] + 1, layer[b])] for a, b in forward.edges}
-    return Layout({n: layer[n] for n in graph}, {n: y[n] for n in graph}, lanes, back)
+    return LayeredLayout({n: layer[n] for n in graph}, {n: y[n] for n in graph}, lanes, back)
 
 
 def _back_edges(graph: nx.DiGraph, roots: frozenset[Any]) -> frozenset[tuple[Any, Any]]:
-    """Edges within a circle that do not lead away from the roots; without them there are no circles."""
+    """Return the edges inside cycles that do not lead away from the roots; removing them makes the graph acyclic."""
     depth: dict[Any, int] = {}
     for level, nodes in enumerate(nx.bfs_layers(graph, [node for node in graph if node in roots])):
         depth |= dict.fromkeys(nodes, level)
     found = set()
-    for circle in nx.strongly_connected_components(graph):
-        rank = {node: (depth.get(node, 0), number) for number, node in enumerate(n for n in graph if n in circle)}
-        found |= {(a, b) for a, b in graph.subgraph(circle).edges if rank[b] <= rank[a]}
+    for cycle in nx.strongly_connected_components(graph):
+        rank = {node: (depth.get(node, 0), number) for number, node in enumerate(n for n in graph if n in cycle)}
+        found |= {(a, b) for a, b in graph.subgraph(cycle).edges if rank[b] <= rank[a]}
     return frozenset(found)
 
 
@@ -63,7 +69,7 @@ def _lane(a: Any, b: Any, layer: int) -> tuple[str, Any, Any, int]:
 def _with_lanes(
     forward: nx.DiGraph, layer: dict[Any, int], heights: Mapping[Hashable, float]
 ) -> tuple[nx.DiGraph, dict[Any, float]]:
-    """The graph with a node in every layer that an edge passes; their layers and heights are added."""
+    """Return the graph with a dummy node wherever an edge crosses a layer, and all heights. `layer` is extended."""
     chains, height = nx.DiGraph(), dict(heights)
     chains.add_nodes_from(forward)
     for a, b in forward.edges:
@@ -75,7 +81,7 @@ def _with_lanes(
 
 
 def _ordered(chains: nx.DiGraph, layer: Mapping[Any, int]) -> list[list[Any]]:
-    """Nodes of each layer from the top, by the mean place of their neighbours in the layer before, then after."""
+    """Order each layer from top to bottom by the barycentre heuristic, sweeping right and left alternately."""
     order: list[list[Any]] = [[] for _ in range(max(layer.values(), default=0) + 1)]
     for node in chains:
         order[layer[node]].append(node)
@@ -105,7 +111,7 @@ def _crossings(chains: nx.DiGraph, order: list[list[Any]]) -> int:
 
 
 def _placed(chains: nx.DiGraph, order: list[list[Any]], height: Mapping[Any, float], gap: float) -> dict[Any, float]:
-    """Heights that keep the order and the distances and are close to those of the neighbours."""
+    """Return heights that keep each layer's order and spacing, and are close to those of the neighbours."""
     y: dict[Any, float] = {}
     for nodes in order:
         offsets = _offsets(nodes, height, gap)
@@ -119,13 +125,13 @@ def _placed(chains: nx.DiGraph, order: list[list[Any]], height: Mapping[Any, flo
 
 
 def _offsets(nodes: list[Any], height: Mapping[Any, float], gap: float) -> np.ndarray:
-    """Least distance of each from the first, downwards."""
+    """Return each node's minimum distance below the first."""
     steps = [(height[a] + height[b]) / 2.0 + gap for a, b in pairwise(nodes)]
     return np.concatenate([[0.0], np.cumsum(steps)])
 
 
 def _kept_apart(wish: list[float], offsets: np.ndarray) -> list[float]:
-    """The heights nearest to a wish (least squares) that descend by the offsets' steps at least."""
+    """Return the heights closest to `wish` (least squares) that keep the minimum spacing given by `offsets`."""
     from scipy.optimize import isotonic_regression
 
     shifted = isotonic_regression(np.asarray(wish) + offsets, increasing=False).x

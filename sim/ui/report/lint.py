@@ -1,4 +1,4 @@
-"""What `dsim lint` says: the findings with their proofs, and what was not tried."""
+"""The output of `dsim lint`: the findings with their simulated evidence, and the trials that were skipped."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ from sim.answer.linting.suspects import options
 from sim.core.grid import paragraph
 from sim.core.numbers import write
 from sim.core.words import first_few, listed
-from sim.ui.report.screen import heading, say
+from sim.ui.report.screen import heading, print_paragraph
 
 UNEXPLAINED = 0.99
 RANGE_KEYS = ("value", "low", "high")
 OUTCOMES = {
     "harmless": "Tried, did no harm",
-    "not_cured": "Tried; the trial hurts, but the cure does not help, so the cause is another",
+    "not_cured": "Tried; the trial does harm, but the fix does not help, so the cause lies elsewhere",
     "not_tried": "Not tried",
 }
 
 
 def _count(number: int, word: str) -> str:
-    return f"{number:,} {word}{'s' * (number != 1)}"
+    return f"{number:,} {word}{'' if number == 1 else 's'}"
 
 
 def verdict(found: Lint) -> str:
@@ -55,37 +55,42 @@ def first_sentences(found: Lint) -> list[str]:
     return system.outlook.sentences(sum(system.loads.rates_per_s.values())) if system.outlook else []
 
 
-def proof(of: LintFinding) -> list[tuple[str, str]]:
-    """Under which conditions, and the figure then."""
+def proof(finding: LintFinding) -> list[tuple[str, str]]:
+    """Return the evidence for a finding, as (condition, measured value) rows."""
 
-    def told(seen: TrialResult) -> str:
-        if of.assumptions.is_guess:
-            rough = of.trial.figure.phrase(seen.value, is_rough=True)
-            return f"{rough}; it may never recover" if seen.stuck else rough
-        never = f"; {seen.stuck} of {seen.runs} runs never recover" if seen.stuck else ""
-        worst = min(seen.sources, key=seen.sources.__getitem__)
-        is_apart = of.trial.figure.kind == "share" and 1.0 - seen.sources[worst] > max(2.0 * (1.0 - seen.value), 0.02)
-        apart = f" ({worst}: {write(seen.sources[worst], 'share')})" if is_apart else ""
-        return f"{of.trial.figure.name} {of.trial.figure.text(seen.value)}{apart}{never}"
+    def describe(result: TrialResult) -> str:
+        if finding.assumptions.is_guess:
+            rough = finding.trial.figure.phrase(result.value, is_rough=True)
+            return f"{rough}; it may never recover" if result.stuck else rough
+        never = f"; {result.stuck} of {result.runs} runs never recover" if result.stuck else ""
+        worst = min(result.sources, key=result.sources.__getitem__)
+        is_apart = finding.trial.figure.kind == "share" and 1.0 - result.sources[worst] > max(
+            2.0 * (1.0 - result.value), 0.02
+        )
+        apart = f" ({worst}: {write(result.sources[worst], 'share')})" if is_apart else ""
+        return f"{finding.trial.figure.name} {finding.trial.figure.text(result.value)}{apart}{never}"
 
-    rows = [("as it is", told(of.tried))]
-    if of.calm is not None:
-        rows = [("as it is, on a calm day", told(of.calm)), (f"when {of.trial.text}", told(of.tried))]
-    if of.cure is None or of.cured is None:
-        return [*rows, ("no cure was tried", "dsim cannot replicate this store")]
-    return [*rows, (f"{'the same with' if of.calm else 'with'} {of.cure.text}", told(of.cured))]
+    rows = [("as it is", describe(finding.tried))]
+    if finding.calm is not None:
+        rows = [
+            ("as it is, without faults", describe(finding.calm)),
+            (f"when {finding.trial.text}", describe(finding.tried)),
+        ]
+    if finding.cure is None or finding.cured is None:
+        return [*rows, ("no fix was tried", "dsim cannot replicate this store")]
+    return [*rows, (f"{'the same with' if finding.calm else 'with'} {finding.cure.text}", describe(finding.cured))]
 
 
 def _groups(found: Lint, full: bool) -> Iterator[tuple[LintFinding, list[LintFinding]]]:
-    """The worst finding of each kind, and the others of this kind."""
+    """Yield the worst finding of each kind, with the other findings of that kind."""
     kinds: dict[object, list[LintFinding]] = {}
-    for number, of in enumerate(found.findings):
-        if of.suspicion.rule == OBVIOUS_RULE and not full:
+    for number, finding in enumerate(found.findings):
+        if finding.suspicion.rule == OBVIOUS_RULE and not full:
             continue
-        alone = full or of.suspicion.rule == "connections"
-        kinds.setdefault(number if alone else (of.suspicion.rule, of.trial.when, of.assumptions.is_guess), []).append(
-            of
-        )
+        alone = full or finding.suspicion.rule == "connections"
+        kinds.setdefault(
+            number if alone else (finding.suspicion.rule, finding.trial.when, finding.assumptions.is_guess), []
+        ).append(finding)
     return ((first, others) for first, *others in kinds.values())
 
 
@@ -114,24 +119,26 @@ def _single_instances(found: Lint) -> list[str]:
 
 
 def remarks(found: Lint) -> list[str]:
-    """What was left out."""
-    late = [of for of in found.not_tried if of.is_late]
-    told = [f"Not tried: {of.suspicion.title}; {of.why}." for of in found.not_tried if not of.is_late][:3]
-    if found.availability < UNEXPLAINED and not any(of.trial.when is Urgency.NOW for of in found.findings):
+    """Return sentences about what was not tried or not explained."""
+    late = [entry for entry in found.not_tried if entry.is_late]
+    sentences = [f"Not tried: {entry.suspicion.title}; {entry.why}." for entry in found.not_tried if not entry.is_late][
+        :3
+    ]
+    if found.availability < UNEXPLAINED and not any(entry.trial.when is Urgency.NOW for entry in found.findings):
         state = f"its availability is {write(found.availability, 'share')}"
         if guesses := assumptions_of(found.system).guesses:
             state = f"{AVAILABILITY.phrase(found.availability, is_rough=True)} with {guesses}"
-        told.insert(0, f"As it is, {state}. No rule has a cure for that; dsim run says what fails.")
+        sentences.insert(0, f"As it is, {state}. No rule has a fix for that; dsim run says what fails.")
     if late:
-        names = "; ".join(first_few([of.suspicion.title for of in late], 3))
-        told.append(f"Not tried within {found.budget.text}: {names}. {found.budget.advice}.")
+        names = "; ".join(first_few([entry.suspicion.title for entry in late], 3))
+        sentences.append(f"Not tried within {found.budget.text}: {names}. {found.budget.advice}.")
     if others := [name for name in found.system.scenario.variants if name != found.system.variant]:
-        told.append(f"This is the variant {found.system.variant}. For another: --variant {shlex.quote(others[0])}")
-    return told
+        sentences.append(f"This is the variant {found.system.variant}. For another: --variant {shlex.quote(others[0])}")
+    return sentences
 
 
 def print_command(console: Console, label: str, text: str) -> None:
-    """On one line, so that it can be pasted."""
+    """Print a command on a single line, so that it can be pasted."""
     console.print(f"    {label}{text}", highlight=False, markup=False, soft_wrap=True, style="dim")
 
 
@@ -139,78 +146,84 @@ def print_lint(found: Lint, console: Console, full: bool) -> None:
     heading(console, found.system.file, _count(len(found.findings) + len(found.dropped), "suspicion"))
     console.print()
     for sentence in (first := first_sentences(found)):
-        say(console, sentence)
+        print_paragraph(console, sentence)
     if first:
         console.print()
-    say(console, verdict(found))
+    print_paragraph(console, verdict(found))
     groups = list(_groups(found, full))
-    for number, (of, others) in enumerate(groups, 1):
+    for number, (entry, others) in enumerate(groups, 1):
         console.print()
-        _print_finding(found, of, number, console)
+        _print_finding(found, entry, number, console)
         if others:
-            say(console, _likewise(others), indent=4)
+            print_paragraph(console, _likewise(others), indent=4)
     for outcome, label in OUTCOMES.items() if full else ():
-        if dropped := [of for of in found.dropped if of.outcome == outcome]:
+        if dropped := [entry for entry in found.dropped if entry.outcome == outcome]:
             console.print(f"\n{label}:", highlight=False)
             for one in dropped:
-                say(console, f"{one.suspicion.title} ({one.suspicion.place}): {one.why}", "  - ", indent=4)
+                print_paragraph(console, f"{one.suspicion.title} ({one.suspicion.place}): {one.why}", "  - ", indent=4)
     is_more = not full and (found.dropped or len(groups) < len(found.findings))
     summary = [] if full else _single_instances(found)
     for text in [
         *summary,
         *remarks(found),
-        *(["--full shows every finding, and all that was tried"] if is_more else []),
+        *(["--full shows every finding and every trial"] if is_more else []),
     ]:
         console.print()
-        say(console, text)
+        print_paragraph(console, text)
 
 
-def _print_finding(found: Lint, of: LintFinding, number: int, console: Console) -> None:
-    say(console, of.suspicion.title, f"{number}. ", indent=4, style="bold")
-    say(console, f"{of.suspicion.place}: {of.suspicion.why}", indent=4)
-    if of.assumptions.sentence:
-        say(console, of.assumptions.sentence, indent=4)
-    rows = proof(of)
+def _print_finding(found: Lint, finding: LintFinding, number: int, console: Console) -> None:
+    print_paragraph(console, finding.suspicion.title, f"{number}. ", indent=4, style="bold")
+    print_paragraph(console, f"{finding.suspicion.place}: {finding.suspicion.why}", indent=4)
+    if finding.assumptions.sentence:
+        print_paragraph(console, finding.assumptions.sentence, indent=4)
+    rows = proof(finding)
     width = max(len(when) for when, _ in rows) + 9
     for when, figure in rows:
         if width + max(len(text) for _, text in rows) <= min(console.width, 110):
-            say(console, figure, f"      {when}", indent=width)
+            print_paragraph(console, figure, f"      {when}", indent=width)
         else:
-            say(console, f"{when}: {figure}", indent=6)
-    print_command(console, "See it:  ", found.command(of))
-    if of.cure is not None:
-        print_command(console, "Cure it: add ", options(of.cure.changes))
+            print_paragraph(console, f"{when}: {figure}", indent=6)
+    print_command(console, "See it:  ", found.command(finding))
+    if finding.cure is not None:
+        print_command(console, "Fix it:  add ", options(finding.cure.changes))
 
 
-def suspicion_document(of: LintSuspicion) -> dict[str, Any]:
-    return {"rule": of.rule, "subject": of.subject, "title": of.title, "why": of.why, "place": of.place}
-
-
-def _finding_document(found: Lint, of: LintFinding) -> dict[str, Any]:
-    command = found.command(of)
-    seen = {"calm": of.calm, "under_trial": of.tried, "with_cure": of.cured}
-    cure = of.cure and {
-        "text": of.cure.text,
-        "changes": dict(of.cure.changes),
-        "command": f"{command} {options(of.cure.changes)}",
+def suspicion_document(suspicion: LintSuspicion) -> dict[str, Any]:
+    return {
+        "rule": suspicion.rule,
+        "subject": suspicion.subject,
+        "title": suspicion.title,
+        "why": suspicion.why,
+        "place": suspicion.place,
     }
-    return suspicion_document(of.suspicion) | {
-        "when": of.trial.when.name.lower(),
-        "figure": of.trial.figure.name,
-        "is_guess": of.assumptions.is_guess,
-        "rests_on": of.assumptions.keys,
-        **{key: value and asdict(value) for key, value in seen.items()},
-        "trial": {"text": of.trial.text, "changes": dict(of.trial.changes), "command": command},
+
+
+def _finding_document(found: Lint, finding: LintFinding) -> dict[str, Any]:
+    command = found.command(finding)
+    results = {"calm": finding.calm, "under_trial": finding.tried, "with_cure": finding.cured}
+    cure = finding.cure and {
+        "text": finding.cure.text,
+        "changes": dict(finding.cure.changes),
+        "command": f"{command} {options(finding.cure.changes)}",
+    }
+    return suspicion_document(finding.suspicion) | {
+        "when": finding.trial.when.name.lower(),
+        "figure": finding.trial.figure.name,
+        "is_guess": finding.assumptions.is_guess,
+        "rests_on": finding.assumptions.keys,
+        **{key: value and asdict(value) for key, value in results.items()},
+        "trial": {"text": finding.trial.text, "changes": dict(finding.trial.changes), "command": command},
         "cure": cure,
     }
 
 
-def _dropped_document(of: Dropped) -> dict[str, Any]:
-    return suspicion_document(of.suspicion) | {"outcome": of.outcome, "seen": of.why}
+def _dropped_document(dropped: Dropped) -> dict[str, Any]:
+    return suspicion_document(dropped.suspicion) | {"outcome": dropped.outcome, "seen": dropped.why}
 
 
 def lint_document(found: Lint) -> dict[str, Any]:
-    """Plain data; numbers may be inf or nan."""
+    """Return the result of `dsim lint` as plain data for `--json`; numbers may be inf or nan."""
     outlook = found.system.outlook
     return {
         "scenario": found.system.scenario.name,
@@ -219,22 +232,22 @@ def lint_document(found: Lint) -> dict[str, Any]:
         "unknowns": first_sentences(found),
         "saturation_per_s": {key: getattr(outlook.saturation, key) for key in RANGE_KEYS} if outlook else None,
         "availability": found.availability,
-        "findings": [_finding_document(found, of) for of in found.findings],
-        "not_confirmed": [_dropped_document(of) for of in found.dropped if of.outcome != "not_tried"],
-        "not_tried": [_dropped_document(of) for of in found.not_tried],
+        "findings": [_finding_document(found, entry) for entry in found.findings],
+        "not_confirmed": [_dropped_document(entry) for entry in found.dropped if entry.outcome != "not_tried"],
+        "not_tried": [_dropped_document(entry) for entry in found.not_tried],
     }
 
 
 def lint_html(found: Lint) -> str:
-    """For a notebook."""
+    """Return the result of `sim.lint` as HTML, for a notebook."""
     items = []
-    for of, others in _groups(found, False):
-        rows = "".join(f"<tr><td>{escape(when)}</td><td>{escape(figure)}</td></tr>" for when, figure in proof(of))
-        cure = f"<br>Cure it: add <code>{escape(options(of.cure.changes))}</code>" if of.cure else ""
-        reasons = [f"{of.suspicion.place}: {of.suspicion.why}", *filter(None, [of.assumptions.sentence])]
+    for finding, others in _groups(found, False):
+        rows = "".join(f"<tr><td>{escape(when)}</td><td>{escape(figure)}</td></tr>" for when, figure in proof(finding))
+        cure = f"<br>Fix it: add <code>{escape(options(finding.cure.changes))}</code>" if finding.cure else ""
+        reasons = [f"{finding.suspicion.place}: {finding.suspicion.why}", *filter(None, [finding.assumptions.sentence])]
         items.append(
-            f"<li><b>{escape(of.suspicion.title)}</b>{paragraph(reasons)}"
-            f"<table>{rows}</table>See it: <code>{escape(found.command(of))}</code>{cure}"
+            f"<li><b>{escape(finding.suspicion.title)}</b>{paragraph(reasons)}"
+            f"<table>{rows}</table>See it: <code>{escape(found.command(finding))}</code>{cure}"
             f"{paragraph([_likewise(others)]) if others else ''}</li>"
         )
     first = paragraph(sentences) if (sentences := first_sentences(found)) else ""

@@ -1,6 +1,6 @@
-"""The picture of a network: zones and regions, or the vertices of a graph, and the links between them.
+"""The network plot: zones and regions, or the vertices of a graph, and the links between them.
 
-Nothing is simulated: how busy links are at the declared load is what `sim.scenario.analysis.explain` says.
+Nothing is simulated: link utilization at the declared load comes from `sim.scenario.analysis.explain`.
 """
 
 from __future__ import annotations
@@ -17,18 +17,18 @@ from sim.core.errors import DsimError
 from sim.model import Model, clients_site
 from sim.scenario.analysis import explain, words
 from sim.ui.report import style
-from sim.ui.report.arrangement import Positions, arranged, in_columns
-from sim.ui.report.network_content import Place, Wire, vertices, wires, zones
+from sim.ui.report.arrangement import Positions, graph_layout, zone_layout
+from sim.ui.report.network_content import DrawnLink, NetworkLocation, drawn_links, vertices, zones
 from sim.ui.report.sheet import BOXES, LARGE, LINES, NORMAL, SMALL, Sheet
 
 BOX_IN, LINE_IN, MARGIN_IN = 2.1, 0.17, 0.3
 LEAST_WIDTH_IN, HEADER_IN = 6.5, 0.65
-NAME_LETTERS = 13
-"""Of a vertex, on a line."""
-MOST_LABELS, MOST_LOOKS = 24, len(style.COLOURS) - 1
-"""Links with labels of their own; kinds of links with a colour of their own."""
+NAME_CHARS = 13
+"""Characters per line of a vertex's name."""
+MOST_LABELS, MAX_LINK_KINDS = 24, len(style.COLOURS) - 1
+"""Maximum numbers of individually labelled links, and of link kinds with their own colour."""
 MOST_NAMED = 90
-"""Vertices whose names are written."""
+"""Maximum number of vertices whose names are drawn."""
 LEAST_SHOWN = 0.005
 """Utilizations below this are not written."""
 COLOURS = tuple(colour for colour in style.COLOURS if colour != style.VERMILLION)
@@ -36,39 +36,44 @@ COLOURS = tuple(colour for colour in style.COLOURS if colour != style.VERMILLION
 
 @style.styled
 def network(model: Model) -> style.Picture:
-    """Draw a model's network. A line is a link, both ways if it has no arrow; the busier at the declared load, the
-    thicker; what saturates first is vermillion. Raises DsimError for a model whose messages take no time."""
+    """Plot a model's network. A link without an arrow goes both ways; thicker links have a higher utilization.
+
+    The link that saturates first is vermillion.
+
+    Raises: DsimError if the model has no network.
+    """
     if not model.network.links:
         raise DsimError(f"{model.scenario}: has no network to draw; add network: {{across_zones: {{latency: 1ms}}}}")
-    drawn = wires(model, explain(model))
+    drawn = drawn_links(model, explain(model))
     if model.network.routed:
         places = vertices(model)
-        positions = arranged(nx.Graph([wire.ends for wire in drawn]))
+        positions = graph_layout(nx.Graph([wire.ends for wire in drawn]))
         lowest = min(y for _, y in positions.values())
         below = max(len(place.lines) + 1 for name, place in places.items() if positions[name][1] == lowest)
-        picture = _Picture(positions, (1.0, 0.4), max(0.3 + 0.11 * below, 1.0), drawn, places)
+        picture = _NetworkDrawing(positions, (1.0, 0.4), max(0.3 + 0.11 * below, 1.0), drawn, places)
         picture.vertices(model)
     else:
         places = zones(model)
         heights = {name: _height_in(place) for name, place in places.items()}
-        positions = in_columns({name: place.region for name, place in places.items()}, BOX_IN, heights)
-        picture = _Picture(positions, (BOX_IN + 0.4, max(heights.values()) + 0.6), 0.0, drawn, places)
+        positions = zone_layout({name: place.region for name, place in places.items()}, BOX_IN, heights)
+        picture = _NetworkDrawing(positions, (BOX_IN + 0.4, max(heights.values()) + 0.6), 0.0, drawn, places)
         picture.zones()
     picture.wires()
     picture.title(model)
     return picture.sheet.figure
 
 
-class _Picture:
-    """`room` is the size of what stands at each place, `below` what hangs below the lowest, in inches."""
+class _NetworkDrawing:
+    """A network plot being drawn. `room` is the size of each location, `below` the space under the lowest, in
+    inches."""
 
     def __init__(
         self,
         positions: Positions,
         room: tuple[float, float],
         below: float,
-        drawn: Sequence[Wire],
-        places: Mapping[str, Place],
+        drawn: Sequence[DrawnLink],
+        places: Mapping[str, NetworkLocation],
     ) -> None:
         self.positions, self.drawn, self.places = positions, drawn, places
         self.boxes: dict[str, FancyBboxPatch] = {}
@@ -82,36 +87,36 @@ class _Picture:
 
     @property
     def looks(self) -> dict[str, str]:
-        """The colour of each kind of link; none where there are too many kinds."""
+        """Return the colour of each kind of link; empty if there are too many kinds."""
         kinds = list(dict.fromkeys(wire.look for wire in self.drawn))
-        return dict(zip(kinds, COLOURS, strict=False)) if len(kinds) <= MOST_LOOKS else {}
+        return dict(zip(kinds, COLOURS, strict=False)) if len(kinds) <= MAX_LINK_KINDS else {}
 
     def title(self, model: Model) -> None:
-        what = model.title or model.scenario
+        title = model.title or model.scenario
         links = "thick lines are busy; " if any(w.busy for w in self.drawn) else ""
         below = f"{model.scenario}, variant {model.variant}; one-way latencies; {links}traffic in parentheses"
-        self.sheet.text(self.left + 0.3, self.top - 0.26, what, LARGE, weight="bold", color="black")
+        self.sheet.text(self.left + 0.3, self.top - 0.26, title, LARGE, weight="bold", color="black")
         self.sheet.text(self.left + 0.3, self.top - 0.48, below)
 
     def vertices(self, model: Model) -> None:
         many = len(self.positions) > MOST_NAMED
         inhabited = {node.site for node in model.nodes} | {site for source in model.sources for site in source.sites}
         hosts = [self.positions[v] for v in self.positions if v in inhabited]
-        crowded = len(hosts) > 12 and len({round(y, 3) for _, y in hosts}) == 1
+        is_dense = len(hosts) > 12 and len({round(y, 3) for _, y in hosts}) == 1
         for name, (x, y) in self.positions.items():
             used = name in inhabited
             marker, colour = ("o", style.BLUE) if used else ("s", style.GREY)
             self.sheet.axes.plot(x, y, marker, markersize=5 if many else 9, color=colour, zorder=BOXES)
             if not many or (used and len(hosts) <= MOST_NAMED):
-                self._name(self.places[name], x, y, turned=crowded and used)
+                self._name(self.places[name], x, y, turned=is_dense and used)
 
-    def _name(self, place: Place, x: float, y: float, *, turned: bool) -> None:
+    def _name(self, place: NetworkLocation, x: float, y: float, *, turned: bool) -> None:
         look: dict[str, Any] = {"ha": "center", "va": "top", "color": style.BLACK}
         if turned:
             self.sheet.text(x, y - 0.12, "  ".join([place.name, *place.lines]), rotation=90, **look)
             return
         box = {"facecolor": "white", "edgecolor": "none", "pad": 0.6, "alpha": 0.85}
-        self.sheet.text(x, y - 0.11, "\n".join([*wrap(place.name, NAME_LETTERS), *place.lines]), bbox=box, **look)
+        self.sheet.text(x, y - 0.11, "\n".join([*wrap(place.name, NAME_CHARS), *place.lines]), bbox=box, **look)
 
     def zones(self) -> None:
         self._regions()
@@ -139,12 +144,12 @@ class _Picture:
             self.sheet.text(low[0] + 0.1, low[1] + size[1] - 0.15, f"region {region}", NORMAL)
 
     def wires(self) -> None:
-        """Between boxes that stand already."""
+        """Draw the links and the legend; the boxes must have been drawn first."""
         for wire in self.drawn:
             self._wire(wire)
         self._legend()
 
-    def _wire(self, wire: Wire) -> None:
+    def _wire(self, wire: DrawnLink) -> None:
         (x0, y0), (x1, y1) = (self.positions[end] for end in wire.ends)
         colour = style.VERMILLION if wire.is_full else self.looks.get(wire.look, style.GREY)
         bend = 0.12 if wire.one_way else 0.0
@@ -166,7 +171,7 @@ class _Picture:
         return 0.2 * (len(self.looks) or 1)
 
     def _legend(self) -> None:
-        """What the colours mean; of too many kinds of links, which there are not room to label, their number."""
+        """Draw the legend of link colours, or only the number of links if there are too many kinds to label."""
         kinds = len({wire.look for wire in self.drawn})
         if self.looks:
             handles = [Line2D([], [], color=colour, label=look) for look, colour in self.looks.items()]
@@ -175,9 +180,9 @@ class _Picture:
         else:
             return
         if any(wire.is_full for wire in self.drawn):
-            handles.append(Line2D([], [], color=style.VERMILLION, label="full first"))
+            handles.append(Line2D([], [], color=style.VERMILLION, label="saturates first"))
         self.sheet.axes.legend(handles=handles, loc="lower left", fontsize=SMALL, borderpad=0.8)
 
 
-def _height_in(place: Place) -> float:
+def _height_in(place: NetworkLocation) -> float:
     return 0.32 + LINE_IN * len(place.lines)

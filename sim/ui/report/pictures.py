@@ -1,4 +1,4 @@
-"""The pictures of a comparison as files."""
+"""Write the plots of a comparison to files."""
 
 from __future__ import annotations
 
@@ -23,11 +23,12 @@ from sim.ui.report.views import variants_with_views, views
 
 
 def write_pictures(results: Results, comparison: Comparison, folder: Path) -> list[Path]:
-    """The answer first; then each class of traffic through time, latency, differences, the messages that waited in
-    queues, what clients' views said where a registry told them, and who led when where there were elections. Each is
-    written beside its place first, so that none is ever half there; older ones of the same name are replaced.
+    """Write all plots that apply to the results, and return their paths.
 
-    Raises: DsimError where the folder cannot be written to.
+    They are the overview, each traffic class over time, latency, the differences, queue lag, clients' views and
+    elections. Each file is written atomically and replaces an older one.
+
+    Raises: DsimError if the folder is not writable.
     """
     results = results.only(display_order(results))
     drawings: dict[str, Callable[[], Picture]] = {"answer.png": partial(answer, results)}
@@ -49,13 +50,13 @@ def write_pictures(results: Results, comparison: Comparison, folder: Path) -> li
 
 
 def write_picture(picture: Picture, path: Path) -> Path:
-    """In the format that the path's suffix says. Raises: DsimError where it cannot be written."""
-    write_atomically(path, drawn(picture, path.suffix[1:]))
+    """Write a figure in the format of the path's suffix. Raises: DsimError if it cannot be written."""
+    write_atomically(path, render(picture, path.suffix[1:]))
     return path
 
 
-def drawn(picture: Picture, kind: str) -> bytes:
-    """The content of a file of this format."""
+def render(picture: Picture, kind: str) -> bytes:
+    """Return a figure as the bytes of a file in the given format."""
     if kind == "png":
         return picture.png()
     content = BytesIO()

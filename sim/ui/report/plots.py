@@ -1,4 +1,4 @@
-"""Pictures of results. Each function returns a matplotlib Figure, which a notebook shows and `savefig` writes."""
+"""Plots of results. Each function returns a matplotlib Figure, which a notebook shows and `savefig` writes."""
 
 from types import MethodType, SimpleNamespace
 
@@ -38,7 +38,7 @@ def plots_of(results: Results) -> SimpleNamespace:
     """Return `Results.plot`: the functions of this module, bound to these results."""
 
     def compared(baseline: str | None = None) -> Picture:
-        """The paired differences from the baseline with their intervals and verdicts, as `Results.compare` has them."""
+        """Plot the paired differences from the baseline with their intervals and verdicts, as in `Results.compare`."""
         return forest(results.compare(baseline, corners=False))
 
     functions = answer, availability, elections, lag, latency_ccdf, system, time_series, views

@@ -1,4 +1,4 @@
-"""What `dsim run` and `dsim compare` have in common on the terminal: paragraphs, labelled lines, light tables."""
+"""Terminal output shared by the commands: paragraphs, labelled lines and compact tables."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from rich.text import Text
 from sim.core.grid import Grid, to_rich, within
 
 WIDTH = 110
-"""Longer lines are hard to read."""
+"""Maximum line width, since longer lines are hard to read."""
 NUMBER_AND_UNIT = re.compile(r"(\d) (?=%|m?s\b|µs|min\b)")
 
 
-def say(console: Console, text: str, first: Text | str = "", *, indent: int = 0, style: str = "") -> None:
-    """A paragraph that begins with `first`, which takes `indent` columns; the lines below it stand under its text."""
+def print_paragraph(console: Console, text: str, first: Text | str = "", *, indent: int = 0, style: str = "") -> None:
+    """Print a wrapped paragraph with the label `first` in its first `indent` columns, and a hanging indent."""
     width = min(console.width, WIDTH) - indent
     bound = NUMBER_AND_UNIT.sub("\\1\N{NO-BREAK SPACE}", text)
     lines = textwrap.wrap(bound, max(width, 20), break_long_words=False, break_on_hyphens=False) or [""]
@@ -30,12 +30,12 @@ def say(console: Console, text: str, first: Text | str = "", *, indent: int = 0,
         console.print(Text(" " * indent + line, style), soft_wrap=True, highlight=False)
 
 
-def show(console: Console, parts: Iterable[Grid | str]) -> None:
-    """Tables, in several parts where they are too wide, and sentences."""
+def print_parts(console: Console, parts: Iterable[Grid | str]) -> None:
+    """Print tables and sentences. A table that is too wide is split into several."""
     for part in parts:
         console.print()
         if isinstance(part, str):
-            say(console, part)
+            print_paragraph(console, part)
         else:
             for grid in within(part, console.width, repeated=part.names):
                 console.print(to_rich(grid))
@@ -52,10 +52,10 @@ def show_fitting(console: Console, grid: Grid) -> None:
 
 
 def heading(console: Console, title: str, beside: str) -> None:
-    """The title at the left, what belongs to it at the right; below each other where they do not fit."""
+    """Print a title on the left and `beside` on the right, or on two lines if they do not fit."""
     room = min(console.width, WIDTH) - len(title) - len(beside)
     if room < 2:
-        say(console, title, style="bold")
-        say(console, beside, style="dim")
+        print_paragraph(console, title, style="bold")
+        print_paragraph(console, beside, style="dim")
     else:
         console.print(Text.assemble((title, "bold"), " " * room, (beside, "dim")), soft_wrap=True, highlight=False)

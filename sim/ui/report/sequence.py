@@ -1,7 +1,7 @@
-"""A message-sequence chart: who told whom what, who never heard it, and who led meanwhile.
+"""A message sequence chart: which member sent what to whom, which messages were lost, and who was the leader.
 
-Time runs down, a lane a member. It is stretched where much happens and shrunk where little does: the labels at the left
-tell. Roles are those that a member's own messages show; times of death come from the control plane's journal.
+Time runs downwards, with one lane per member. The scale is stretched where much happens, as the labels on the left
+show. Roles are inferred from each member's messages; deaths come from the control plane's journal.
 """
 
 from __future__ import annotations
@@ -33,16 +33,16 @@ ROLES = {
 MESSAGES_SHOWN = 120
 STEP_IN, LANE_WIDTH, AROUND_IN, TALLEST_IN = 0.24, 0.05, 2.0, 20.0
 SHORTEST_STEP, LONGEST_STEP = 0.45, 2.6
-"""Between one moment and the next, in units of STEP_IN; between the two with the logarithm of the time."""
+"""Range of the distance between consecutive events, in units of `STEP_IN`; it grows with the logarithm of the gap."""
 LABEL_APART = 0.85
-"""Steps between times that are written."""
+"""Minimum distance between two time labels, in steps."""
 LABEL_AT = 0.74
-"""Of the way of an arrow."""
+"""Position of a message's label along its arrow, from 0 to 1."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Scale:
-    """From times to places."""
+    """The non-linear mapping from times to vertical positions."""
 
     at_s: np.ndarray
     y: np.ndarray
@@ -69,27 +69,34 @@ def sequence(
         leave_out: kinds of messages, by the names of their classes.
     Raises: DsimError where nothing is left to draw.
     """
-    sent = [of for of in trace if from_s <= of.sent_s < until_s and class_of(of.message).__name__ not in leave_out]
+    sent = [
+        record
+        for record in trace
+        if from_s <= record.sent_s < until_s and class_of(record.message).__name__ not in leave_out
+    ]
     if not sent:
         raise DsimError("trace: has no message there; draw other times, or run Simulation(model, trace_messages=True)")
     shown = sent[:MESSAGES_SHOWN]
-    lanes = sorted({host(end) for of in shown for end in (of.sender, of.receiver)}, key=_natural)
+    lanes = sorted({host(end) for record in shown for end in (record.sender, record.receiver)}, key=_natural)
     x = {lane: float(number) for number, lane in enumerate(lanes)}
-    first_s, last_s = shown[0].sent_s, max(of.sent_s if of.arrived_s is None else of.arrived_s for of in shown)
+    first_s, last_s = (
+        shown[0].sent_s,
+        max(record.sent_s if record.arrived_s is None else record.arrived_s for record in shown),
+    )
     roles = {lane: _roles(lane, trace, control, last_s) for lane in lanes}
     scale = _scale(shown, roles, first_s, last_s)
     height_in = min(AROUND_IN + STEP_IN * float(scale.y[-1]), TALLEST_IN)
     figure = style.Picture(figsize=(style.WIDTH_IN, height_in), layout="constrained")
     axes = figure.subplots()
-    for lane, of in roles.items():
-        _draw_lane(axes, x[lane], of, scale, first_s, last_s)
-    for letter in shown:
-        _draw_letter(axes, x, letter, scale)
-    _dress(axes, lanes, scale)
-    seen = dict.fromkeys(role for of in roles.values() for _, role in of)
+    for lane, changes in roles.items():
+        _draw_lane(axes, x[lane], changes, scale, first_s, last_s)
+    for record in shown:
+        _draw_message(axes, x, record, scale)
+    _format_axes(axes, lanes, scale)
+    seen = dict.fromkeys(role for changes in roles.values() for _, role in changes)
     words = {"follower": "follower" if seen.keys() - {"follower", "down"} else "up"}
     handles: list[object] = [Patch(color=ROLES[role], label=words.get(role, role)) for role in ROLES if role in seen]
-    if any(of.arrived_s is None for of in shown):
+    if any(record.arrived_s is None for record in shown):
         handles.append(Line2D([], [], color=style.VERMILLION, marker="x", linestyle="--", label="lost"))
     style.legend(figure, title, handles)
     more = len(sent) - len(shown)
@@ -99,12 +106,12 @@ def sequence(
 
 
 def host(address: str) -> str:
-    """Of `etcd-1/raft`: etcd-1."""
+    """Return the host of an address: `etcd-1` for `etcd-1/raft`."""
     return address.partition("/")[0]
 
 
 def class_of(message: Any) -> type:
-    """Of a packet of several messages its first, of an answer what it carries."""
+    """Return a message's class: for a batch that of its first message, for a response that of its payload."""
     if isinstance(message, Answer) and message.message is not None:
         return class_of(message.message)
     if isinstance(message, tuple) and not hasattr(message, "_fields") and message:
@@ -113,7 +120,7 @@ def class_of(message: Any) -> type:
 
 
 def kind_of(message: Any) -> str:
-    """`vote request`, `pre-vote reply: no`, `append`; of a packet of several the first, and how many more."""
+    """Return a label such as `vote request` or `pre-vote reply: no`; for a batch, the first and how many more."""
     if isinstance(message, tuple) and not hasattr(message, "_fields"):
         rest = f" +{len(message) - 1}" if len(message) > 1 else ""
         return f"{kind_of(message[0])}{rest}" if message else "nothing"
@@ -129,55 +136,57 @@ def kind_of(message: Any) -> str:
 
 
 def label_of(message: Any) -> str:
-    """With its term, if it has one."""
+    """Return a message's label with its term, if it has one."""
     term = getattr(message, "term", None)
     return f"{kind_of(message)} t{term}" if term else kind_of(message)
 
 
 def _roles(lane: str, trace: Sequence[Letter], control: pd.DataFrame | None, last_s: float) -> list[tuple[float, str]]:
-    """From when on a member was what, in order of time."""
-    told: list[tuple[float, int, str, int]] = []
-    for letter in trace:
-        message, term = letter.message, getattr(letter.message, "term", 0)
-        if host(letter.sender) == lane and isinstance(message, VoteRequest):
-            told.append((letter.sent_s, 1, "precandidate" if message.pre else "candidate", term))
-        elif host(letter.sender) == lane and isinstance(message, FromLeader):
-            told.append((letter.sent_s, 1, "leader", term))
-        elif host(letter.receiver) == lane and letter.arrived_s is not None:
-            heard = "follower" if isinstance(message, FromLeader) else "outvoted"
-            told.append((letter.arrived_s, 0, heard, term))
+    """Return a member's role changes as (time, role), in time order."""
+    events: list[tuple[float, int, str, int]] = []
+    for record in trace:
+        message, term = record.message, getattr(record.message, "term", 0)
+        if host(record.sender) == lane and isinstance(message, VoteRequest):
+            events.append((record.sent_s, 1, "precandidate" if message.pre else "candidate", term))
+        elif host(record.sender) == lane and isinstance(message, FromLeader):
+            events.append((record.sent_s, 1, "leader", term))
+        elif host(record.receiver) == lane and record.arrived_s is not None:
+            implied = "follower" if isinstance(message, FromLeader) else "outvoted"
+            events.append((record.arrived_s, 0, implied, term))
     if control is not None:
         truth = control[(control["component"] == TRUTH) & (control["subject"] == lane)]
         words = {"down": "down", "up": "follower"}
         pairs = zip(truth["time_s"].tolist(), truth["event"].tolist(), strict=True)
-        told += [(at_s, 2, words[event], -1) for at_s, event in pairs if event in words]
+        events += [(at_s, 2, words[event], -1) for at_s, event in pairs if event in words]
     roles, role, own_term = [(0.0, "follower")], "follower", 0
-    for at_s, _, heard, term in sorted(told):
+    for at_s, _, implied, term in sorted(events):
         if at_s > last_s:
             break
-        new = _next_role(role, own_term, heard, term)
-        own_term = max(own_term, term if heard != "precandidate" else 0)
+        new = _next_role(role, own_term, implied, term)
+        own_term = max(own_term, term if implied != "precandidate" else 0)
         if new != role:
             roles.append((at_s, new))
             role = new
     return roles
 
 
-def _next_role(role: str, own_term: int, heard: str, term: int) -> str:
+def _next_role(role: str, own_term: int, implied: str, term: int) -> str:
     if term < 0:
-        return heard
+        return implied
     if role == "down" or term < own_term:
         return role
-    if heard == "outvoted":
+    if implied == "outvoted":
         return "follower" if role in ("leader", "candidate") and term > own_term else role
-    return heard
+    return implied
 
 
 def _scale(
     shown: Sequence[Letter], roles: Mapping[str, Sequence[tuple[float, str]]], first_s: float, last_s: float
 ) -> _Scale:
-    moments = {of.sent_s for of in shown} | {of.arrived_s for of in shown if of.arrived_s is not None}
-    moments |= {at_s for of in roles.values() for at_s, _ in of if first_s < at_s < last_s}
+    moments = {record.sent_s for record in shown} | {
+        record.arrived_s for record in shown if record.arrived_s is not None
+    }
+    moments |= {at_s for changes in roles.values() for at_s, _ in changes if first_s < at_s < last_s}
     at_s = np.array(sorted(moments))
     if len(at_s) == 1:
         return _Scale(np.array([at_s[0], at_s[0] + 1e-9]), np.array([0.0, 1.0]))
@@ -198,11 +207,11 @@ def _draw_lane(
             axes.add_patch(bar)
 
 
-def _draw_letter(axes: Axes, x: Mapping[str, float], letter: Letter, scale: _Scale) -> None:
-    start_x, end_x = x[host(letter.sender)], x[host(letter.receiver)]
+def _draw_message(axes: Axes, x: Mapping[str, float], record: Letter, scale: _Scale) -> None:
+    start_x, end_x = x[host(record.sender)], x[host(record.receiver)]
     side = LANE_WIDTH if end_x >= start_x else -LANE_WIDTH
-    start, lost = (start_x + side, scale(letter.sent_s)), letter.arrived_s is None
-    end = (end_x - side, scale(letter.sent_s) + 0.6 if letter.arrived_s is None else scale(letter.arrived_s))
+    start, lost = (start_x + side, scale(record.sent_s)), record.arrived_s is None
+    end = (end_x - side, scale(record.sent_s) + 0.6 if record.arrived_s is None else scale(record.arrived_s))
     if lost:
         end = (start[0] + 0.6 * (end[0] - start[0]), end[1])
         axes.plot([start[0], end[0]], [start[1], end[1]], color=style.VERMILLION, linewidth=0.8, linestyle="--")
@@ -214,12 +223,12 @@ def _draw_letter(axes: Axes, x: Mapping[str, float], letter: Letter, scale: _Sca
     at = (start[0] + along * (end[0] - start[0]), start[1] + along * (end[1] - start[1]))
     colour = style.VERMILLION if lost else style.BLACK
     axes.annotate(
-        label_of(letter.message), at, ha="center", va="bottom", size=style.SMALL, color=colour, zorder=4,
+        label_of(record.message), at, ha="center", va="bottom", size=style.SMALL, color=colour, zorder=4,
         bbox={"facecolor": "white", "edgecolor": "none", "alpha": 0.75, "pad": 0.4},
     )  # fmt: skip
 
 
-def _dress(axes: Axes, lanes: Sequence[str], scale: _Scale) -> None:
+def _format_axes(axes: Axes, lanes: Sequence[str], scale: _Scale) -> None:
     axes.set_xlim(-0.3, len(lanes) - 0.7)
     axes.set_ylim(float(scale.y[-1]) + 0.6, -0.8)
     axes.set_xticks(range(len(lanes)), lanes)
@@ -238,5 +247,5 @@ def _dress(axes: Axes, lanes: Sequence[str], scale: _Scale) -> None:
 
 
 def _natural(name: str) -> tuple[object, ...]:
-    """etcd-2 before etcd-10."""
+    """Return a sort key that puts etcd-2 before etcd-10."""
     return tuple(int(part) if part.isdigit() else part for part in re.split(r"(\d+)", name))

@@ -1,4 +1,4 @@
-"""A picture that is measured in inches: boxes, bands and texts at their places."""
+"""A drawing surface measured in inches, for boxes, bands and texts."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from matplotlib.patches import FancyBboxPatch, Rectangle
 from sim.ui.report import style
 
 SMALL, NORMAL, LARGE = 8.5, 10.0, 13.0
-"""Sizes of texts, in points."""
+"""Font sizes in points."""
 BEHIND, LINES, BOXES, LABELS = 0, 1, 2, 3
-"""What covers what."""
+"""The z-order of the drawing's layers."""
 
 
 class Sheet:
@@ -22,14 +22,14 @@ class Sheet:
         self.axes.axis("off")
 
     def text(self, x: float, y: float, text: str, size: float = SMALL, **look: Any) -> None:
-        """From x to the right, at the height y."""
+        """Draw text that starts at x and is vertically centred on y."""
         look = {"color": style.GREY, "ha": "left", "va": "center", "zorder": LABELS, **look}
         self.axes.text(x, y, text, fontsize=size, **look)
 
     def box(
         self, left: float, middle: float, width: float, height: float, corner: float, **look: Any
     ) -> FancyBboxPatch:
-        """With round corners, its middle at this height."""
+        """Draw a box with rounded corners, vertically centred on `middle`."""
         look = {"facecolor": "white", "edgecolor": style.GREY, "linewidth": 0.9, "zorder": BOXES, **look}
         shape = f"round,pad=0,rounding_size={corner}"
         patch = FancyBboxPatch((left, middle - height / 2.0), width, height, boxstyle=shape, **look)

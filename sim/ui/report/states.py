@@ -12,7 +12,7 @@ STATES_SHOWN = 24
 
 
 def states_grid(states: States, weighted: WeightedStates | None = None) -> Grid:
-    """A row a state, the most probable first; with what requests saw in it, and a last row over all."""
+    """Return the table of states, the most probable first; with `weighted`, also their availability and a total row."""
     found = states.states[:STATES_SHOWN]
     services = list(states.instances)
     sources = [] if weighted is None else list(weighted.availability)
@@ -21,8 +21,9 @@ def states_grid(states: States, weighted: WeightedStates | None = None) -> Grid:
     runs = {} if weighted is None else {run.state.label: run for run in weighted.runs}
     rows = [
         [
-            *(f"{state.up[name]} of {states.instances[name]}" for name in services), _small(state.probability),
-            measured(state.mean_duration_s, "time"), _yearly(states, state),
+            *(f"{state.up[name]} of {states.instances[name]}" for name in services),
+            _probability_text(state.probability),
+            measured(state.mean_duration_s, "time"), _visits_per_year(states, state),
             *(
                 measured(runs[state.label].availability[name], "share") if state.label in runs else MISSING
                 for name in sources
@@ -38,12 +39,12 @@ def states_grid(states: States, weighted: WeightedStates | None = None) -> Grid:
                 "100 %",
                 "",
                 "",
-                *(measured(of, "share") for of in weighted.availability.values()),
+                *(measured(availability, "share") for availability in weighted.availability.values()),
             ]
         )
     hidden = len(states.states) - len(found)
     return Grid(
-        f"States that random faults make, of {states.model.variant}",
+        f"Failure states of {states.model.variant}",
         headers,
         rows,
         names=len(services),
@@ -53,14 +54,14 @@ def states_grid(states: States, weighted: WeightedStates | None = None) -> Grid:
 
 
 def states_sentences(states: States, weighted: WeightedStates | None = None) -> list[str]:
-    """How much was simulated, what was never seen, and what is left out."""
+    """Return sentences on how much was simulated, which states never occurred, and what is ignored."""
     episodes = sum(state.visits for state in states.states)
     years = states.total_s / YEAR_S
     notes = states.notes if weighted is None else weighted.notes
     return [
         f"Faults alone over {write(years)} years in {states.replications} replications: {episodes:,} visits to "
         f"{len(states.states):,} states.",
-        *_never(states),
+        *_lower_bound_sentences(states),
         *notes,
     ]
 
@@ -69,8 +70,8 @@ def states_html(states: States) -> str:
     return to_html(states_grid(states)) + paragraph(states_sentences(states))
 
 
-def _never(states: States) -> list[str]:
-    """The smallest number of instances that each service was never seen below."""
+def _lower_bound_sentences(states: States) -> list[str]:
+    """Return a sentence for each service on the fewest instances that it ever had up."""
     found = []
     for name, total in states.instances.items():
         fewest = min(state.up[name] for state in states.states)
@@ -83,13 +84,13 @@ def _never(states: States) -> list[str]:
     return found
 
 
-def _small(probability: Estimate) -> str:
-    """A share; `1 in 5,900,000` where a decimal fraction would be all zeros."""
+def _probability_text(probability: Estimate) -> str:
+    """Format a probability as a share, or as `1 in 5,900,000` if it is too small for that."""
     if probability.value >= LEAST_SHARE or probability.value == 0.0:
         return measured(probability, "share")
     return f"1 in {float(f'{1.0 / probability.value:.2g}'):,.0f}"
 
 
-def _yearly(states: States, state: FailureState) -> str:
+def _visits_per_year(states: States, state: FailureState) -> str:
     per_year = state.visits * YEAR_S / states.total_s
     return f"{per_year:,.0f}" if per_year >= 100 else write(per_year)

@@ -1,4 +1,4 @@
-"""The one style of all pictures: colours that colour-blind people tell apart, quiet axes, legends beside the data."""
+"""The common style of all plots: a colour-blind-safe palette, unobtrusive axes, and legends outside the data."""
 
 from __future__ import annotations
 
@@ -31,15 +31,14 @@ BLUE, VERMILLION, GREEN, PURPLE, ORANGE, SKY, BLACK = (
 COLOURS = (BLUE, VERMILLION, GREEN, PURPLE, ORANGE, SKY, BLACK)
 """Okabe & Ito, Color Universal Design, 2008; without their yellow, which is too pale for lines on white."""
 DASHES = ("solid", (0, (6, 2)), (0, (3, 1.5)), (0, (7, 1.5, 1.5, 1.5)), (0, (1.5, 1.5)))
-"""Line styles, one after the other: where curves coincide, the lower one shows through the gaps of the upper one."""
+"""Line styles in order of use: where curves coincide, the lower one shows through the gaps of the upper one."""
 GREY, PALE, FAULT = "#5F6368", "#ECEDEF", "#F6D9D5"
-FATES = {"in time": "#9BD3BE", "late": ORANGE, "failed": VERMILLION}
-"""What became of requests: the worse, the darker, also in print."""
+OUTCOME_COLOURS = {"in time": "#9BD3BE", "late": ORANGE, "failed": VERMILLION}
+"""The colours of request outcomes; worse ones are darker, so they also work in greyscale."""
 QUICK, SLOW = SKY, BLUE
-"""Half of the requests, and the slowest hundredth."""
+"""The colours of p50 and p99."""
 SMALL, FONT, HEADLINE = 9.5, 12.0, 16.0
-"""Sizes in points: of words within a drawing, of all other text, and of what a picture says. Legible from the last
-row."""
+"""Font sizes in points: for labels inside a drawing, for other text, and for headlines. They suit a projector."""
 STYLE: dict[Any, Any] = {
     "font.size": FONT,
     "axes.titlesize": FONT,
@@ -66,18 +65,18 @@ STYLE: dict[Any, Any] = {
 }
 WIDTH_IN, PANEL_HEIGHT_IN = 9.0, 3.9
 DPI, SCREEN_DPI = 144, 96
-"""Of files, and of the room that a picture takes on a screen."""
-LETTER_IN = FONT * 0.55 / 72
-"""Width of a letter, on average."""
-TITLE_LETTERS = 66
-"""On a line."""
+"""Resolution of saved files, and the nominal resolution that sets a figure's size on screen."""
+CHAR_WIDTH_IN = FONT * 0.55 / 72
+"""Average width of a character, in inches."""
+TITLE_CHARS = 66
+"""Characters per line of a title."""
 LEGEND_LINES, LEGEND_LINE_IN = 2, 0.26
-"""A picture grows by so much for each line of its legend beyond the first two."""
+"""A figure grows by this many inches for each legend line beyond the first two."""
 QUANTILES = {"p50": 0.5, "p90": 0.1, "p99": 0.01, "p99.9": 0.001, "p99.99": 1e-4, "p99.999": 1e-5}
 USUAL, FAR = 0.75, 4.0
-"""What is more than so many times as long as this share of all lengths is not shown in full."""
+"""A bar is truncated if it is more than `FAR` times the `USUAL` quantile of all lengths."""
 LONG_S, HOURS, MOST_TICKS = 7200.0, (0.5, 1.0, 2.0, 3.0, 6.0, 12.0, 24.0), 6
-"""From which length on a run's time is in hours; every how many there may be a tick, and how many ticks."""
+"""The run length from which the time axis is in hours, the allowed tick steps, and the maximum number of ticks."""
 TICK_STEPS = ((1.0, 1.5, 2.0, 3.0, 4.0, 5.0, 7.0), (1.0, 2.0, 5.0), (1.0, 3.0), (1.0,))
 
 P = ParamSpec("P")
@@ -85,10 +84,10 @@ R = TypeVar("R")
 
 
 class Picture(Figure):
-    """A figure that belongs to no global state and that a notebook shows without any set-up."""
+    """A matplotlib Figure that uses no global state, and that a notebook displays without any setup."""
 
     def png(self) -> bytes:
-        """Drawn once, where `savefig` draws twice."""
+        """Return the figure as PNG. It is rendered once, whereas `savefig` renders it twice."""
         self.set_dpi(DPI)
         buffer = io.BytesIO()
         FigureCanvasAgg(self).print_png(buffer)  # type: ignore[no-untyped-call]
@@ -100,7 +99,7 @@ class Picture(Figure):
 
 
 def styled(draw: Callable[P, R]) -> Callable[P, R]:
-    """Draw in the style of this module, whatever the user's own settings are."""
+    """Decorate a plotting function so that it uses this style, regardless of the user's matplotlib settings."""
 
     @wraps(draw)
     def in_style(*args: P.args, **kwargs: P.kwargs) -> R:
@@ -113,7 +112,7 @@ def styled(draw: Callable[P, R]) -> Callable[P, R]:
 
 
 def panels(count: int, *, columns: int, **options: Any) -> tuple[Picture, list[Axes]]:
-    """A picture of so many axes, row by row."""
+    """Return a figure and its `count` axes, in row-major order."""
     columns = min(columns, count)
     figure, grid = grid_of(-(-count // columns), columns, **options)
     axes = [axes for row in grid for axes in row]
@@ -125,14 +124,14 @@ def panels(count: int, *, columns: int, **options: Any) -> tuple[Picture, list[A
 def grid_of(
     rows: int, columns: int, *, height_in: float = PANEL_HEIGHT_IN, **options: Any
 ) -> tuple[Picture, list[list[Axes]]]:
-    """A picture of rows of axes, each row so many inches high."""
+    """Return a figure and its grid of axes, with each row `height_in` inches high."""
     figure = Picture(figsize=(WIDTH_IN, 0.9 + height_in * rows), layout="constrained")
     grid = figure.subplots(rows, columns, squeeze=False, **options)
     return figure, [list(row) for row in grid]
 
 
 def heading(figure: Figure, title: str, variants: Collection[str]) -> None:
-    """The title and, below it, what the lines stand for: above the axes, where they cover no data."""
+    """Draw the title and the legend of variants above the axes, where they cover no data."""
     legend(figure, title, line_handles(variants) if len(variants) > 1 else [])
 
 
@@ -141,19 +140,19 @@ def line_handles(names: Collection[str]) -> list[Any]:
 
 
 def legend(figure: Figure, title: str, handles: Sequence[Any]) -> None:
-    letters = max((len(str(handle.get_label())) for handle in handles), default=1)
-    columns = max(1, min(len(handles), int(WIDTH_IN / LETTER_IN) // (6 + letters)))
+    chars = max((len(str(handle.get_label())) for handle in handles), default=1)
+    columns = max(1, min(len(handles), int(WIDTH_IN / CHAR_WIDTH_IN) // (6 + chars)))
     lines = max(-(-len(handles) // columns) - LEGEND_LINES, 0)
     figure.set_figheight(figure.get_figheight() + lines * LEGEND_LINE_IN)
     bold = {"size": HEADLINE, "weight": "bold"}
     figure.legend(
-        handles=list(handles), title=_on_lines(title), title_fontproperties=bold, alignment="left",
+        handles=list(handles), title=_wrap_title(title), title_fontproperties=bold, alignment="left",
         loc="outside upper left", ncols=columns, borderaxespad=0.4, borderpad=0.1, columnspacing=1.6,
     )  # fmt: skip
 
 
 def longest_shown(lengths: Sequence[float]) -> float:
-    """Where a scale ends: before a few lengths that are so much greater that nobody would see how the others differ."""
+    """Return the largest length to draw in full, excluding outliers that would hide the differences of the others."""
     if not lengths:
         return math.inf
     ordered = sorted(lengths)
@@ -161,40 +160,40 @@ def longest_shown(lengths: Sequence[float]) -> float:
     return max(length for length in ordered if length <= FAR * usual)
 
 
-def _on_lines(title: str) -> str:
-    """A number stays beside its unit."""
+def _wrap_title(title: str) -> str:
+    """Wrap a title, keeping each number on the same line as its unit."""
     bound = re.sub(r"(?<=\d) (?=%|[mµ]?s\b)", "\N{NO-BREAK SPACE}", title)
-    return fill(bound, TITLE_LETTERS).replace("\N{NO-BREAK SPACE}", " ")
+    return fill(bound, TITLE_CHARS).replace("\N{NO-BREAK SPACE}", " ")
 
 
 def patches(colours: Mapping[str, str]) -> list[Any]:
-    """For a legend: what the colours mean, by their labels."""
+    """Return legend patches for a mapping from labels to colours."""
     return [Patch(color=colour, label=label) for label, colour in colours.items()]
 
 
 def title_of(results: Results, variant: str, text: str) -> str:
-    """With the variant, where there are several."""
+    """Return a plot title, prefixed by the variant if there are several."""
     return f"{variant}: {text}" if len(results.variants) > 1 else text[0].upper() + text[1:]
 
 
 def note(axes: Axes, text: str, at: tuple[float, float], shift: tuple[float, float], **look: Any) -> None:
-    """Words beside a point of the data, legible on whatever lies below; `shift` is in points."""
+    """Annotate a data point with text that has a white halo; `shift` is in points."""
     halo = [withStroke(linewidth=3, foreground="white")]
     axes.annotate(text, at, xytext=shift, textcoords="offset points", path_effects=halo, **look)
 
 
-def folded(name: str, letters: int) -> str:
-    """A name on lines of so many letters, broken after underscores where it can be."""
-    return fill(name.replace("_", "_ "), letters + name.count("_")).replace("_ ", "_")
+def wrap_name(name: str, chars: int) -> str:
+    """Wrap a name to lines of about `chars` characters, breaking after underscores if possible."""
+    return fill(name.replace("_", "_ "), chars + name.count("_")).replace("_ ", "_")
 
 
 def footnote(figure: Figure, *sentences: str) -> None:
-    text = "\n".join(fill(sentence, int(0.97 * WIDTH_IN / LETTER_IN)) for sentence in sentences)
+    text = "\n".join(fill(sentence, int(0.97 * WIDTH_IN / CHAR_WIDTH_IN)) for sentence in sentences)
     figure.supxlabel(text, x=0.008, ha="left", fontsize=FONT, color=GREY)
 
 
 def line_styles(variants: Collection[str]) -> dict[str, dict[str, Any]]:
-    """Colour and dashes of each variant, the same in every picture of the same results."""
+    """Return each variant's colour and dash pattern, which are the same in every plot of the same results."""
     return {
         variant: {
             "color": COLOURS[number % len(COLOURS)],
@@ -208,7 +207,7 @@ def line_styles(variants: Collection[str]) -> dict[str, dict[str, Any]]:
 def label_ends(
     axes: Axes, heights: Mapping[str, float], labels: Mapping[str, str], looks: Mapping[str, Mapping[str, Any]]
 ) -> None:
-    """Labels right of the axes at these heights of a logarithmic axis, moved apart where they would overlap."""
+    """Draw labels right of the axes at these heights of a logarithmic axis, moved apart if they would overlap."""
     low, high = np.log(axes.get_ylim())
     line = 1.2 * FONT / 72 / (PANEL_HEIGHT_IN - 0.9)
     taken = -np.inf
@@ -221,7 +220,7 @@ def label_ends(
 
 
 def logarithmic_times(axes: Axes, low_s: float, high_s: float, ticks: int) -> None:
-    """A logarithmic axis of times with about so many ticks that a person reads."""
+    """Make the x axis a logarithmic time axis with about `ticks` readable ticks."""
     decades = math.log10(high_s / low_s)
     steps = next((steps for steps in TICK_STEPS if len(steps) * decades <= ticks), TICK_STEPS[-1])
     axes.set_xscale("log")
@@ -232,7 +231,7 @@ def logarithmic_times(axes: Axes, low_s: float, high_s: float, ticks: int) -> No
 
 
 def time_axis(axes: Axes, until_s: float) -> None:
-    """Simulated time from 0 on: in hours where the run is so long."""
+    """Label the x axis as simulated time, in hours for long runs."""
     if until_s < LONG_S:
         axes.set_xlabel("simulated time in seconds")
         return
@@ -243,7 +242,7 @@ def time_axis(axes: Axes, until_s: float) -> None:
 
 
 def quantile_axis(axes: Axes, low: float) -> None:
-    """A logarithmic axis of the shares beyond: 1 % is where p99 is read."""
+    """Make the y axis a logarithmic axis of tail probabilities, on which p99 is at 1 %."""
     marks = {name: share for name, share in QUANTILES.items() if share > low}
     axes.set_yscale("log")
     axes.set_ylim(low, 1.15)

@@ -1,4 +1,4 @@
-"""What `dsim run` prints: the answer of each variant, and with `--full` the evidence."""
+"""The output of `dsim run`: the summary of each variant, and with `--full` the details."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ from sim.experiment import Results
 from sim.experiment.comparison import Comparison
 from sim.scenario.notes import told
 from sim.ui.report.columns import Columns, Row, latency_caption, latency_columns, outcome_columns
-from sim.ui.report.screen import heading, say, show, show_fitting
+from sim.ui.report.screen import heading, print_paragraph, print_parts, show_fitting
 
-LABELS = 16
-"""Columns of the labels, with what stands before them."""
+LABEL_WIDTH = 16
+"""Width of the label column, including its indent."""
 MOST_BLOCKS = 3
-"""More variants than these are rows of one table."""
+"""With more variants than this, they are printed as rows of one table."""
 MOST_SERVICES = 20
-"""Rows of the table of services, without `--full`."""
+"""Maximum number of rows in the table of services, without `--full`."""
 
 
 def print_summary(results: Results, console: Console, *, full: bool = False) -> None:
@@ -46,43 +46,43 @@ def print_summary(results: Results, console: Console, *, full: bool = False) -> 
     print_first_lines(simplified_lines(found), console)
     print_notes(results, console)
     if len(found) == 1:
-        show(console, _details(found[0]))
+        print_parts(console, _details(found[0]))
     print_claims(results, console)
     notes = dict.fromkeys(note for answer in found for note in answer.all_traffic.notes)
     if notes:
-        show(console, notes)
+        print_parts(console, notes)
     if full:
         from sim.ui.report.evidence import evidence
 
-        show(console, evidence(results))
+        print_parts(console, evidence(results))
 
 
 def print_notes(results: Results, console: Console) -> None:
-    """What the scenario says without any effect, a line each."""
+    """Print one line for each scenario setting that has no effect."""
     if results.notes:
         console.print()
         assert results.scenario is not None and results.scenario.file is not None
         for line in told(results.notes, results.scenario.file.name):
-            say(console, line, style="dim")
+            print_paragraph(console, line, style="dim")
 
 
 def print_claims(results: Results, console: Console) -> None:
-    """What the scenario expects, judged on these runs."""
+    """Print the scenario's claims, judged on these runs."""
     claims = claim_lines(results)
     if claims:
         console.print()
     for claim in claims:
-        say(console, claim[2:], claim[:2], indent=2)
+        print_paragraph(console, claim[2:], claim[:2], indent=2)
 
 
 def _print_block(answer: Answer, console: Console, named: bool) -> None:
     console.print()
     if named:
-        say(console, answer.variant, style="bold")
+        print_paragraph(console, answer.variant, style="bold")
     for alert in answer.alerts:
-        say(console, alert, "  ! ", indent=4, style="bold red")
+        print_paragraph(console, alert, "  ! ", indent=4, style="bold red")
     for label, text in answer.lines.items():
-        say(console, text, Text(f"  {label}", "dim"), indent=LABELS)
+        print_paragraph(console, text, Text(f"  {label}", "dim"), indent=LABEL_WIDTH)
 
 
 def print_first_lines(lines: Sequence[LabelledLine], console: Console) -> None:
@@ -90,7 +90,7 @@ def print_first_lines(lines: Sequence[LabelledLine], console: Console) -> None:
     if lines:
         console.print()
     for label, text in lines:
-        say(console, text, Text(label, "dim"), indent=LABELS - 2)
+        print_paragraph(console, text, Text(label, "dim"), indent=LABEL_WIDTH - 2)
 
 
 def first_lines_html(lines: Sequence[LabelledLine]) -> str:
@@ -101,10 +101,10 @@ def first_lines_html(lines: Sequence[LabelledLine]) -> str:
 def _first_lines(found: Sequence[Answer]) -> list[LabelledLine]:
     outlooks = {answer.variant: answer.outlook for answer in found if answer.outlook}
     offered = {answer.variant: answer.all_traffic.estimates["offered_per_s"].value for answer in found}
-    return [*variant_lines(outlooks, offered), *minority_lines(found)]
+    return [*variant_lines(outlooks, offered), *outlier_lines(found)]
 
 
-def minority_lines(found: Sequence[Answer]) -> list[LabelledLine]:
+def outlier_lines(found: Sequence[Answer]) -> list[LabelledLine]:
     """Return a line for each variant in which a class or endpoint suffers; of many variants, for the worst."""
     affected = sorted(
         (answer for answer in found if answer.minorities), key=lambda answer: -answer.minorities[0].bad_share
@@ -125,7 +125,7 @@ def _labelled(label: str, texts: Sequence[str]) -> list[LabelledLine]:
 
 
 def _print_rows(found: Sequence[Answer], console: Console) -> None:
-    """A row a variant, then what is remarkable of each."""
+    """Print a table with one row per variant, followed by each variant's alerts and causes."""
     print_first_lines(_first_lines(found), console)
     console.print()
     show_fitting(console, variants_grid(found))
@@ -133,29 +133,34 @@ def _print_rows(found: Sequence[Answer], console: Console) -> None:
     if alerts:
         console.print()
     for alert in alerts:
-        say(console, alert, "! ", indent=2, style="bold red")
+        print_paragraph(console, alert, "! ", indent=2, style="bold red")
     whys = {answer.variant: answer.why for answer in found}
-    for title, texts in (("Why", whys), ("Failed or late", {of.variant: of.failures.sentence for of in found})):
-        if told := {variant: text for variant, text in texts.items() if text}:
+    for title, texts in (
+        ("Why", whys),
+        ("Failed or late", {entry.variant: entry.failures.sentence for entry in found}),
+    ):
+        if shown := {variant: text for variant, text in texts.items() if text}:
             console.print()
-            say(console, title)
-        for variant, text in told.items():
-            say(console, text, f"  {variant}", indent=max(map(len, told)) + 4)
+            print_paragraph(console, title)
+        for variant, text in shown.items():
+            print_paragraph(console, text, f"  {variant}", indent=max(map(len, shown)) + 4)
 
 
 Cell = Callable[[Answer], str]
 
 
 def cell(metric: str, *, spread: bool = False) -> Cell:
-    """Of a measure of all traffic, or of all its work."""
-    return lambda of: MEASURES[metric].text(of.done.get(metric) or of.all_traffic.estimates[metric], spread=spread)
+    """Return a function that formats one measure of all traffic, or of its asynchronous work, from a summary."""
+    return lambda summary: MEASURES[metric].text(
+        summary.done.get(metric) or summary.all_traffic.estimates[metric], spread=spread
+    )
 
 
 def request_cells(found: Sequence[Answer], *, spread: bool = False) -> dict[str, Cell]:
     """Return the cells of failed and late requests, and of latency, for all traffic."""
     rows = [answer.all_traffic.estimates for answer in found]
     columns = outcome_columns(rows) | latency_columns(rows, spread=spread)
-    return _reading(columns, lambda answer: answer.all_traffic.estimates)
+    return _bind_columns(columns, lambda answer: answer.all_traffic.estimates)
 
 
 def done_cells(
@@ -163,10 +168,10 @@ def done_cells(
 ) -> dict[str, Cell]:
     """Return the cells of the time until all work is done, with `prefix` before each header."""
     columns = latency_columns([answer.done for answer in found], percentiles, family="done", spread=spread)
-    return _reading({prefix + header: column for header, column in columns.items()}, lambda answer: answer.done)
+    return _bind_columns({prefix + header: column for header, column in columns.items()}, lambda answer: answer.done)
 
 
-def _reading(columns: Columns, row: Callable[[Any], Row]) -> dict[str, Callable[[Any], str]]:
+def _bind_columns(columns: Columns, row: Callable[[Any], Row]) -> dict[str, Callable[[Any], str]]:
     """Return the columns for items from which `row` takes the estimates."""
 
     def text(header: str, item: Any) -> str:
@@ -176,51 +181,52 @@ def _reading(columns: Columns, row: Callable[[Any], Row]) -> dict[str, Callable[
 
 
 def last_cells(first: Answer, busy: str) -> dict[str, Cell]:
-    """The extra measures that these answers have, and the bottleneck; costs come last."""
+    """Return the cells of the optional measures and of the bottleneck, with costs last. `busy` is the utilization's
+    header."""
 
     def extras(*, costs: bool) -> dict[str, Cell]:
         measures = [MEASURES[name] for name in first.extras if MEASURES[name].is_cost == costs]
-        return {of.label: partial(_extra, of) for of in measures}
+        return {measure.label: partial(_extra, measure) for measure in measures}
 
     return {
         **extras(costs=False),
-        "bottleneck": lambda of: MISSING if of.bottleneck is None else of.bottleneck.what,
-        busy: lambda of: MISSING if of.bottleneck is None else write(of.bottleneck.busy, "share", 2),
+        "bottleneck": lambda summary: MISSING if summary.bottleneck is None else summary.bottleneck.what,
+        busy: lambda summary: MISSING if summary.bottleneck is None else write(summary.bottleneck.busy, "share", 2),
         **extras(costs=True),
     }
 
 
-def _extra(measure: Measure, of: Answer) -> str:
-    return measure.text(of.extras[measure.name].estimate, spread=False)
+def _extra(measure: Measure, summary: Answer) -> str:
+    return measure.text(summary.extras[measure.name].estimate, spread=False)
 
 
 def variants_grid(found: Sequence[Answer], comparison: Comparison | None = None) -> Grid:
-    """The answers side by side: a row a variant, with its verdict where there is a comparison."""
+    """Return the table with one row per variant, including its verdict if there is a comparison."""
     verdict = {}
     if comparison is not None:
         words = verdict_words(comparison)
-        verdict = {f"against {comparison.baseline}": lambda of: words.get(of.variant, MISSING)}
+        verdict = {f"against {comparison.baseline}": lambda summary: words.get(summary.variant, MISSING)}
     columns = {
-        "": lambda of: of.variant,
+        "": lambda summary: summary.variant,
         **verdict,
         "load": cell("offered_per_s"),
         "availability": cell("availability"),
         **request_cells(found),
         **({"all done": cell("done_share"), **done_cells(found, "done, ", ["p99"])} if found[0].done else {}),
-        **last_cells(found[0], "busy"),
+        **last_cells(found[0], "utilization"),
     }
-    return explained(Grid.of("", found, columns), found)
+    return with_caption(Grid.of("", found, columns), found)
 
 
-def explained(grid: Grid, found: Sequence[Answer]) -> Grid:
-    """With what availability means here, and which latencies leave out failed requests."""
+def with_caption(grid: Grid, found: Sequence[Answer]) -> Grid:
+    """Add a caption that defines availability, and says which latencies exclude failed requests."""
     texts = [f"available: {found[0].all_traffic.well}"] if found[0].all_traffic.has_slo else []
     texts.append(latency_caption([*grid.headers, *(row[0] for row in grid.rows)]))
     return replace(grid, caption="; ".join(filter(None, texts)))
 
 
 def _details(answer: Answer) -> list[Grid]:
-    """Classes of traffic where there are several, services, and workers of channels."""
+    """Return the tables of traffic classes (if there are several), services and channel workers."""
     grids = [services_grid(answer)] if answer.services else []
     grids += [workers_grid(answer)] if answer.workers else []
     return [classes_grid(answer), *grids] if len(answer.classes) > 1 else grids
@@ -231,9 +237,9 @@ def classes_grid(answer: Answer) -> Grid:
     columns = {
         "traffic": lambda traffic: traffic.name,
         "load": lambda traffic: measured(traffic.estimates["offered_per_s"], "rate", spread=False),
-        **_reading(latency_columns(rows, spread=True), lambda traffic: traffic.estimates),
+        **_bind_columns(latency_columns(rows, spread=True), lambda traffic: traffic.estimates),
         "availability": lambda traffic: measured(traffic.estimates["availability"], "share"),
-        **_reading(outcome_columns(rows), lambda traffic: traffic.estimates),
+        **_bind_columns(outcome_columns(rows), lambda traffic: traffic.estimates),
     }
     return replace(Grid.of("", answer.classes, columns), caption=latency_caption(columns))
 
@@ -243,17 +249,19 @@ def _mean_count(count: float) -> str:
 
 
 def services_grid(answer: Answer) -> Grid:
-    has_workers = any(of.workers_busy is not None for of in answer.services)
+    has_workers = any(service.workers_busy is not None for service in answer.services)
     columns = {
-        "service": lambda of: of.name,
-        "instances": lambda of: _mean_count(of.instances),
-        "answers": lambda of: write(of.finished_per_s, "rate"),
-        "p99": lambda of: measured(of.p99_s, "time", spread=False),
-        "CPU busy": lambda of: write(of.cores_busy, "share", 2),
-        "workers busy": (lambda of: MISSING if of.workers_busy is None else write(of.workers_busy, "share", 2))
+        "service": lambda service: service.name,
+        "instances": lambda service: _mean_count(service.instances),
+        "throughput": lambda service: write(service.finished_per_s, "rate"),
+        "p99": lambda service: measured(service.p99_s, "time", spread=False),
+        "CPU busy": lambda service: write(service.cores_busy, "share", 2),
+        "workers busy": (
+            lambda service: MISSING if service.workers_busy is None else write(service.workers_busy, "share", 2)
+        )
         if has_workers
         else None,
-        "waiting": lambda of: write(round(of.waiting, 1), digits=2),
+        "waiting": lambda service: write(round(service.waiting, 1), digits=2),
     }
     others = f"and {answer.services_left_out:,} less busy; dsim run --full shows all"
     return replace(Grid.of("", answer.services, columns), caption=others if answer.services_left_out else "")
@@ -261,17 +269,17 @@ def services_grid(answer: Answer) -> Grid:
 
 def workers_grid(answer: Answer) -> Grid:
     columns = {
-        "workers": lambda of: of.name,
-        "number": lambda of: _mean_count(of.count),
-        "working": lambda of: write(of.working, "share", 2),
-        "blocked": lambda of: write(of.blocked, "share", 2),
-        "work waiting": lambda of: write(round(of.waiting, 1), digits=2),
+        "workers": lambda workers: workers.name,
+        "number": lambda workers: _mean_count(workers.count),
+        "working": lambda workers: write(workers.working, "share", 2),
+        "blocked": lambda workers: write(workers.blocked, "share", 2),
+        "work waiting": lambda workers: write(round(workers.waiting, 1), digits=2),
     }
     return Grid.of("", answer.workers, columns)
 
 
 def results_html(results: Results) -> str:
-    """For a notebook: the answer of each variant, and its services where there is one."""
+    """Return the summary as HTML for a notebook, with the table of services if there is only one variant."""
     found = answers(results, MOST_SERVICES)
     parts = [f"<h4>{escape(results.title)}</h4>"]
     if len(found) > MOST_BLOCKS:

@@ -1,4 +1,4 @@
-"""What a sweep says: how the metrics change over the range and where the objective is met, then every point."""
+"""The output of a sweep: how the metrics change over the range, where the objective is met, and every point."""
 
 from __future__ import annotations
 
@@ -28,35 +28,35 @@ RANKING = {"availability": -1.0, "answered_share": -1.0, "throughput_per_s": -1.
 UNKNOWN = Estimate(math.nan)
 ROWS_SHOWN = 60
 ALIKE = 0.01
-"""Relative difference up to which values without intervals are the same."""
+"""Relative difference up to which values without intervals count as equal."""
 
 
 @dataclass(frozen=True)
-class Line:
-    """One variant and class of traffic along a range, without the points that could not be run."""
+class SweepSeries:
+    """The estimates of one variant and traffic class along one range, without the points that could not be run."""
 
     variant: str
     source: str
     held: tuple[str, ...]
-    """The values of the other ranges."""
+    """The fixed values of the other ranges."""
     along: Range
     values: tuple[str, ...]
     estimates: tuple[Mapping[str, Estimate], ...]
 
     def of(self, metric: str) -> dict[str, Estimate]:
-        """What is known of a metric, by value."""
+        """Return a metric's estimates by swept value, omitting unknown ones."""
         found = zip(self.values, (each[metric] for each in self.estimates), strict=True)
         return {value: estimate for value, estimate in found if not math.isnan(estimate.value)}
 
 
-def told(sweep: Sweep) -> tuple[str, ...]:
-    """The measures that have a sentence, a column and a picture."""
+def reported_metrics(sweep: Sweep) -> tuple[str, ...]:
+    """Return the metrics that get a sentence, a column and a plot."""
     return (*PRIMARY, *sweep.extras)
 
 
-def lines_of(sweep: Sweep) -> Iterator[Line]:
-    """Along the first range of numbers, or the first of all."""
-    axis = next((place for place, of in enumerate(sweep.ranges) if of.numbers), 0)
+def sweep_series(sweep: Sweep) -> Iterator[SweepSeries]:
+    """Yield the series along the first numeric range, or else along the first range."""
+    axis = next((index for index, span in enumerate(sweep.ranges) if span.numbers), 0)
     lines: dict[tuple[str, str, tuple[str, ...]], list[SweepPoint]] = {}
     for point in sweep.points:
         held = (*point.values[:axis], *point.values[axis + 1 :])
@@ -65,50 +65,57 @@ def lines_of(sweep: Sweep) -> Iterator[Line]:
     for (variant, source, held), points in lines.items():
         values = tuple(point.values[axis] for point in points)
         estimates = tuple(point.estimates[source] for point in points)
-        yield Line(variant, source, held, sweep.ranges[axis], values, estimates)
+        yield SweepSeries(variant, source, held, sweep.ranges[axis], values, estimates)
 
 
-def name_of_line(sweep: Sweep, line: Line) -> str:
-    """What tells it from the others: `microservices, power_of_two`; of the only one, the class of traffic."""
+def series_label(sweep: Sweep, line: SweepSeries) -> str:
+    """Return what distinguishes a series from the others (`microservices, power_of_two`), or else its traffic class."""
     variant = [line.variant] if len(sweep.variants) > 1 else []
     parts = [*variant, *line.held, *([line.source] if len(sweep.sources) > 1 else [])]
     return ", ".join(parts) or line.source
 
 
 def heading(sweep: Sweep) -> str:
-    """`Checkout: nodes.app.count from 2 to 10, traffic.users.balance random or power_of_two`."""
+    """Return `Checkout: nodes.app.count from 2 to 10, traffic.users.balance random or power_of_two`."""
     parts = [
-        f"{of.key} from {of.values[0]} to {of.values[-1]}" if of.numbers else f"{of.key} {listed(of.values, 'or')}"
-        for of in sweep.ranges
+        f"{span.key} from {span.values[0]} to {span.values[-1]}"
+        if span.numbers
+        else f"{span.key} {listed(span.values, 'or')}"
+        for span in sweep.ranges
     ]
     return f"{sweep.title}{'' if sweep.title.endswith('?') else ':'} {', '.join(parts)}"
 
 
 def sweep_sentences(sweep: Sweep) -> list[str]:
-    """The answer, line by line; then why points are missing or incomplete."""
-    sentences = [*(_worst_hit(sweep, minority) for minority in sweep.worst_hit[:MOST_NAMED]), *_best(sweep)]
-    for line in lines_of(sweep):
-        changes = "; ".join(filter(None, (_change(line, metric) for metric in told(sweep))))
-        sentences.append(f"{name_of_line(sweep, line)}: {changes}.")
+    """Return the sentences that summarize each series, and then why any points are missing or incomplete."""
+    sentences = [
+        *(_worst_hit(sweep, minority) for minority in sweep.worst_hit[:MOST_NAMED]),
+        *_best_point_sentence(sweep),
+    ]
+    for line in sweep_series(sweep):
+        changes = "; ".join(filter(None, (_trend_text(line, metric) for metric in reported_metrics(sweep))))
+        sentences.append(f"{series_label(sweep, line)}: {changes}.")
         if line.source in sweep.objectives:
-            sentences.append(f"  {_objective(line, sweep.objectives[line.source])}{_hidden(sweep, line)}")
+            sentences.append(
+                f"  {_objective_sentence(line, sweep.objectives[line.source])}{_hidden_misses(sweep, line)}"
+            )
     troubles = [(point.invalid, "Not run", point) for point in sweep.points if point.invalid]
     troubles += [(point.stopped, "Unstable", point) for point in sweep.points if point.stopped]
-    for (reason, what), found in groupby(sorted(troubles, key=lambda of: of[:2]), key=lambda of: of[:2]):
-        places = [_place(sweep, point) for *_, point in found]
-        sentences.append(f"{what} at {words.short_list(places)}: {reason}")
+    for (reason, label), found in groupby(sorted(troubles, key=lambda entry: entry[:2]), key=lambda entry: entry[:2]):
+        places = [_point_label(sweep, point) for *_, point in found]
+        sentences.append(f"{label} at {words.short_list(places)}: {reason}")
     return sentences
 
 
 def _worst_hit(sweep: Sweep, minority: OutlierGroup) -> str:
-    """Return how a suffering class or endpoint fares at its worst point and at its best."""
+    """Return how an outlier class or endpoint performs at its worst point and at its best."""
     rows = [(point, row) for point in sweep.points if (row := _rows_of(point).get(minority.name))]
     figures: dict[str, Callable[[Mapping[str, Estimate]], float]] = {"failed": failed_share, "late": late_share}
     if minority.slow_p50_s is not None:
         figures = {"p50": lambda row: row["latency_p50_ok_s"].value}
     parts = []
     for label, figure in figures.items():
-        known = sorted((figure(row), _place(sweep, point)) for point, row in rows if not math.isnan(figure(row)))
+        known = sorted((figure(row), _point_label(sweep, point)) for point, row in rows if not math.isnan(figure(row)))
         if known and known[-1][0] > 0.0:
             kind: Kind = "time" if label == "p50" else "share"
             low, high = (write(value, kind, 2) for value, _ in (known[0], known[-1]))
@@ -117,7 +124,7 @@ def _worst_hit(sweep: Sweep, minority: OutlierGroup) -> str:
     return f"{WORST_HIT}: {subject(minority)}: {'; '.join(parts) or outcome(minority)}."
 
 
-def _hidden(sweep: Sweep, line: Line) -> str:
+def _hidden_misses(sweep: Sweep, line: SweepSeries) -> str:
     """Return a sentence on the suffering endpoints that miss the objective where their class as a whole meets it."""
     objective = sweep.objectives[line.source]
     if objective.metric == "latency_p99_s":  # a rare endpoint has no p99, but its share within the limit says the same
@@ -141,25 +148,27 @@ def _rows_of(point: SweepPoint) -> dict[str, Mapping[str, Estimate]]:
     return {**point.estimates, **point.endpoints}
 
 
-def _place(sweep: Sweep, point: SweepPoint) -> str:
+def _point_label(sweep: Sweep, point: SweepPoint) -> str:
     return " with ".join([*point.values, *([point.variant] if len(sweep.variants) > 1 else [])])
 
 
-def _best(sweep: Sweep) -> Iterator[str]:
-    """Of a grid of settings: the point with the best availability; of equals, with most answers, then the lowest p99.
-    It is judged on the class of traffic whose points differ most."""
+def _best_point_sentence(sweep: Sweep) -> Iterator[str]:
+    """Yield the best point of a grid of settings: by availability, then throughput, then p99.
+
+    It is judged on the traffic class whose points differ most.
+    """
     points = [point for point in sweep.points if point.estimates and not point.stopped]
     if (
         len(sweep.ranges) < 2
         or len(points) < 2
-        or any(of.key == "run.load" or "arrivals" in of.key for of in sweep.ranges)
+        or any(span.key == "run.load" or "arrivals" in span.key for span in sweep.ranges)
     ):
         return
     sources = [source for source in sweep.sources if all(source in point.estimates for point in points)]
-    ranked = {source: _ahead(points, source) for source in sources}
+    ranked = {source: _best_points(points, source) for source in sources}
     source, ahead = min(ranked.items(), key=lambda item: len(item[1]), default=("", points))
     if len(ahead) == len(points):
-        yield "No point is surely better than another."
+        yield "No point is significantly better than another."
         return
     best = ahead[0]
     values = [f"{key} {value}" for key, value in zip(_short_keys(sweep), best.values, strict=True)]
@@ -175,18 +184,22 @@ def _best(sweep: Sweep) -> Iterator[str]:
     yield f"Best{whose}: {which}, with {listed(figures)}.{ties}"
 
 
-def _ahead(points: list[SweepPoint], source: str) -> list[SweepPoint]:
-    """Those that no other is surely better than, the best first."""
+def _best_points(points: list[SweepPoint], source: str) -> list[SweepPoint]:
+    """Return the points that no other is significantly better than, the best first."""
     for metric, sign in RANKING.items():
         if not any(math.isnan(point.estimates[source].get(metric, UNKNOWN).value) for point in points):
             points = sorted(points, key=lambda point: sign * point.estimates[source][metric].value)
             best = points[0].estimates[source][metric]
-            points = [p for p in points if (of := p.estimates[source][metric]).value == best.value or _alike(of, best)]
+            points = [
+                p
+                for p in points
+                if (estimate := p.estimates[source][metric]).value == best.value or _alike(estimate, best)
+            ]
     return points
 
 
-def _change(line: Line, metric: str) -> str:
-    """`p99 falls from 545 ms to 61 ms`; of values without an order, the lowest and the highest."""
+def _trend_text(line: SweepSeries, metric: str) -> str:
+    """Return `p99 falls from 545 ms to 61 ms`; for unordered values, the lowest and the highest."""
     found, name = line.of(metric), MEASURES[metric].label
     is_infinite = metric == "latency_p99_s" and any(math.isinf(estimate.value) for estimate in found.values())
     if is_infinite and "latency_p99_ok_s" in line.estimates[0] and (successful := line.of("latency_p99_ok_s")):
@@ -199,7 +212,7 @@ def _change(line: Line, metric: str) -> str:
 
     lowest, highest = (choose(found, key=lambda value: found[value].value) for choose in (min, max))
     if math.isinf(found[lowest].value):
-        return f"{name} is infinite, since more requests failed than it leaves out"
+        return f"{name} is infinite, because too many requests failed"
     if _alike(found[lowest], found[highest]):
         level = show(lowest)
         return f"{name} stays {'' if level[0] in '<>' else 'near '}{level}"
@@ -207,13 +220,13 @@ def _change(line: Line, metric: str) -> str:
         return f"{name} from {show(lowest)} ({lowest}) to {show(highest)} ({highest})"
     first, *_, last = found
     start, end = found[first], found[last]
-    way = "rises" if end.value > start.value else "falls"
+    direction = "rises" if end.value > start.value else "falls"
     between = [
         f"{extreme} {show(value)} at {value}"
         for extreme, value in (("lowest", lowest), ("highest", highest))
         if value not in (first, last) and not _alike(found[value], start) and not _alike(found[value], end)
     ]
-    text = f"{name} {way} from {show(first)} to {show(last)}"
+    text = f"{name} {direction} from {show(first)} to {show(last)}"
     if _alike(start, end):
         text = f"{name} is near {show(first)} at both ends"
     return f"{text} ({', '.join(between)})" if between else text
@@ -225,8 +238,8 @@ def _alike(one: Estimate, other: Estimate) -> bool:
     return math.isclose(one.value, other.value, rel_tol=ALIKE)
 
 
-def _objective(line: Line, objective: Objective) -> str:
-    """Where it is met: `The objective (p99 at most 300 ms) is met from 2 to 7, and not from 8 to 10`."""
+def _objective_sentence(line: SweepSeries, objective: Objective) -> str:
+    """Return where the objective is met: `The objective (p99 at most 300 ms) is met at 2 to 7, not met at 8 to 10`."""
     limit = write(objective.limit, MEASURES[objective.metric].unit)
     goal = f"{MEASURES[objective.metric].label} at {'least' if objective.at_least else 'most'} {limit}"
     found = {value: _is_met(estimate, objective) for value, estimate in line.of(objective.metric).items()}
@@ -236,7 +249,7 @@ def _objective(line: Line, objective: Objective) -> str:
     parts = []
     for verdict, text in ((True, "met"), (False, "not met"), (None, "too close to tell")):
         spans = [
-            [value for value, _ in group] for it, group in groupby(found.items(), lambda of: of[1]) if it is verdict
+            [value for value, _ in group] for it, group in groupby(found.items(), lambda item: item[1]) if it is verdict
         ]
         if spans:
             parts.append(f"{text} at {listed([s[0] if len(s) == 1 else f'{s[0]} to {s[-1]}' for s in spans])}")
@@ -244,7 +257,7 @@ def _objective(line: Line, objective: Objective) -> str:
 
 
 def _is_met(estimate: Estimate, objective: Objective) -> bool | None:
-    """None where the interval holds the limit."""
+    """Return whether an estimate meets the objective, or None if its interval contains the limit."""
     ends = (estimate.low, estimate.high) if estimate.has_interval else (estimate.value,)
     met = {end >= objective.limit if objective.at_least else end <= objective.limit for end in ends}
     return met.pop() if len(met) == 1 else None
@@ -277,8 +290,8 @@ def sweep_grid(sweep: Sweep) -> Grid:
 
 
 def _short_keys(sweep: Sweep) -> list[str]:
-    """`instances` instead of `services.api.instances`, where that is clear; the heading has the whole keys."""
-    keys = [of.key for of in sweep.ranges]
+    """Return the last part of each swept key (`instances`), or the full keys if those would be ambiguous."""
+    keys = [span.key for span in sweep.ranges]
     short = [key.rpartition(".")[2] for key in keys]
     return short if len({*short, "variant", "source"}) == len(short) + 2 else keys
 
@@ -293,5 +306,5 @@ def _cell(figure: Callable[[Mapping[str, Estimate]], str], row: tuple[SweepPoint
 
 
 def sweep_html(sweep: Sweep) -> str:
-    """For a notebook."""
+    """Return the result of a sweep as HTML, for a notebook."""
     return f"<h4>{escape(heading(sweep))}</h4>{paragraph(sweep_sentences(sweep))}{to_html(sweep_grid(sweep))}"

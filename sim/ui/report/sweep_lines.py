@@ -1,4 +1,4 @@
-"""A metric along a range: a line for each variant and each value of the other ranges, with its intervals as a band."""
+"""The sweep plot: a metric along a range, with a line and a confidence band for each variant and other setting."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ from sim.engine.measures import MEASURES
 from sim.experiment.sweep import Sweep
 from sim.scenario.ranges import Range
 from sim.ui.report import style
-from sim.ui.report.sweep import Line, lines_of, name_of_line
+from sim.ui.report.sweep import SweepSeries, series_label, sweep_series
 
 MOST_TICKS = 12
 BESIDE = 0.08
-"""Distance between points of the same value."""
+"""Horizontal offset between points at the same categorical value."""
 TALL = 20.0
 """Ratio of the largest to the smallest time from which the axis is logarithmic."""
 
 
 @style.styled
-def along(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
-    """One picture of a metric of `Results.estimates`. Points without an interval have no band."""
-    lines = {name_of_line(sweep, line): line for line in lines_of(sweep)}
+def plot_sweep(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
+    """Plot a metric of `Results.estimates` along the swept range. Points without an interval have no band."""
+    lines = {series_label(sweep, line): line for line in sweep_series(sweep)}
     values = [estimate.value for line in lines.values() for estimate in line.of(metric).values()]
     unit = MEASURES[metric].unit_of(values)
     figure, (axes,) = style.panels(1, columns=1)
@@ -36,14 +36,14 @@ def along(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
     finite = [value for value in values if np.isfinite(value) and value > 0]
     if MEASURES[metric].unit == "time" and finite and max(finite) > TALL * min(finite):
         axes.set_yscale("log")
-    _name_values(axes, next(iter(lines.values())).along)
+    _label_x_axis(axes, next(iter(lines.values())).along)
     axes.set_ylabel(", ".join(filter(None, [MEASURES[metric].label, unit.symbol.replace("/s", "per second")])))
     style.heading(figure, f"{MEASURES[metric].label}: {sweep.title}", list(lines))
     return figure
 
 
-def _name_values(axes: Axes, range_: Range) -> None:
-    """As they were given, as many as there is room for."""
+def _label_x_axis(axes: Axes, range_: Range) -> None:
+    """Label the x axis with the swept values as they were written, as many as fit."""
     if range_.logarithmic:
         axes.set_xscale("log")
         axes.xaxis.set_minor_locator(NullLocator())
@@ -54,19 +54,21 @@ def _name_values(axes: Axes, range_: Range) -> None:
         axes.set_xlim(-0.5, len(range_.values) - 0.5)
 
 
-def _draw(axes: Axes, line: Line, metric: str, scale: float, look: dict[str, Any], beside: float) -> None:
-    """Points without an order stand side by side."""
+def _draw(axes: Axes, line: SweepSeries, metric: str, scale: float, look: dict[str, Any], beside: float) -> None:
+    """Draw one series: as a line with a band for numeric values, and as error bars otherwise."""
     found = line.of(metric)
     axis = line.along
     x = np.array([axis.numbers[axis.values.index(v)] if axis.numbers else axis.values.index(v) for v in found])
-    value, low, high = (np.array([getattr(e, of) for e in found.values()]) / scale for of in ("value", "low", "high"))
+    value, low, high = (
+        np.array([getattr(e, field) for e in found.values()]) / scale for field in ("value", "low", "high")
+    )
     if axis.numbers:
         axes.plot(x, value, marker="o", markersize=3, **look)
         axes.fill_between(x, low, high, color=look["color"], alpha=0.18, linewidth=0)
     else:
-        axes.errorbar(x + beside, value, _reach(value, low, high), fmt="o", color=look["color"], capsize=3)
+        axes.errorbar(x + beside, value, _error_bars(value, low, high), fmt="o", color=look["color"], capsize=3)
 
 
-def _reach(value: np.ndarray, low: np.ndarray, high: np.ndarray) -> Sequence[np.ndarray]:
-    """Down and up from the value; none where there is no interval."""
+def _error_bars(value: np.ndarray, low: np.ndarray, high: np.ndarray) -> Sequence[np.ndarray]:
+    """Return the lower and upper lengths of error bars; 0 where an interval is missing."""
     return np.nan_to_num(value - low), np.nan_to_num(high - value)

@@ -1,4 +1,4 @@
-"""Who called whom in the runs of a variant, with the culprit marked: the page's first view as a figure."""
+"""The call-graph plot of a variant's runs, with the culprit highlighted, as in the page's first view."""
 
 from __future__ import annotations
 
@@ -23,9 +23,13 @@ from sim.ui.report.topology import Drawing
 
 @style.styled
 def system(results: Results, variant: str | None = None, unfold: Sequence[str] = ()) -> style.Picture:
-    """Boxes and arrows of a variant, by default the first, with the attempts a second of its whole runs. The culprit
-    has a thick frame, and thick arrows lead to it. A large system is folded, except for that way and the
-    services in `unfold`. Services without calls are left out. Raises: DsimError for a name that is none."""
+    """Plot the services and calls of a variant (by default the first), with the simulated attempts per second.
+
+    The culprit has a thick frame, and thick arrows lead to it. In a large system, groups are collapsed except for that
+    path and the services in `unfold`. Services without calls are omitted.
+
+    Raises: DsimError for an unknown name.
+    """
     variant = results.variants[0] if variant is None else variant
     runs = results.of(variant)
     outline, cause = results.models[variant], cause_of(results.models[variant], runs, queues(results, variant))
@@ -44,7 +48,8 @@ def system(results: Results, variant: str | None = None, unfold: Sequence[str] =
 
 
 def _keys(chain: Sequence[str], boxes: dict[str, Box]) -> list[str]:
-    """A chain begins at a source, which may have the name of a service, or at a queue."""
+    """Return the box keys of a cause's path. It starts at a queue, or at a traffic class that may share a service's
+    name."""
     first = [source_key(name) for name in chain[:1] if source_key(name) in boxes]
     return first + [service_key(name) for name in chain[len(first) :]]
 
@@ -61,7 +66,7 @@ def _boxes(outline: Outline, cause: Cause | None) -> dict[str, Box]:
     boxes = {source_key(source.name): Box(source.name, ()) for source in outline.sources}
     for service in outline.services:
         count = len(service.instances)
-        box = Box(service.name, (f"{count:,} instance{'s' * (count != 1)}",))
+        box = Box(service.name, (f"{count:,} instance{'' if count == 1 else 's'}",))
         if cause and service.name in cause.culprits:
             box = replace(box, blame="cause" if cause.is_trouble else "slowest")
         boxes[service_key(service.name)] = box

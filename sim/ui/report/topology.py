@@ -1,6 +1,6 @@
-"""The picture of an architecture: sources at the left, services in layers by depth of calls, shared nodes below.
+"""The architecture plot: traffic classes on the left, services in layers by call depth, and shared nodes below.
 
-Rates, utilizations and the bottleneck are those of `sim.scenario.analysis.explain`; nothing is simulated.
+Rates, utilizations and the bottleneck come from `sim.scenario.analysis.explain`; nothing is simulated.
 """
 
 from __future__ import annotations
@@ -34,10 +34,10 @@ FOOTER_LINE_IN, FOOTER_LINES = 0.17, 3
 BAR_IN, BAR_LINES = 0.055, 1.3
 LEAST_WIDTH_IN = 7.5
 MOST_UNFOLDED = 3
-"""Of many services that are full at the same load."""
+"""Maximum number of services that stay expanded, if many saturate at the same load."""
 BAND, LINE = "#F1F3F4", "#9AA0A6"
 LABEL_PLACES = (0.5, 0.38, 0.62, 0.28, 0.72)
-"""Where on the last stretch of an arrow its label may stand, the preferred place first."""
+"""Candidate positions for a label on the last segment of an arrow, the preferred one first."""
 
 
 def box_height_in(box: Box) -> float:
@@ -47,8 +47,11 @@ def box_height_in(box: Box) -> float:
 
 @style.styled
 def topology(model: Model) -> style.Picture:
-    """Draw a model's sources, services, calls and nodes. Bars are utilizations at the declared load; what saturates first
-    is vermillion, what a fault takes down is crossed. A large system is folded, except for the way to that."""
+    """Plot a model's traffic classes, services, calls and nodes, with bars for utilization at the declared load.
+
+    The resource that saturates first is vermillion, and targets of faults are marked with a cross. In a large system,
+    groups are collapsed except for the path to the bottleneck.
+    """
     found = explain(model)
     boxes = boxes_of(model, found)
     full = [key for key, box in boxes.items() if box.is_full][:MOST_UNFOLDED]
@@ -61,8 +64,10 @@ def topology(model: Model) -> style.Picture:
 
 
 class Drawing:
-    """A graph of boxes above rows of cells. Coordinates are inches from the lower left corner. Edges carry
-    `rate_per_s`, and `is_chain` on the way to a culprit."""
+    """A call graph of boxes above rows of node boxes. Coordinates are in inches from the lower left corner.
+
+    Edges have the attribute `rate_per_s`, and `is_chain` if they are on the path to a culprit.
+    """
 
     def __init__(self, boxes: Mapping[str, Box], graph: nx.DiGraph, cells: Sequence[Box] = ()) -> None:
         roots = frozenset(key for key, box in boxes.items() if key == source_key(box.name))
@@ -81,7 +86,7 @@ class Drawing:
         self.middle = self.height - HEADER_IN - max([*tops, *lanes])
         self.sheet = Sheet(0.0, 0.0, self.width, self.height)
         self.taken: list[tuple[float, float, float]] = []
-        """Centres and widths of the labels that stand already."""
+        """The centres and widths of the labels drawn so far."""
 
     def draw(self) -> None:
         ports = self._ports()
@@ -97,19 +102,19 @@ class Drawing:
 
     def title(self, text: str, below: str) -> None:
         room = self.width - 2.0 * MARGIN_IN
-        title = _short(text, room, LARGE, "bold")
+        title = _truncate(text, room, LARGE, "bold")
         self.sheet.text(MARGIN_IN, self.height - 0.24, title, LARGE, weight="bold", color="black")
         self.sheet.text(MARGIN_IN, self.height - 0.45, below)
 
     def footnote(self, text: str) -> None:
-        letters = int((self.width - 2.0 * MARGIN_IN) * len(text) / max(_width_in(text, NORMAL), 1e-9))
-        for number, line in enumerate(textwrap.wrap(text, max(letters - 3, 20))[:FOOTER_LINES]):
+        chars = int((self.width - 2.0 * MARGIN_IN) * len(text) / max(_width_in(text, NORMAL), 1e-9))
+        for number, line in enumerate(textwrap.wrap(text, max(chars - 3, 20))[:FOOTER_LINES]):
             self.sheet.text(MARGIN_IN, self.foot - 0.12 - number * FOOTER_LINE_IN, line, NORMAL, color=style.BLACK)
 
     # Boxes
 
     def _box(self, box: Box, left: float, y: float, width: float, *, round_: bool = False) -> None:
-        """A box whose middle is at height y."""
+        """Draw a box, vertically centred on y."""
         height = box_height_in(box)
         look = {"edgecolor": style.VERMILLION, "linewidth": 1.8} if box.is_full else {"edgecolor": LINE}
         if box.blame:
@@ -118,12 +123,12 @@ class Drawing:
             self.sheet.box(left + 0.05, y - 0.05, width, height, 0.05, **look)
         self.sheet.box(left, y, width, height, 0.16 if round_ else 0.05, **look)
         at, line = y + height / 2.0 - PADDING_IN - LINE_IN / 2.0, left + 0.1
-        name = _short(box.name, width - 0.2, NORMAL, "bold")
+        name = _truncate(box.name, width - 0.2, NORMAL, "bold")
         self.sheet.text(line, at, name, NORMAL, weight="bold", color=style.BLACK)
         broken = [(f"✕ {text}", style.VERMILLION) for text in box.broken]
         for text, colour in (*((text, style.GREY) for text in box.lines), *broken):
             at -= LINE_IN
-            self.sheet.text(line, at, _short(text, width - 0.2), color=colour)
+            self.sheet.text(line, at, _truncate(text, width - 0.2), color=colour)
         if box.blame:
             self.sheet.text(line, at - LINE_IN, box.blame, NORMAL, weight="bold", color=style.VERMILLION)
         if box.bar is not None:
@@ -133,9 +138,9 @@ class Drawing:
         assert box.bar is not None
         busy = box.bar.utilization
         colour = style.VERMILLION if box.is_full else style.BLUE
-        what = words.capacity(box.bar.kind, box.bar.name)
-        text = f"{what} {words.percentage(busy)}" + (", full first" if box.is_full else "")
-        self.sheet.text(left, y, _short(text, width), color=colour)
+        resource = words.capacity(box.bar.kind, box.bar.name)
+        text = f"{resource} {words.percentage(busy)}" + (", saturates first" if box.is_full else "")
+        self.sheet.text(left, y, _truncate(text, width), color=colour)
         low = y - LINE_IN / 2.0 - BAR_IN / 2.0
         self.sheet.band(left, low, width, BAR_IN, style.PALE, LABELS)
         share = min(busy, 1.0) if math.isfinite(busy) else 1.0
@@ -144,7 +149,7 @@ class Drawing:
     # Nodes
 
     def _bands(self) -> Iterator[tuple[list[tuple[str, list[Box]]], float]]:
-        """Rows of zones with their cells, and the height of each row."""
+        """Yield the rows of zones with their node boxes, and the height of each row."""
         room = self.width - 2.0 * MARGIN_IN
         most = max(1, int((room - CELL_GAP_IN) / (CELL_IN + CELL_GAP_IN)))
         row: list[tuple[str, list[Box]]] = []
@@ -182,7 +187,7 @@ class Drawing:
     # Arrows
 
     def _arrow(self, a: str, b: str, ports: Point) -> None:
-        """Through the lanes of the layers between, as a smooth line."""
+        """Draw a smooth arrow through the lanes of the intermediate layers."""
         layer_a, layer_b = self.layout.layer[a], self.layout.layer[b]
         out = self._left(layer_a) + (SOURCE_IN if layer_a == 0 else BOX_IN)
         start, corners = (out, ports[0]), []
@@ -203,7 +208,7 @@ class Drawing:
         self._label(points[-2], points[-1], rate)
 
     def _arrow_back(self, a: str, b: str) -> None:
-        """From below a box to below an earlier one, dashed."""
+        """Draw a dashed arrow from below a box back to below an earlier one."""
         (x0, y0), (x1, y1) = (self._below(key, share) for key, share in ((a, 0.6), (b, 0.4)))
         low = min(y0, y1) - ROW_GAP_IN * 1.1
         path = Path([(x0, y0), (x0, low), (x1, low), (x1, y1)], [Path.MOVETO, *[Path.CURVE4] * 3])
@@ -224,7 +229,7 @@ class Drawing:
         self.sheet.axes.add_patch(arrow)
 
     def _label(self, before: Point, after: Point, rate: float) -> None:
-        """The rate on an arrow, where it covers no other label."""
+        """Draw the rate on an arrow, at a position that overlaps no other label."""
         text = "?" if math.isnan(rate) else words.rate(rate)
         width = _width_in(text, SMALL) + 0.06
         spots = [_on_curve(before, after, share) for share in LABEL_PLACES]
@@ -234,7 +239,7 @@ class Drawing:
         self.sheet.text(x, y, text, ha="center", bbox={"facecolor": "white", "edgecolor": "none", "pad": 0.8})
 
     def _ports(self) -> dict[tuple[str, str], Point]:
-        """Heights at which each arrow leaves and arrives: spread over the sides of its boxes, without crossings."""
+        """Return the heights at which each arrow leaves and arrives, spread over its boxes' sides without crossings."""
         leaving: dict[tuple[str, str], float] = {}
         arriving: dict[tuple[str, str], float] = {}
         forward = [edge for edge in self.graph.edges if edge not in self.layout.back]
@@ -265,15 +270,15 @@ class Drawing:
 
 
 def _width_in(text: str, size: float, weight: str = "normal") -> float:
-    """Of a line of text."""
+    """Return the width of a line of text, in inches."""
     width, _, _ = text_to_path.get_text_width_height_descent(
         text, FontProperties(size=size, weight=weight), ismath=False
     )
     return float(width) / 72.0
 
 
-def _short(text: str, width: float, size: float = SMALL, weight: str = "normal") -> str:
-    """The text, cut where it would be too long."""
+def _truncate(text: str, width: float, size: float = SMALL, weight: str = "normal") -> str:
+    """Return the text, truncated with an ellipsis if it is wider than `width` inches."""
     if _width_in(text, size, weight) <= width:
         return text
     fits = next(n for n in range(len(text) - 1, -1, -1) if _width_in(text[:n] + "…", size, weight) <= width)
@@ -285,7 +290,7 @@ def _zone_width(cells: Sequence[Box]) -> float:
 
 
 def _on_curve(before: Point, after: Point, t: float) -> Point:
-    """On the curve that leaves and arrives level."""
+    """Return the point at parameter t on a curve that starts and ends horizontally."""
     bend = 3.0 * t**2 - 2.0 * t**3
     half = (before[0] + after[0]) / 2.0
     x = (1 - t) ** 3 * before[0] + 3 * (1 - t) * t * half + t**3 * after[0]

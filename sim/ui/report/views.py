@@ -1,4 +1,4 @@
-"""What clients' views said against what was up: a lane an instance, the truth above, what was believed below."""
+"""The service-discovery plot: one lane per instance, with its true state above and the clients' views below."""
 
 from __future__ import annotations
 
@@ -16,16 +16,16 @@ from sim.experiment import Results
 from sim.experiment.coordination import outages
 from sim.experiment.registry import has_discovery, journal_of, journals_of
 from sim.ui.report import style
-from sim.ui.report.lanes import TRUTHS, UNWRITABLE, draw_spans, open_lanes, truths_seen
+from sim.ui.report.lanes import STATE_COLOURS, UNWRITABLE, draw_spans, open_lanes, state_legend
 
 LISTED, STALE, MISSING = "#9AA5B1", "#9C2F00", style.PURPLE
 LANES_SHOWN = 24
 TRUTH_TOP, TRUTH_BOTTOM, BELIEF_BOTTOM = 0.42, 0.26, -0.42
-"""Of a lane, in units of lanes above its middle: the truth's strip, and the room below it for what was believed."""
+"""Heights within a lane, in lanes above its middle: the strip of the true state, and the bottom of the views' area."""
 
 
 @dataclass(frozen=True, slots=True)
-class Belief:
+class ListedShare:
     """The share of clients that list an instance: `share[i]` from `edges_s[i]` to `edges_s[i + 1]`."""
 
     edges_s: np.ndarray
@@ -41,24 +41,27 @@ def views(
     from_s: float = 0.0,
     until_s: float | None = None,
 ) -> style.Picture:
-    """Of one service in one replication of one variant. Each lane: above, what the instance was; below, as high as the
-    share of clients whose view listed it, coloured where that was wrong. Triangles: what the registry decided."""
+    """Plot what clients knew about the instances of one service, in one replication of one variant.
+
+    Each lane shows an instance's true state above, and below it the share of clients that listed it, coloured where
+    they were wrong. Triangles mark the registry's decisions.
+    """
     variant = results.variants[0] if variant is None else variant
     journal = journal_of(results, variant, replication)
-    service = _service(journal, service)
+    service = _select_service(journal, service)
     end_s = journal.end_s if until_s is None else min(until_s, journal.end_s)
     if not from_s < end_s:
-        raise DsimError(f"from_s: got {from_s!r}; must be below {end_s:.6g}, where the picture ends")
+        raise DsimError(f"from_s: got {from_s!r}; must be below {end_s:.6g}, where the plot ends")
     lanes, hidden = _lanes(journal, service)
     figure, axes = open_lanes(lanes, journal, from_s, end_s)
     for row, instance in enumerate(lanes):
         _draw_truth(axes, row, journal.fate(instance), journal.end_s)
-        _draw_belief(axes, row, journal, service, instance)
+        _draw_views(axes, row, journal, service, instance)
         _draw_decisions(axes, row, journal, instance)
     title = style.title_of(results, variant, f"who is up, and what clients of {service} believe")
     style.legend(figure, title, _handles(journal, lanes))
     clients = sum(view.service == service for view in journal.views)
-    left_out = f" {hidden} instances that nothing happened to are left out." if hidden else ""
+    left_out = f" {hidden} unaffected instances are omitted." if hidden else ""
     style.footnote(
         figure,
         f"Replication {replication}. Thin: the truth. Thick: how many of {clients} clients list it.{left_out}",
@@ -67,14 +70,14 @@ def views(
 
 
 def variants_with_views(results: Results) -> list[str]:
-    """All in which somebody calls a service; none where no registry told anybody anything."""
+    """Return the variants whose clients have views of a service; empty without service discovery."""
     if not has_discovery(results):
         return []
     return [variant for variant in results.variants if journals_of(results, variant)[0].views]
 
 
-def belief(journal: Journal, service: str, instance: str) -> Belief:
-    """Of the clients that are up."""
+def listed_share(journal: Journal, service: str, instance: str) -> ListedShare:
+    """Return the share of running clients that list an instance, over time."""
     listed, up = [], []
     for view in journal.views:
         if view.service == service:
@@ -82,18 +85,18 @@ def belief(journal: Journal, service: str, instance: str) -> Belief:
             up += is_up
             listed += common(view.listed(instance, journal.end_s), is_up)
     edges_s = np.unique(np.array([0.0, journal.end_s, *(edge for span in (*listed, *up) for edge in span)]))
-    counts = [_open(spans, edges_s[:-1]) for spans in (listed, up)]
-    return Belief(edges_s, np.divide(counts[0], counts[1], out=np.zeros(len(edges_s) - 1), where=counts[1] > 0))
+    counts = [_count_open(spans, edges_s[:-1]) for spans in (listed, up)]
+    return ListedShare(edges_s, np.divide(counts[0], counts[1], out=np.zeros(len(edges_s) - 1), where=counts[1] > 0))
 
 
-def _open(spans: Sequence[Span], at_s: np.ndarray) -> np.ndarray:
-    """How many of the spans are open at each time."""
+def _count_open(spans: Sequence[Span], at_s: np.ndarray) -> np.ndarray:
+    """Return the number of spans that contain each of the times."""
     starts, ends = (np.sort(np.array([span[side] for span in spans])) for side in (0, 1))
     return np.searchsorted(starts, at_s, side="right") - np.searchsorted(ends, at_s, side="right")
 
 
-def _service(journal: Journal, service: str | None) -> str:
-    """The one asked for, or that with the most views."""
+def _select_service(journal: Journal, service: str | None) -> str:
+    """Return the requested service, or by default the one with the most views. Raises: DsimError."""
     counts = {name: sum(view.service == name for view in journal.views) for name in journal.instances}
     if not counts:
         raise DsimError("no client looks up a service in a registry here; add registry: dns, or another one")
@@ -103,34 +106,34 @@ def _service(journal: Journal, service: str | None) -> str:
 
 
 def _lanes(journal: Journal, service: str) -> tuple[list[str], int]:
-    """All instances, or where they are many those that something happened to; and how many are left out."""
+    """Return the instances to draw and the number omitted. If there are many, only affected ones are drawn."""
     instances = list(journal.instances[service])
     if len(instances) <= LANES_SHOWN:
         return instances, 0
-    struck = {line.subject for line in journal.lines if line.time_s > 0.0 and line.component != "limits"}
-    struck |= {instance for view in journal.views for instance in view.absent}
-    chosen = [instance for instance in instances if instance in struck][:LANES_SHOWN]
+    affected = {line.subject for line in journal.lines if line.time_s > 0.0 and line.component != "limits"}
+    affected |= {instance for view in journal.views for instance in view.absent}
+    chosen = [instance for instance in instances if instance in affected][:LANES_SHOWN]
     return chosen or instances[:LANES_SHOWN], len(instances) - len(chosen or instances[:LANES_SHOWN])
 
 
-def _draw_truth(axes: Axes, row: int, fate: Fate, end_s: float) -> None:
+def _draw_truth(axes: Axes, row: int, history: Fate, end_s: float) -> None:
     for kind, spans in {
         "up": [(0.0, end_s)],
-        "stopping": fate.stopping,
-        "paused": fate.paused,
-        "down": fate.down,
+        "stopping": history.stopping,
+        "paused": history.paused,
+        "down": history.down,
     }.items():
-        draw_spans(axes, row - TRUTH_TOP, TRUTH_TOP - TRUTH_BOTTOM, spans, TRUTHS[kind])
+        draw_spans(axes, row - TRUTH_TOP, TRUTH_TOP - TRUTH_BOTTOM, spans, STATE_COLOURS[kind])
 
 
-def _draw_belief(axes: Axes, row: int, journal: Journal, service: str, instance: str) -> None:
-    """Grey where it agrees with the truth; what is listed and down, or live and not listed, in colour."""
-    fate, seen = journal.fate(instance), belief(journal, service, instance)
+def _draw_views(axes: Axes, row: int, journal: Journal, service: str, instance: str) -> None:
+    """Draw the clients' views: grey where correct, coloured where a dead instance is listed or a live one is not."""
+    history, seen = journal.fate(instance), listed_share(journal, service, instance)
     bottom, room = row - BELIEF_BOTTOM, TRUTH_BOTTOM - BELIEF_BOTTOM - 0.06
-    cuts = np.unique([*seen.edges_s, *(edge for span in fate.down for edge in span)])
+    cuts = np.unique([*seen.edges_s, *(edge for span in history.down for edge in span)])
     share = seen.share[np.clip(np.searchsorted(seen.edges_s, cuts[:-1], side="right") - 1, 0, len(seen.share) - 1)]
-    down = np.array([any(start <= at < end for start, end in fate.down) for at in cuts[:-1]])
-    live = np.array([fate.is_live(at) for at in cuts[:-1]])
+    down = np.array([any(start <= at < end for start, end in history.down) for at in cuts[:-1]])
+    live = np.array([history.is_live(at) for at in cuts[:-1]])
     for colour, low, high in (
         (LISTED, np.zeros_like(share), np.where(down, 0.0, share)),
         (STALE, np.zeros_like(share), np.where(down, share, 0.0)),
@@ -140,23 +143,23 @@ def _draw_belief(axes: Axes, row: int, journal: Journal, service: str, instance:
 
 
 DECISIONS = {"v": ("registry removes it", OUT), "^": ("registry adds it", IN)}
-"""By marker: what a registry decided, and its words for it."""
+"""For each marker, its legend label and the journal events that it stands for."""
 
 
 def _draw_decisions(axes: Axes, row: int, journal: Journal, instance: str) -> None:
     for marker, (_, words) in DECISIONS.items():
-        at_s = [line.time_s for line in _decided(journal, words) if line.subject == instance]
+        at_s = [line.time_s for line in _decision_entries(journal, words) if line.subject == instance]
         height = row - (TRUTH_TOP + TRUTH_BOTTOM) / 2
         axes.plot(at_s, [height] * len(at_s), marker, color=style.BLACK, markersize=5, zorder=3)
 
 
-def _decided(journal: Journal, words: Sequence[str]) -> list[Line]:
-    """After time 0."""
+def _decision_entries(journal: Journal, words: Sequence[str]) -> list[Line]:
+    """Return the registries' journal entries with these events, after time 0."""
     return [line for line in journal.of_registries() if line.event in words and line.time_s > 0.0]
 
 
 def _handles(journal: Journal, lanes: Sequence[str]) -> list[object]:
-    colours = {"up": TRUTHS["up"], **truths_seen(journal, lanes), "listed": LISTED}
+    colours = {"up": STATE_COLOURS["up"], **state_legend(journal, lanes), "listed": LISTED}
     if "down" in colours:
         colours["listed, though down"] = STALE
     colours["not listed, though up"] = MISSING
@@ -165,5 +168,5 @@ def _handles(journal: Journal, lanes: Sequence[str]) -> list[object]:
     return style.patches(colours) + [
         Line2D([], [], marker=marker, linestyle="", color=style.BLACK, markersize=5, label=label)
         for marker, (label, words) in DECISIONS.items()
-        if _decided(journal, words)
+        if _decision_entries(journal, words)
     ]

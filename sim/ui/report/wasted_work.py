@@ -1,4 +1,4 @@
-"""Wasted work: what services finished for callers that did not wait for it any more, or could not be told."""
+"""Wasted work: requests that a service finished although their callers had given up or could not be reached."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from sim.experiment import Results
 
 FINISHED = ("ok", "error")
 LEAST_SHARE = 0.001
-"""Shares below this are not told."""
+"""Smaller shares of wasted work are not reported."""
 
 
-def unheard(run: Run, service: str) -> tuple[int, int]:
-    """Of the requests that a service finished in the whole run: those whose answer no caller took, and all.
+def wasted_requests(run: Run, service: str) -> tuple[int, int]:
+    """Return how many requests a service finished without a caller receiving the response, and how many in all.
 
-    Answers that were on their way when the run ended count as taken, so the first is never too large.
+    Responses in flight at the end of the run count as received, so the first number is a lower bound.
     """
     finished = taken = 0
     for scope in run.scopes:
@@ -26,13 +26,13 @@ def unheard(run: Run, service: str) -> tuple[int, int]:
     return max(0, finished - taken), finished
 
 
-def unheard_sentences(results: Results) -> list[str]:
-    """One sentence a service, with the variants in which it was more than one request in a thousand."""
+def wasted_work_sentences(results: Results) -> list[str]:
+    """Return one sentence per service, naming the variants in which at least 0.1 % of its work was wasted."""
     by_service: dict[str, list[str]] = {}
     for variant, model in results.models.items():
         for service in model.services:
-            counts = [unheard(run, service.name) for run in results.of(variant)]
-            share = Shares([nobodys for nobodys, _ in counts], [finished for _, finished in counts]).estimate()
+            counts = [wasted_requests(run, service.name) for run in results.of(variant)]
+            share = Shares([wasted for wasted, _ in counts], [finished for _, finished in counts]).estimate()
             if share.value >= LEAST_SHARE:
                 where = f" in {variant}" if len(results.variants) > 1 else ""
                 by_service.setdefault(service.name, []).append(f"{measured(share, 'share')}{where}")

@@ -45,7 +45,7 @@ def test_a_finding_has_its_line_its_proof_and_commands_that_show_it() -> None:
     result = dsim("my shop.yaml", "--seed", "5", "--set", "services.web.cpu=6ms", "--full")
     assert result.exit_code == 1
     assert "1.  web has only one instance\n    my shop.yaml:1: " in result.stdout
-    see, cure = (result.stdout.split(label)[1].splitlines()[0] for label in ("See it:", "Cure it: add"))
+    see, cure = (result.stdout.split(label)[1].splitlines()[0] for label in ("See it:", "Fix it:  add"))
     assert "--seed 5" in see and "services.web.cpu=6ms" in see
     assert f"availability {100 * shown(see, 'availability'):.1f} %" in result.stdout
     assert shown(see, "availability") < 0.8 and shown(see + cure, "availability") > 0.999

@@ -8,15 +8,15 @@ from dataclasses import replace
 import sim
 from sim.engine import simulate
 from sim.scenario import Scenario
-from sim.ui.page.view_data import Seen
+from sim.ui.page.view_data import SimulatedState
 
 WINDOWS = 50
 
 
-def seen(of: str | Scenario, variant: str, changes: Mapping[str, str], replications: int = 1) -> Seen:
+def seen(of: str | Scenario, variant: str, changes: Mapping[str, str], replications: int = 1) -> SimulatedState:
     """A scenario of the gallery, or one that was made here; its runs have so many windows."""
     scenario = sim.load(of, changes) if isinstance(of, str) else of.changed(changes)
     model = scenario.resolve(variant)
     model = replace(model, run=replace(model.run, window_s=model.run.duration_s / WINDOWS))
     state = {"variant": variant, "set": dict(changes), "acts": []}
-    return Seen(state, model, [simulate(model, number) for number in range(replications)], [])
+    return SimulatedState(state, model, [simulate(model, number) for number in range(replications)], [])

@@ -10,7 +10,7 @@ import pytest
 
 import sim
 from sim.core.statistics.paired import sign_test
-from sim.ui.page.view_data import Seen, point
+from sim.ui.page.view_data import SimulatedState, state_json
 from tests.ui.page.seen import seen
 
 API = """
@@ -23,12 +23,12 @@ SLOW = {"services.api.cpu": "exponential(9ms)"}
 STORM = {"run.duration": "110s"}
 
 
-def made(changes: dict[str, str], replications: int = 3, text: str = API) -> Seen:
+def made(changes: dict[str, str], replications: int = 3, text: str = API) -> SimulatedState:
     return seen(sim.load_text(dedent(text), "api"), "baseline", changes, replications)
 
 
 def answered(changes: dict[str, str], text: str = API) -> dict[str, Any]:
-    answer: dict[str, Any] = point(made(changes, text=text), None, None, None, 3)["answer"]
+    answer: dict[str, Any] = state_json(made(changes, text=text), None, None, None, 3)["answer"]
     return answer
 
 
@@ -64,7 +64,7 @@ def test_the_class_that_fares_much_worse_is_named() -> None:
 
 def test_no_mean_where_fates_differ() -> None:
     now, before = (seen("retry-storm", variant, STORM, 5) for variant in ("four_tries", "one_try"))
-    found = point(now, before, None, None, 12)
+    found = state_json(now, before, None, None, 12)
     stuck = [square["replication"] for square in found["squares"] if "never recovers" in square["text"]]
     assert 0 < len(stuck) < 5
     assert found["answer"]["text"] == f"In {len(stuck)} of 5 runs it never recovers"
@@ -87,12 +87,12 @@ def test_no_mean_where_fates_differ() -> None:
 )
 def test_a_change_is_judged(before: dict[str, str], now: dict[str, str], verdict: str, text: str) -> None:
     states = made(before, 4), made(now, 4)
-    found = point(states[1], states[0], states[0], None, 4)
+    found = state_json(states[1], states[0], states[0], None, 4)
     assert found["changed"]["verdict"] == verdict
     assert text in found["changed"]["text"]
     assert found["against_file"]["text"] == found["changed"]["text"].replace("as before", "as in the file")
-    first = Seen(states[1].state, states[1].model, states[1].runs[:1], [])
-    assert point(first, states[0], None, None, 4)["changed"]["verdict"] == "first look"
+    first = SimulatedState(states[1].state, states[1].model, states[1].runs[:1], [])
+    assert state_json(first, states[0], None, None, 4)["changed"]["verdict"] == "first look"
 
 
 def test_all_runs_may_fare_worse_though_few_never_recover() -> None:
@@ -100,7 +100,7 @@ def test_all_runs_may_fare_worse_though_few_never_recover() -> None:
     busy = {"services.api.concurrency": "{threads: {workers: 1}}", "services.api.cpu": "exponential(8ms)"}
     busy |= {"traffic.users.arrivals": "poisson(121/s)", "run.duration": "60s", "run.warmup": "10s", "run.seed": "1"}
     now, before = made(busy, 6), made(busy | {"services.api.cpu": "exponential(4ms)"}, 6)
-    found = point(now, before, None, None, 6)["changed"]
+    found = state_json(now, before, None, None, 6)["changed"]
     assert re.fullmatch(r"[1-4] of 6 runs never recover, 0 before", found["text"])
     assert (found["verdict"], found["interval"]) == ("worse", "fewer answered in time in each of 6 runs")
 
@@ -113,12 +113,12 @@ def test_runs_that_stopped_are_not_compared_by_their_numbers() -> None:
         (well, stopped, "better"),
         (stopped, stopped, "not sure yet"),
     ):
-        assert point(now, before, None, None, 2)["changed"]["verdict"] == verdict
+        assert state_json(now, before, None, None, 2)["changed"]["verdict"] == verdict
 
 
 def test_states_without_common_traffic_are_not_compared() -> None:
     other = made({}, 2, API.replace("users", "robots"))
-    found = point(made({}, 2), other, None, None, 2)["changed"]
+    found = state_json(made({}, 2), other, None, None, 2)["changed"]
     assert (found["verdict"], found["text"]) == ("not sure yet", "The two have no traffic in common")
 
 
@@ -140,20 +140,20 @@ def test_what_else_a_change_costs_or_saves(
     name: str, variants: tuple[str, str], changes: dict[str, str], cost: str
 ) -> None:
     before, now = (seen(name, variant, changes) for variant in variants)
-    assert re.fullmatch(cost, point(now, before, None, None, 3)["changed"]["interval"])
+    assert re.fullmatch(cost, state_json(now, before, None, None, 3)["changed"]["interval"])
 
 
 def test_a_rule_that_holds_again_is_told() -> None:
     before, now = made({}, 2), made(SLOW, 2)
     before.runs[1].violations.append("fencing: a stale write is accepted")
-    interval = point(now, before, None, None, 2)["changed"]["interval"]
+    interval = state_json(now, before, None, None, 2)["changed"]["interval"]
     assert interval.endswith("; a rule broken 0 times instead of 1")
 
 
 def test_what_got_worse_is_told_beside_what_got_better() -> None:
     usual = {"services.api.cores": "8", "traffic.users.slo": "null", "run.duration": "60s"}
     before, now = made({**usual, "services.api.fail": "0.5%"}), made({**usual, "services.api.cpu": "exponential(20ms)"})
-    found = point(now, before, None, None, 3)["changed"]
+    found = state_json(now, before, None, None, 3)["changed"]
     assert found["verdict"] == "better"
     assert re.fullmatch(r"100 % answered instead of .+ %, but p99 \S+ ms instead of \S+ ms", found["text"])
 
@@ -168,6 +168,6 @@ traffic: {sensors: {to: stream.readings, arrivals: {spike: {base: 200/s, peak: 5
 variants: {three: {}, six: {services: {processor: {instances: 6}}}}
 """
     before, now = (seen(sim.load_text(text, "stream.yaml"), variant, {}, 3) for variant in ("three", "six"))
-    found = point(now, before, None, None, 3)["changed"]
+    found = state_json(now, before, None, None, 3)["changed"]
     assert found["verdict"] == "better"
     assert re.fullmatch(r"p99 \S+ ms until all work is done instead of \S+ s", found["text"])

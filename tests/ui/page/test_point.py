@@ -13,7 +13,7 @@ from sim.engine.observed.series import Block, Series
 from sim.ui.page.incidents import Outages
 from sim.ui.page.structure import Cell
 from sim.ui.page.time_series import cell_series, traffic_series
-from sim.ui.page.view_data import Seen, growing, point
+from sim.ui.page.view_data import SimulatedState, partial_run_json, state_json
 from tests.ui.page.seen import WINDOWS, seen
 
 SHORT = {
@@ -27,7 +27,7 @@ SHORT = {
 
 
 @cache
-def short(name: str, variant: str) -> Seen:
+def short(name: str, variant: str) -> SimulatedState:
     return seen(name, variant, SHORT[name])
 
 
@@ -44,7 +44,7 @@ def short(name: str, variant: str) -> Seen:
 )
 def test_shapes(name: str, variant: str) -> None:
     of = short(name, variant)
-    found = point(of, None, None, None, 10)
+    found = state_json(of, None, None, None, 10)
     json.dumps(found, allow_nan=False)
     windows = len(found["course"]["starts_s"])
     assert windows == WINDOWS
@@ -82,7 +82,7 @@ def test_a_single_request_is_its_own_median() -> None:
 def test_cells_hold_what_the_gauges_say() -> None:
     of = short("quickstart", "microservices")
     run, model = of.runs[0], of.model
-    found = point(of, None, None, None, 1)["cells"]
+    found = state_json(of, None, None, None, 1)["cells"]
     first = round(model.run.warmup_s / model.run.window_s)
     gauges = {gauge.name: gauge for gauge in run.gauges if gauge.kind == "instance"}
     for cell, present, busy in zip(of.system.cells, found["present"], found["busy"], strict=True):
@@ -104,12 +104,12 @@ def test_instances_that_are_off_are_not_idle() -> None:
 
 def test_what_is_down_is_told_apart_from_what_is_off() -> None:
     of = short("quickstart", "microservices")
-    found = point(of, None, None, None, 1)
+    found = state_json(of, None, None, None, 1)
     names = [row.name for row in of.system.rows]
     assert found["down"] == [(names.index("app-2"), 60.0, 70.0)]
     assert found["down_cells"] == []
     assert found["shaded"] == [{"name": "app-2 dies", "from_s": 60.0, "to_s": 70.0, "kind": "fault"}]
-    found = point(short("questions/canary", "canary"), None, None, None, 1)
+    found = state_json(short("questions/canary", "canary"), None, None, None, 1)
     assert {kind for *_, kind in found["down_cells"]} == {"off"}
     assert [episode["kind"] for episode in found["shaded"]] == ["release"]
     assert (60.0, "stock-canary-1 is started") in found["events"]
@@ -122,13 +122,13 @@ def test_a_growing_run_has_the_same_course() -> None:
     sources = next(block for block in windows.blocks if block.kind == "source")
     columns = {name: values[:7] for name, values in sources.columns.items()}
     part = Series(windows.start_s[:7], [Block("source", sources.names, columns)])
-    whole = growing(of.model, windows)["course"]
+    whole = partial_run_json(of.model, windows)["course"]
     begun = {name: values[:7] if isinstance(values, list) else values for name, values in whole.items()}
     begun["each"] = {name: values[:7] for name, values in whole["each"].items()}
-    assert growing(of.model, part) == {"growing": True, "course": begun}
+    assert partial_run_json(of.model, part) == {"growing": True, "course": begun}
 
 
 def test_a_machine_that_is_slow_is_marked() -> None:
     of = seen("map-reduce", "one_slow", {"run.duration": "50s"})
-    rows = [of.system.rows[row].name for row, *_ in point(of, None, None, None, 1)["hurt"]]
+    rows = [of.system.rows[row].name for row, *_ in state_json(of, None, None, None, 1)["hurt"]]
     assert rows == ["cluster-7"]

@@ -27,7 +27,7 @@ from sim.ui.page.precomputed import PrecomputedReport, scenario_of
 from sim.ui.page.report import report
 from sim.ui.page.simplified import all_simplifications, simplified
 from sim.ui.page.state_cache import for_page
-from sim.ui.page.view_data import Seen, point
+from sim.ui.page.view_data import SimulatedState, state_json
 
 TEXT = """
 scenario: tiny
@@ -70,8 +70,8 @@ def test_every_position_is_what_a_fresh_run_says(tiny: tuple[PrecomputedReport, 
         state = entry["state"]
         model = for_page(of.scenario.resolve(state["variant"], state["set"]))
         runs = [simulate(model, number, tracing=sample_of(model)) for number in range(6)]
-        fresh = Seen({**state, "acts": []}, model, runs, [])
-        expected = json.loads(json.dumps(point(fresh, None, None, None, 6)))
+        fresh = SimulatedState({**state, "acts": []}, model, runs, [])
+        expected = json.loads(json.dumps(state_json(fresh, None, None, None, 6)))
         for name in ("answer", "cause", "squares", "lines", "course", "cells", "down", "shaded"):
             assert entry["point"][name] == expected[name], (state, name)
 

@@ -18,7 +18,7 @@ from sim.ui.cli import app
 from sim.ui.page.session import Query
 from sim.ui.page.source_file import WatchedFile
 from sim.ui.page.state_cache import StateCache, for_page
-from sim.ui.page.worker import simulated
+from sim.ui.page.worker import simulate_for_page
 from tests.ui.page.browser import Tab, opened
 
 TINY = """\
@@ -50,7 +50,7 @@ class Here:
             await asyncio.sleep(3600 if self.stuck else 0)
         finally:
             self.ended += 1
-        return simulated(model, replication, tracing, lambda _: None, lambda: True)
+        return simulate_for_page(model, replication, tracing, lambda _: None, lambda: True)
 
     def close(self) -> None:
         self.closed = True

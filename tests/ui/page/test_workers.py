@@ -19,7 +19,7 @@ from sim.engine.observed.run import Run
 from sim.engine.observed.series import Series
 from sim.engine.observed.traces import Tracing
 from sim.model import Model
-from sim.ui.page.workers import Workers
+from sim.ui.page.workers import WorkerPool
 from tests.kernel.fingerprint import fingerprint
 
 LONG = """
@@ -47,7 +47,7 @@ class Server:
 
     def __init__(self) -> None:
         self.loop = asyncio.new_event_loop()
-        self.workers = Workers()
+        self.workers = WorkerPool()
         self.do(self.workers.start())
 
     def do(self, work: Coroutine[Any, Any, Any]) -> Any:

@@ -49,7 +49,7 @@ def printed(what: Results) -> str:
 
 def test_the_summary_has_accounts_and_blast_radii(results: Results) -> None:
     text = printed(results)
-    assert "Availability: good requests, and downtimes a replication" in text
+    assert "Availability: good requests, and downtimes per replication" in text
     assert "Blast radius: what an episode of each fault cost" in text
     assert "Down: a window of 1s in which more than 10 % of the requests that ended were not good" in text
     [accounts, blasts], _ = availability_grids(results)

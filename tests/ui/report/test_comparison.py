@@ -16,7 +16,7 @@ from sim.engine.observed.journal import Line
 from sim.experiment import Results
 from sim.experiment.origin import Origin
 from sim.ui.report import print_comparison
-from sim.ui.report.comparison import differences
+from sim.ui.report.comparison import difference_grids
 from tests.experiment import fakes
 from tests.ui.report.made import comparison, difference, withheld
 
@@ -86,7 +86,7 @@ def test_every_metric_stands_behind_full() -> None:
         difference("latency_p99_s", -0.04, -0.02, "differs"),
         difference("latency_mean_s", 0.001, 0.003, "undecided"),
     )
-    (grid,) = differences(made)
+    (grid,) = difference_grids(made)
     assert grid.rows == [
         ["other", "p99", "differs", "70 ±10 ms", "100 ±1 ms", "4.0 ×"],
         ["other", "mean latency", "(undecided)", "22 ±1 ms", "20.0 ±0.2 ms", "4.0 ×"],

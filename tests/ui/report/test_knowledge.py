@@ -1,4 +1,4 @@
-"""What clients knew in summaries, documents and pictures, from logs made by hand."""
+"""Service discovery in summaries, documents and pictures, from logs made by hand."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from sim.core.errors import DsimError
 from sim.experiment import Results
 from sim.experiment.registry import journal_of
 from sim.ui.report import document, print_comparison, print_summary
-from sim.ui.report.discovery import knowledge_grids
-from sim.ui.report.elections import elections, reigns, variants_with_elections
-from sim.ui.report.views import STALE, belief, variants_with_views, views
+from sim.ui.report.discovery import discovery_grids
+from sim.ui.report.elections import elections, leaderships, variants_with_elections
+from sim.ui.report.views import STALE, listed_share, variants_with_views, views
 from tests.experiment.journals import results
 from tests.experiment.test_coordination import LOCK
 from tests.experiment.test_knowledge import KILL
@@ -46,7 +46,7 @@ def printed(what: Results) -> str:
 
 
 def test_one_table_tells_what_clients_knew(made: Results) -> None:
-    [known, locks], sentences = knowledge_grids(made)
+    [known, locks], sentences = discovery_grids(made)
     rows = {row[0]: dict(zip(known.headers, row, strict=True)) for row in known.rows}
     assert rows["base"]["detect"] == "3.00 s" and rows["base"]["stale views"] == "6.50 s"
     assert rows["static"]["detect"] == rows["static"]["converge all"] == "never (2)"
@@ -57,28 +57,28 @@ def test_one_table_tells_what_clients_knew(made: Results) -> None:
 
 def test_it_is_told_only_where_somebody_tells_clients() -> None:
     alone = results({"static": [STATIC.replace("0 views view a api: api-1 api-2;", "")] * 2}, tells_clients=False)
-    assert knowledge_grids(alone) == ([], [])
-    assert "What clients knew" not in printed(alone)
+    assert discovery_grids(alone) == ([], [])
+    assert "Service discovery" not in printed(alone)
     assert "registry" not in document(alone)
 
 
 def test_a_store_of_locks_alone_has_its_own_table() -> None:
-    [grid], _ = knowledge_grids(results({"locks": [LOCK, LOCK]}, tells_clients=False))
-    assert grid.title == "Locks: a replication"
+    [grid], _ = discovery_grids(results({"locks": [LOCK, LOCK]}, tells_clients=False))
+    assert grid.title == "Locks, per replication"
 
 
 def test_leaders_of_a_store_are_told_without_what_clients_knew_of_static_lists() -> None:
-    [grid], sentences = knowledge_grids(results({"led": [LED, LED]}, tells_clients=False))
-    assert (grid.title, grid.headers) == ("Leaders: a replication", ["variant", "unwritable", "elections"])
+    [grid], sentences = discovery_grids(results({"led": [LED, LED]}, tells_clients=False))
+    assert (grid.title, grid.headers) == ("Leaders, per replication", ["variant", "unwritable", "elections"])
     assert grid.rows == [["led", "1.50 s", "1.00"]]
     assert sentences == []
 
 
 def test_summary_notebook_comparison_and_document_have_it(made: Results) -> None:
-    assert "What clients knew" in printed(made) and "Locks: a replication" in printed(made)
+    assert "Service discovery" in printed(made) and "Locks, per replication" in printed(made)
     buffer = io.StringIO()
     print_comparison(made, made.compare("base"), Console(file=buffer, width=200), full=True)
-    assert "What clients knew" in buffer.getvalue()
+    assert "Service discovery" in buffer.getvalue()
     rows = json.loads(json.dumps(document(made), allow_nan=False))["registry"]
     (stale,) = [row for row in rows if (row["variant"], row["measure"]) == ("static", "stale_view_s")]
     assert stale["value"] == 10.0
@@ -93,7 +93,7 @@ def test_violations_are_sentences(made: Results) -> None:
 
 
 def test_the_share_of_clients_that_list_an_instance(made: Results) -> None:
-    found = belief(journal_of(made, "base", 0), "api", "api-1")
+    found = listed_share(journal_of(made, "base", 0), "api", "api-1")
     at = [found.share[np.searchsorted(found.edges_s, at_s, side="right") - 1] for at_s in (1.0, 5.2, 7.0, 8.7, 10.0)]
     assert at == [1.0, 0.5, 0.0, 0.5, 1.0]
 
@@ -128,7 +128,7 @@ def test_pictures_are_offered_where_they_show_something(made: Results) -> None:
 
 
 def test_reigns_end_with_death_or_resignation(made: Results) -> None:
-    found = reigns(journal_of(made, "led", 0))
+    found = leaderships(journal_of(made, "led", 0))
     assert [(of.member, of.said, of.start_s, of.end_s) for of in found] == [
         ("api-1", "term 1", 0.0, 4.0),
         ("api-2", "term 2", 5.5, 9.0),

@@ -13,7 +13,7 @@ from matplotlib.text import Text
 from sim.core.errors import DsimError
 from sim.model.network import fat_tree, leaf_spine, ring, star
 from sim.scenario import load, load_text
-from sim.ui.report.arrangement import arranged, in_columns
+from sim.ui.report.arrangement import graph_layout, zone_layout
 from sim.ui.report.network import network
 
 VALID = Path(__file__).parents[2] / "scenario/files/valid"
@@ -40,7 +40,7 @@ def texts(figure: Figure) -> set[str]:
 def test_what_a_picture_of_a_graph_says() -> None:
     """Of the 1.6 Mb of 1000 responses a second half leave each of two leaves."""
     written = texts(picture(RACKS))
-    assert {"Four racks", "10 µs, 1Gbps, 0.01 % lost", "full first"} <= written
+    assert {"Four racks", "10 µs, 1Gbps, 0.01 % lost", "saturates first"} <= written
     assert {"spine-1\n(users)", "spine-2", "leaf-3", "host-1\napp-1", "host-8\ndb-2", "host-5"} <= written
     assert {"80.4 %", "40.2 %"} <= written
 
@@ -72,7 +72,7 @@ def test_a_scenario_without_a_network_is_told_so() -> None:
 @pytest.mark.parametrize("graph", [fat_tree(4), leaf_spine(2, 3, 4), nx.balanced_tree(2, 3)])
 def test_switches_stand_above_what_they_connect(graph: nx.Graph) -> None:
     """Levels as far from the hosts as links are."""
-    positions = arranged(nx.relabel_nodes(graph, str))
+    positions = graph_layout(nx.relabel_nodes(graph, str))
     hosts = [v for v in graph if graph.degree[v] == 1]
     height = {v: min(nx.shortest_path_length(graph, v, host) for host in hosts) for v in graph}
     assert len({positions[str(v)] for v in graph}) == len(graph)
@@ -82,13 +82,13 @@ def test_switches_stand_above_what_they_connect(graph: nx.Graph) -> None:
 
 def test_a_star_and_a_ring_are_round() -> None:
     for graph, middle in ((star(7), "hub"), (ring(8), None)):
-        positions = arranged(graph)
+        positions = graph_layout(graph)
         radii = {round((x * x + y * y) ** 0.5, 6) for name, (x, y) in positions.items() if name != middle}
         assert len(radii) == 1
         assert middle is None or positions[middle] == (0.0, 0.0)
 
 
 def test_zones_of_a_region_share_a_column() -> None:
-    positions = in_columns({"a": "eu", "b": "us", "c": "eu"}, 2.0, {"a": 1.0, "b": 1.0, "c": 2.0})
+    positions = zone_layout({"a": "eu", "b": "us", "c": "eu"}, 2.0, {"a": 1.0, "b": 1.0, "c": 2.0})
     assert positions["a"][0] == positions["c"][0] != positions["b"][0]
     assert abs(positions["a"][1] - positions["c"][1]) > 1.5

@@ -8,7 +8,7 @@ from pathlib import Path
 import sim
 from sim.answer.claims import claim_lines
 from sim.ui.report import document
-from sim.ui.report.faults import at_random, fault_sentences
+from sim.ui.report.faults import fault_sentences, has_random_faults
 
 SCENARIO = """
 scenario: told
@@ -33,8 +33,8 @@ def test_expectations_are_judged_on_the_runs_at_hand(tmp_path: Path) -> None:
 
 def test_faults_at_random_are_told_as_such() -> None:
     results = sim.run(sim.load_text(SCENARIO, "told.yaml"))
-    assert at_random(results)
+    assert has_random_faults(results)
     told = fault_sentences(results)
     assert any(re.match(r"Fault “gc”: \d+ episodes? in the first replication", sentence) for sentence in told)
-    assert "Fault “rare”: struck in no replication." in told
+    assert "Fault “rare”: occurred in no replication." in told
     assert "Fault “planned”: from 10 s to 15 s." in told

@@ -10,7 +10,7 @@ from sim.core.statistics import Estimate
 from sim.experiment.sweep import Objective, Sweep, SweepPoint
 from sim.scenario.ranges import read_ranges
 from sim.ui.report.sweep import sweep_sentences
-from sim.ui.report.sweep_lines import along
+from sim.ui.report.sweep_lines import plot_sweep
 
 
 def sweep(p99_ms: list[float], over: str = "1..4", limit_ms: float = 100.0) -> Sweep:
@@ -56,7 +56,7 @@ def test_values_without_an_order_are_named() -> None:
 
 @pytest.mark.parametrize("over", ["1..4", "{log: 1ms..1s:4}", "[a, b, c, d]"])
 def test_a_picture_shows_every_point(over: str) -> None:
-    axes = along(sweep([400, 200, 100, 50], over)).axes[0]
+    axes = plot_sweep(sweep([400, 200, 100, 50], over)).axes[0]
     assert len(axes.get_xticks()) == 4
     assert list(axes.lines[0].get_ydata()) == [400, 200, 100, 50]
 
@@ -80,5 +80,5 @@ def test_a_grid_of_settings_begins_with_its_best_point() -> None:
     points = (0.5, 99.0, 0.1), (0.9, 80.0, 0.2), (0.9, 95.0, 3.0), (0.895, 95.0, 2.0)
     assert grid(over, *points)[0].startswith("Best: timeout 5s and tries 2, with p99 2.00 s")
     assert grid(over, *points[:3], points[2])[0].endswith("1 more of the 4 points may be as good.")
-    assert grid(over, *[points[0]] * 4)[0] == "No point is surely better than another."
+    assert grid(over, *[points[0]] * 4)[0] == "No point is significantly better than another."
     assert not grid({"run.load": "[50%, 99%]", "a.tries": "1..2"}, *points)[0].startswith("Best")

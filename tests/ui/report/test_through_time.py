@@ -14,7 +14,7 @@ from sim.engine.observed.series import series_of
 from sim.experiment import Results
 from sim.ui.report import style
 from sim.ui.report.groups import groups_of
-from sim.ui.report.time_series import POINTS, Course, _together, course_of, time_series
+from sim.ui.report.time_series import POINTS, GroupSeries, _average_windows, group_series, time_series
 from tests.experiment import fakes
 
 STARTS = np.arange(0.0, 12.0, 2.5)
@@ -50,9 +50,9 @@ def results(**changes: int) -> Results:
     return Results({v: fakes.outlined(v) for v in ("base", "other")}, runs, wall_s=0.1)
 
 
-def only(found: Results, variant: str = "base") -> Course:
+def only(found: Results, variant: str = "base") -> GroupSeries:
     (group,) = [group for group in groups_of(found, "users") if group.variant == variant]
-    return course_of(group, "users", found)
+    return group_series(group, "users", found)
 
 
 def test_rates_are_per_second_of_the_window() -> None:
@@ -77,7 +77,7 @@ def test_a_replication_that_stopped_counts_as_far_as_it_came() -> None:
 
 
 def test_many_windows_are_drawn_together() -> None:
-    assert _together([np.arange(3.0 * POINTS)[None]], np.nanmean)[0, :2].tolist() == [1.0, 4.0]
+    assert _average_windows([np.arange(3.0 * POINTS)[None]], np.nanmean)[0, :2].tolist() == [1.0, 4.0]
 
 
 def test_each_variant_has_a_row_with_its_numbers() -> None:
@@ -155,7 +155,7 @@ def test_two_fates_are_shown_not_averaged() -> None:
         late = replication.series["window_start_s"] >= 7.5
         replication.series.loc[late, ["ok", "good", "failed"]] = [0, 0, 90]
         replication.windows = series_of(replication.series)
-    worse, better = (course_of(group, "users", found) for group in groups_of(found, "users"))
+    worse, better = (group_series(group, "users", found) for group in groups_of(found, "users"))
     assert (worse.group.label, better.group.label) == ("base, 3 of 6 runs",) * 2
     assert worse.rates[0, -1] == 0.0
     assert better.rates[0, -1] == pytest.approx((84 + 40) / 2.0)

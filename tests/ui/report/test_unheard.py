@@ -9,7 +9,7 @@ import pytest
 from sim.experiment import Results, run_scenario
 from sim.experiment.bottleneck import stations
 from sim.scenario import load_text
-from sim.ui.report.wasted_work import unheard_sentences
+from sim.ui.report.wasted_work import wasted_work_sentences
 
 SLOW = """
 scenario: s
@@ -34,7 +34,7 @@ def results(text: str) -> Results:
 
 
 def test_answers_that_come_after_the_timeout_are_nobodys() -> None:
-    [sentence] = unheard_sentences(results(SLOW))
+    [sentence] = wasted_work_sentences(results(SLOW))
     found = re.fullmatch(
         r"Wasted work: callers had already given up on ([\d.]+) ±[\d.]+ % in impatient of what db finished\.",
         sentence,

@@ -9,7 +9,7 @@ import pandas as pd
 import pytest
 
 from sim.experiment import Results
-from sim.ui.report.wasted_work import unheard
+from sim.ui.report.wasted_work import wasted_requests
 from tests.validation.gallery.gallery import results
 
 CUT_S = (20.0, 40.0)
@@ -50,7 +50,7 @@ def test_both_tries_meet_silence(variant: str, lost_in_a: float, lost_in_b: floa
 
 def test_what_is_carried_out_for_nobody_is_a_matter_of_the_transport() -> None:
     nobodys = {
-        variant: float(np.mean([unheard(run, "orders")[0] for run in ran().of(variant)]))
+        variant: float(np.mean([wasted_requests(run, "orders")[0] for run in ran().of(variant)]))
         for variant in ("whole", "partial", "one_way", "one_way_grpc", "one_way_ideal")
     }
     sent = RATE_PER_S * (CUT_S[1] - CUT_S[0]) * TRIES_THERE * (1 + TRIES_THERE)

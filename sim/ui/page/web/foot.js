@@ -64,7 +64,7 @@ function explain(view, oneIn) {
   const shown = view === "services" ? "; an arrow shows as many as it has room for" : some;
   return [
     MEANINGS[view],
-    "Blue shows how busy it is, the yellow bar how many requests wait.",
+    "Blue shows its utilization, the yellow bar how many requests wait.",
     `Each dot is a message of this run${shown}.`,
     "It leaves when it left in the run, but its way takes longer here, so that you can see it.",
   ];
