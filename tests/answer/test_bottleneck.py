@@ -35,7 +35,7 @@ def test_a_hot_partition_saturates_its_consumer() -> None:
     lines = answer(results, "baseline").lines
     skew = r"partition \d gets 77 % of the messages"
     assert re.fullmatch(
-        f"busiest consumer of log.events/worker: saturated, saturates at 65/s; {skew}", lines["Bottleneck"]
+        f"busiest consumer of log.events/worker: fully utilized, saturates at 65/s; {skew}", lines["Bottleneck"]
     )
     assert re.search(skew, lines["Why"])
     assert saturation_per_s(results) == pytest.approx(50 / 0.7725, rel=0.02)

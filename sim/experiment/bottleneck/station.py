@@ -84,7 +84,7 @@ class Station:
     def utilization_text(self) -> str:
         """Return the utilization as text: `41 % utilization`."""
         if self.busy >= FULL:
-            return "saturated"
+            return "fully utilized"
         busy = f"{write(self.busy, 'share', 2)} {'mean ' if self.peak else ''}utilization"
         return f"{busy} (saturated for {write(self.full_s, 'time', 2)})" if self.full_s > 0.0 else busy
 

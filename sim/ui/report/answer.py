@@ -156,8 +156,8 @@ def _draw_block(panels: Sequence[Axes], rows: Sequence[VariantRow], known: Seque
         panel.grid(visible=False)
         panel.spines[["left", "bottom"]].set_visible(False)
         panel.tick_params(left=False, bottom=False, labelbottom=False, labelcolor=style.BLACK)
-    letters = NAME_CHARS if len(rows) <= MAX_UNSORTED_VARIANTS else NARROW_NAME_CHARS
-    names = [style.wrap_name(row.variant, letters) for row in rows]
+    chars = NAME_CHARS if len(rows) <= MAX_UNSORTED_VARIANTS else NARROW_NAME_CHARS
+    names = [style.wrap_name(row.variant, chars) for row in rows]
     panels[0].set_yticks(range(len(rows)), names)
     panels[0].set_ylim(len(rows) - 0.5, -0.5)
     if source:

@@ -66,6 +66,6 @@ function explain(view, oneIn) {
     MEANINGS[view],
     "Blue shows its utilization, the yellow bar how many requests wait.",
     `Each dot is a message of this run${shown}.`,
-    "It leaves when it left in the run, but its way takes longer here, so that you can see it.",
+    "It leaves when it left in the run, but it travels more slowly here, so that you can see it.",
   ];
 }

@@ -7,7 +7,7 @@ import { lasted, linesOf, piecesOf } from "./spans.js";
 const KINDS = {
   work: "works",
   calls: "waits for its calls",
-  wait: "waits in line",
+  wait: "waits in a queue",
   way: "on the network",
   lost: "no answer",
 };

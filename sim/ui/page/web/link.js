@@ -4,7 +4,7 @@
 const MARK = "#link=";
 const VERSION = 1;
 const LARGEST = 80_000; // bytes of JSON, as in link.py
-const DAMAGED = "This link is damaged, perhaps cut off on its way. Ask for it again.";
+const DAMAGED = "This link is damaged, perhaps truncated. Ask for it again.";
 const TOO_LARGE = `This link holds more than ${LARGEST.toLocaleString("en")} bytes, which is too much. Ask for the file.`;
 
 export const isLink = (address) => address.includes(MARK);
