@@ -24,8 +24,11 @@ class compiled:  # noqa: N801
 
         from sim.core.compiled import compiler
 
-        before, compiler._forms = compiler._forms, dict(compiler.INTRINSICS)  # those of units are never linked alone
+        before, compiler._compiled_versions = (
+            compiler._compiled_versions,
+            dict(compiler.INTRINSICS),
+        )  # those of units are never linked alone
         try:
-            return numba.njit(compiler._bound(self._function))
+            return numba.njit(compiler._with_compiled_globals(self._function))
         finally:
-            compiler._forms = before
+            compiler._compiled_versions = before

@@ -37,7 +37,7 @@ from sim.answer.trends import (
     find_no_recovery,
     hanging_calls_sentence,
 )
-from sim.core.names import Stop
+from sim.core.names import EarlyStop
 from sim.core.statistics import Estimate
 from sim.core.units import format_duration
 from sim.engine.measures import MEASURES
@@ -295,7 +295,7 @@ def _alerts(
     runs = results.of(variant)
     stopped = [run.stopped for run in runs if run.stopped is not None]
     if stopped:
-        first = ": ".join(filter(None, Stop.read(stopped[0])))
+        first = ": ".join(filter(None, EarlyStop.read(stopped[0])))
         yield f"Stopped in {len(stopped)} of {len(runs)} runs, {first.rstrip('.')}"
     if results.caveat:
         yield f"{results.caveat[:1].upper()}{results.caveat[1:]}"

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from sim.core.names import Caller
+from sim.core.names import CallerName
 from sim.core.numbers import write
 from sim.core.words import first_few, listed
 from sim.engine.observed.outline import FaultOutline, Outline
@@ -121,13 +121,13 @@ def failures_of(results: Results, variant: str) -> Failures:
 
 def _count_reasons(run: Run, outline: Outline) -> Counter[tuple[str, str]]:
     """Count the failed requests of one run by outcome and by the service that did not respond."""
-    calls: dict[tuple[str, Caller], list[Scope]] = {}
+    calls: dict[tuple[str, CallerName], list[Scope]] = {}
     for scope in run.scopes:
         if scope.kind in CALLS:
             calls.setdefault((scope.kind, scope.call.caller._replace(region="")), []).append(scope)
     found: Counter[tuple[str, str]] = Counter()
     for source in (scope for scope in run.scopes if scope.kind == "source"):
-        asked = calls.get(("request", Caller(source.name)), [])
+        asked = calls.get(("request", CallerName(source.name)), [])
         for ended, count in failure_counts(source).items():
             found[
                 _root_failure(
@@ -145,7 +145,7 @@ def _count_reasons(run: Run, outline: Outline) -> Counter[tuple[str, str]]:
 def _root_failure(
     run: Run,
     outline: Outline,
-    calls: Mapping[tuple[str, Caller], list[Scope]],
+    calls: Mapping[tuple[str, CallerName], list[Scope]],
     asked: list[Scope],
     ended: str,
     count: int,
@@ -156,7 +156,7 @@ def _root_failure(
     while ended == "error":
         below: dict[tuple[str, str], list[Scope]] = {}
         for endpoint in dict.fromkeys(scope.call.to for scope in asked):
-            for scope in calls.get(("call", Caller(*endpoint)), ()):
+            for scope in calls.get(("call", CallerName(*endpoint)), ()):
                 if (endpoint.service, scope.call.to.service) not in outline.dispensable:
                     for outcome in failure_counts(scope).keys() - {"unfinished"}:
                         below.setdefault((outcome, scope.call.to.service), []).append(scope)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from sim.core.numbers import Kind, Unit, unit_of
+from sim.core.numbers import DisplayUnit, Kind, unit_of
 from sim.engine.measures import MEASURES
 from sim.experiment.differences import Difference, Meaning
 
@@ -19,7 +19,7 @@ def kind_of(metric: str) -> Kind:
     return "time" if metric.endswith("_s") else "share"
 
 
-def unit_of_all(metric: str, values: Iterable[float]) -> Unit:
+def unit_of_all(metric: str, values: Iterable[float]) -> DisplayUnit:
     """Return the unit that suits the smallest finite, non-zero value."""
     return unit_of(kind_of(metric), min((abs(size) for size in values if size and math.isfinite(size)), default=0.0))
 

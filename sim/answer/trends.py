@@ -10,7 +10,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from sim.answer.queues import consumed_queues
-from sim.core.names import Call
+from sim.core.names import CallName
 from sim.core.numbers import write
 from sim.core.words import first_few, listed
 from sim.engine.observed.run import Run
@@ -125,10 +125,10 @@ def deadlock_sentence(run: Run) -> str:
 
 def hanging_calls_sentence(results: Results, variant: str) -> str:
     """Return a sentence about calls that wait forever for a dead host, or "" if there are only a few."""
-    counts = Counter[Call]()
+    counts = Counter[CallName]()
     runs = results.of(variant)
     for run in runs:
-        counts.update({Call.read(line.subject): line.number for line in run.logged("unanswered", "calls")})
+        counts.update({CallName.read(line.subject): line.number for line in run.logged("unanswered", "calls")})
     if not counts:
         return ""
     call, count = counts.most_common(1)[0]

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from sim.core.numbers import LEAST_SHARE, MISSING, in_percent, measured, span, write
+from sim.core.numbers import LEAST_SHARE, MISSING, format_range, in_percent, measured, write
 from sim.core.words import first_few, listed
 from sim.experiment.comparison import Comparison
 from sim.experiment.differences import Difference, Outcome, trade_off
@@ -111,7 +111,9 @@ def _interval_span(entry: Difference) -> str:
     base, unit = entry.base.value, entry.measure.unit
     lowest = -base if min(base, entry.other.value) >= 0.0 else -math.inf
     interval = entry.difference.clipped(lowest, 1.0 - base if unit == "share" else math.inf)
-    return span(interval.low + 0.0, interval.high, unit, signed=entry.difference.low < 0.0 < entry.difference.high)
+    return format_range(
+        interval.low + 0.0, interval.high, unit, signed=entry.difference.low < 0.0 < entry.difference.high
+    )
 
 
 def _largest_first(decided: Sequence[Difference]) -> list[Difference]:

@@ -1,4 +1,4 @@
-"""The user's folder for what dsim has compiled or simulated before, and files that are kept there."""
+"""The user's on-disk cache of compiled code and earlier results, stored as checksummed files."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def cache_root() -> Path:
 
 
 def writable_root() -> Path:
-    """The user's cache folder, or a temporary one where that cannot be written."""
+    """Return the user's cache folder, or a private temporary one if that is not writable."""
     with suppress(OSError, RuntimeError):  # a user without a home
         folder = cache_root()
         folder.mkdir(parents=True, exist_ok=True)
@@ -27,21 +27,21 @@ def writable_root() -> Path:
         own.mkdir(mode=0o700, exist_ok=True)
         if own.stat().st_uid == user:  # machine code from somebody else would run as this user
             return own
-    return Path(os.devnull)  # nothing can be kept: neither found nor written there
+    return Path(os.devnull)  # caching is disabled: reads miss and writes fail
 
 
-def read_kept(path: Path) -> bytes | None:
-    """What stands behind its checksum; None if there is no such file, or it is damaged."""
+def read_cached(path: Path) -> bytes | None:
+    """Return the contents of a cache file, or None if it is missing or its checksum does not match."""
     try:
         data = path.read_bytes()
-        os.utime(path.parent)  # the least recently used caches go first
+        os.utime(path.parent)  # the least recently used caches are evicted first
     except OSError:
         return None
     return data[32:] if hashlib.sha256(data[32:]).digest() == data[:32] else None
 
 
-def keep(path: Path, data: bytes) -> None:
-    """Whole or not at all, if there is room."""
+def write_cached(path: Path, data: bytes) -> None:
+    """Write a cache file atomically, with a checksum. Errors such as a full disk are ignored."""
     with suppress(OSError):
         path.parent.mkdir(parents=True, exist_ok=True)
         partial = path.with_suffix(f".{os.getpid()}")

@@ -1,22 +1,22 @@
-"""Text as Windows, spreadsheets and editors encode it."""
+"""Detect and preserve the encodings of text files saved by Windows, spreadsheets and editors."""
 
 from __future__ import annotations
 
 import codecs
 
-_MARKS = (
+_WIDE_BOMS = (
     (codecs.BOM_UTF32_LE, "utf-32"),  # before UTF-16, whose mark it begins with
     (codecs.BOM_UTF32_BE, "utf-32"),
     (codecs.BOM_UTF16_LE, "utf-16"),
     (codecs.BOM_UTF16_BE, "utf-16"),
 )
 
-_ALL_MARKS = (*(mark for mark, _ in _MARKS), codecs.BOM_UTF8)
+_ALL_BOMS = (*(mark for mark, _ in _WIDE_BOMS), codecs.BOM_UTF8)
 
 
 def encoding_of(data: bytes) -> str:
-    """What the first bytes of a file say: UTF-16 or UTF-32, with a byte order mark or not, or else UTF-8."""
-    marked = next((name for mark, name in _MARKS if data.startswith(mark)), None)
+    """Detect a file's encoding from its first bytes: UTF-16 or UTF-32, with or without a BOM, and otherwise UTF-8."""
+    marked = next((name for mark, name in _WIDE_BOMS if data.startswith(mark)), None)
     if marked:
         return marked
     first = data[:4]
@@ -28,8 +28,8 @@ def encoding_of(data: bytes) -> str:
 
 
 def encode_like(data: bytes, text: str) -> bytes:
-    """Text in the encoding of a file's bytes, with a byte order mark if they have one."""
-    encoding, mark = encoding_of(data), next((mark for mark in _ALL_MARKS if data.startswith(mark)), b"")
+    """Encode `text` like the file contents `data`, including their byte order mark if they have one."""
+    encoding, mark = encoding_of(data), next((mark for mark in _ALL_BOMS if data.startswith(mark)), b"")
     if encoding == "utf-8-sig":
         return mark + text.encode()
     if not mark:

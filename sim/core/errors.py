@@ -1,34 +1,34 @@
-"""Errors that a person meets. Each message says where → what was given → what is allowed → what to do."""
+"""User-facing errors. Each message states where the error is, what was given, what is allowed and what to do."""
 
 from __future__ import annotations
 
 from typing import NamedTuple
 
 Location = tuple[str | int, ...]
-"""Keys and list positions, from the thing that is being read to the place of a mistake."""
+"""Path of keys and list indexes from the object being read to the invalid value."""
 
 
-class Mistake(NamedTuple):
-    """What is wrong, and where inside the thing that was being read."""
+class InputProblem(NamedTuple):
+    """A problem found while validating input, with its location in the object being read."""
 
     location: Location
     text: str
     remedy: str = ""
-    """A value that would be right there, as YAML, so that the rest can be judged."""
+    """A valid replacement value, as YAML, so that validation of the rest can continue."""
     is_idle: bool = False
-    """It is no mistake: without this line everything is the same. So it is left out, and told in a note. The text
-    completes "No effect, since …"."""
+    """True if the setting is valid but has no effect. It is then dropped and reported in a note, where `text` completes
+    the sentence "No effect, since …"."""
 
-    def below(self, *location: str | int) -> Mistake:
+    def below(self, *location: str | int) -> InputProblem:
         return self._replace(location=(*location, *self.location))
 
 
 class DsimError(ValueError):
-    """Bad input. Its text is shown as it is, without a traceback; the exit status is 2."""
+    """Invalid input. The message is shown without a traceback, and the exit status is 2."""
 
 
 class ScenarioErrors(DsimError):
-    """All mistakes of a scenario, one sentence each."""
+    """All validation errors of a scenario, one message each."""
 
     def __init__(self, messages: list[str]) -> None:
         self.messages = messages

@@ -1,4 +1,4 @@
-"""A table of texts, for a terminal or for a notebook."""
+"""Text tables that can be rendered in a terminal or a notebook."""
 
 from __future__ import annotations
 
@@ -13,13 +13,16 @@ from rich.box import SIMPLE_HEAD
 from rich.table import Table
 
 PADDING = 3
-"""Columns that a terminal's table adds to each of its own: a border and two spaces."""
+"""Characters that a terminal table adds to each column: a border and two spaces."""
 
 
 @dataclass(frozen=True, slots=True)
 class Grid:
-    """`names` is how many leading columns are names, set to the left; numbers are set to the right. Rows are numbered
-    from 0: a line is drawn below those in `lines`, and those in `bold` stand out."""
+    """A table of text cells.
+
+    The first `names` columns are left-aligned labels; the others are right-aligned numbers. `lines` lists the rows
+    (from 0) with a rule below them, and `bold` the highlighted rows.
+    """
 
     title: str
     headers: Sequence[str]
@@ -40,9 +43,9 @@ class Grid:
         most: int | None = None,
         more: str = "more",
     ) -> Grid:
-        """A row for each item, a column for each function that writes its cells; without those that are None.
+        """Build a table with one row per item and one column per cell function. Columns set to None are skipped.
 
-        The first `most` items are shown; the others are counted below the table as so many `more`.
+        Only the first `most` items are shown. The caption counts the others, followed by the word `more`.
         """
         cells = {header: cell for header, cell in columns.items() if cell is not None}
         rows = [[cell(item) for cell in cells.values()] for item in items[:most]]
@@ -50,12 +53,12 @@ class Grid:
         return cls(title, list(cells), rows, names, f"and {hidden:,} {more}" if hidden else "")
 
     def widths(self) -> list[int]:
-        """Of the columns in a terminal, borders not counted."""
+        """Return the width of each column in a terminal, excluding borders."""
         heads = [max(map(len, header.split("\n"))) for header in self.headers]
         return [max(head, *map(len, cells)) for head, cells in zip(heads, self._cells(), strict=True)]
 
-    def narrowed(self, width: int) -> Grid:
-        """With headers in several lines where the table is too wide for a terminal."""
+    def with_wrapped_headers(self, width: int) -> Grid:
+        """Return the table with wrapped headers if it is wider than `width`."""
         if sum(self.widths()) + PADDING * len(self.headers) <= width:
             return self
         headers = [
@@ -65,7 +68,7 @@ class Grid:
         return replace(self, headers=headers)
 
     def folding(self, width: int) -> set[int]:
-        """Columns that may break their lines: names of several words, if that is enough; else all."""
+        """Return the columns that may wrap: multi-word labels if that makes the table fit, and otherwise all."""
         words = {c: longest_word(cells) for c, cells in enumerate(self._cells()) if c < self.names}
         names = {c: size for c, size in words.items() if size < self.widths()[c]}
         least = sum(names.get(c, size) + PADDING for c, size in enumerate(self.widths()))
@@ -75,7 +78,7 @@ class Grid:
         return [[row[column] for row in self.rows] for column in range(len(self.headers))]
 
     def columns(self, chosen: Sequence[int]) -> Grid:
-        """The same table with these columns only."""
+        """Return a copy of the table with only the chosen columns."""
         rows = [[row[column] for column in chosen] for row in self.rows]
         names = sum(column < self.names for column in chosen)
         return Grid(self.title, [self.headers[c] for c in chosen], rows, names, self.caption, self.lines)
@@ -86,8 +89,8 @@ def longest_word(texts: Iterable[str]) -> int:
 
 
 def to_rich(grid: Grid, width: int = 10_000) -> Table:
-    """For a terminal of this width: words and numbers stay whole where there is room."""
-    grid = grid.narrowed(width)
+    """Render a table for a terminal of the given width, without splitting words or numbers if possible."""
+    grid = grid.with_wrapped_headers(width)
     folding = grid.folding(width)
     table = Table(
         box=SIMPLE_HEAD,
@@ -111,7 +114,7 @@ def to_rich(grid: Grid, width: int = 10_000) -> Table:
 
 
 def to_html(grid: Grid) -> str:
-    """Styled by the notebook; inline only what numbers need."""
+    """Render a table as HTML. Only alignment is styled inline; the notebook does the rest."""
     head = _html_row(grid.headers, "th", grid.names)
     body = "".join(_html_row(row, "td", grid.names) for row in grid.rows)
     caption = f"<caption style='text-align:left'><b>{escape(grid.title)}</b></caption>"
@@ -128,12 +131,12 @@ def _html_row(cells: Sequence[str], tag: str, names: int) -> str:
 
 
 def paragraph(sentences: Iterable[str]) -> str:
-    """As HTML, a line each."""
+    """Return an HTML paragraph with one sentence per line."""
     return f"<p>{'<br>'.join(map(escape, sentences))}</p>"
 
 
-def within(grid: Grid, width: int, repeated: int) -> list[Grid]:
-    """The table, or several with the first `repeated` columns in each, so that each fits the terminal if it can."""
+def split_to_width(grid: Grid, width: int, repeated: int) -> list[Grid]:
+    """Split a table into parts that fit `width` if possible, repeating the first `repeated` columns in each."""
     widths = [w + PADDING for w in grid.widths()]
     fixed = list(range(repeated))
     room = width - 1 - sum(widths[:repeated])
@@ -147,6 +150,6 @@ def within(grid: Grid, width: int, repeated: int) -> list[Grid]:
         left -= widths[column]
     found = [grid.columns([*fixed, *part]) for part in parts]
     return [
-        replace(part, title=grid.title if place == 0 else "", caption=grid.caption if place == len(found) - 1 else "")
-        for place, part in enumerate(found)
+        replace(part, title=grid.title if index == 0 else "", caption=grid.caption if index == len(found) - 1 else "")
+        for index, part in enumerate(found)
     ]

@@ -1,7 +1,7 @@
-"""What results are about: endpoints, calls, numbered instances, episodes of faults, stops at a limit.
+"""Structured names used in results: endpoints, calls, numbered instances, fault episodes and early stops.
 
-Tables and stored files have them as texts. `str()` writes these texts and `read` takes them apart. No other module does
-that, and a test holds the package to it.
+Tables and stored files hold them as strings. `str()` formats a name and `read` parses it. A test ensures that no other
+module does either.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 SOURCE = "source:"
-"""Before the name of a class of traffic, where it stands among services or hosts."""
+"""Prefix that distinguishes a traffic source's name from the names of services and hosts."""
 _CALL = re.compile(
     r"(?P<client>[^. ]*)(?:\.(?P<handler>\S+)| in (?P<region>\S+)| \((?P<probe>.*)\))?"
     r" → (?P<to>\S+)(?: \((?P<about>\S+\.\S+)\))?(?: \((?P<twin>\d+)\))?"
@@ -19,7 +19,7 @@ _CALL = re.compile(
 
 
 class Endpoint(NamedTuple):
-    """`cart.read`; also a queue of a broker, or the workers of a service."""
+    """Name of an endpoint, such as `cart.read`; also of a broker's queue or a service's workers."""
 
     service: str
     name: str
@@ -29,13 +29,13 @@ class Endpoint(NamedTuple):
 
     @staticmethod
     def read(text: str) -> Endpoint:
-        """Of a bare name, such as that of a source, `name` is empty."""
+        """Parse `service.endpoint`. For a name without a dot, such as a source's, `name` is empty."""
         service, _, name = text.partition(".")
         return Endpoint(service, name)
 
 
 class Backlog(NamedTuple):
-    """What waits for some consumers: `jobs.mail`, or `log.orders/billing` where each group gets them all."""
+    """Name of a queue's backlog: `jobs.emails`, or `log.orders/billing` for one consumer group."""
 
     queue: Endpoint
     group: str = ""
@@ -49,17 +49,17 @@ class Backlog(NamedTuple):
         return Backlog(Endpoint.read(queue), group)
 
 
-class Caller(NamedTuple):
-    """`gateway.checkout`, `users`, `users in eu`, or `gateway (health checks)`."""
+class CallerName(NamedTuple):
+    """Name of a caller: `gateway.checkout`, `users`, `users in eu`, or `gateway (health checks)`."""
 
     client: str
-    """A service, or a class of traffic."""
+    """Name of the calling service or traffic source."""
     handler: str = ""
-    """Of a service: the endpoint, or the workers, that call."""
+    """The calling endpoint or workers, if the client is a service."""
     region: str = ""
-    """Of a class of traffic that has several."""
+    """Region of the clients, if the traffic source has several."""
     probe: str = ""
-    """The name of the probe, where the control plane calls."""
+    """Name of the probe, if the control plane makes the call."""
 
     def __str__(self) -> str:
         if self.probe:
@@ -69,15 +69,15 @@ class Caller(NamedTuple):
         return f"{self.client}.{self.handler}" if self.handler else self.client
 
 
-class Call(NamedTuple):
-    """`gateway.checkout → cart.read`"""
+class CallName(NamedTuple):
+    """Name of a call between two endpoints: `gateway.checkout → cart.read`."""
 
-    caller: Caller
+    caller: CallerName
     to: Endpoint
     about: Endpoint | None = None
-    """Of a call to a shared cache: whose answers it asks for, or keeps."""
+    """For a call to a shared cache, the endpoint whose responses it reads or writes."""
     twin: int = 1
-    """Its number among calls that differ only in their policy."""
+    """Number that distinguishes calls which differ only in their policy."""
 
     def __str__(self) -> str:
         about = f" ({self.about})" if self.about else ""
@@ -85,60 +85,61 @@ class Call(NamedTuple):
 
     @staticmethod
     @lru_cache(maxsize=1 << 16)
-    def read(text: str) -> Call:
-        """Raises: ValueError for a text that is no call."""
+    def read(text: str) -> CallName:
+        """Parse the name of a call. Raise ValueError if it is malformed."""
         found = _CALL.fullmatch(text)
         if found is None:
-            raise ValueError(f"{text!r} is no call")
-        caller = Caller(*(found[part] or "" for part in Caller._fields))
+            raise ValueError(f"{text!r} is not a valid call name")
+        caller = CallerName(*(found[part] or "" for part in CallerName._fields))
         about = Endpoint.read(found["about"]) if found["about"] else None
-        return Call(caller, Endpoint.read(found["to"]), about, int(found["twin"] or 1))
+        return CallName(caller, Endpoint.read(found["to"]), about, int(found["twin"] or 1))
 
 
-class Numbered(NamedTuple):
-    """`app-3`: a node or an instance, by its group and its number."""
+class NumberedName(NamedTuple):
+    """Name of a node or instance, such as `app-3`, split into its group and number."""
 
     group: str
     number: int | None
-    """None where the name ends in none."""
+    """The trailing number, or None if the name has none."""
 
     @staticmethod
-    def read(text: str) -> Numbered:
+    def read(text: str) -> NumberedName:
         group, _, last = text.rpartition("-")
-        return Numbered(group, int(last) if last.isdecimal() else None)
+        return NumberedName(group, int(last) if last.isdecimal() else None)
 
 
-class Stop(NamedTuple):
-    """`stopped at 12 s: more than 100,000 requests in flight (run.max_in_flight) …`"""
+class EarlyStop(NamedTuple):
+    """When and why a run stopped early: `stopped at 12 s: more than 100,000 requests in flight (run.max_in_flight)
+    …`."""
 
     when: str
-    """`at 12 s`"""
+    """Time of the stop, such as `at 12 s`."""
     why: str
 
     def __str__(self) -> str:
         return f"stopped {self.when}: {self.why}"
 
     @property
-    def in_short(self) -> str:
-        """Why, without places and advice."""
+    def short_reason(self) -> str:
+        """The reason without the setting's location and the advice."""
         return self.why.partition(" (")[0]
 
     @staticmethod
-    def read(text: str) -> Stop:
+    def read(text: str) -> EarlyStop:
         when, _, why = text.removeprefix("stopped ").partition(": ")
-        return Stop(when, why)
+        return EarlyStop(when, why)
 
 
 def client_of(name: str) -> str:
-    """`users` of `source:users`; a service is itself."""
+    """Return a client's name without the source prefix: `source:users` gives `users`."""
     return name.removeprefix(SOURCE)
 
 
 def cause_of(episode: str) -> str:
-    """`stalls` of `stalls (work-3)`: a fault that strikes several targets has an episode for each."""
+    """Return the fault of a per-target episode: `stalls (work-3)` gives `stalls`."""
     return episode.partition(" (")[0]
 
 
-def drawn_kind(episode: str) -> str:
-    """`crash` of `chaos 3, crash`."""
+def chaos_fault_kind(episode: str) -> str:
+    """Return the kind of a randomly drawn fault: `chaos 3, crash` gives `crash`."""
     return episode.rpartition(", ")[2]

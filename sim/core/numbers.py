@@ -1,4 +1,4 @@
-"""Numbers as people write them: `9.96 ms`, `1.2 s`, `99.49 %`, `160/s`, `89,000`; with an interval `313 ±9 ms`."""
+"""Format numbers for display: `9.96 ms`, `1.2 s`, `99.49 %`, `160/s`, `89,000`, or with an interval `313 ±9 ms`."""
 
 from __future__ import annotations
 
@@ -9,22 +9,22 @@ from sim.core.units import format_duration
 
 MISSING, MINUS, INFINITE = "–", "−", "∞"
 Kind = Literal["time", "share", "rate", "count"]
-"""What a number is: seconds, a share of 1, so many a second, or just so many."""
+"""Kind of a number: a time in seconds, a share from 0 to 1, a rate per second, or a plain count."""
 UNITS = {"time": (("s", 1.0), ("ms", 1e-3), ("µs", 1e-6)), "share": (("%", 0.01),), "rate": (("/s", 1.0),)}
 DIGITS = 3
-"""Significant ones, of a number whose precision is not known."""
+"""Default number of significant digits, for numbers of unknown precision."""
 MOST_DIGITS = 4
 CLOSE_DIGITS = 2
-"""Of how far a share above 99 % is from 100 %."""
+"""Significant digits shown of the distance between 100 % and a share above 99 %."""
 LEAST_SHARE = 1e-5
 """Shares below this are written as `< 0.001 %`, and those as close to 1 as `> 99.999 %`."""
 LEAST_DECLARED_SHARE = 1e-6
 ROUNDING = 1e-9
-"""Of a share that was computed."""
+"""Tolerance for floating-point error in computed shares."""
 
 
-class Unit(NamedTuple):
-    """`symbol` as it stands beside a number; a number of it is so many of the base unit."""
+class DisplayUnit(NamedTuple):
+    """A display unit: its symbol, and its size in base units."""
 
     symbol: str
     scale: float
@@ -46,7 +46,7 @@ class Measured(Protocol):
 
 
 def write(value: float, kind: Kind = "count", digits: int = DIGITS) -> str:
-    """A number with its unit, to so many significant digits."""
+    """Format a number with its unit and `digits` significant digits."""
     if math.isnan(value):
         return MISSING
     if math.isinf(value):
@@ -56,13 +56,13 @@ def write(value: float, kind: Kind = "count", digits: int = DIGITS) -> str:
     if kind == "share" and 0.0 < 1.0 - value < LEAST_SHARE:
         return f"> {100.0 - 100.0 * LEAST_SHARE:g} %" if 1.0 - value > ROUNDING else "100 %"
     unit, scale = unit_of(kind, value)
-    apart = _apart(kind, value)
+    apart = _significant_part(kind, value)
     digits = min(digits, CLOSE_DIGITS) if apart != abs(value) else digits
-    return _joined(_fixed(value / scale, _decimals(apart / scale, digits)), unit)
+    return _with_unit(_fixed(value / scale, _decimals(apart / scale, digits)), unit)
 
 
 def declared_time(seconds: float) -> str:
-    """`15.2 ms`, `1 s`: no more digits than somebody wrote, and at most three."""
+    """Format a configured duration with at most three significant digits and no trailing zeros: `15.2 ms`, `1 s`."""
     if math.isnan(seconds):
         return "–"
     if math.isinf(seconds):
@@ -110,19 +110,23 @@ def measured(estimate: Measured, kind: Kind = "count", *, spread: bool = True, l
     if not estimate.has_interval or not math.isfinite(value) or estimate.half_width == 0.0:
         return write(value, kind)
     if kind == "share" and value in (0.0, 1.0):  # only the bound is known
-        return f"> {_bound(estimate.low)} %" if value else f"< {write(max(estimate.high, LEAST_SHARE), 'share', 1)}"
+        return (
+            f"> {_format_lower_bound(estimate.low)} %"
+            if value
+            else f"< {write(max(estimate.high, LEAST_SHARE), 'share', 1)}"
+        )
     unit, scale = unit_of(kind, value)
     least = _decimals(value / scale, least_digits) if least_digits > 1 and kind != "share" else 0
     text = _fixed(value / scale, max(least, _known_decimals(estimate, kind)))
     if spread and not fits_plus_minus(estimate, kind):
-        return f"{_joined(text, unit)} ({interval_ends(estimate, kind)})"
-    width = spread_of(estimate, kind)
-    return _joined(f"{text} ±{width}" if spread and width else text, unit)
+        return f"{_with_unit(text, unit)} ({interval_ends(estimate, kind)})"
+    width = format_half_width(estimate, kind)
+    return _with_unit(f"{text} ±{width}" if spread and width else text, unit)
 
 
 def fits_plus_minus(estimate: Measured, kind: Kind) -> bool:
     """Return whether value ± half-width, as printed, stays in the possible range. Signed differences always do."""
-    width = spread_of(estimate, kind)
+    width = format_half_width(estimate, kind)
     if not width or estimate.low < 0.0:
         return True
     scale = unit_of(kind, estimate.value).scale
@@ -142,7 +146,7 @@ def interval_ends(estimate: Measured, kind: Kind) -> str:
     return f"{low} to {high}"
 
 
-def spread_of(estimate: Measured, kind: Kind) -> str:
+def format_half_width(estimate: Measured, kind: Kind) -> str:
     """Return the half-width of an interval as it is printed after ±; empty if it rounds to 0 or there is none."""
     if not 0.0 < estimate.half_width < math.inf:
         return ""
@@ -152,19 +156,22 @@ def spread_of(estimate: Measured, kind: Kind) -> str:
 
 def _known_decimals(estimate: Measured, kind: Kind) -> int:
     scale = unit_of(kind, estimate.value).scale
-    half_width, size = estimate.half_width / scale, _apart(kind, estimate.value) / scale
+    half_width, size = estimate.half_width / scale, _significant_part(kind, estimate.value) / scale
     least = _decimals(size, 1) if estimate.value > 0.0 else 0  # 99.6 % must not read 100 %, nor 0.3 % read 0 %
     return max(least, min(-math.floor(math.log10(half_width)), _decimals(size, MOST_DIGITS)))
 
 
 def in_percent(share: Measured) -> str:
-    """`99.49 %`, as precise as its interval leaves it; `100 %` where nothing failed."""
+    """Format a share as precisely as its interval allows: `99.49 %`, or `100 %` if nothing failed."""
     return write(share.value, "share") if share.value in (0.0, 1.0) else measured(share, "share", spread=False)
 
 
-def span(low: float, high: float, kind: Kind, *, signed: bool = False) -> str:
-    """From one end of a difference to the other: `498–548 ms` by size; `−3 to 8 ms` where 0 is between them. Shares
-    are in percentage points, without a unit: so a verdict fits on a line. With `signed`, both ends keep their sign."""
+def format_range(low: float, high: float, kind: Kind, *, signed: bool = False) -> str:
+    """Format the interval of a difference: by magnitude as `498–548 ms`, or as `−3 to 8 ms` if it contains 0.
+
+    Shares are in percentage points without a unit, so that a verdict fits on one line. With `signed`, both ends keep
+    their sign.
+    """
     unit, scale = unit_of(kind, max(abs(low), abs(high)))
     decimals = _decimals(max(high - low, 0.1 * max(abs(low), abs(high))) / scale, 1 if low * high > 0.0 else 2)
     if signed or low < 0.0 < high:
@@ -174,17 +181,20 @@ def span(low: float, high: float, kind: Kind, *, signed: bool = False) -> str:
     else:
         ends = [_fixed(end / scale, decimals) for end in sorted((abs(low), abs(high)))]
         text = "–".join(dict.fromkeys(ends))
-    return _joined(text, "" if kind == "share" else unit)
+    return _with_unit(text, "" if kind == "share" else unit)
 
 
-def unit_of(kind: Kind, size: float) -> Unit:
-    """The unit in which a number of this size is at least 1."""
+def unit_of(kind: Kind, size: float) -> DisplayUnit:
+    """Return the largest unit in which a number of this size is at least 1."""
     units = UNITS.get(kind, (("", 1.0),))
-    return Unit(*next((unit for unit in units if abs(size) >= unit[1] * (1.0 - 1e-9)), units[-1] if size else units[0]))
+    return DisplayUnit(
+        *next((unit for unit in units if abs(size) >= unit[1] * (1.0 - 1e-9)), units[-1] if size else units[0])
+    )
 
 
-def _apart(kind: Kind, value: float) -> float:
-    """What the digits of a number have to show: of a share close to 1, how far it is from it."""
+def _significant_part(kind: Kind, value: float) -> float:
+    """Return the magnitude that a number's digits must resolve: 1 - value for a share close to 1, otherwise its
+    size."""
     return 1.0 - value if kind == "share" and 0.99 < value < 1.0 else abs(value)
 
 
@@ -196,12 +206,12 @@ def _fixed(value: float, decimals: int) -> str:
     return f"{value:,.{decimals}f}".replace("-", MINUS)
 
 
-def _bound(low: float) -> str:
-    """Rounded down: a lower bound must not claim more than it has."""
+def _format_lower_bound(low: float) -> str:
+    """Format the lower bound of a share as a percentage, rounded down so that it remains a lower bound."""
     decimals = _decimals(100.0 * (1.0 - low), 1)
     text = f"{math.floor(100.0 * low * 10**decimals) / 10**decimals:.{decimals}f}"
     return text.rstrip("0").rstrip(".") if decimals else text
 
 
-def _joined(text: str, unit: str) -> str:
+def _with_unit(text: str, unit: str) -> str:
     return f"{text}{unit}" if unit in ("", "/s") else f"{text} {unit}"

@@ -1,7 +1,7 @@
-"""Declared parameters: what a person may write about a thing, and what is allowed.
+"""Declarations of scenario parameters: their kinds, defaults and allowed values.
 
-The scenario language, its schema and the tables of `docs/reference/scenario/` read these declarations; nothing about a
-single distribution, policy or registry is written twice.
+The scenario language, its schema and the tables of `docs/reference/scenario/` are all generated from these
+declarations, so each distribution, policy or registry is described only once.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from typing import Any, ClassVar, Literal, NamedTuple, Self
 
 import numpy as np
 
-from sim.core.errors import DsimError, Mistake
+from sim.core.errors import DsimError, InputProblem
 
 Measured = Literal["quantity", "duration", "rate", "size", "bit_rate", "byte_rate", "drift", "percentage", "ratio"]
 Plain = Literal[
@@ -54,19 +54,23 @@ Structured = Literal[
     "buckets",
 ]
 Kind = Literal[Measured, Plain, Structured]
-"""`quantity`: in the distribution's own unit, which its place decides (seconds for a duration, bytes for a size).
-`duration`: seconds; `offset`: above or below 0. `rate`: per second. `size`: bytes.
-`ratio`: without unit, percent allowed; `percentage`: nothing else.
-`cores`: a number, in thousandths too. `name`: an identifier; `names`: one or several. `word`: one of `words`.
-`outcomes`: ways in which an attempt fails; `failures`: the same, with `connect_timeout`. `label`: one that traffic
-has, as its bit. `unit`: the size of the unit that a file's numbers are in, in base units (milliseconds: 0.001).
-`file`: a path. `distribution`: of the same own unit; in arrival processes of durations. `health`: how servers are
-probed. `budget`: how many retries a client may make. `backoff`: the wait before each. `delay`: a duration, or a
-percentile of recent ones such as p98, which is read as -0.98.
-`claims`: what the metrics of a service have to be. `pods`: a whole number of a service's instances, or a float,
-the share of them. `settings`: a mapping for the class `of`; `named`: such a mapping for each name; `list[settings]`:
-several. `list[record]`: a list of mappings whose keys are the parameter's `item`.
-`buckets`: (bound, number of values up to it), rising."""
+"""Kinds of parameter values.
+
+- `quantity`: in the distribution's unit, which depends on its use (seconds for a duration, bytes for a size).
+- `duration`: seconds. `offset`: seconds, possibly negative. `rate`: per second. `size`: bytes.
+- `ratio`: dimensionless, optionally in percent. `percentage`: only in percent.
+- `cores`: a number, or millicores. `name`: an identifier. `names`: one or more. `word`: one of `words`.
+- `outcomes`: failure outcomes of an attempt. `failures`: the same, plus `connect_timeout`.
+- `label`: a traffic label, stored as its bit.
+- `unit`: the unit of a file's numbers, in base units (0.001 for milliseconds). `file`: a path.
+- `distribution`: a distribution in the same unit; in arrival processes, of durations.
+- `health`: health check settings. `budget`: a retry budget. `backoff`: the wait before each retry.
+- `delay`: a duration, or a percentile of recent latencies such as p98, which is stored as -0.98.
+- `claims`: conditions on a service's metrics. `pods`: a number of instances, or as a float their share.
+- `settings`: a mapping for the class `of`. `named`: one such mapping per name. `list[settings]`: a list of them.
+- `list[record]`: a list of mappings whose keys are the parameter's `item`.
+- `buckets`: ascending pairs of (upper bound, cumulative count).
+"""
 
 _NOUN = {
     "quantity": "a number",
@@ -80,13 +84,13 @@ _NOUN = {
 
 
 NEVER: Mapping[str, Any] = {"none": None}
-"""The words of a parameter that may be switched off."""
+"""Value of `words` for a parameter that can be disabled with `none`."""
 SIZE: Mapping[str, Any] = {"at_least": 1.0, "at_most": 1e15}
-"""The limits of sizes."""
+"""Allowed range of size parameters, in bytes."""
 
 
 def words(*names: str) -> dict[str, str]:
-    """Words that mean themselves."""
+    """Return a `words` mapping in which each word stands for itself."""
     return {name: name for name in names}
 
 
@@ -96,32 +100,32 @@ def plain_limit(limit: float) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Parameter:
-    """One parameter. Limits hold for a number, for each item of a list of numbers, and for a distribution's mean."""
+    """Declaration of one parameter. Limits apply to a number, to each item of a list, or to a distribution's mean."""
 
     kind: Kind
     meaning: str = ""
     default: Any = None
-    """Taken where an optional parameter is left out."""
+    """Value used if an optional parameter is omitted."""
     above: float | None = None
     at_least: float | None = None
     at_most: float | None = None
     below: float | None = None
     attribute: str = ""
-    """The dataclass field that holds it, where that has another name."""
+    """Name of the dataclass field that stores the value, if it differs from the parameter's name."""
     example: str = ""
-    """As one writes it, where the usual value of its kind does not suit."""
+    """Example value in scenario syntax, if the default example for its kind does not fit."""
     item: Mapping[str, Parameter] = field(default_factory=dict)
-    """Of a `list[record]`: the keys of each mapping, all of them required. Of a `backoff`: those of the mapping."""
+    """Keys of each mapping in a `list[record]` (all required), or of a `backoff` mapping."""
     words: Mapping[str, Any] = field(default_factory=dict)
-    """What may stand there instead of a value of its kind, and what it means: `{"none": None}`."""
+    """Keywords allowed instead of a value, with the values that they stand for: `{"none": None}`."""
     of: Any = None
-    """Of `settings`: their class."""
+    """The settings class, for a parameter of kind `settings`."""
     also: tuple[str, ...] = ()
-    """Other names that people give it."""
+    """Alternative names that users may write for this parameter."""
     needs: str = ""
-    """Another parameter, without which this one changes nothing."""
+    """Name of another parameter without which this one has no effect."""
     left_out: str = ""
-    """What holds without it, in words, where the default does not say that: `unlimited`."""
+    """Description of the behaviour when it is omitted, if the default does not show that: `unlimited`."""
 
     @property
     def is_list(self) -> bool:
@@ -129,11 +133,11 @@ class Parameter:
 
     @property
     def item_kind(self) -> str:
-        """The kind of each item of a list; of others their own."""
+        """The kind of a list's items, or the parameter's own kind if it is not a list."""
         return self.kind.removeprefix("list[").removesuffix("]")
 
     def allowed(self, noun: str = "", show: Callable[[float], str] = plain_limit) -> str:
-        """The rule as it stands in an error, for example `a ratio of at least 0`."""
+        """Describe the allowed values for an error message, for example `a ratio of at least 0`."""
         noun = noun or _NOUN[self.item_kind]
         if self.above is None and self.at_least is not None and self.at_most is not None:
             return f"{noun} from {show(self.at_least)} to {show(self.at_most)}"
@@ -142,7 +146,7 @@ class Parameter:
         return f"{noun} {' and '.join(limits)}" if limits else f"{noun}, and finite"
 
     def admits(self, number: float) -> bool:
-        """Is it within the limits?"""
+        """Return whether a number is within the limits."""
         return (
             (self.above is None or number > self.above)
             and (self.at_least is None or number >= self.at_least)
@@ -151,35 +155,36 @@ class Parameter:
         )
 
     def check(self, where: str, value: Any) -> Any:
-        """The value in its canonical type. Raises DsimError: what was given, what is allowed."""
+        """Validate a value and return it in its canonical type. Raise DsimError with the allowed values if it is
+        invalid."""
         match self.kind:
             case "list[quantity]" | "list[ratio]":
-                return tuple(self._number(f"{where}[{i}]", item) for i, item in enumerate(_items(where, value)))
+                return tuple(self._number(f"{where}[{i}]", item) for i, item in enumerate(_check_list(where, value)))
             case "list[record]":
-                return tuple(self._record(f"{where}[{i}]", item) for i, item in enumerate(_items(where, value)))
+                return tuple(self._record(f"{where}[{i}]", item) for i, item in enumerate(_check_list(where, value)))
             case "integer":
                 return self._integer(where, value)
             case "distribution":
-                return _instance(where, value, NamedLaw, "a distribution")
+                return _check_type(where, value, Parameterized, "a distribution")
             case "buckets":
                 return tuple(value)
             case "flag":
-                return _instance(where, value, bool, "true or false")
+                return _check_type(where, value, bool, "true or false")
             case "text":
-                return _instance(where, value, str, "text")
+                return _check_type(where, value, str, "text")
             case "file":
-                return Path(_instance(where, value, str | Path, "the path of a file"))
+                return Path(_check_type(where, value, str | Path, "the path of a file"))
             case _:
                 return self._number(where, value)
 
     def _number(self, where: str, value: Any) -> float:
         if isinstance(value, bool | np.bool_) or not isinstance(value, Real) or not math.isfinite(value):
-            raise DsimError(f"{where}: got {_shown(value)}; must be {self.allowed()}")
+            raise DsimError(f"{where}: got {_format_value(value)}; must be {self.allowed()}")
         return float(self._within(where, value))
 
     def _integer(self, where: str, value: Any) -> int:
         if isinstance(value, bool | np.bool_) or not hasattr(value, "__index__"):
-            raise DsimError(f"{where}: got {_shown(value)}; must be {self.allowed()}")
+            raise DsimError(f"{where}: got {_format_value(value)}; must be {self.allowed()}")
         return int(self._within(where, operator.index(value)))
 
     def _within(self, where: str, value: Any) -> Any:
@@ -189,7 +194,7 @@ class Parameter:
 
     def _record(self, where: str, value: Any) -> dict[str, Any]:
         if not isinstance(value, Mapping) or set(value) != set(self.item):
-            given = f"the keys {', '.join(map(str, value))}" if isinstance(value, Mapping) else _shown(value)
+            given = f"the keys {', '.join(map(str, value))}" if isinstance(value, Mapping) else _format_value(value)
             raise DsimError(f"{where}: got {given}; must be a mapping with the keys {' and '.join(self.item)}")
         return {name: rule.check(f"{where}.{name}", value[name]) for name, rule in self.item.items()}
 
@@ -198,27 +203,29 @@ Parameters = Mapping[str, Parameter]
 
 
 def setting(kind: Kind, meaning: str, default: Any, *, key: str = "", **rule: Any) -> Any:
-    """A field of a class of `Settings`, with the rule of what a scenario may write there. `key`: what it is called
-    there, if not as the field is but for its unit."""
+    """Declare an optional field of a `Settings` class, with its validation rule.
+
+    `key` is its name in scenarios, if that is not the field's name without the unit suffix.
+    """
     return field(default=default, metadata={"rule": Parameter(kind, meaning, default, **rule), "key": key})
 
 
 def needed(kind: Kind, meaning: str, *, key: str = "", **rule: Any) -> Any:
-    """A setting without a default: who writes the thing has to give it."""
+    """Declare a required field of a `Settings` class."""
     return field(metadata={"rule": Parameter(kind, meaning, **rule), "key": key})
 
 
 def choice(meaning: str, *names: str) -> Any:
-    """A setting that is one of some words, by default the first."""
+    """Declare a field whose value is one of `names`. The first is the default."""
     return setting("word", meaning, names[0], words=words(*names))
 
 
 _UNIT = re.compile("_(per_s|s|bytes|value)$")
-"""What the name of a field has beyond its key's."""
+"""Unit suffix that is removed from a field's name to get its scenario key."""
 
 
-class _Keys:
-    """The parameters of a class of `Settings`, found when they are first asked for."""
+class _LazyParameters:
+    """Descriptor that collects a class's parameters from its fields on first access."""
 
     def __get__(self, _: object, cls: type[Settings]) -> Parameters:
         return parameters_of(cls)  # type: ignore[arg-type]
@@ -226,47 +233,51 @@ class _Keys:
 
 @cache
 def parameters_of(cls: Any) -> Parameters:
-    """Of a dataclass, by their keys."""
+    """Return the parameters that a dataclass declares, by scenario key."""
     settings = [f for f in fields(cls) if "rule" in f.metadata]
     return {f.metadata["key"] or _UNIT.sub("", f.name): replace(f.metadata["rule"], attribute=f.name) for f in settings}
 
 
 class Settings:
-    """Base of frozen dataclasses that scenarios fill in and the engine reads. A field that `setting` makes is a key of
-    the language. Other fields are the versions' own."""
+    """Base class of frozen dataclasses that are configured in scenarios and read by the engine.
+
+    Each field declared with `setting` is a scenario key. Other fields are set only by `versions`.
+    """
 
     __slots__ = ()
-    parameters: ClassVar[Parameters] = _Keys()  # type: ignore[assignment]
+    parameters: ClassVar[Parameters] = _LazyParameters()  # type: ignore[assignment]
     versions: ClassVar[Mapping[str, Mapping[str, Any]]] = {"": {}}
-    """By name, the fields in which a version differs. The first is what is meant where none is named."""
+    """Field overrides for each version, by version name. The first version is the default."""
     some_of: ClassVar[tuple[str, ...]] = ()
-    """Keys of which a scenario has to give at least one, if there are any."""
+    """Keys of which a scenario must give at least one; empty if there is no such rule."""
 
     @classmethod
-    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[Mistake]:
-        """Before the keys are read: rewrite, in place, what was pasted from the real system's configuration, and tell
-        what has no effect or belongs elsewhere."""
+    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[InputProblem]:
+        """Translate pasted native configuration into scenario keys, in place, before the keys are validated.
+
+        Yield a problem for each setting that has no effect or belongs elsewhere.
+        """
         yield from ()
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
-        """Mistakes between settings, those of the version included; `given` are the keys that the file has."""
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+        """Yield conflicts between settings, including the version's defaults. `given` holds the keys in the file."""
         yield from ()
 
     @classmethod
     def required(cls) -> list[str]:
-        """The keys that have no default."""
+        """Return the keys that have no default."""
         defaults = {f.name: f.default for f in fields(cls)}  # type: ignore[arg-type]
         return [key for key, rule in cls.parameters.items() if defaults[rule.attribute] is MISSING]
 
     @classmethod
     def made(cls, version: str, values: Mapping[str, Any], /, **others: Any) -> Self:
-        """A version with some keys, by their names, set to other values."""
+        """Create the settings of a version, with `values` overriding them by scenario key."""
         given = {cls.parameters[key].attribute: value for key, value in values.items()}
         return cls(**{**others, **cls.versions[version], **given})
 
 
 class Signature(NamedTuple):
-    """One way to write a thing: the parameters it needs, and those it may take besides."""
+    """One accepted combination of required and optional parameters."""
 
     required: tuple[str, ...]
     optional: tuple[str, ...] = ()
@@ -275,34 +286,35 @@ class Signature(NamedTuple):
         return set(self.required) <= set(given) <= {*self.required, *self.optional}
 
 
-class _OneSignature:
-    """The form of a class that is written in one way: what has no default is required."""
+class _DefaultSignature:
+    """Descriptor for a class with a single signature, in which every parameter without a default is required."""
 
-    def __get__(self, _: object, cls: type[NamedLaw]) -> tuple[Signature, ...]:
+    def __get__(self, _: object, cls: type[Parameterized]) -> tuple[Signature, ...]:
         optional = tuple(name for name, rule in cls.parameters.items() if rule.default is not None)
         return (Signature(tuple(name for name in cls.parameters if name not in optional), optional),)
 
 
-class NamedLaw:
-    """Base of distributions, arrival processes and laws of keys: what a person writes as `name: {its parameters}`.
+class Parameterized:
+    """Base class of distributions, arrival processes and key distributions, written as `name: {parameters}`.
 
-    `build` takes the human parameters, by name and in base units; the dataclass fields are the machine form. Where the
-    two differ, a class declares its `parameters` apart from its fields.
+    `build` takes the scenario parameters by name, in base units; the dataclass fields are the internal form. If the two
+    differ, a class declares `parameters` separately from its fields.
     """
 
     registry: ClassVar[dict[str, Any]]
-    """Of the classes of its kind that have a name."""
+    """The named classes of this family, by name."""
     name: ClassVar[str]
-    parameters: ClassVar[Parameters] = _Keys()  # type: ignore[assignment]
-    forms: ClassVar[tuple[Signature, ...]] = _OneSignature()  # type: ignore[assignment]
+    parameters: ClassVar[Parameters] = _LazyParameters()  # type: ignore[assignment]
+    forms: ClassVar[tuple[Signature, ...]] = _DefaultSignature()  # type: ignore[assignment]
     also: ClassVar[tuple[str, ...]] = ()
-    """Other names that people give it."""
+    """Alternative names that users may write for this class."""
     example: ClassVar[str] = ""
-    """As one writes it, where the forms do not tell."""
+    """Example in scenario syntax, if it cannot be derived from the signatures."""
     unclear: ClassVar[Mapping[str, Callable[..., tuple[float, ...]]]] = {}
-    """What else the last number in `name(8ms, 2)` may be, with the parameters that follow from such numbers."""
+    """Other possible meanings of the last number in `name(8ms, 2)`, each with a function that converts the
+    arguments."""
     single: ClassVar[str | None] = None
-    """The parameter that a lone argument means: `exponential(8ms)`."""
+    """The parameter that a single positional argument sets, as in `exponential(8ms)`."""
 
     def __init_subclass__(cls, **kwargs: Any) -> None:
         super().__init_subclass__(**kwargs)
@@ -312,7 +324,7 @@ class NamedLaw:
 
     @classmethod
     def build(cls, **given: Any) -> Self:
-        """From human parameters. Raises DsimError with a sentence for a wrong set of names or a bad value."""
+        """Create an instance from scenario parameters. Raise DsimError for a wrong set of names or an invalid value."""
         form = _matching_form(cls, set(given))
         values = {name: cls.parameters[name].check(f"{cls.name}.{name}", value) for name, value in given.items()}
         for name in form.optional:
@@ -321,7 +333,8 @@ class NamedLaw:
 
     @classmethod
     def from_parameters(cls, **values: Any) -> Self:
-        """From checked human parameters, one form's worth. Overridden where they are not the fields one by one."""
+        """Create an instance from the validated parameters of one signature. Override this if they differ from the
+        fields."""
         return cls(**{cls.parameters[name].attribute or name: value for name, value in values.items()})
 
     def __post_init__(self) -> None:
@@ -334,14 +347,14 @@ class NamedLaw:
         self.validate()
 
     def validate(self) -> None:
-        """Rules between parameters; raises DsimError."""
+        """Check constraints between parameters, and raise DsimError if one is violated."""
 
 
-Form, Declared = Signature, NamedLaw
-"""Their names in released versions, which plugins may use."""
+Form, Declared = Signature, Parameterized
+"""Names from earlier releases, which plugins may still use."""
 
 
-def _matching_form(cls: type[NamedLaw], given: set[str]) -> Signature:
+def _matching_form(cls: type[Parameterized], given: set[str]) -> Signature:
     for form in cls.forms:
         if form.fits(given):
             return form
@@ -354,17 +367,17 @@ def _form_text(form: Signature) -> str:
     return f"{text} (optional: {', '.join(form.optional)})" if form.optional else text
 
 
-def _items(where: str, value: Any) -> list[Any]:
+def _check_list(where: str, value: Any) -> list[Any]:
     if isinstance(value, str) or not isinstance(value, Sequence | np.ndarray) or len(value) == 0:
-        raise DsimError(f"{where}: got {_shown(value)}; must be a list with at least one item")
+        raise DsimError(f"{where}: got {_format_value(value)}; must be a list with at least one item")
     return list(value)
 
 
-def _instance(where: str, value: Any, kind: Any, noun: str) -> Any:
+def _check_type(where: str, value: Any, kind: Any, noun: str) -> Any:
     if not isinstance(value, kind):
-        raise DsimError(f"{where}: got {_shown(value)}; must be {noun}")
+        raise DsimError(f"{where}: got {_format_value(value)}; must be {noun}")
     return value
 
 
-def _shown(value: Any) -> str:
+def _format_value(value: Any) -> str:
     return str(value) if isinstance(value, float) else repr(value)

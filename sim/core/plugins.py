@@ -22,11 +22,11 @@ from typing import NamedTuple
 from sim.core.errors import PluginError
 
 PLUGIN_OPTION = "--plugin"
-"""Stands in every sentence about a name that a plugin would bring, and in no other about a scenario."""
+"""Command-line flag for plugins. It appears in exactly those scenario errors that a missing plugin could explain."""
 
 
 class Plugin(NamedTuple):
-    """A file as it was when it was loaded."""
+    """A plugin file, with its contents at the time it was loaded."""
 
     path: Path
     source: bytes
@@ -37,7 +37,7 @@ _sources: dict[Path, bytes] = {}
 
 
 def import_all(package: str) -> None:
-    """Import each file of a folder, so that what stands there is registered."""
+    """Import every module of a package, so that the classes in them register themselves."""
     for module in iter_modules(sys.modules[package].__path__):
         import_module(f"{package}.{module.name}")
 
@@ -46,7 +46,7 @@ def load_plugin(path: str | Path, source: bytes | None = None) -> ModuleType:
     """Import the file as the module of its name; a file that is already loaded is not run again.
 
     Args:
-        source: what stands in the file, where it lies on another machine.
+        source: the file's contents, if the file is on another machine.
     Raises: PluginError, with the file and the line, for a file that is missing or that fails at import.
     """
     given = Path(path)
@@ -63,19 +63,19 @@ def load_plugin(path: str | Path, source: bytes | None = None) -> ModuleType:
         exec(code, module.__dict__)
     except (Exception, SystemExit) as error:
         del sys.modules[module.__name__]
-        what = f"{type(error).__name__}: {error}".removesuffix(": ")
-        raise PluginError(f"{given}:{_line_of(error, resolved)}: the plugin failed at import with {what}") from error
+        reason = f"{type(error).__name__}: {error}".removesuffix(": ")
+        raise PluginError(f"{given}:{_line_of(error, resolved)}: the plugin failed at import with {reason}") from error
     _loaded[resolved], _sources[resolved] = module, source
     return module
 
 
 def loaded_plugins() -> tuple[Plugin, ...]:
-    """Those loaded so far, in order; other processes must load them too."""
+    """Return the plugins loaded so far, in order. Worker processes must load them too."""
     return tuple(Plugin(path, _sources[path]) for path in _loaded)
 
 
 def source_of(kind: type) -> bytes:
-    """The file in which a class is defined; a plugin's as it was loaded."""
+    """Return the source of the file that defines a class; for a plugin, as it was when loaded."""
     path = Path(inspect.getfile(kind)).resolve()
     return _sources[path] if path in _sources else path.read_bytes()
 
@@ -121,6 +121,6 @@ def _is_taken(name: str, resolved: Path) -> bool:
 
 
 def _line_of(error: BaseException, resolved: Path) -> int:
-    """The last line of the plugin itself that the error went through."""
+    """Return the last line number within the plugin in an error's traceback."""
     lines = [frame.lineno for frame in traceback.extract_tb(error.__traceback__) if frame.filename == str(resolved)]
     return (lines or [1])[-1] or 1

@@ -1,8 +1,7 @@
-"""What people write for a number or a unit, and every meaning that it may have.
+"""Interpret other tools' spellings of numbers and units, such as `1m30s`, `PT1M30S`, `900 rps`, `512Mi` or `0,5%`.
 
-Other tools write `1m30s`, `PT1M30S`, `900 rps`, `512Mi` or `0,5%`. Each function here returns the usual spellings that
-a text may stand for: one if it is clear, several if the reader of the text has to ask, none if it is something else.
-`sim.core.units` turns them into numbers.
+Each function returns the canonical spellings that a text may stand for: one if it is unambiguous, several if the user
+must choose, and none if it is not recognized. `sim.core.units` converts them to numbers.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ from functools import cache
 from itertools import pairwise
 
 Readings = tuple[str, ...]
-"""Units, perhaps with a factor before them: `min`, `7d`."""
+"""Possible canonical units, each with an optional factor in front: `min`, `7d`."""
 
 _TIMES = {
     "ns": "nsec nsecs nano nanos nanosecond nanoseconds",
@@ -27,15 +26,15 @@ _TIMES = {
     "7d": "w wk wks week weeks",
     "365d": "y yr yrs year years",
 }
-"""Of Go (`time.ParseDuration`), Prometheus (which has `w` and `y`), Kubernetes and nginx, and in words."""
+"""Spellings of time units from Go (`time.ParseDuration`), Prometheus (`w` and `y`), Kubernetes, nginx and English."""
 _A_MONTH = ("30d", "31d")
-_WHAT = (
+_COUNTED_NOUN = (
     r"(?:r|q|quer(?:y|ies)|(?:req|request|call|message|msg|event|job|op|operation|transaction"
     r"|user|visitor|order|hit)s?) ?"
 )
 _PREFIX = r"(?P<prefix>k|K|M|G|thousand|million|mio|billion)?"
 _PREFIXES = {"K": "k", "thousand": "k", "million": "M", "mio": "M", "billion": "G"}
-_PER = re.compile(rf"{_PREFIX} ?(?i:(?:{_WHAT})?(?:/|\bper |\ban? |\beach |\bevery )) ?(?P<time>[a-zµμA-Z]+)")
+_PER = re.compile(rf"{_PREFIX} ?(?i:(?:{_COUNTED_NOUN})?(?:/|\bper |\ban? |\beach |\bevery )) ?(?P<time>[a-zµμA-Z]+)")
 _PER_SHORT = re.compile(rf"{_PREFIX} ?(?i:(?:[rqt]p(?P<time>[smh]))|hz)")
 _DATA = re.compile(
     r"(?P<prefix>(?i:kilo|mega|giga|tera|kibi|mebi|gibi|tebi|[kmgt]i?))??(?P<unit>(?i:bits?|bytes?|b))?"
@@ -56,39 +55,40 @@ OTHER_RATES = rf"{OTHER_NUMBERS}[kKM]? ?(?:[rqRQ][pP][sSmM]|(?:[rR]eq?[a-z]* ?|r
 OTHER_SHARES = "[0-9.,]+ ?(?:percent|‰)"
 OTHER_SIZES = rf"{OTHER_NUMBERS}(?:[KMGT]i|[kKmMgGtT]?[bB]|[a-z]*bytes?)"
 OTHER_DATA_RATES = rf"{OTHER_NUMBERS}[kKMGT]?i?(?:[bB]|[bB]it|[bB]ytes?)(?:/s|ps)?"
-"""What editors shall not mark as wrong. Rare spellings are left out: the schema repeats the patterns."""
+"""Patterns of alternative spellings that editors should accept. Rare ones are omitted, because the schema repeats
+them."""
 _SPACES = re.compile(r"\s+")
 _QUOTES = "“”„‟‘’‚«»\"'"
 
 
-def tidy(text: str) -> str:
-    """Without the quotes of a word processor, and with plain spaces and signs."""
+def normalize_text(text: str) -> str:
+    """Strip surrounding quotes, including typographic ones, and normalize spaces and minus signs."""
     text = _SPACES.sub(" ", text).strip()
     if len(text) > 1 and text[0] in _QUOTES and text[-1] in _QUOTES:
         text = text[1:-1].strip()
     return text.replace("−", "-")
 
 
-def plain(name: str) -> str:
-    """A name without its case, `-`, `_` and spaces."""
-    return re.sub(r"[\s_-]+", "", tidy(name)).lower()
+def normalize_name(name: str) -> str:
+    """Return a name in lower case, without `-`, `_` and spaces."""
+    return re.sub(r"[\s_-]+", "", normalize_text(name)).lower()
 
 
-def meant(given: str, known: Mapping[str, Collection[str]]) -> list[str]:
-    """The names that somebody may mean who writes them in another way; `known` has other names of each.
+def matching_names(given: str, known: Mapping[str, Collection[str]]) -> list[str]:
+    """Return the known names that `given` may be a spelling of. `known` maps each name to its aliases.
 
-    Another name counts as it is written before it counts without its separators: `least_conn` is nginx's, `leastconn`
-    HAProxy's, and `least-conn` may be either.
+    An exact alias wins over one that matches without separators: `least_conn` is nginx's, `leastconn` is HAProxy's, and
+    `least-conn` may be either.
     """
-    if exact := [name for name, others in known.items() if tidy(given) in others]:
+    if exact := [name for name, others in known.items() if normalize_text(given) in others]:
         return exact
-    bare = plain(given)
-    own = [name for name in known if bare in (plain(name), plain(name.partition("@")[0]))]
-    return own[:1] or [name for name, others in known.items() if bare in map(plain, others)]
+    bare = normalize_name(given)
+    own = [name for name in known if bare in (normalize_name(name), normalize_name(name.partition("@")[0]))]
+    return own[:1] or [name for name, others in known.items() if bare in map(normalize_name, others)]
 
 
-def numbers(digits: str) -> Readings:
-    """The numbers that digits with separators may be: `1,500` is 1500 or 1.5, `1 500` is 1500.
+def number_readings(digits: str) -> Readings:
+    """Return the possible values of digits with separators: `1,500` is 1500 or 1.5, `1 500` is 1500.
 
     A comma before three zeros only makes sense in thousands. A point is the decimal point, but `1.000` may be a German
     thousand.
@@ -114,12 +114,12 @@ def numbers(digits: str) -> Readings:
 
 
 @cache
-def _by_word(table: tuple[tuple[str, str], ...]) -> Mapping[str, str]:
+def _units_by_spelling(table: tuple[tuple[str, str], ...]) -> Mapping[str, str]:
     return {word.replace("␣", " "): unit for unit, words in table for word in (unit, *words.split(" "))}
 
 
-def times(unit: str) -> Readings:
-    known = _by_word(tuple(_TIMES.items()))
+def time_units(unit: str) -> Readings:
+    known = _units_by_spelling(tuple(_TIMES.items()))
     if unit == "M":  # of nginx
         return ("min", "30d")
     if unit.lower() in ("mo", "month", "months"):
@@ -128,22 +128,26 @@ def times(unit: str) -> Readings:
     return (found,) if found else ()
 
 
-def rates(unit: str) -> Readings:
-    """`requests per second`, `k req/min`, `rps`."""
+def rate_units(unit: str) -> Readings:
+    """Return the canonical units for a rate unit such as `requests per second`, `k req/min` or `rps`."""
     if match := _PER_SHORT.fullmatch(unit):
         time = (match["time"] or "s").lower()
     elif every := re.fullmatch(r"/ ?([1-9][0-9]*) ?([a-z]+)", unit):
-        return tuple(f"{1 / Decimal(every[1]):.20f}/{of}" for of in times(every[2]) if of in ("s", "min", "h", "d"))
+        return tuple(
+            f"{1 / Decimal(every[1]):.20f}/{time_unit}"
+            for time_unit in time_units(every[2])
+            if time_unit in ("s", "min", "h", "d")
+        )
     elif match := _PER.fullmatch(unit):
         time = match["time"]
     else:
         return ()
     prefix = _PREFIXES.get(match["prefix"] or "", match["prefix"] or "")
-    return tuple(_per(prefix, of) for of in times(time))
+    return tuple(_rate_unit(prefix, time_unit) for time_unit in time_units(time))
 
 
-def _per(prefix: str, time: str) -> str:
-    """Slower than a day or faster than a second: in a unit that dsim has."""
+def _rate_unit(prefix: str, time: str) -> str:
+    """Return a supported rate unit, converting periods longer than a day or shorter than a second."""
     faster = {"ms": "k", "us": "M", "ns": "G"}
     if time in faster and not prefix:
         return f"{faster[time]}/s"
@@ -151,26 +155,26 @@ def _per(prefix: str, time: str) -> str:
     return f"{prefix}/{time}" if count == 1 else f"{1 / count:.20f}{prefix}/d"
 
 
-def counts(unit: str) -> Readings:
-    """`K`, `million`."""
+def count_units(unit: str) -> Readings:
+    """Return the canonical prefix for a count suffix such as `K` or `million`."""
     prefix = _PREFIXES.get(unit) or _PREFIXES.get(unit.lower())
     return (prefix,) if prefix else ()
 
 
-def cores(unit: str) -> Readings:
-    """Thousandths, as in Kubernetes, and what people add in words."""
+def core_units(unit: str) -> Readings:
+    """Return the factor for a CPU unit: Kubernetes millicores, or a word such as `cores` or `vcpu`."""
     if unit.lower() in ("core", "cores", "cpu", "cpus", "vcpu", "vcpus"):
         return ("",)
     return ("0.001",) if unit in ("m", "millicores", "millicpu") else ()
 
 
-def shares(unit: str) -> Readings:
-    found = _by_word(tuple(_PERCENT.items())).get(unit.lower())
+def share_units(unit: str) -> Readings:
+    found = _units_by_spelling(tuple(_PERCENT.items())).get(unit.lower())
     return (found,) if found else ()
 
 
-def sizes(unit: str) -> Readings:
-    """Bytes. `M` alone is 10⁶ in Kubernetes and 2²⁰ in Docker and Java."""
+def size_units(unit: str) -> Readings:
+    """Return the possible byte units for a size unit. `M` alone is 10⁶ in Kubernetes, but 2²⁰ in Docker and Java."""
     match = _DATA.fullmatch(unit)
     if match is None or match["per"] or (match["unit"] or "b").lower().startswith("bit"):
         return ()
@@ -181,36 +185,36 @@ def sizes(unit: str) -> Readings:
     return (f"{prefix}B",) if is_clear else (f"{prefix}B", f"{prefix.upper()}iB")
 
 
-def bit_rates(unit: str) -> Readings:
-    """Bits per second; of bytes eight times as many. `mb/s` may be either."""
+def bit_rate_units(unit: str) -> Readings:
+    """Return the possible units in bits per second for a data rate unit. `mb/s` may mean bits or bytes."""
     return tuple(
         f"{prefix}bps" if not is_bytes else f"8{prefix}bps" if "i" not in prefix else f"{_bits(prefix)}bps"
         for prefix, is_bytes in _data_rates(unit)
     )
 
 
-def byte_rates(unit: str) -> Readings:
-    """Bytes per second; of bits an eighth."""
+def byte_rate_units(unit: str) -> Readings:
+    """Return the possible units in bytes per second for a data rate unit."""
     return tuple(f"{prefix}B/s" if is_bytes else f"0.125{prefix}B/s" for prefix, is_bytes in _data_rates(unit))
 
 
 def _data_rates(unit: str) -> Iterator[tuple[str, bool]]:
-    """The prefix, and is it in bytes?"""
+    """Yield each possible reading of a data rate unit as (prefix, whether it is in bytes)."""
     match = _DATA.fullmatch(unit)
     if match is None or not (match["unit"] or match["prefix"]):
         return
-    prefix, letter, per = _prefix_of(match["prefix"] or ""), match["unit"] or "b", match["per"] or ""
-    if len(letter) > 1:
-        if per or letter.lower().startswith("bit"):
-            yield prefix, letter.lower().startswith("byte")
+    prefix, symbol, per = _prefix_of(match["prefix"] or ""), match["unit"] or "b", match["per"] or ""
+    if len(symbol) > 1:
+        if per or symbol.lower().startswith("bit"):
+            yield prefix, symbol.lower().startswith("byte")
         return
     if not per and not (match["prefix"] or "").isupper():
         return
-    is_careless = prefix and (not per if letter == "B" else "/" in per and unit == unit.lower())
-    is_careless = is_careless or (letter == "B" and per == "PS")
-    if letter == "b" or is_careless:
+    is_ambiguous = prefix and (not per if symbol == "B" else "/" in per and unit == unit.lower())
+    is_ambiguous = is_ambiguous or (symbol == "B" and per == "PS")
+    if symbol == "b" or is_ambiguous:
         yield prefix, False
-    if letter == "B" or is_careless:
+    if symbol == "B" or is_ambiguous:
         yield prefix, True
 
 
@@ -219,7 +223,7 @@ def _bits(prefix: str) -> Decimal:
 
 
 def _prefix_of(text: str) -> str:
-    """`k`, `M`, `Gi` of `K`, `mega`, `gibi`."""
+    """Return the canonical prefix: `K`, `mega` and `gibi` give `k`, `M` and `Gi`."""
     short = text[:1].upper() + (
         "i" if (text[1:2].lower() == "i" and len(text) == 2) or text[2:4].lower() == "bi" else ""
     )
@@ -237,11 +241,11 @@ _ISO = re.compile(
 _CLOCK = re.compile(r"([0-9]{1,3}):([0-5][0-9])(?::([0-5][0-9](?:[.,][0-9]+)?)|([.,][0-9]+))?")
 _HOURS = re.compile(r"([0-9]{1,3}) ?[hH] ?([0-5][0-9])")
 _ORDER = tuple(_TIMES)
-_OF = re.compile(r"([0-9]+) ?(?:in|of|out of|/) ?([1-9][0-9 ,]*)")
+_FRACTION = re.compile(r"([0-9]+) ?(?:in|of|out of|/) ?([1-9][0-9 ,]*)")
 
 
-def long_times(text: str) -> tuple[tuple[str, ...], ...]:
-    """Times of several parts, as their parts: `1m30s`, `PT1M30S`, `1:30`."""
+def compound_durations(text: str) -> tuple[tuple[str, ...], ...]:
+    """Split a compound duration such as `1m30s`, `PT1M30S` or `1:30` into its parts, once for each possible reading."""
     if iso := _ISO.fullmatch(text):
         parts = [f"{number.replace(',', '.')}{unit}" for unit, number in iso.groupdict().items() if number]
         return (tuple(parts),) if parts else ()
@@ -256,13 +260,16 @@ def long_times(text: str) -> tuple[tuple[str, ...], ...]:
         return ((f"{hours[1]}h", f"{hours[2]}m"),)
     found = _PART.findall(text)
     is_whole = "".join(match.group() for match in _PART.finditer(text)) == text
-    places = [_ORDER.index(of[0]) if (of := times(unit)) and of[0] in _ORDER else 0 for _, unit in found]
-    is_falling = places[1:] and all(later < earlier for earlier, later in pairwise(places))
+    ranks = [
+        _ORDER.index(candidates[0]) if (candidates := time_units(unit)) and candidates[0] in _ORDER else 0
+        for _, unit in found
+    ]
+    is_falling = ranks[1:] and all(later < earlier for earlier, later in pairwise(ranks))
     return (tuple(f"{number.replace(',', '.')}{unit}" for number, unit in found),) if is_whole and is_falling else ()
 
 
-def parts_of(text: str) -> tuple[tuple[str, ...], ...]:
-    """Shares as parts of a whole: `1 in 1000`, `1/3`."""
-    match = _OF.fullmatch(text)
-    whole = numbers(match[2].strip()) if match else ()
+def fraction_readings(text: str) -> tuple[tuple[str, ...], ...]:
+    """Return the percentage for a fraction such as `1 in 1000` or `1/3`."""
+    match = _FRACTION.fullmatch(text)
+    whole = number_readings(match[2].strip()) if match else ()
     return ((f"{Decimal(match[1]) * 100 / Decimal(whole[0])}%",),) if match and len(whole) == 1 else ()

@@ -11,7 +11,7 @@ GC_THRESHOLDS = 5_000, 5, 3
 generation is collected less often, and the oldest equally often."""
 
 
-def hurry() -> None:
+def prepare_for_imports() -> None:
     """Prepare the process for its imports, which create 200,000 objects and no garbage.
 
     The garbage collector stays off until `tune_collector` is called, and skips its final pass at exit.

@@ -1,8 +1,8 @@
-"""Quantities as people write them: `250ms`, `400/s`, `99.9%`, `10k`, `2kB`, `10Gbps` — and back.
+"""Parse and format quantities with units: `250ms`, `400/s`, `99.9%`, `10k`, `2kB`, `10Gbps`.
 
-Parsing is exact: the decimal number that was written is scaled as a decimal number and rounded to a float once, so
-that `8ms` is the float nearest to 0.008. `format_*` without `digits` is exact too: parsing what it wrote gives the
-same float. Parsers take text only; a bare number has no unit and is the caller's mistake to explain.
+Parsing is exact: the written number is scaled in decimal and rounded to a float once, so `8ms` is the float nearest to
+0.008. `format_*` without `digits` round-trips: parsing its output gives the same float. Parsers accept only text; the
+caller must report a bare number, which has no unit.
 """
 
 from __future__ import annotations
@@ -58,28 +58,28 @@ _FACTOR = re.compile(r"([0-9.]*)(.*)")
 
 
 class UnitError(DsimError):
-    """A quantity that cannot be read; its text starts with what was given."""
+    """A quantity that cannot be parsed. The message starts with the given text."""
 
 
-class QuestionError(UnitError):
-    """A quantity that has several readings; its text names them."""
+class AmbiguousQuantityError(UnitError):
+    """A quantity with several possible meanings, which the message lists."""
 
 
 def format_duration(seconds: float, digits: int | None = None) -> str:
-    """`8ms`, `1.5s`, `2min`; with `digits`, rounded to so many significant digits."""
+    """Format a duration as `8ms`, `1.5s` or `2min`, rounded to `digits` significant digits if given."""
     if not math.isfinite(seconds):
         return "for ever" if seconds > 0 else str(seconds)
     value = _decimal_of(seconds, None)
     for unit in ("d", "h", "min"):
         if DURATIONS[unit] <= abs(value) < 10**9 and value % DURATIONS[unit] == 0:
-            return _plain(value / DURATIONS[unit]) + unit
+            return _format_decimal(value / DURATIONS[unit]) + unit
     value = _decimal_of(seconds, digits)
     if value == 0:
         return "0s"
     for unit in ("s", "ms", "µs"):
         if abs(value) >= DURATIONS[unit]:
-            return _plain(value / DURATIONS[unit]) + unit
-    return _plain(value / DURATIONS["ns"]) + "ns"
+            return _format_decimal(value / DURATIONS[unit]) + unit
+    return _format_decimal(value / DURATIONS["ns"]) + "ns"
 
 
 def ascii_duration(seconds: float, digits: int = 3) -> str:
@@ -93,31 +93,31 @@ def plain_number(value: float, digits: int = 3, *, most_decimals: int = 12) -> s
 
 
 def format_rate(per_second: float, digits: int | None = None) -> str:
-    """`400/s`, `10k/s`."""
-    return _prefixed(_decimal_of(per_second, digits)) + "/s" if math.isfinite(per_second) else f"{per_second}/s"
+    """Format a rate as `400/s` or `10k/s`."""
+    return _with_si_prefix(_decimal_of(per_second, digits)) + "/s" if math.isfinite(per_second) else f"{per_second}/s"
 
 
 def format_share(share: float, digits: int | None = None) -> str:
-    """`99.9%`."""
-    return _plain(_decimal_of(share, digits) * 100) + "%" if math.isfinite(share) else str(share)
+    """Format a share as a percentage: `99.9%`."""
+    return _format_decimal(_decimal_of(share, digits) * 100) + "%" if math.isfinite(share) else str(share)
 
 
 def format_count(count: int) -> str:
-    """`100k` where that is exact, the plain number otherwise."""
-    return _prefixed(Decimal(count))
+    """Format a count as `100k` if that is exact, and otherwise as a plain number."""
+    return _with_si_prefix(Decimal(count))
 
 
 def format_size(size_bytes: float, digits: int | None = None) -> str:
-    """`2kB`, `1.5MB`."""
-    return _in_largest(size_bytes, SIZES, ("TB", "GB", "MB", "kB", "B"), digits)
+    """Format a size in bytes as `2kB` or `1.5MB`."""
+    return _format_in_largest_unit(size_bytes, SIZES, ("TB", "GB", "MB", "kB", "B"), digits)
 
 
 def format_bit_rate(bits_per_s: float, digits: int | None = None) -> str:
-    """`10Gbps`."""
-    return _in_largest(bits_per_s, BIT_RATES, ("Tbps", "Gbps", "Mbps", "kbps", "bps"), digits)
+    """Format a bandwidth in bits per second as `10Gbps`."""
+    return _format_in_largest_unit(bits_per_s, BIT_RATES, ("Tbps", "Gbps", "Mbps", "kbps", "bps"), digits)
 
 
-def _shown(text: str) -> str:
+def _quote_input(text: str) -> str:
     shown = text.strip()
     shown = shown if len(shown) <= 40 else shown[:37] + "…"
     return shown if shown.isprintable() and shown and " " not in shown else ascii(shown)
@@ -130,25 +130,28 @@ def _decimal_of(value: float, digits: int | None) -> Decimal:
     return exact.quantize(Decimal(1).scaleb(exact.adjusted() - digits + 1))
 
 
-def _prefixed(value: Decimal) -> str:
+def _with_si_prefix(value: Decimal) -> str:
     for prefix in ("G", "M", "k"):
         scaled = value / PREFIXES[prefix]
         if abs(scaled) >= 1 and scaled == scaled.quantize(Decimal("0.001")):
-            return _plain(scaled) + prefix
-    return _plain(value)
+            return _format_decimal(scaled) + prefix
+    return _format_decimal(value)
 
 
-def _in_largest(value: float, units: Mapping[str, Decimal], names: tuple[str, ...], digits: int | None) -> str:
-    """In the first of some units, from the largest to the smallest, of which there is a whole one."""
+def _format_in_largest_unit(
+    value: float, units: Mapping[str, Decimal], names: tuple[str, ...], digits: int | None
+) -> str:
+    """Format a value in the largest unit in which it is at least 1. `names` lists the units from largest to
+    smallest."""
     if not math.isfinite(value):
         return f"{value}{names[-1]}"
     exact = _decimal_of(value, digits)
     unit = next((name for name in names if abs(exact) >= units[name]), names[-1])
-    return _plain(exact / units[unit]) + unit
+    return _format_decimal(exact / units[unit]) + unit
 
 
-def _plain(value: Decimal) -> str:
-    """Without an exponent where that stays readable, and without trailing zeros."""
+def _format_decimal(value: Decimal) -> str:
+    """Format a decimal without trailing zeros, and without an exponent unless it is very large or small."""
     if value == 0:
         return "0"
     reduced = value.normalize()
@@ -156,48 +159,49 @@ def _plain(value: Decimal) -> str:
 
 
 @dataclass(frozen=True)
-class Measure:
-    """A kind of quantity, and the one reader of it."""
+class QuantityKind:
+    """A kind of quantity, such as a duration or a size, with its units, parser and formatter."""
 
     noun: str
     example: str
     units: Mapping[str, Decimal]
     allowed: str
-    """The units, as a sentence lists them."""
+    """List of the units for error messages."""
     usual: tuple[str, ...]
-    """What somebody who wrote no unit may have meant."""
+    """Units to suggest for a number that has none."""
     show: Callable[[float], str]
     spoken: Callable[[str], readings.Readings] = lambda unit: ()
-    """The units that another spelling of one stands for."""
+    """Function that returns the canonical units for an alternative spelling of a unit."""
     other: str = readings.OTHER_NUMBERS
-    """A regular expression for what editors shall accept besides the usual spelling."""
+    """Regular expression for the alternative spellings that editors should accept."""
     whole: Callable[[str], tuple[readings.Readings, ...]] = lambda text: ()
-    """Texts that are more than a number and a unit, as their parts."""
+    """Function that splits a compound text, such as `1m30s`, into its parts."""
     bare_from: float = math.inf
-    """Numbers from here on mean the first of `usual` if they have no unit."""
+    """Threshold from which a number without a unit is taken to be in the first of the `usual` units."""
 
     def parse(self, text: str, admits: Callable[[float], bool] = lambda number: True) -> float:
-        """In base units. What has one reading is read; a reading that `admits` refuses does not count beside others.
+        """Parse a quantity and return it in base units. `admits` rules out readings only if there are several.
 
-        The sign and the size are the caller's to judge. Raises UnitError; QuestionError, if there are several readings.
+        The caller checks sign and range. Raise UnitError if the text is invalid, or AmbiguousQuantityError if several
+        readings remain.
         """
         match = _QUANTITY.fullmatch(text)
         is_thousand = match is not None and match[1].endswith(".000") and (match[2] == "" or match[2][0] == "/")
-        if match is not None and match[2] in self.units and not is_thousand:  # of 1.000s, programs write the decimals
+        if match is not None and match[2] in self.units and not is_thousand:  # in 1.000s, the point is a decimal point
             value = float(Decimal(match[1]) * self.units[match[2]])
         else:
             value = float(self.only(text, admits))
         if math.isinf(value):
-            raise UnitError(f"got {_shown(text)}, which is too large; must be {self.noun} such as {self.example}")
+            raise UnitError(f"got {_quote_input(text)}, which is too large; must be {self.noun} such as {self.example}")
         return value
 
     def meanings(self, text: str) -> dict[Decimal, str]:
-        """All numbers that a text may mean, each with its usual spelling."""
-        text = readings.tidy(text)
+        """Return all values that a text may mean, each with its canonical spelling."""
+        text = readings.normalize_text(text)
         found: dict[Decimal, str] = {}
         for parts in self.whole(text.lstrip("+-")):
             each = [self.meanings(part) for part in parts]
-            values = [next(iter(of)) for of in each if len(of) == 1]
+            values = [next(iter(candidates)) for candidates in each if len(candidates) == 1]
             if len(values) == len(parts):
                 found[sum(values, Decimal(0)) * (-1 if text[0] == "-" else 1)] = "".join(parts)
         match = _LOOSE.fullmatch(text)
@@ -205,47 +209,48 @@ class Measure:
             return found
         sign, digits, exponent, unit = match.groups()
         unit = unit if unit in self.units else unit.rstrip(".")
-        for number in (sign + number + (exponent or "") for number in readings.numbers(digits)):
+        for number in (sign + number + (exponent or "") for number in readings.number_readings(digits)):
             usual = self.usual if abs(Decimal(number)) < self.bare_from else self.usual[:1]
             for written in (unit,) if unit in self.units else self.spoken(unit) if unit else usual:
                 factor, name = _FACTOR.fullmatch(written).groups()  # type: ignore[union-attr]
                 amount = Decimal(number) * Decimal(factor or 1)
-                found.setdefault(amount * self.units[name], (_plain(amount) if factor else number) + name)
+                found.setdefault(amount * self.units[name], (_format_decimal(amount) if factor else number) + name)
         return found
 
     def usual_spelling(self, text: str, number: float) -> str:
-        """Of a text that was read as this number: in its own unit, where dsim has that."""
-        for spelt in (text, *(of for value, of in self.meanings(text).items() if float(value) == number)):
+        """Return the canonical spelling of a text that was parsed as `number`, keeping its unit if that is
+        supported."""
+        for spelt in (text, *(spelling for value, spelling in self.meanings(text).items() if float(value) == number)):
             if (match := _QUANTITY.fullmatch(spelt)) and match[2] in self.units and spelt == match[1] + match[2]:
                 return spelt
         return self.show(number)
 
     def only(self, text: str, admits: Callable[[float], bool]) -> Decimal:
-        """The one reading of a text. Raises UnitError."""
+        """Return the only admissible value of a text. Raise UnitError if there is none, or several."""
         found = self.meanings(text)
         fitting = [value for value in found if admits(float(value))] if len(found) > 1 else list(found)
         if len(fitting) == 1:
             return fitting[0]
         if not found:
-            raise UnitError(self._mistake(text))
+            raise UnitError(self._error_message(text))
         match = _QUANTITY.fullmatch(text)
         why = "has no unit" if match and not match[2] and "" not in self.units else "can mean two things"
-        raise QuestionError(f"got {_shown(text)}, which {why}; write {' or '.join(found.values())}")
+        raise AmbiguousQuantityError(f"got {_quote_input(text)}, which {why}; write {' or '.join(found.values())}")
 
-    def _mistake(self, text: str) -> str:
+    def _error_message(self, text: str) -> str:
         match = _QUANTITY.fullmatch(text)
         if match is None or not match[2]:
-            return f"got {_shown(text)}; must be {self.noun} such as {self.example}"
+            return f"got {_quote_input(text)}; must be {self.noun} such as {self.example}"
         number, unit = match.groups()
         close = [name for name in self.units if name.lower() == unit.lower()]
         close = close or difflib.get_close_matches(unit if unit.isalpha() else "", self.units, 1)
         hint = f"did you mean {number}{close[0]}?" if close else f"write e.g. {self.example}"
-        what = f"must be {self.noun} in {self.allowed}; {hint}"
-        return f"got {_shown(text)}, with the unknown unit {_shown(unit)}; {what}"
+        advice = f"must be {self.noun} in {self.allowed}; {hint}"
+        return f"got {_quote_input(text)}, with the unknown unit {_quote_input(unit)}; {advice}"
 
 
 def parse_count(text: str, admits: Callable[[float], bool] = lambda number: True) -> int:
-    """A whole number, with `k`, `M` or `G` if it is large."""
+    """Parse a whole number with an optional suffix `k`, `M` or `G`."""
     value = COUNT.only(text, lambda number: number.is_integer() and admits(number))
     if value != value.to_integral_value():
         raise UnitError(f"got {text.strip()}; must be a whole number such as 10k")
@@ -260,86 +265,86 @@ def _format_byte_rate(bytes_per_s: float) -> str:
     return f"{format_size(bytes_per_s)}/s"
 
 
-_TIME = Measure(
+_TIME = QuantityKind(
     "a time",
     "250ms",
     DURATIONS,
     "ns, us, ms, s, min, h or d",
     ("ms", "s"),
     format_duration,
-    readings.times,
+    readings.time_units,
     readings.OTHER_TIMES,
-    whole=readings.long_times,
+    whole=readings.compound_durations,
 )
-_RATE = Measure(
+_RATE = QuantityKind(
     "a rate",
     "400/s",
     RATES,
     "/s, /min, /h or /d (10k/s, 2M/s for large ones)",
     ("/s", "/min"),
     format_rate,
-    readings.rates,
+    readings.rate_units,
     readings.OTHER_RATES,
 )
-_SHARE = Measure(
+_SHARE = QuantityKind(
     "a percentage",
     "99.9%",
     SHARES,
     "%",
     ("%", "100%"),
     format_share,
-    readings.shares,
+    readings.share_units,
     readings.OTHER_SHARES,
-    whole=readings.parts_of,
+    whole=readings.fraction_readings,
     bare_from=10,
 )
-_SIZE = Measure(
+_SIZE = QuantityKind(
     "a size",
     "2kB",
     SIZES,
     "B, kB, MB, GB or TB, or in KiB, MiB, GiB or TiB",
     ("B", "kB"),
     format_size,
-    readings.sizes,
+    readings.size_units,
     readings.OTHER_SIZES,
     bare_from=1000,
 )
-_BYTE_RATE = Measure(
+_BYTE_RATE = QuantityKind(
     "a throughput",
     "500MB/s",
     BYTE_RATES,
     "B/s, kB/s, MB/s, GB/s or TB/s",
     ("MB/s", "GB/s"),
     _format_byte_rate,
-    readings.byte_rates,
+    readings.byte_rate_units,
     readings.OTHER_DATA_RATES,
 )
-_BIT_RATE = Measure(
+_BIT_RATE = QuantityKind(
     "a bandwidth",
     "10Gbps",
     BIT_RATES,
     "bps, kbps, Mbps, Gbps or Tbps (bits; a byte has 8)",
     ("Mbps", "Gbps"),
     format_bit_rate,
-    readings.bit_rates,
+    readings.bit_rate_units,
     readings.OTHER_DATA_RATES,
 )
-MEASURES: dict[str, Measure] = {
+MEASURES: dict[str, QuantityKind] = {
     "duration": _TIME,
     "rate": _RATE,
     "percentage": _SHARE,
-    "drift": Measure("a drift", "50ppm", DRIFTS, "ppm (parts per million)", ("ppm",), _format_drift),
+    "drift": QuantityKind("a drift", "50ppm", DRIFTS, "ppm (parts per million)", ("ppm",), _format_drift),
     "size": _SIZE,
     "byte_rate": _BYTE_RATE,
     "bit_rate": _BIT_RATE,
 }
-"""By the kind of parameter. Base units: seconds, per second, shares, seconds per second, bytes, bytes or bits per
-second."""
+"""Quantities by parameter kind. Their base units are, in order: seconds, per second, share from 0 to 1, seconds per
+second, bytes, bytes per second, and bits per second."""
 parse_duration = MEASURES["duration"].parse
 parse_rate = MEASURES["rate"].parse
 parse_share = MEASURES["percentage"].parse
 parse_size = MEASURES["size"].parse
-COUNT = Measure("a number", "10k", PREFIXES, "k, M or G", ("",), "{:g}".format, readings.counts)
-CORES = Measure("a number", "1.5", {"": Decimal(1)}, "cores", ("",), "{:g}".format, readings.cores)
-NUMBER = Measure("a number", "1.5", {"": Decimal(1)}, "no unit", ("",), "{:g}".format)
-"""Those that need no unit."""
+COUNT = QuantityKind("a number", "10k", PREFIXES, "k, M or G", ("",), "{:g}".format, readings.count_units)
+CORES = QuantityKind("a number", "1.5", {"": Decimal(1)}, "cores", ("",), "{:g}".format, readings.core_units)
+NUMBER = QuantityKind("a number", "1.5", {"": Decimal(1)}, "no unit", ("",), "{:g}".format)
+"""Quantities that need no unit."""

@@ -1,4 +1,4 @@
-"""Pieces of sentences that every layer needs."""
+"""Helpers for lists and names in messages."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ MOST_LISTED = 20
 
 
 def listed(names: Iterable[str], last: str = "and") -> str:
-    """`a, b and c`."""
+    """Join names as `a, b and c`."""
     items = list(names)
     return f" {last} ".join([", ".join(items[:-1]), items[-1]]) if len(items) > 1 else "".join(items)
 
@@ -20,7 +20,7 @@ def first_few(names: Sequence[str], limit: int = MOST_LISTED, *, least_hidden: i
     return names if hidden < least_hidden else [*names[:limit], f"{hidden} more"]
 
 
-def bare(name: str) -> str:
-    """What all names of one service have in common: `Cart-Service`, `CART_SVC` and `cart` give `cart`."""
-    letters = re.sub(r"[\W_]+", "", name.lower())
-    return re.sub(r"(?<=..)(service|svc)$", "", letters) or name
+def service_name_stem(name: str) -> str:
+    """Normalize a service name for matching: `Cart-Service`, `CART_SVC` and `cart` all give `cart`."""
+    stem = re.sub(r"[\W_]+", "", name.lower())
+    return re.sub(r"(?<=..)(service|svc)$", "", stem) or name

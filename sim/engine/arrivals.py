@@ -6,7 +6,7 @@ import numpy as np
 
 from sim.core.compiled.draws import derive, uniform
 from sim.core.compiled.jit import i8, kernel, u8, void
-from sim.core.compiled.keys import CROWD_WORD, MIX_WORD
+from sim.core.compiled.keys import CLIENT_GROUP_WORD, MIX_WORD
 from sim.core.traffic.kernel import next_arrival
 from sim.kernel.rpc import calls
 from sim.kernel.state import codes
@@ -25,7 +25,7 @@ def choose_crowd(S, source_row, user, key):
     """The row of the clients who send a request: a user is always one of the same."""
     source, data = S.source[source_row], data_of(S)
     who = key if user == NONE else derive(source.key, np.uint64(user - source.first_user))
-    share, crowd = uniform(who, CROWD_WORD), 0
+    share, crowd = uniform(who, CLIENT_GROUP_WORD), 0
     while crowd < source.crowds - 1 and data[source.crowd_start + crowd] <= share:
         crowd += 1
     return source_row if crowd == 0 else source.other_crowds + crowd - 1

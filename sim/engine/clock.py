@@ -15,7 +15,7 @@ from simpy.core import EmptySchedule, Infinity, StopSimulation
 from sim.core.compiled.jit import KERNEL
 from sim.core.compiled.target import raised
 from sim.core.errors import DsimError, PluginError
-from sim.core.names import Stop
+from sim.core.names import EarlyStop
 from sim.engine import loop
 from sim.engine.lowered import Lowered
 from sim.kernel.state.codes import DUE, OUTBOX, RECALLED, SLICE, SPOOL
@@ -194,7 +194,7 @@ class Environment(simpy.Environment):
                 f"time stands still, {self._still:,} events without progress; something loops and takes no time "
                 "(users who do not think, a service without cpu, io or latency); give it some"
             )
-            self.standstill = str(Stop(f"at {self._now:.9g} s", why))
+            self.standstill = str(EarlyStop(f"at {self._now:.9g} s", why))
             raise StopSimulation(SLICE)
 
     def control(

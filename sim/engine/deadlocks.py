@@ -12,7 +12,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.core.names import Call
+from sim.core.names import CallName
 from sim.engine.lowered import Lowered
 from sim.kernel.rpc.caches import LEADS
 from sim.kernel.state.codes import NONE
@@ -34,7 +34,7 @@ def deadlock(tables: Lowered) -> list[str]:
         TopologicalSorter(before).prepare()
     except CycleError as error:
         edges = [tables.edges[calls["edge"][call]] for call in error.args[1][1:]]
-        return list(dict.fromkeys(str(Call(edge.caller, edge.to)) for edge in edges))
+        return list(dict.fromkeys(str(CallName(edge.caller, edge.to)) for edge in edges))
     return []
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.draws import stream_key
-from sim.core.names import Backlog, Caller, client_of
+from sim.core.names import Backlog, CallerName, client_of
 from sim.engine.brokers import add_brokers, add_pipes
 from sim.engine.caches import lower_caches
 from sim.engine.devices import check_room as _check
@@ -121,7 +121,7 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
 
     def _probes(self) -> None:
         for probe in self.model.probes:
-            caller = Caller(client_of(probe.client), probe=probe.name)
+            caller = CallerName(client_of(probe.client), probe=probe.name)
             edge = Edge(caller, probe.service, probe.endpoint, probe.policy, "", NONE)
             self.probe_row[probe.name] = self._edge(edge, probe.client)
 
@@ -131,10 +131,10 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
         first = len(self.endpoint_rows) + len(self.edges)
         counted = [("done", source.name, source.targets[0]) for source in self.model.sources] if self.queue_row else []
         for kind, name, target in counted:
-            self.edges.append(Edge(Caller(name), target.service, target.endpoint, UNUSED, name, 0, counts=kind))
+            self.edges.append(Edge(CallerName(name), target.service, target.endpoint, UNUSED, name, 0, counts=kind))
         for name in self.queue_row:
             broker, queue = Backlog.read(name).queue
-            self.edges.append(Edge(Caller(broker, queue), broker, queue, UNUSED, name, 0, counts="queue"))
+            self.edges.append(Edge(CallerName(broker, queue), broker, queue, UNUSED, name, 0, counts="queue"))
         return first
 
     def _edges(self) -> None:

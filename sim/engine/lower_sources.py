@@ -6,7 +6,7 @@ import numpy as np
 
 from sim.core.compiled.draws import stream_key
 from sim.core.errors import DsimError
-from sim.core.names import Caller
+from sim.core.names import CallerName
 from sim.core.traffic import Closed, Trace, lower_arrivals
 from sim.core.traffic.keys import bits_of_labels
 from sim.engine.devices import check_room as _check
@@ -61,7 +61,7 @@ class SourceLowering(LoweringState):
     def _crowd(self, row: int, crowd: Crowd, number: int) -> None:
         """Some clients of a source: what is their own, beside what its row says of all."""
         S, source = self.state, self.model.sources[number]
-        to, caller = S.source[row], Caller(source.name, region=crowd.region or "")
+        to, caller = S.source[row], CallerName(source.name, region=crowd.region or "")
         if row != number:
             S.source[row] = S.source[number]
         to.zone = NONE if crowd.site is None else self.zone[crowd.site]

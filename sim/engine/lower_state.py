@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from sim.core.distributions import Distribution, DistributionTable
-from sim.core.names import Backlog, Call, Caller, Endpoint
+from sim.core.names import Backlog, CallerName, CallName, Endpoint
 from sim.engine.brokers import pipes_of
 from sim.engine.devices import check_room as _check
 from sim.engine.filters import Template
@@ -76,7 +76,7 @@ class LoweringState:
         return self.laws.add(distribution)
 
     def edge(self, call: Any, caller: str, **cached: Any) -> int:
-        who = Caller(*Endpoint.read(caller))
+        who = CallerName(*Endpoint.read(caller))
         return self._edge(Edge(who, call.service, call.endpoint, call.policy, "", NONE, **cached), who.client)
 
     def cell(self, kind: type[Hooked], params: Mapping[str, Any], service: str = "") -> int:
@@ -102,7 +102,7 @@ class LoweringState:
         return len(self.behaviours) - 1
 
     def _edge(self, edge: Edge, client: str) -> int:
-        call = Call(edge.caller, edge.to, None if edge.about == NONE else self.edges[edge.about].to)
+        call = CallName(edge.caller, edge.to, None if edge.about == NONE else self.edges[edge.about].to)
         twins = self.edge_rows.setdefault(str(call), {})
         policy = repr((edge.policy, edge.about, edge.ttl_s))
         if policy in twins:

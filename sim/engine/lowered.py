@@ -8,9 +8,9 @@ from typing import Any
 
 import numpy as np
 
-from sim.core.compiled.addresses import forget
+from sim.core.compiled.addresses import release_addresses
 from sim.core.distributions import Distribution, DistributionTable
-from sim.core.names import Caller, Endpoint
+from sim.core.names import CallerName, Endpoint
 from sim.engine.devices import check_room
 from sim.engine.network import Wires
 from sim.kernel.state.codes import NONE
@@ -26,7 +26,7 @@ from sim.model.messaging import BrokerRules
 class Edge:
     """An edge under construction: one caller endpoint (or source) to one callee endpoint with one policy."""
 
-    caller: Caller
+    caller: CallerName
     service: str
     endpoint: str
     policy: CallPolicy
@@ -156,7 +156,7 @@ class Lowered:
         rows = self.laws.rows()
         check_room("distribution", len(rows))
         self.state.distribution[: len(rows)] = rows
-        forget(self.data)
+        release_addresses(self.data)
         self.data = self.laws.data()
         set_array(self.state, "data", self.data)
 
@@ -180,6 +180,6 @@ class Lowered:
         the tables need not, as long as only this object and its wires refer to them."""
         self.state = self.entry = self.wires = self.now = self.recalled = self.signals = self.signal_count = None
         self.tasks = self.steps = self.replicas = self.epochs = None
-        forget(self.data, self.bins, *self.kept, *self.of_brokers.values())
+        release_addresses(self.data, self.bins, *self.kept, *self.of_brokers.values())
         self.data = self.bins = np.empty(0)
         self.kept, self.of_brokers = (), {}

@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.core.compiled.addresses import address_in_python, forget
+from sim.core.compiled.addresses import address_in_python, release_addresses
 from sim.core.compiled.histogram import BINS, bin_middles
 from sim.core.compiled.jit import KERNEL
 from sim.engine import loop
@@ -128,7 +128,7 @@ class Observer:
         for block in blocks:
             if block.kind == "queue":
                 block.columns["oldest_s"] = block.columns.pop("utilization")
-        forget(self._book, *known.values())
+        release_addresses(self._book, *known.values())
         return Series(ends_s[:-1], [block for block in blocks if block.names and windows])
 
     def _unanswered(self, ends_s: np.ndarray) -> list[np.ndarray]:

@@ -11,7 +11,7 @@ import numpy as np
 
 from sim.core.compiled.jit import KERNEL
 from sim.core.errors import DsimError, PluginError
-from sim.core.names import Stop
+from sim.core.names import EarlyStop
 from sim.engine import collect, loop
 from sim.engine.behaviours import Behaviours
 from sim.engine.clock import SLICE_EVENTS, Environment, Process
@@ -177,9 +177,9 @@ class Simulation:
         if status == LIMIT:
             most = f"more than {self.model.run.max_in_flight:,} requests in flight (run.max_in_flight)"
             why = f"{most}, most of them {self._fullest('queue')}; more load is offered than can be served"
-            return str(Stop(f"at {now:.6g} s", why))
+            return str(EarlyStop(f"at {now:.6g} s", why))
         if status == FULL:
-            return str(Stop(f"at {now:.6g} s", self._piled_up()))
+            return str(EarlyStop(f"at {now:.6g} s", self._piled_up()))
         if status == BROKEN:
             policy = self.tables.policies[int(state["bad_policy"]) - 1]
             raise PluginError(

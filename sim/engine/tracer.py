@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from sim.core.compiled.addresses import address_in_python, forget
+from sim.core.compiled.addresses import address_in_python, release_addresses
 from sim.core.compiled.draws import MASK
 from sim.core.compiled.jit import KERNEL
 from sim.engine.lowered import Lowered
@@ -34,7 +34,7 @@ class Tracer:
 
     def finish(self, end_s: float, faults: list[tuple[str, float, float]]) -> Traced:
         self.drain()
-        forget(self._trace)
+        release_addresses(self._trace)
         tables = self.tables
         return Traced(
             self.tracing,

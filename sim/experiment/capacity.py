@@ -272,7 +272,7 @@ class _CapacitySearch:
         """Return the condition that fails at the lowest load."""
         known = self.search.known()
         loads, arrays = np.array([t.load for t in known]), np.stack([t.excess.sum(axis=2) for t in known], axis=2)
-        at = [crossing(loads, Excess(*excess[:, :, None]).heights()) for excess in arrays]
+        at = [crossing(loads, Excess(*excess[:, :, None]).log_excess()) for excess in arrays]
         return self.conditions[int(np.argmin(at))]
 
     def _no_load(self) -> str:

@@ -62,7 +62,7 @@ class LoadTrial:
     @property
     def height(self) -> float:
         """Return the logarithm of the largest ratio of amount to allowance; the claim holds if it is negative."""
-        return max(float(Excess(condition[:1], condition[1:]).heights()[0]) for condition in self.excess)
+        return max(float(Excess(condition[:1], condition[1:]).log_excess()[0]) for condition in self.excess)
 
 
 @dataclass(slots=True)

@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from sim.core.cache import cache_root
-from sim.core.compiled.declarations import CHECKED, INTERPRETED
+from sim.core.compiled.declarations import BOUNDS_CHECKED, INTERPRETED
 from sim.engine.observed.run import Run
 from sim.experiment.serialization import pack_run, unpack_run
 from sim.experiment.unfinished import ABANDONED_S
@@ -32,7 +32,7 @@ def open_store() -> RunStore | None:
     """Return the user's run store, or None if it is off or the kernel is being debugged (NUMBA_DISABLE_JIT,
     NUMBA_BOUNDSCHECK)."""
     setting = os.environ.get(VARIABLE)
-    if setting == OFF or INTERPRETED or CHECKED:
+    if setting == OFF or INTERPRETED or BOUNDS_CHECKED:
         return None
     with suppress(RuntimeError):  # a user without a home
         return RunStore(Path(setting) if setting else cache_root() / "runs")

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from sim.core.errors import Mistake
+from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, Settings, setting
 from sim.core.units import format_duration
 
@@ -171,24 +171,24 @@ class Tcp(Settings):
         """The socket's `TCP_USER_TIMEOUT`."""
         return self.user_timeout_s or (self.ping_timeout_s if self.ping_s and self.pings_set_user_timeout else None)
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.receive_window_bytes < self.segment_bytes:
             text = f"got {self.receive_window_bytes:g} B; must hold a segment of {self.segment_bytes:g} B"
-            yield Mistake(("receive_window",), f"{text}; write e.g. receive_window: 64KiB")
+            yield InputProblem(("receive_window",), f"{text}; write e.g. receive_window: 64KiB")
         for key, wait_s in (("rto_min", self.rto_min_s), ("rto_initial", self.rto_initial_s)):
             if wait_s > self.rto_max_s:
                 text = f"got {format_duration(wait_s)} with rto_max {format_duration(self.rto_max_s)}"
-                yield Mistake((key,), f"{text}; must be at most rto_max; raise rto_max")
+                yield InputProblem((key,), f"{text}; must be at most rto_max; raise rto_max")
         for key in ("keep_alive_every", "keep_alive_probes"):
             if key in given and self.keep_alive_s is None:
-                yield Mistake((key,), "there is no keep_alive; add keep_alive: 15s, or remove it", is_idle=True)
+                yield InputProblem((key,), "there is no keep_alive; add keep_alive: 15s, or remove it", is_idle=True)
         if self.ping_s is not None and self.streams == 1:
             text = "HTTP/1.1 has no pings; write streams: 100 for HTTP/2, or user_timeout: 20s instead"
-            yield Mistake(("ping",), text, is_idle=True)
+            yield InputProblem(("ping",), text, is_idle=True)
         for key, most in (("max_connections", self.max_connections), ("max_idle", self.max_idle)):
             if most is not None and self.min_connections > most:
                 text = f"got {self.min_connections} with {key} {most}; must be at most {key}; raise {key}"
-                yield Mistake(("min_connections",), text)
+                yield InputProblem(("min_connections",), text)
 
 
 Transport = Ideal | Udp | Tcp

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from sim.core.distributions import Distribution
-from sim.core.errors import Mistake
+from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, Settings, choice, needed, setting
 from sim.core.units import format_size
 
@@ -55,11 +55,13 @@ class Cgroup(Settings):
     def requested(self) -> float:
         return self.request or self.limit or 1.0
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.limit is None and "period" in given:
-            yield Mistake(("period",), "there is no limit that it is the period of; remove it", is_idle=True)
+            yield InputProblem(("period",), "there is no limit that it is the period of; remove it", is_idle=True)
         if self.limit is not None and self.requested > self.limit:
-            yield Mistake(("request",), f"got {self.requested:g} cores; must be at most the limit of {self.limit:g}")
+            yield InputProblem(
+                ("request",), f"got {self.requested:g} cores; must be at most the limit of {self.limit:g}"
+            )
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,14 +106,14 @@ class Memory(Settings):
         "size", "for each request, waiting or in service", 0.0, key="per_request", example="2MB", **SIZE
     )
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if not self.base_bytes + self.task_bytes:
             text = "nothing says what the process holds; write e.g. base: 200MB, or per_request: 2MB"
-            yield Mistake((), text, is_idle=True)
+            yield InputProblem((), text, is_idle=True)
         least = self.base_bytes + self.task_bytes
         if self.limit_bytes is not None and self.limit_bytes < least:
             text = f"got {format_size(self.limit_bytes)}, but the process with one request holds {format_size(least)}"
-            yield Mistake(("limit",), f"{text}; must be at least that")
+            yield InputProblem(("limit",), f"{text}; must be at least that")
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,9 +162,9 @@ class Start(Settings):
 
     some_of = ("boot", "warm_up", "boot_cpu")
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.boot_cpu is None and "boot_threads" in given:
-            yield Mistake(("boot_threads",), "the boot uses no CPU; remove it, or add boot_cpu: 20s", is_idle=True)
+            yield InputProblem(("boot_threads",), "the boot uses no CPU; remove it, or add boot_cpu: 20s", is_idle=True)
 
     def shortest_boot_s(self, cores: float) -> float:
         """Return the mean boot time of an instance with so many cores, on a node with nothing else to do."""
@@ -194,9 +196,9 @@ class DisruptionBudget(Settings):
 
     some_of = ("min_available", "max_unavailable")
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.min_available is not None and self.max_unavailable is not None:
-            yield Mistake((), "got min_available and max_unavailable; must be only one of them; remove the other")
+            yield InputProblem((), "got min_available and max_unavailable; must be only one of them; remove the other")
 
     def needed(self, pods: int) -> int:
         """How many of so many have to be ready. Both shares are rounded up (`getExpectedPodCount` in

@@ -12,7 +12,7 @@ from sim.core.words import listed
 from sim.model import Balance, CallPolicy, HealthCheck, Ideal, Mirror, Service, Source, Transport, Use
 from sim.model.balancing import POLICIES
 from sim.model.forms import STEP_FORMS, CallPolicyForm, MistakeError, MistakesError, StepForm, merge_policies
-from sim.model.forms.base import Location, Mistake, suggestion, unknown
+from sim.model.forms.base import InputProblem, Location, suggestion, unknown
 from sim.model.forms.policy import DEFAULT_BALANCE, Lost
 from sim.model.steps.cached import Cached
 from sim.model.steps.call import Call
@@ -97,7 +97,7 @@ class EndpointDirectory:
 
     def _fail(self, text: str, *place: str) -> None:
         judged = self.findings.can_judge(("services", *place), ("stores", place[0]))
-        raise MistakesError([Mistake((), text)] if judged else [])
+        raise MistakesError([InputProblem((), text)] if judged else [])
 
 
 class CallPolicyResolver:
@@ -381,7 +381,7 @@ class CallerScope:
             names = {*self.stores, *self.findings.names_removed("stores")}
             advice = f"add stores: {{{store}: etcd}}"
             can_judge = self.findings.can_judge(("stores", store), ("registry",))
-            raise MistakesError([Mistake((), unknown("store", store, names, advice))] if can_judge else [])
+            raise MistakesError([InputProblem((), unknown("store", store, names, advice))] if can_judge else [])
 
     def check_function(self, function: str) -> None:
         module_name, _, name = function.partition(":")

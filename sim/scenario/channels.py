@@ -8,7 +8,7 @@ from typing import Any
 from sim.core.words import listed
 from sim.model import Service, Workers
 from sim.model.forms import MistakesError, StepScope, unknown
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.steps.send import name_of
 from sim.model.steps.step import EndpointName
 from sim.scenario.document import ScenarioForm
@@ -29,7 +29,7 @@ class ChannelResolver:
         resolved."""
         if channel not in self.form.channels:
             advice = f"add channels: {{{channel}: {{buffer: 100}}}} to the service"
-            raise MistakesError([Mistake((), unknown("channel", channel, self.form.channels, advice))])
+            raise MistakesError([InputProblem((), unknown("channel", channel, self.form.channels, advice))])
         self._sent.add(channel)
         over = [name for name, workers in self.form.workers.items() if channel in workers.range]
         return self.service, channel, self._work(over[0]) if over else ()

@@ -12,7 +12,7 @@ from sim.core.distributions import Parameter
 from sim.core.parameters import words
 from sim.core.words import listed
 from sim.model.forms import CallPolicyForm, Form, MistakeError, inside, show, suggestion
-from sim.model.forms.base import Mistake, read_as, read_each
+from sim.model.forms.base import InputProblem, read_as, read_each
 from sim.model.forms.fields import (
     Duration,
     DurationOrZero,
@@ -302,7 +302,7 @@ class ScenarioForm(Form):
         "other files, merged below this one", "parts/network.yaml"
     )
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if not self.services and not self.stores:
             problem = "got an empty mapping; must have at least one entry" if "services" in self.given else MISSING
-            yield Mistake(("services",), f"{problem}; write e.g. services: {EXAMPLE_SERVICE}", EXAMPLE_SERVICE)
+            yield InputProblem(("services",), f"{problem}; write e.g. services: {EXAMPLE_SERVICE}", EXAMPLE_SERVICE)

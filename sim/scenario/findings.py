@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from sim.model.forms import Form, MistakeError, MistakesError
-from sim.model.forms.base import Location, Mistake
+from sim.model.forms.base import InputProblem, Location
 from sim.scenario.tree import Map, Mark, locate
 
 
@@ -53,7 +53,7 @@ class Findings:
 
     def add_error(self, form: Form, error: MistakeError | MistakesError, *location: str | int) -> None:
         """Record an exception that was raised while validating a location inside a form."""
-        for item in error.found if isinstance(error, MistakesError) else (Mistake((), error.text),):
+        for item in error.found if isinstance(error, MistakesError) else (InputProblem((), error.text),):
             self.add(form, (*location, *item.location), item.text)
 
     def weigh(self, form: Form, location: Location, useful: bool, text: str, *, part: str = "") -> None:

@@ -13,7 +13,7 @@ from typing import Annotated, Any, Union, get_args, get_origin
 
 from pydantic import WithJsonSchema
 
-from sim.core.readings import meant
+from sim.core.readings import matching_names
 from sim.model.forms import CallPolicyForm, Form
 from sim.model.forms.base import FORMS, keys_of, rename_keys
 from sim.model.forms.policy import RIVALS
@@ -42,7 +42,7 @@ class Place:
 
     def usual(self, key: str) -> str:
         """The usual name of a key."""
-        found = [] if any(_at(way, key) is not None for way in self.ways) else meant(key, self._names(()))
+        found = [] if any(_at(way, key) is not None for way in self.ways) else matching_names(key, self._names(()))
         return found[0] if len(found) == 1 else key
 
     def _names(self, here: Collection[str]) -> dict[str, Collection[str]]:
@@ -60,8 +60,8 @@ class Place:
         same = set[str]()
         if len(self.ways) == 1 and "x-form" not in (only := self.ways[0]):  # unknown keys are of no other kind here
             names = {key: of.get(ALSO, ()) for key, of in only.get("properties", {}).items() if of}
-            named = {name for key in given for name in meant(key, names)}
-            same = {key for key in rest if named.intersection(meant(key, names))}
+            named = {name for key in given for name in matching_names(key, names)}
+            same = {key for key in rest if named.intersection(matching_names(key, names))}
             rest = [key for key in rest if _at(only, key) is not None]
         fitting = [way for way in self.ways if all(_at(way, key) is not None for key in given)]
         if not rest or not given or not fitting:

@@ -7,7 +7,7 @@ from typing import Annotated, Any, ClassVar, Literal
 
 from sim.model import Link
 from sim.model.forms import DistributionField, Form, MistakeError
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import PROBABILITY, BitRate, Identifier, choice_field, declare, read_by, require
 from sim.model.forms.names import EndsForm, Names, Vertex, Vertices, ends_rules
 from sim.model.forms.parameters import read_value, value_schema
@@ -45,10 +45,10 @@ class LinkForm(LinkKeys):
         "a distribution: the time of a message, one way", "{lognormal: {mean: 1ms, cv: 0.3}}"
     )
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if self.sharing is not None and self.bandwidth is None:
             text = "without a bandwidth there is nothing to share; give it a bandwidth, or remove this"
-            yield Mistake(("sharing",), text, is_idle=True)
+            yield InputProblem(("sharing",), text, is_idle=True)
 
 
 class SameNodeForm(Form):

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Annotated
 
 from sim.model.forms import Form
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.forms.clients import TransportField
 from sim.model.forms.fields import Cores, Flag, Identifier, PositiveNumber, Size, count_field, declare
 from sim.model.forms.names import Names, Vertices
@@ -49,12 +49,14 @@ class PoolForm(Form):
         """How many nodes there may be."""
         return max(self.count, self.autoscale.max if self.autoscale else 0)
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if self.autoscale is not None and self.autoscale.max < self.count:
             text = f"got {self.autoscale.max}; must be at least the count, {self.count}"
-            yield Mistake(("autoscale", "max"), text)
+            yield InputProblem(("autoscale", "max"), text)
         elif self.autoscale is not None and self.autoscale.max == self.count:
-            yield Mistake(("autoscale",), "all of its nodes are there at first; raise max, or remove it", is_idle=True)
+            yield InputProblem(
+                ("autoscale",), "all of its nodes are there at first; raise max, or remove it", is_idle=True
+            )
 
 
 ZONED = ("same_rack", "same_zone", "across_zones", "across_regions", "between")
@@ -87,18 +89,18 @@ class NetworkForm(Form):
     )
     topology: TopologyField | None = declare("a graph in the place of zones", "{star: {leaves: 6, latency: 0.1ms}}")
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         for key in ZONED if self.topology is not None else ():
             if key in self.given:
-                yield Mistake((key,), "the links of the topology are all there are; remove it", is_idle=True)
+                yield InputProblem((key,), "the links of the topology are all there are; remove it", is_idle=True)
         if self.across_regions is not None and not self.regions:
             text = "there are no regions; add regions: {eu: [a, b], us: [c]}, or remove it"
-            yield Mistake(("across_regions",), text, is_idle=True)
+            yield InputProblem(("across_regions",), text, is_idle=True)
         seen: dict[str, str] = {}
         for region, zones in self.regions.items():
             for i, zone in enumerate(zones):
                 if zone in seen:
-                    yield Mistake(
+                    yield InputProblem(
                         ("regions", region, i), f"got {zone}, which is in {seen[zone]} already; remove it from one"
                     )
                 seen[zone] = region

@@ -15,7 +15,7 @@ from typing import Any
 import numpy as np
 import yaml
 
-from sim.core.parameters import NamedLaw
+from sim.core.parameters import Parameterized
 from sim.model import Component, EventLoop, Fault, Goroutines, Model, Network, Once, Renewal, Threads
 from sim.model.steps.step import Step
 
@@ -59,7 +59,7 @@ def _plain(value: Any) -> Any:
             return value.item()
         case np.ndarray():
             return value.tolist()
-        case NamedLaw():
+        case Parameterized():
             return _declared(value)
         case Network():  # pairs of sites do not fit a plain key: a list of links
             links = [{"from": sender, "to": to, **_plain(link)} for (sender, to), link in value.links.items()]
@@ -73,7 +73,7 @@ def _plain(value: Any) -> Any:
     return {_kind(type(value)): written} if isinstance(value, KINDS) else written
 
 
-def _declared(value: NamedLaw) -> dict[str, Any]:
+def _declared(value: Parameterized) -> dict[str, Any]:
     """A distribution or an arrival process. What was read from a file is told by its origin, number and hash."""
     names = {p.attribute or name: name + ("_s" if p.kind in SECONDS else "") for name, p in value.parameters.items()}
     from_file = getattr(value, "origin", "values") != "values"

@@ -28,7 +28,7 @@ from sim.model.forms import (
     suggestion,
     unknown,
 )
-from sim.model.forms.base import Mistake, not_one, read_as, rename_keys, with_version
+from sim.model.forms.base import InputProblem, not_one, read_as, rename_keys, with_version
 from sim.model.forms.fields import (
     MOST_LOAD,
     Count,
@@ -168,7 +168,7 @@ def _read_slowdown(value: Any) -> tuple[tuple[int, float], ...]:
             raise MistakeError(f"got {more} requests after {fewer}; must increase; put the points in order")
     if all(times == 1.0 for _, times in points):
         text = "times: 1 slows nothing down; write e.g. [{requests: 50, times: 1}, {requests: 200, times: 3}]"
-        raise MistakesError([Mistake((), text, is_idle=True)])
+        raise MistakesError([InputProblem((), text, is_idle=True)])
     return tuple(points)
 
 
@@ -235,7 +235,7 @@ class ServiceForm(Form):
         for key, of in calls.items() if isinstance(calls, Mapping) else ():
             if key in CallPolicyForm.model_fields and not isinstance(of, Mapping):
                 text = f"got {show(of)}; must be the name of a service that is called, or default for all of them"
-                raise MistakesError([Mistake(("calls", key), f"{text}; write default: {{{key}: {show(of)}}}")])
+                raise MistakesError([InputProblem(("calls", key), f"{text}; write default: {{{key}: {show(of)}}}")])
         return value
 
     nodes: Names | None = declare("a group, or a list of groups", "app", left_out="hosts of its own")
@@ -353,33 +353,37 @@ class ServiceForm(Form):
     def readiness(self) -> ReadinessProbe | None:
         return self.readiness_probe or (UNPROBED if "readiness_probe" in self.given else None)
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         yield from self._wrong_bounds()
         for kind, probe in (*self.probes.items(), ("readiness", self.readiness_probe)):
             if probe and probe.endpoint and probe.endpoint not in (names := self.endpoints or ["main"]):
-                yield Mistake((f"{kind}_probe", "endpoint"), unknown("endpoint", probe.endpoint, names))
+                yield InputProblem((f"{kind}_probe", "endpoint"), unknown("endpoint", probe.endpoint, names))
         inline = [key for key in INLINE if key in self.given]
         ways = [key for key in ("endpoints", "steps") if key in self.given] + ([listed(inline)] if inline else [])
         if not ways:
             text = "has nothing to do; must have endpoints:, steps:, or some of cpu:, io: and fail:"
-            yield Mistake((), f"{text}; write e.g. cpu: exponential(5ms)")
+            yield InputProblem((), f"{text}; write e.g. cpu: exponential(5ms)")
         if len(ways) > 1:
             text = f"got {listed(ways)}; must be only one of endpoints:, steps:, or cpu:, io: and fail:"
-            yield Mistake((), f"{text}; put all of it into one list of steps")
+            yield InputProblem((), f"{text}; put all of it into one list of steps")
         if self.endpoints is not None and not self.endpoints:
             text = "got an empty mapping; must have at least one endpoint; write e.g. {read: [{cpu: 2ms}]}"
-            yield Mistake(("endpoints",), text)
+            yield InputProblem(("endpoints",), text)
         if self.zone is not None and self.nodes is not None:
-            yield Mistake(
+            yield InputProblem(
                 ("zone",), f"got a zone beside nodes: {', '.join(self.nodes)}, which have their own; remove it"
             )
         yield from self._wrong_limits()
         if isinstance(self.concurrency, EventLoop) and isinstance(self.cores, float) and self.cores > 1:
-            yield Mistake(("cores",), "an event loop uses one core; run more instances, or remove it", is_idle=True)
+            yield InputProblem(
+                ("cores",), "an event loop uses one core; run more instances, or remove it", is_idle=True
+            )
         if isinstance(self.concurrency, EventLoop) and self.scheduler is not None:
-            yield Mistake(("scheduler",), "an event loop interrupts nothing that it has begun; remove it", is_idle=True)
+            yield InputProblem(
+                ("scheduler",), "an event loop interrupts nothing that it has begun; remove it", is_idle=True
+            )
 
-    def _wrong_limits(self) -> Iterator[Mistake]:
+    def _wrong_limits(self) -> Iterator[InputProblem]:
         kinds = [LIMITS[use.name] for use in self.limit]
         concurrency = bounded(self.concurrency, self.limit)
         idle = [kind.needs_queue() and not isinstance(concurrency, Threads) for kind in kinds]
@@ -389,28 +393,28 @@ class ServiceForm(Form):
                 fixed = f"limit: [{{fixed: {{concurrent: 64, queue: 100}}}}, {kind.name}]"
                 text = f"{kind.name} decides about requests that wait, and here none does"
                 text = f"{text}; write concurrency: {{threads: {{workers: 64}}}}, or {fixed}"
-                yield Mistake(("limit",) if all(idle) else place, text, is_idle=True)
+                yield InputProblem(("limit",) if all(idle) else place, text, is_idle=True)
             elif isinstance(self.concurrency, EventLoop) and self.limit[number].params.get("preempt"):
                 text = "an event loop interrupts nothing that it has begun; remove it, or write another concurrency"
-                yield Mistake((*place, kind.name, "preempt"), text, is_idle=True)
+                yield InputProblem((*place, kind.name, "preempt"), text, is_idle=True)
         ordering = [kind.name for kind in kinds if kind.orders()]
         if len(ordering) > 1:
             text = f"got {listed(ordering)}, which each choose the next request; must be only one of them"
-            yield Mistake(("limit",), f"{text}; remove the others")
+            yield InputProblem(("limit",), f"{text}; remove the others")
 
-    def _wrong_bounds(self) -> Iterator[Mistake]:
+    def _wrong_bounds(self) -> Iterator[InputProblem]:
         """An autoscaler with `min` and `max` says itself how many instances there are."""
         if self.autoscale is None or "max" not in self.autoscale.params:
             return
         least, most = self.bounds
         if least > most:
             place = ("autoscale", *self.given["autoscale"])
-            yield Mistake(place, f"got min: {least} and max: {most}; must have min below max")
+            yield InputProblem(place, f"got min: {least} and max: {most}; must have min below max")
         elif self.running < least:
             text = f"its autoscaler starts with min: {least}; remove it, or lower min"
-            yield Mistake(("instances",), text, is_idle=True)
+            yield InputProblem(("instances",), text, is_idle=True)
         elif self.running > most:
-            yield Mistake(("instances",), f"got {self.running}; must be at most {most}, the max of its autoscaler")
+            yield InputProblem(("instances",), f"got {self.running}; must be at most {most}, the max of its autoscaler")
         if self.spare:
             text = f"its autoscaler has max: {most}, which says how many there may be"
-            yield Mistake(("spare",), text, is_idle=True)
+            yield InputProblem(("spare",), text, is_idle=True)

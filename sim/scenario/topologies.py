@@ -12,7 +12,7 @@ from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model import Link
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion, unknown
-from sim.model.forms.base import Mistake, not_one, read_as
+from sim.model.forms.base import InputProblem, not_one, read_as
 from sim.model.forms.fields import LABEL_SCHEMA, Identifier, count_field, declare, folder_in, read_by, require
 from sim.model.forms.named_files import named_file
 from sim.model.forms.names import read_vertex
@@ -98,10 +98,10 @@ class FatTreeForm(GeneratedForm):
 
     k: Annotated[int, *count_field(2, MOST_PORTS)] = require("the ports of a switch", 4)
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         if self.k % 2:
-            yield Mistake(("k",), f"got {self.k}; must be even: half of a switch's ports lead up; write e.g. k: 4")
+            yield InputProblem(("k",), f"got {self.k}; must be even: half of a switch's ports lead up; write e.g. k: 4")
 
 
 class LeafSpineForm(GeneratedForm):
@@ -113,11 +113,11 @@ class LeafSpineForm(GeneratedForm):
     leaves: Annotated[int, *count_field(1, MOST_VERTICES)] = require("lower switches", 4)
     hosts: Annotated[int, *count_field(1, MOST_VERTICES)] = require("below each leaf", 4)
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         size = self.spines + self.leaves * (1 + self.hosts)
         if size > MOST_VERTICES:
-            yield Mistake((), f"has {size:,} vertices; must have at most {MOST_VERTICES:,}")
+            yield InputProblem((), f"has {size:,} vertices; must have at most {MOST_VERTICES:,}")
 
 
 def _read_file(value: Any, info: ValidationInfo) -> nx.Graph:
@@ -162,14 +162,14 @@ class GraphForm(LinkKeys):
     links: list[EdgeForm] | None = declare("instead of a file", "[{between: [a, b], latency: 1ms}]")
     vertices: VerticesField = declare("their zones and racks", "{a: {zone: x}}", {})
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if (self.file is None) == (self.links is None):
             ways = "file: for a graph in a file, or links: for one that is written here"
-            yield Mistake(
+            yield InputProblem(
                 (), f"got {'both file and links' if self.file else 'neither file nor links'}; must have {ways}"
             )
         if self.links == []:
-            yield Mistake(
+            yield InputProblem(
                 ("links",), "got an empty list; must have at least one; write e.g. {between: [a, b], latency: 1ms}"
             )
 

@@ -7,7 +7,7 @@ from typing import Annotated, Any, ClassVar
 
 from sim.core.words import listed
 from sim.model.forms import ArrivalsField, CallPolicyForm, Form, KeysField, MistakeError, shares, show
-from sim.model.forms.base import Mistake, read_each
+from sim.model.forms.base import InputProblem, read_each
 from sim.model.forms.fields import (
     REFERENCE_SCHEMA,
     Duration,
@@ -46,11 +46,11 @@ class FromForm(Form):
     )
     vertex: Vertex | None = declare("of a graph", "host-1")
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if len(self.given) != 1:
             given = listed(self.given) or "no place"
             text = f"got {given}; must have one of zone: a, region: eu, or in a network that is a graph vertex: host-1"
-            yield Mistake((), text, "{zone: a}")
+            yield InputProblem((), text, "{zone: a}")
 
 
 class SloForm(Form):
@@ -65,12 +65,12 @@ class SloForm(Form):
     latency: Duration | None = declare("a later answer counts as bad", "300ms")
     availability: Probability | None = declare("the share of requests that must be good", "99.9%")
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if self.latency is None and self.availability is None:
-            yield Mistake((), "nothing is declared; must have latency or availability; write e.g. latency: 300ms")
+            yield InputProblem((), "nothing is declared; must have latency or availability; write e.g. latency: 300ms")
         if self.availability is not None and not 0.0 < self.availability < 1.0:
             text = f"got {100 * self.availability:g}%; must be above 0% and below 100%, so that some requests may fail"
-            yield Mistake(("availability",), f"{text}; write e.g. availability: 99.9%")
+            yield InputProblem(("availability",), f"{text}; write e.g. availability: 99.9%")
 
 
 def _read_mix(value: Any) -> dict[str, Weight]:

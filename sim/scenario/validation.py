@@ -18,7 +18,7 @@ from sim.core.traffic.keys import bits_of_labels
 from sim.core.words import listed
 from sim.model import Model
 from sim.model.forms import Form, mistakes_in
-from sim.model.forms.base import READ, Location, Mistake
+from sim.model.forms.base import READ, InputProblem, Location
 from sim.scenario.document import AUTO, ScenarioForm
 from sim.scenario.findings import Finding, Findings, in_document
 from sim.scenario.notes import Note, described
@@ -39,7 +39,7 @@ class RemainderForm(ScenarioForm):
     services: dict[str, ServiceForm] = Field(default_factory=dict)
     traffic: dict[str, TrafficForm] = Field(default_factory=dict)
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         yield from ()
 
 
@@ -178,7 +178,9 @@ def gather(problems: Iterable[Problem], by_variant: Mapping[str, Iterable[Findin
     return sorted(result, key=lambda finding: (finding.mark.origin, finding.mark.file, finding.mark.line))
 
 
-def _judge_remainder(document: Map, mistakes: Iterable[Mistake], context: Mapping[str, Any]) -> tuple[Finding, ...]:
+def _judge_remainder(
+    document: Map, mistakes: Iterable[InputProblem], context: Mapping[str, Any]
+) -> tuple[Finding, ...]:
     """What is wrong besides: references and combinations in what can be read."""
     rest = copy_tree(document)
     removed: list[Location] = []
@@ -197,7 +199,7 @@ def _judge_remainder(document: Map, mistakes: Iterable[Mistake], context: Mappin
     return ()
 
 
-def _repairs(tree: Map, mistakes: Iterable[Mistake]) -> dict[Location, Any]:
+def _repairs(tree: Map, mistakes: Iterable[InputProblem]) -> dict[Location, Any]:
     """What to put where: an example instead of a wrong value, or nothing; the outermost places only."""
     changes: dict[Location, Any] = {}
     for mistake in mistakes:

@@ -4,36 +4,36 @@ from __future__ import annotations
 
 import pytest
 
-from sim.core.names import Call, Caller, Endpoint, Numbered, Stop
+from sim.core.names import CallerName, CallName, EarlyStop, Endpoint, NumberedName
 
 CART = Endpoint("cart", "read")
 CALLS = {
-    "users → cart.read": Call(Caller("users"), CART),
-    "users in eu-west → cart.read": Call(Caller("users", region="eu-west"), CART),
-    "läden.kasse → cart.read (2)": Call(Caller("läden", "kasse"), CART, twin=2),
-    "web.main → redis.get (cart.read)": Call(Caller("web", "main"), Endpoint("redis", "get"), CART),
-    "web.main → redis.get (cart.read) (3)": Call(Caller("web", "main"), Endpoint("redis", "get"), CART, 3),
-    "web (health: web → cart) → cart.read": Call(Caller("web", probe="health: web → cart"), CART),
+    "users → cart.read": CallName(CallerName("users"), CART),
+    "users in eu-west → cart.read": CallName(CallerName("users", region="eu-west"), CART),
+    "läden.kasse → cart.read (2)": CallName(CallerName("läden", "kasse"), CART, twin=2),
+    "web.main → redis.get (cart.read)": CallName(CallerName("web", "main"), Endpoint("redis", "get"), CART),
+    "web.main → redis.get (cart.read) (3)": CallName(CallerName("web", "main"), Endpoint("redis", "get"), CART, 3),
+    "web (health: web → cart) → cart.read": CallName(CallerName("web", probe="health: web → cart"), CART),
 }
 
 
 @pytest.mark.parametrize("text", CALLS)
 def test_a_call_is_written_and_read(text: str) -> None:
     assert str(CALLS[text]) == text
-    assert Call.read(text) == CALLS[text]
+    assert CallName.read(text) == CALLS[text]
 
 
 def test_other_names_are_no_calls() -> None:
     with pytest.raises(ValueError, match="no call"):
-        Call.read("cart.read")
+        CallName.read("cart.read")
 
 
 def test_numbers_of_instances() -> None:
-    assert Numbered.read("cart-db-12") == ("cart-db", 12)
-    assert Numbered.read("cart-db").number is None
+    assert NumberedName.read("cart-db-12") == ("cart-db", 12)
+    assert NumberedName.read("cart-db").number is None
 
 
 def test_a_stop_is_written_and_read() -> None:
-    stop = Stop("at 12 s", "too many requests (run.max_in_flight): lower the load")
-    assert Stop.read(str(stop)) == stop
-    assert stop.in_short == "too many requests"
+    stop = EarlyStop("at 12 s", "too many requests (run.max_in_flight): lower the load")
+    assert EarlyStop.read(str(stop)) == stop
+    assert stop.short_reason == "too many requests"

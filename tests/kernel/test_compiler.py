@@ -14,7 +14,7 @@ import pytest
 from numba.core import codegen
 
 from sim.core.compiled import addresses, compiler, internals, jit
-from sim.core.compiled.jit import Declared, i8, kernel, u8
+from sim.core.compiled.jit import KernelSignature, i8, kernel, u8
 from sim.core.compiled.row_types import row
 from tests.tidy.sources import modules
 
@@ -39,16 +39,16 @@ def total(pair, numbers):  # type: ignore[no-untyped-def]
     return double(pair_at(pair).first) + array[2]
 
 
-ENTRY = Declared(i8, (u8, u8))
+ENTRY = KernelSignature(i8, (u8, u8))
 
 
 @pytest.fixture(autouse=True)
 def anew(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(compiler, "_forms", dict(compiler.INTRINSICS))
+    monkeypatch.setattr(compiler, "_compiled_versions", dict(compiler.INTRINSICS))
     monkeypatch.setattr(internals, "off", set())
     monkeypatch.setitem(jit.declared, total, ENTRY)
     monkeypatch.setattr(sys, "unraisablehook", sys.unraisablehook)
-    compiler._hear_of_exceptions.cache_clear()
+    compiler._capture_callback_exceptions.cache_clear()
 
 
 def works() -> list[str]:
@@ -64,22 +64,22 @@ def works() -> list[str]:
 
 def test_numba_is_left_as_it_was() -> None:
     before = dict(vars(codegen.JITCodeLibrary))
-    assert all(piece() for piece in internals.PIECES.values())
+    assert all(piece() for piece in internals.OPTIMIZATIONS.values())
     assert works() == ["ValueError: below zero"]
     assert dict(vars(codegen.JITCodeLibrary)) == before
 
 
-@pytest.mark.parametrize("piece", [*internals.PIECES, "all"])
+@pytest.mark.parametrize("piece", [*internals.OPTIMIZATIONS, "all"])
 def test_each_piece_from_inside_numba_can_be_switched_off(piece: str) -> None:
     internals.off.add(piece)
-    assert not all(of() for of in internals.PIECES.values())
+    assert not all(of() for of in internals.OPTIMIZATIONS.values())
     assert works() == ["Exception: in compiled code" if piece == "exceptions" else "ValueError: below zero"]
 
 
 @pytest.mark.parametrize("method", [("finalize_all", lambda self: None), ("finalize", lambda self, options: None)])
 def test_methods_that_another_version_lacks_are_not_replaced(method: tuple) -> None:
     """It has none of this name, or one with other arguments."""
-    assert not internals.is_known(((codegen.JITCodeLibrary, *method),))
+    assert not internals.methods_match(((codegen.JITCodeLibrary, *method),))
 
 
 def test_another_version_that_calls_functions_in_another_way(monkeypatch: pytest.MonkeyPatch) -> None:

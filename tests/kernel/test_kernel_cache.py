@@ -154,5 +154,5 @@ def test_the_kernel_uses_no_code_of_hooks() -> None:
 
 def test_checked_and_unchecked_indices_have_caches_of_their_own(monkeypatch: pytest.MonkeyPatch) -> None:
     before = jit.source_key()
-    monkeypatch.setattr(jit, "CHECKED", not jit.CHECKED)
+    monkeypatch.setattr(jit, "BOUNDS_CHECKED", not jit.BOUNDS_CHECKED)
     assert jit.source_key() != before

@@ -1,1 +1,1 @@
-"""What all compiled code is made of: the compiler and its cache, addresses, rows of tables, draws, histograms."""
+"""Infrastructure for compiled code: the compiler and its cache, addresses, row types, random draws and histograms."""

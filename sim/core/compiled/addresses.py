@@ -1,7 +1,7 @@
-"""Addresses: how compiled code reaches records, arrays and functions that it was not compiled with.
+"""Access by address, through which compiled code reaches records, arrays and separately compiled functions.
 
-These are the interpreted forms, in which an address is a key to a Python object. `sim.core.compiled.compiler` has the
-compiled forms, in which it is a place in memory.
+These are the interpreted versions, in which an address is the key of a Python object. In the compiled versions in
+`sim.core.compiled.compiler`, it is a memory address.
 """
 
 from __future__ import annotations
@@ -14,44 +14,46 @@ import numpy as np
 
 from sim.core.compiled.declarations import INTERPRETED
 
-_known: dict[int, Any] = {}
+_objects_by_address: dict[int, Any] = {}
 
 
-def address_in_python(thing: Any) -> int:
-    """The address of an array, or of a record that is the first of its array; the caller keeps them alive."""
+def address_in_python(target: Any) -> int:
+    """Return the address of an array, or of the first record of an array. The caller must keep it alive."""
     if INTERPRETED:
-        _known[id(thing)] = thing
-        return id(thing)
-    array = thing if isinstance(thing, np.ndarray) else thing.base
+        _objects_by_address[id(target)] = target
+        return id(target)
+    array = target if isinstance(target, np.ndarray) else target.base
     return int(array.ctypes.data)
 
 
-def forget(*things: Any) -> None:
-    """Interpreted, drop what has an address."""
-    for thing in things:
-        _known.pop(id(thing), None)
+def release_addresses(*targets: Any) -> None:
+    """Unregister the addresses of objects. This only matters in interpreted mode."""
+    for target in targets:
+        _objects_by_address.pop(id(target), None)
 
 
 @contextmanager
-def addresses_of(*things: Any) -> Iterator[list[int]]:
-    """The addresses of arrays and records for one call."""
-    yield [address_in_python(thing) for thing in things]
-    forget(*things)
+def addresses_of(*targets: Any) -> Iterator[list[int]]:
+    """Provide the addresses of arrays and records for the duration of a `with` block."""
+    yield [address_in_python(target) for target in targets]
+    release_addresses(*targets)
 
 
 def record_at(kind: np.dtype[Any]) -> Callable[[Any], Any]:
-    """A function of the kernel that gives the record of this kind at an address."""
+    """Return a kernel function that gives the record of type `kind` at an address."""
 
     def at(address: Any) -> Any:
-        return _known[int(address)]
+        return _objects_by_address[int(address)]
 
     at.record_kind = kind  # type: ignore[attr-defined]
     return at
 
 
 def record_behind(first: np.dtype[Any], kind: np.dtype[Any]) -> Callable[[Any], Any]:
-    """A function, of the kernel and of Python, that gives the record of a kind which follows one of the `first` kind in
-    its buffer. Compiled, it adds a constant."""
+    """Return a function that gives the `kind` record directly after a `first` record in the same buffer.
+
+    It works in both compiled code, where it adds a constant offset, and Python.
+    """
 
     def behind(record: Any) -> Any:
         return np.frombuffer(record.base.base, kind, 1, first.itemsize)[0]
@@ -61,10 +63,10 @@ def record_behind(first: np.dtype[Any], kind: np.dtype[Any]) -> Callable[[Any], 
 
 
 def array_at(kind: Any) -> Callable[[Any, Any], Any]:
-    """A function of the kernel that gives the array of so many items at an address."""
+    """Return a kernel function that gives the array of `kind` items with a given address and length."""
 
     def at(address: Any, length: Any) -> Any:
-        return _known[int(address)]
+        return _objects_by_address[int(address)]
 
     at.item_kind = kind  # type: ignore[attr-defined]
     return at
@@ -74,19 +76,20 @@ floats_at, integers_at, counts_at = array_at("float64"), array_at("int64"), arra
 
 
 def address_of(record: Any) -> Any:
-    """The address of a record that has one."""
+    """Return the address of a record that was registered with `address_in_python`."""
     return id(record)
 
 
 def arena_records(S: Any, arena: Any, word: Any, count: Any, kind: Any) -> Any:
-    """`count` records of a kind that start at a word of the arena, which begins `arena` bytes into the state."""
+    """Return `count` records of type `kind` at a word offset in the arena, which starts `arena` bytes into the
+    state."""
     return S.arena[int(word) : int(word) + int(count) * kind.itemsize // 8].view(kind)
 
 
 def prefetch(array: Any, index: Any) -> None:
-    """Begin to bring an element into the processor's cache."""
+    """Prefetch an array element into the CPU cache. In interpreted mode this does nothing."""
 
 
-def invoke(hook: Any, state: Any, row: Any, seed: Any, place: Any, seconds: Any, code: Any) -> Any:
+def invoke(hook: Any, state: Any, row: Any, seed: Any, index: Any, seconds: Any, code: Any) -> Any:
     """Call the function at an address."""
-    return _known[int(hook)](state, row, seed, place, seconds, code)
+    return _objects_by_address[int(hook)](state, row, seed, index, seconds, code)

@@ -1,7 +1,7 @@
-"""From kernel functions to machine code, by what Numba documents. What it does not is in `internals`.
+"""Compile kernel functions to machine code with Numba's public API. Uses of its private API are in `internals`.
 
-Each kernel function is compiled once for the types that it declares, and calls the compiled forms of the functions that
-it names. Only entry points become machine code, with all that they call linked into them.
+Each kernel function is compiled once for its declared types, and calls the compiled versions of other functions. Only
+entry points are emitted as machine code, with everything that they call linked in.
 """
 
 from __future__ import annotations
@@ -22,13 +22,13 @@ from numba import types
 from numba.extending import intrinsic
 
 from sim.core.compiled import addresses, internals
-from sim.core.compiled.declarations import Declared, declared
+from sim.core.compiled.declarations import KernelSignature, declared
 from sim.core.compiled.internals import Entries
 from sim.core.compiled.target import raised
 
 
 def compile_entries(entries: Entries) -> bytes | list[int]:
-    """An object file with these functions; their addresses in this process where Numba gives no object files."""
+    """Compile entry points and return an object file, or their in-process addresses if object files are unavailable."""
     was_enabled = gc.isenabled()
     gc.disable()  # the compiler allocates much and frees little: a seventh of its time
     try:
@@ -36,7 +36,7 @@ def compile_entries(entries: Entries) -> bytes | list[int]:
     except Exception:
         if internals.is_tested() or "all" in internals.off:
             raise
-        return _compile_plainly(entries)
+        return _compile_without_internals(entries)
     finally:
         if was_enabled:
             gc.enable()
@@ -44,23 +44,26 @@ def compile_entries(entries: Entries) -> bytes | list[int]:
 
 def _compile(entries: Entries) -> bytes | list[int]:
     if object_file := internals.objects():
-        return bytes(object_file(entries, _native))
-    _hear_of_exceptions()
-    made = [numba.cfunc(_signature(of), **_options(function))(_bound(function)) for function, of in entries.values()]
+        return bytes(object_file(entries, _compile_native))
+    _capture_callback_exceptions()
+    made = [
+        numba.cfunc(_signature(declaration), **_options(function))(_with_compiled_globals(function))
+        for function, declaration in entries.values()
+    ]
     _callbacks.extend(made)
     return [callback.address for callback in made]
 
 
-def _compile_plainly(entries: Entries) -> bytes | list[int]:
-    """Once more, without any piece of `internals`. What fails even so is a mistake in the functions."""
-    global _forms
-    before, _forms = _forms, dict(INTRINSICS)
+def _compile_without_internals(entries: Entries) -> bytes | list[int]:
+    """Retry compilation without any of `internals`. If this fails too, the error is in the functions themselves."""
+    global _compiled_versions
+    before, _compiled_versions = _compiled_versions, dict(INTRINSICS)
     internals.off.add("all")
     try:
         found = _compile(entries)
     except Exception:
         internals.off.remove("all")
-        _forms = before
+        _compiled_versions = before
         raise
     newest = f"pip install 'numba=={internals.TESTED}.*' makes it start at once"
     warnings.warn(f"With Numba {numba.__version__}, dsim compiles at each start; {newest}.", stacklevel=1)
@@ -68,88 +71,94 @@ def _compile_plainly(entries: Entries) -> bytes | list[int]:
 
 
 _callbacks: list[Any] = []
-"""Their code lives as long as they do."""
+"""Compiled callbacks, kept here because their machine code is freed with them."""
 
 
 @cache
-def _hear_of_exceptions() -> None:
-    """Numba hands what a C callback raises to Python, as an exception that can't be raised."""
+def _capture_callback_exceptions() -> None:
+    """Collect exceptions from C callbacks, which Numba reports through `sys.unraisablehook`."""
     others = sys.unraisablehook
 
-    def hear(event: Any) -> None:
+    def capture(event: Any) -> None:
         if "Numba" in str(event.object) or "numba" in str(event.object):
             raised.append(f"{event.exc_type.__name__}: {event.exc_value}")
         else:
             others(event)
 
-    sys.unraisablehook = hear
+    sys.unraisablehook = capture
 
 
 # Functions ----------------------------------------------------------------------------------------------------------
 
 
 def _options(function: Any, *, inner: bool = False) -> dict[str, Any]:
-    """In users' functions, indices may count from the end. `inner`: Python does not call it."""
+    """Return the Numba options for a function. `inner` means that Python never calls it.
+
+    Only kernel functions use the custom pipeline, so negative indexes keep working in plugins.
+    """
     every, of_inner = (internals.arrays() and internals.options()) or ({}, {})  # `carray` needs counted references
     pipeline = internals.pipeline() if function in declared else None
     found = {"error_model": "numpy", **every, **(of_inner if inner else {})}
     return found | {"pipeline_class": pipeline} if pipeline else found
 
 
-def _native(function: Callable[..., Any], types_of: Declared) -> Any:
-    compiled = numba.njit(**_options(function, inner=True))(_bound(function))
+def _compile_native(function: Callable[..., Any], types_of: KernelSignature) -> Any:
+    compiled = numba.njit(**_options(function, inner=True))(_with_compiled_globals(function))
     signature_of = _signature(types_of)
     compiled.compile(signature_of)
     return compiled.overloads[signature_of.args]
 
 
-def form(function: Any) -> Any:
-    """What compiled code calls for a Python function."""
-    if function not in _forms:
+def compiled_version(function: Any) -> Any:
+    """Return the compiled version of a Python function, creating it on first use."""
+    if function not in _compiled_versions:
         if hasattr(function, "record_kind"):
-            _forms[function] = _record_intrinsic(_type(function.record_kind))
+            _compiled_versions[function] = _record_intrinsic(_numba_type(function.record_kind))
         elif hasattr(function, "kinds"):
-            _forms[function] = _behind_intrinsic(function.kinds[0].itemsize, _type(function.kinds[1]))
+            _compiled_versions[function] = _behind_intrinsic(function.kinds[0].itemsize, _numba_type(function.kinds[1]))
         elif hasattr(function, "item_kind"):
-            _forms[function] = _array_intrinsic(types.Array(_type(function.item_kind), 1, "C"))
+            _compiled_versions[function] = _array_intrinsic(types.Array(_numba_type(function.item_kind), 1, "C"))
         else:
-            _forms[function] = _compiled(function)
-    return _forms[function]
+            _compiled_versions[function] = _jit_function(function)
+    return _compiled_versions[function]
 
 
-def _compiled(function: Any) -> Any:
+def _jit_function(function: Any) -> Any:
     own = declared.get(function)
-    if own is None:  # of a policy
-        return numba.njit(**_options(function))(_bound(function))
+    if own is None:  # a plugin's function
+        return numba.njit(**_options(function))(_with_compiled_globals(function))
     if not own.arguments:
-        return numba.njit(inline="always", **_options(function))(_bound(function))
-    compiled = numba.njit(forceinline=own.inline, **_options(function, inner=True))(_bound(function))
+        return numba.njit(inline="always", **_options(function))(_with_compiled_globals(function))
+    compiled = numba.njit(forceinline=own.inline, **_options(function, inner=True))(_with_compiled_globals(function))
     compiled.compile(_signature(own))
     compiled.disable_compile()
     return compiled
 
 
-def _signature(of: Declared) -> Any:
-    result, *arguments = (_type(kind) for kind in (of.result, *of.arguments))
+def _signature(declaration: KernelSignature) -> Any:
+    result, *arguments = (_numba_type(kind) for kind in (declaration.result, *declaration.arguments))
     return result(*arguments)
 
 
 @cache
-def _type(kind: Any) -> Any:
+def _numba_type(kind: Any) -> Any:
     if isinstance(kind, np.dtype):
         return numba.from_dtype(kind)
     name, _, dimensions = kind.partition("[")
     return getattr(types, name)[::1] if dimensions else getattr(types, name)
 
 
-def _bound(function: Any) -> Any:
-    """A copy of a function that names compiled forms where the original names Python functions."""
+def _with_compiled_globals(function: Any) -> Any:
+    """Return a copy of a function whose globals and closure refer to compiled versions of the functions that it
+    calls."""
     names, found = function.__globals__, {}
     for name, attributes in _globals_of(function.__code__).items():
         value = names.get(name)
         if isinstance(value, ModuleType) and value.__name__.startswith("sim."):
             found[name] = ModuleType(name)
-            vars(found[name]).update({of: _for_compiled_code(getattr(value, of)) for of in attributes})
+            vars(found[name]).update(
+                {attribute: _for_compiled_code(getattr(value, attribute)) for attribute in attributes}
+            )
         elif name in names:
             found[name] = _for_compiled_code(value)
     cells = tuple(CellType(_for_compiled_code(cell.cell_contents)) for cell in function.__closure__ or ())
@@ -159,7 +168,7 @@ def _bound(function: Any) -> Any:
 
 
 def _globals_of(code: CodeType) -> dict[str, set[str]]:
-    """The global names that code loads, and the attributes that it takes of each at once."""
+    """Return the global names that a code object loads, each with the attributes accessed directly on it."""
     found: dict[str, set[str]] = {}
     loaded = ""
     for step in get_instructions(code):
@@ -177,7 +186,7 @@ def _globals_of(code: CodeType) -> dict[str, set[str]]:
 def _for_compiled_code(value: Any) -> Any:
     value = getattr(value, "py_func", value)
     is_ours = isinstance(value, FunctionType) and value.__module__.partition(".")[0] not in ("numba", "numpy")
-    return form(value) if is_ours else value
+    return compiled_version(value) if is_ours else value
 
 
 # Addresses ----------------------------------------------------------------------------------------------------------
@@ -199,16 +208,16 @@ def _behind_intrinsic(distance: int, kind: Any) -> Any:
     def record_behind(context, record):
         def generate(target, builder, signature, arguments):
             first = builder.bitcast(arguments[0], llvm_ir.IntType(8).as_pointer())
-            place = builder.gep(first, [llvm_ir.IntType(64)(distance)])
-            return builder.bitcast(place, target.get_value_type(kind))
+            pointer = builder.gep(first, [llvm_ir.IntType(64)(distance)])
+            return builder.bitcast(pointer, target.get_value_type(kind))
 
         return kind(record), generate
 
     return record_behind
 
 
-def _view(kind, target, builder, address, length):
-    """An array of a kind, of `length` items at an address; Numba's runtime does not own it."""
+def _emit_array_view(kind, target, builder, address, length):
+    """Emit an array of type `kind` with `length` items at an address. Numba's runtime does not own the memory."""
     if write := internals.arrays():
         return write(kind, target, builder, address, length)
     pointer, carray = types.CPointer(kind.dtype), target.typing_context.resolve_value_type(numba.carray)
@@ -221,7 +230,7 @@ def _array_intrinsic(kind: Any) -> Any:
     @intrinsic
     def array_at(context, address, length):
         def generate(target, builder, signature, arguments):
-            return _view(kind, target, builder, *arguments)
+            return _emit_array_view(kind, target, builder, *arguments)
 
         return kind(types.uint64, types.int64), generate
 
@@ -235,8 +244,8 @@ def _arena_records(context, record, arena, word, count, dtype):
     def generate(target, builder, signature, arguments):
         state, start, words, length, _ = arguments
         int64 = llvm_ir.IntType(64)
-        place = builder.add(start, builder.mul(words, llvm_ir.Constant(int64, 8)))
-        return _view(kind, target, builder, builder.add(builder.ptrtoint(state, int64), place), length)
+        pointer = builder.add(start, builder.mul(words, llvm_ir.Constant(int64, 8)))
+        return _emit_array_view(kind, target, builder, builder.add(builder.ptrtoint(state, int64), pointer), length)
 
     return kind(record, types.int64, types.int64, types.int64, dtype), generate
 
@@ -277,5 +286,5 @@ INTRINSICS = {
     addresses.prefetch: _prefetch,
     addresses.invoke: _invoke,
 }
-_forms: dict[Any, Any] = dict(INTRINSICS)
-"""By Python function, what compiled code calls in its place."""
+_compiled_versions: dict[Any, Any] = dict(INTRINSICS)
+"""Compiled version of each Python function."""

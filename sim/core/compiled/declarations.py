@@ -1,4 +1,4 @@
-"""What the loader and the compiler share: compilation options and the declared types of kernel functions."""
+"""Compilation options and declared function types, shared by the loader and the compiler."""
 
 from __future__ import annotations
 
@@ -8,20 +8,19 @@ from dataclasses import dataclass
 from typing import Any
 
 INTERPRETED = os.environ.get("NUMBA_DISABLE_JIT", "0") not in ("", "0")
-CHECKED = os.environ.get("NUMBA_BOUNDSCHECK", "0") not in ("", "0")
-WITHOUT = tuple(sorted(os.environ.get("DSIM_NUMBA_WITHOUT", "").replace(",", " ").split()))
-"""Pieces of `sim.core.compiled.internals` that are switched off."""
+BOUNDS_CHECKED = os.environ.get("NUMBA_BOUNDSCHECK", "0") not in ("", "0")
+DISABLED_INTERNALS = tuple(sorted(os.environ.get("DSIM_NUMBA_WITHOUT", "").replace(",", " ").split()))
+"""Names of the optimizations in `sim.core.compiled.internals` that are disabled."""
 
 
 @dataclass(frozen=True)
-class Declared:
-    """A kernel function's types. Without them, its body is pasted into its callers, and takes their types."""
+class KernelSignature:
+    """Declared types of a kernel function. A function without types is inlined and takes its types from each caller."""
 
     result: Any = None
     arguments: tuple[Any, ...] = ()
     inline: bool = False
-    """Its machine code is pasted into its callers: small functions that each request runs through, and those with a
-    single caller."""
+    """Whether to force inlining. Used for small functions on every request's path, and those with a single caller."""
 
 
-declared: dict[Callable[..., Any], Declared] = {}
+declared: dict[Callable[..., Any], KernelSignature] = {}

@@ -26,7 +26,7 @@ MASK = 2**64 - 1
 
 @kernel(u8, u8, u8)
 def word(key, k):
-    """The k-th 64-bit word of the stream `key`."""
+    """Return the k-th 64-bit word of the random stream `key`."""
     z = key + (k + _ONE) * GOLDEN
     z = (z ^ (z >> _S30)) * _A1
     z = (z ^ (z >> _S27)) * _A2
@@ -35,13 +35,13 @@ def word(key, k):
 
 @kernel(f8, u8, i8)
 def uniform(key, k):
-    """The k-th uniform number of the stream `key`, in the open interval (0, 1)."""
+    """Return the k-th uniform number of the random stream `key`, in the open interval (0, 1)."""
     return (np.float64(word(key, np.uint64(k)) >> _S12) + 0.5) * _SCALE
 
 
 @kernel(u8, u8, u8)
 def derive(key, salt):
-    """The key of a child that its parent calls `salt` (a number or a name's hash)."""
+    """Derive the key of a child stream from its parent's key and a `salt` (a number or the hash of a name)."""
     z = key ^ (salt * _ODD + GOLDEN)
     z = (z ^ (z >> _S33)) * _B1
     z = (z ^ (z >> _S33)) * _B2
@@ -49,7 +49,7 @@ def derive(key, salt):
 
 
 def draw(key: np.uint64 | int, k: int) -> float:
-    """`uniform` for Python code, in Python's integers."""
+    """Return the same value as `uniform`, computed with Python integers for use outside compiled code."""
     z = int(key) + (k + 1) * int(GOLDEN) & MASK
     z = (z ^ z >> 30) * int(_A1) & MASK
     z = (z ^ z >> 27) * int(_A2) & MASK
@@ -62,5 +62,5 @@ def name_hash(name: str) -> np.uint64:
 
 
 def stream_key(seed: int, replication: int, name: str) -> np.uint64:
-    """The key of the named stream of one replication."""
+    """Return the key of a named random stream in one replication."""
     return name_hash(f"{seed}/{replication}/{name}")

@@ -22,7 +22,7 @@ _BASE = (1023 + EXPONENT_MIN) << 9
 
 @kernel(i8, f8)
 def bin_of(latency_s):
-    """The bin of a latency; latency_s must not be negative."""
+    """Return the histogram bin of a non-negative latency in seconds."""
     index = (np.float64(latency_s).view(np.int64) >> _SHIFT) - _BASE
     return min(max(index, 0), BINS - 1)
 
@@ -38,7 +38,7 @@ def bin_edges() -> np.ndarray:
 
 @lru_cache(maxsize=1)
 def bin_middles() -> np.ndarray:
-    """What the latencies of each bin are taken for, in seconds, shape (BINS,)."""
+    """Return the midpoint of each bin in seconds, shape (BINS,). The first bin stands for 0."""
     edges = bin_edges()
     middles: np.ndarray = (edges[:-1] + edges[1:]) / 2
     middles[0] = 0.0

@@ -1,16 +1,16 @@
-"""All that the compiler takes from inside Numba. Each piece makes dsim faster, and dsim works without it.
+"""All uses of Numba's private API. Each is an optional optimization, and dsim works without it.
 
-| piece | what it saves | without it |
-| --- | --- | --- |
-| `pipeline` | a tenth of a run, and passes that the kernel does not need | Numba's own pipeline |
-| `options` | counting references, and wrappers for Python | Numba's defaults |
-| `linking` | half of the time to compile | each function is optimized by itself, too |
-| `objects` | compiling at each start: code is kept in object files | `numba.cfunc` |
-| `exceptions` | nothing; it tells what compiled code raised | only that it raised |
-| `arrays` | a call for each array at an address | `numba.carray` |
-| `prefetch` | 15 % of a run with many servers | no prefetch |
+  | optimization | what it saves | fallback |
+  | --- | --- | --- |
+  | `pipeline` | a tenth of the run time, and unneeded compiler passes | Numba's pipeline |
+  | `options` | reference counting, and wrappers for Python | Numba's defaults |
+  | `linking` | half of the compile time | each function is also optimized separately |
+  | `objects` | compiling at each start, by caching object files | `numba.cfunc` |
+  | `exceptions` | nothing; it reports which exception compiled code raised | a generic exception |
+  | `arrays` | one call for each array accessed by address | `numba.carray` |
+  | `prefetch` | 15 % of a run with many servers | no prefetch |
 
-A piece is off where Numba lacks what it needs, and where `DSIM_NUMBA_WITHOUT` names it, or is `all`.
+An optimization is disabled if Numba lacks what it needs, or if `DSIM_NUMBA_WITHOUT` names it or is `all`.
 """
 
 from __future__ import annotations
@@ -26,21 +26,21 @@ import numba
 from llvmlite import ir as llvm_ir
 from numba import types
 
-from sim.core.compiled.declarations import WITHOUT, Declared
+from sim.core.compiled.declarations import DISABLED_INTERNALS, KernelSignature
 from sim.core.compiled.target import target_machine
 
 TESTED = "0.68"
-"""The version of Numba that the pieces were written for."""
-PIECES: dict[str, Callable[[], Any]] = {}
-off = set(WITHOUT)
+"""Numba version that these optimizations were written for."""
+OPTIMIZATIONS: dict[str, Callable[[], Any]] = {}
+off = set(DISABLED_INTERNALS)
 
 
 def is_tested() -> bool:
     return str(numba.__version__).startswith(f"{TESTED}.")
 
 
-def piece(make: Callable[[], Any]) -> Callable[[], Any]:
-    """Decorate what makes a piece. It then gives None where the piece is off."""
+def optimization(make: Callable[[], Any]) -> Callable[[], Any]:
+    """Register an optimization's factory. The decorated function returns None if the optimization is disabled."""
 
     @cache
     def made() -> Any:
@@ -55,16 +55,16 @@ def piece(make: Callable[[], Any]) -> Callable[[], Any]:
     def given() -> Any:
         return None if off & {make.__name__, "all"} else made()
 
-    PIECES[make.__name__] = given
+    OPTIMIZATIONS[make.__name__] = given
     return given
 
 
 # Functions ----------------------------------------------------------------------------------------------------------
 
 
-@piece
+@optimization
 def options() -> Any:
-    """Of every function, and of those that Python never calls."""
+    """Return the extra Numba options for all functions, and for those that Python never calls."""
     from numba.core.cpu import CPUTargetOptions
 
     every, inner = {"_nrt": False}, {"no_cpython_wrapper": True, "no_cfunc_wrapper": True}
@@ -72,9 +72,9 @@ def options() -> Any:
     return every, inner
 
 
-@piece
+@optimization
 def pipeline() -> Any:
-    """Numba's compiler with our lowering, and without the passes that kernel functions do not need."""
+    """Return a Numba compiler class with custom lowering and only the passes that kernel functions need."""
     from numba.core import typed_passes, untyped_passes
     from numba.core.compiler import CompilerBase
     from numba.core.compiler_machinery import PassManager, register_pass
@@ -114,68 +114,68 @@ def _lowering() -> type:
     from numba.core.lowering import Lower
 
     class KernelLower(Lower):  # type: ignore[misc]
-        """Finds an element of an array by its place in memory.
+        """Lowering that indexes arrays by plain pointer arithmetic.
 
         In Python a negative index counts from the end. The kernel never uses one, and to ask at every access whether
         the index is negative took a tenth of the run.
         """
 
         def lower_expr(self, result: Any, access: Any) -> Any:
-            """A table of the state is a constant but for its place."""
+            """Lower access to a table of the state as a constant array descriptor plus a data pointer."""
             owner: Any = self.typeof(access.value.name) if access.op == "getattr" else None
             table = owner.typeof(access.attr) if isinstance(owner, types.Record) else None
             if not isinstance(table, types.NestedArray):
                 return super().lower_expr(result, access)
             record, kind = self.loadvar(access.value.name), self.context.get_data_type(table.dtype)
             first = cgutils.get_record_member(self.builder, record, owner.offset(access.attr), kind)
-            return self.builder.insert_value(_array_nowhere(self.context.get_value_type(table), table), first, DATA)
+            return self.builder.insert_value(_array_template(self.context.get_value_type(table), table), first, DATA)
 
         def lower_getitem(self, result: Any, access: Any, array: Any, index: Any, signature: Any) -> Any:
             kind, at = signature.args
-            if not _is_plain(kind, at):
+            if not _is_simple_indexing(kind, at):
                 return super().lower_getitem(result, access, array, index, signature)
             if self.context.enable_boundscheck:
                 return super().lower_getitem(result, access, array, index, signature.replace(args=(kind, types.uint64)))
-            value = self.context.unpack_value(self.builder, kind.dtype, self._place(array, index))
+            value = self.context.unpack_value(self.builder, kind.dtype, self._element_pointer(array, index))
             return self.context.cast(self.builder, value, kind.dtype, result)
 
         def lower_setitem(self, array: Any, index: Any, value: Any, signature: Any) -> None:
             kind, at, given = signature.args
-            if not _is_plain(kind, at) or isinstance(kind.dtype, types.Record):
+            if not _is_simple_indexing(kind, at) or isinstance(kind.dtype, types.Record):
                 super().lower_setitem(array, index, value, signature)
             elif self.context.enable_boundscheck:
                 super().lower_setitem(array, index, value, signature.replace(args=(kind, types.uint64, given)))
             else:
-                place, new = self._place(array, index), self._cast_var(value, kind.dtype)
-                self.context.pack_value(self.builder, kind.dtype, new, place)
+                pointer, new = self._element_pointer(array, index), self._cast_var(value, kind.dtype)
+                self.context.pack_value(self.builder, kind.dtype, new, pointer)
 
-        def _place(self, array: Any, index: Any) -> Any:
+        def _element_pointer(self, array: Any, index: Any) -> Any:
             first = self.builder.extract_value(self.loadvar(array.name), DATA)
             return self.builder.gep(first, [self._cast_var(index, types.int64)], inbounds=True)
 
     return KernelLower
 
 
-def _is_plain(array: Any, index: Any) -> bool:
+def _is_simple_indexing(array: Any, index: Any) -> bool:
     has_one_dimension = isinstance(array, types.Array) and array.ndim == 1 and array.layout == "C"
     return has_one_dimension and isinstance(index, types.Integer)
 
 
 ARRAY = ("meminfo", "parent", "nitems", "itemsize", "data", "shape", "strides")
-"""The parts by which Numba describes an array."""
+"""Fields of Numba's array descriptor, in order."""
 DATA = ARRAY.index("data")
 
 
 @cache
-def _array_nowhere(description: Any, kind: Any) -> Any:
+def _array_template(description: Any, kind: Any) -> Any:
     counts = {"nitems": kind.nitems, "itemsize": kind.size, "shape": kind.shape, "strides": kind.strides}
     parts = [part(counts.get(name)) for name, part in zip(ARRAY, description.elements, strict=True)]
     return description(parts)
 
 
-@piece
+@optimization
 def arrays() -> Any:
-    """Writes the description of an array of so many items at an address."""
+    """Return a function that emits the descriptor of an array with a given address and length."""
     from numba.np.arrayobj import populate_array
 
     def write(kind, target, builder, address, length):
@@ -187,17 +187,19 @@ def arrays() -> Any:
     return write
 
 
-@piece
+@optimization
 def prefetch() -> Any:
-    """Writes the instruction that begins to load an element of an array."""
+    """Return a function that emits a prefetch instruction for an array element."""
     from numba.core.cgutils import get_or_insert_function
 
     def generate(target, builder, signature, arguments):
         view = target.make_array(signature.args[0])(target, builder, arguments[0])
         int32 = llvm_ir.IntType(32)
-        place = builder.bitcast(builder.gep(view.data, [arguments[1]]), llvm_ir.IntType(8).as_pointer())
-        kind = llvm_ir.FunctionType(llvm_ir.VoidType(), [place.type, int32, int32, int32])
-        builder.call(get_or_insert_function(builder.module, kind, "llvm.prefetch.p0"), [place, *map(int32, (1, 3, 1))])
+        pointer = builder.bitcast(builder.gep(view.data, [arguments[1]]), llvm_ir.IntType(8).as_pointer())
+        kind = llvm_ir.FunctionType(llvm_ir.VoidType(), [pointer.type, int32, int32, int32])
+        builder.call(
+            get_or_insert_function(builder.module, kind, "llvm.prefetch.p0"), [pointer, *map(int32, (1, 3, 1))]
+        )
 
     return generate
 
@@ -205,16 +207,16 @@ def prefetch() -> Any:
 # Linking ------------------------------------------------------------------------------------------------------------
 
 Methods = tuple[tuple[type, str, Callable[..., Any]], ...]
-"""Methods of Numba, and what is put in their place."""
+"""Patches for Numba, as (class, method name, replacement)."""
 
 
-@piece
+@optimization
 def linking() -> Any:
-    """Methods that leave functions as they are before they are linked, and one that makes no machine code of a unit.
+    """Return two sets of Numba patches: one defers optimization until linking, and one skips generating machine code.
 
-    All functions of a unit are linked and optimized together, once. Numba would do it with each function by itself too,
-    and with all that it calls. At each step it would describe all arguments (the state has 400 fields), and find out
-    anew what `+` means for two integers.
+    All functions of a unit are linked and optimized together, once. Numba would also optimize each function separately
+    with everything that it calls. At each step it would format all argument types (the state has 400 fields), and
+    resolve operators such as integer `+` again.
     """
     from numba.core.codegen import JITCodeLibrary, JITCPUCodegen
     from numba.core.types.functions import BaseFunction
@@ -241,12 +243,12 @@ def linking() -> Any:
         (BaseFunction, "get_call_type", call_type),
     )
     only_optimized: Methods = ((JITCodeLibrary, "_finalize_final_module", leave_as_it_is),)
-    assert is_known(only_lowered + only_optimized)
+    assert methods_match(only_lowered + only_optimized)
     return only_lowered, only_optimized
 
 
-def is_known(methods: Methods) -> bool:
-    """Does this version of Numba have these methods, with the same arguments?"""
+def methods_match(methods: Methods) -> bool:
+    """Return whether this Numba version has all the methods to patch, with the same number of parameters."""
     return all(
         len(signature(getattr(owner, name, print)).parameters) == len(signature(change).parameters)
         for owner, name, change in methods
@@ -254,7 +256,7 @@ def is_known(methods: Methods) -> bool:
 
 
 @contextmanager
-def replaced(methods: Methods) -> Iterator[None]:
+def patched_methods(methods: Methods) -> Iterator[None]:
     own = [(owner, name, vars(owner).get(name)) for owner, name, _ in methods]
     try:
         for owner, name, change in methods:
@@ -270,13 +272,13 @@ def replaced(methods: Methods) -> Iterator[None]:
 
 # Object files -------------------------------------------------------------------------------------------------------
 
-Entries = Mapping[str, tuple[Callable[..., Any], Declared]]
-"""By name, functions that take and return plain C numbers."""
+Entries = Mapping[str, tuple[Callable[..., Any], KernelSignature]]
+"""Entry points by name: functions that take and return plain C numbers, with their signatures."""
 
 
-@piece
+@optimization
 def objects() -> Any:
-    """Makes an object file of entry points. `native` compiles one of them."""
+    """Return a function that builds an object file from entry points, compiling each with `native`."""
     from numba.core.compiler_lock import global_compiler_lock
     from numba.core.registry import cpu_target
 
@@ -284,22 +286,22 @@ def objects() -> Any:
         only_lowered, only_optimized = linking() or ((), ())
         with global_compiler_lock:
             unit = cpu_target.target_context.codegen().create_library("dsim")
-            with replaced(only_lowered):
+            with patched_methods(only_lowered):
                 compiled = {name: native(*entry) for name, entry in entries.items()}
-                for library in _all_of(of.library for of in compiled.values()):
+                for library in _transitive_libraries(result.library for result in compiled.values()):
                     unit.add_linking_library(library)
             texts = [_entry_text(name, compiled[name], types_of) for name, (_, types_of) in entries.items()]
             machine = target_machine()
             unit.add_llvm_module(llvm.parse_assembly("declare void @dsim_raise(ptr, i32)\n" + "".join(texts)))
-            with replaced(only_optimized):
+            with patched_methods(only_optimized):
                 unit.finalize()
             return bytes(machine.emit_object(llvm.parse_assembly(unit.get_llvm_str())))
 
     return object_file
 
 
-def _all_of(libraries: Iterable[Any]) -> list[Any]:
-    """These and all that they call."""
+def _transitive_libraries(libraries: Iterable[Any]) -> list[Any]:
+    """Return the given code libraries and all libraries that they depend on."""
     found, pending = {}, list(libraries)
     while pending:
         library = pending.pop()
@@ -309,9 +311,9 @@ def _all_of(libraries: Iterable[Any]) -> list[Any]:
     return list(found.values())
 
 
-@piece
+@optimization
 def exceptions() -> Any:
-    """In LLVM's language, how to find the pickle of an exception's class and arguments, and its length."""
+    """Return LLVM IR that passes a raised exception's pickled class and arguments to `dsim_raise`."""
     from numba.core.callconv import excinfo_t
 
     address, length, *_ = excinfo_t.elements
@@ -342,9 +344,9 @@ end:
 """
 
 
-def _entry_text(name: str, compiled: Any, of: Declared) -> str:
-    """In LLVM's language, a function that C can call around one that follows Numba's conventions."""
-    kinds, kind = [LLVM_TYPES[argument] for argument in of.arguments], LLVM_TYPES[of.result]
+def _entry_text(name: str, compiled: Any, declaration: KernelSignature) -> str:
+    """Return LLVM IR for a C-callable wrapper around a function with Numba's calling convention."""
+    kinds, kind = [LLVM_TYPES[argument] for argument in declaration.arguments], LLVM_TYPES[declaration.result]
     native = compiled.fndesc.llvm_func_name
     convention = str(compiled.library.get_function(native).global_value_type)
     assert convention == f"i32 (ptr, ptr, {', '.join(kinds)})", f"Numba calls functions in another way: {convention}"
@@ -355,6 +357,6 @@ def _entry_text(name: str, compiled: Any, of: Declared) -> str:
         kind=kind,
         kinds=", ".join(kinds),
         parameters=", ".join(f"{kind} %{number}" for number, kind in enumerate(kinds)),
-        result="void" if of.result == "void" else kind,
-        end="ret void" if of.result == "void" else f"%result = load {kind}, ptr %place\n  ret {kind} %result",
+        result="void" if declaration.result == "void" else kind,
+        end="ret void" if declaration.result == "void" else f"%result = load {kind}, ptr %place\n  ret {kind} %result",
     )

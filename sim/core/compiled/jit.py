@@ -1,6 +1,6 @@
 """Kernel functions are plain Python that is compiled to machine code once, and then loaded without the compiler.
 
-`kernel` notes the types of a function. A `Unit` holds entry points. When the first is needed, the unit is loaded
+`kernel` records the types of a function. A `Unit` holds entry points. When the first is needed, the unit is loaded
 from an object file in the cache, or compiled by `sim.core.compiled.compiler` (which alone needs Numba) and kept there.
 The cache's folder is named by a hash of every source that ends up in compiled code.
 """
@@ -19,17 +19,17 @@ from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
-from sim.core.cache import keep, read_kept, writable_root
-from sim.core.compiled.declarations import CHECKED, INTERPRETED, WITHOUT, Declared, declared
+from sim.core.cache import read_cached, writable_root, write_cached
+from sim.core.compiled.declarations import BOUNDS_CHECKED, DISABLED_INTERNALS, INTERPRETED, KernelSignature, declared
 from sim.core.compiled.target import raised, target_machine  # noqa: F401 (re-exported)
 
 PACKAGE = Path(__file__).resolve().parents[2]
 KERNEL_FOLDERS = ("core/compiled", "kernel", "core/distributions", "core/traffic", "model/steps")
 KERNEL_LOOP = "engine/loop.py"
 KERNEL_FILES = (KERNEL_LOOP, "engine/arrivals.py", "engine/dispatch.py")
-"""The compiled modules outside these folders."""
+"""Compiled modules outside KERNEL_FOLDERS."""
 HOOK_FOLDERS = ("model/balancing", "model/filters", "model/limits", "systems/stores")
-"""The kernel calls what stands there by its address, so an edit compiles the hooks anew, and not the kernel."""
+"""Folders with hooks, which the kernel calls by address. Editing them recompiles the hooks but not the kernel."""
 CACHES_KEPT = 32
 
 void, i8, f8, u8, b1 = "void", "int64", "float64", "uint64", "boolean"
@@ -38,10 +38,10 @@ f8s, u4s = "float64[::1]", "uint32[::1]"
 
 
 def kernel(result: Any = None, *arguments: Any, inline: bool = False) -> Callable[[Any], Any]:
-    """Decorate a kernel function. It stays the Python function that it is; compiled code calls its compiled form."""
+    """Declare a kernel function. It remains a plain Python function, and compiled callers use its compiled version."""
 
     def decorate(function: Any) -> Any:
-        declared[function] = Declared(result, arguments, inline)
+        declared[function] = KernelSignature(result, arguments, inline)
         return function
 
     return decorate
@@ -56,13 +56,13 @@ class Unit:
     """Entry points that are compiled together. Their arguments are numbers."""
 
     before_compiling: Callable[[], None] = staticmethod(lambda: None)
-    """Called when there is something to compile: set it of one unit, or of the class for all."""
+    """Callback run before compiling. Set it on one unit, or on the class for all units."""
 
     def __init__(self, name: str, source: bytes = b"") -> None:
-        """`source`: what is compiled, where it is none of the package's own files."""
+        """Create a unit. `source` is the code to compile if it is not one of the package's own files."""
         self.name = name
         self._source = source
-        self._entries: dict[Callable[..., Any], Declared] = {}
+        self._entries: dict[Callable[..., Any], KernelSignature] = {}
         self._addresses: dict[Callable[..., Any], int] = {}
         self._callables: dict[Callable[..., Any], Callable[..., Any]] = {}
 
@@ -70,7 +70,7 @@ class Unit:
         """Decorate an entry point."""
 
         def decorate(function: Any) -> Any:
-            self._entries[function] = Declared(result, arguments)
+            self._entries[function] = KernelSignature(result, arguments)
             if not self._source:
                 declared[function] = self._entries[function]
             return function
@@ -79,25 +79,26 @@ class Unit:
 
     @property
     def path(self) -> Path:
-        """A file for each set of entry points: those of modules that are not imported yet are missing."""
+        """Path of the cached object file. It depends on the set of entry points, which grows as modules are
+        imported."""
         names = ",".join(sorted(function.__name__ for function in self._entries))
         hooks = hooks_key() if self._source else ""
         key = hashlib.sha256(self._source + hooks.encode() + names.encode()).hexdigest()[:16]
         return cache_folder() / f"{self.name}-{key}.o"
 
     def address(self, function: Callable[..., Any]) -> int:
-        """Where compiled code finds an entry point."""
+        """Return the address of an entry point, loading or compiling the unit if necessary."""
         if function not in self._addresses:
             self._addresses = self._load()
         return self._addresses[function]
 
     def callable(self, function: Callable[..., Any]) -> Callable[..., Any]:
-        """An entry point for Python to call."""
+        """Return a Python callable for an entry point."""
         if INTERPRETED:
             return function
         if function not in self._callables:
             types = self._entries[function]
-            kind = ctypes.CFUNCTYPE(C_TYPES[types.result], *(C_TYPES[of] for of in types.arguments))
+            kind = ctypes.CFUNCTYPE(C_TYPES[types.result], *(C_TYPES[argument] for argument in types.arguments))
             self._callables[function] = kind(self.address(function))
         return self._callables[function]
 
@@ -107,7 +108,7 @@ class Unit:
 
             return {function: address_in_python(function) for function in self._entries}
         names = {function: f"{self.name}_{function.__name__}" for function in self._entries}
-        code = read_kept(self.path)
+        code = read_cached(self.path)
         if code is None:
             from sim.core.compiled.compiler import compile_entries
 
@@ -120,11 +121,11 @@ class Unit:
 
 
 KERNEL = Unit("kernel")
-"""What every simulation needs."""
+"""The unit with the entry points that every simulation needs."""
 
 
 def _load(code: bytes, names: Any) -> list[int]:
-    """The addresses of functions of an object file, which stays loaded."""
+    """Load an object file permanently, and return the addresses of the named functions."""
     import llvmlite.binding as llvm
 
     machine = target_machine()
@@ -151,7 +152,7 @@ def kernel_sources() -> list[Path]:
 
 @cache
 def hooks_key() -> str:
-    """Hash of all hooks of the package: they may call each other's functions."""
+    """Return a hash of all built-in hooks' sources, since hooks may call each other's functions."""
     return source_key(sources_in(HOOK_FOLDERS))
 
 
@@ -161,17 +162,18 @@ def source_key(paths: list[Path] | None = None) -> str:
 
     digest = hashlib.sha256()
     processor = llvm.get_host_cpu_name() + llvm.get_host_cpu_features().flatten()
-    for flag in (version("numba"), sys.version, str(CHECKED), str(WITHOUT), processor):
+    for flag in (version("numba"), sys.version, str(BOUNDS_CHECKED), str(DISABLED_INTERNALS), processor):
         digest.update(flag.encode())
     digest.update(_meaning([path.read_bytes() for path in (kernel_sources() if paths is None else paths)]))
     return digest.hexdigest()[:20]
 
 
 def _meaning(sources: list[bytes]) -> bytes:
-    """A hash of Python sources without their comments, docstrings and layout. It is kept: parsing takes a second."""
+    """Return a hash of Python sources that ignores comments, docstrings and layout. It is cached, as parsing takes a
+    second."""
     digest = hashlib.sha256(b"\0".join([sys.version.encode(), *sources]))
     path = writable_root() / "meanings" / digest.hexdigest()[:20]
-    if meaning := read_kept(path):
+    if meaning := read_cached(path):
         return meaning
     digest = hashlib.sha256()
     for source in sources:
@@ -186,13 +188,13 @@ def _meaning(sources: list[bytes]) -> bytes:
 
 @cache
 def cache_folder() -> Path:
-    """Where compiled code is kept."""
+    """Return the cache folder for the current kernel sources."""
     return writable_root() / f"kernel-{source_key()}"
 
 
 def _write(path: Path, code: bytes) -> None:
-    """Keep an object file; drops the oldest caches of other sources."""
-    keep(path, code)
+    """Write an object file to the cache, and delete the oldest cache folders beyond CACHES_KEPT."""
+    write_cached(path, code)
     with suppress(OSError):
         others = sorted(path.parent.parent.glob("kernel-*"), key=lambda p: p.stat().st_mtime, reverse=True)
         for stale in others[CACHES_KEPT:]:

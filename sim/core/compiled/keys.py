@@ -1,4 +1,4 @@
-"""The tree of draw keys (contract 2): what a draw's position is made of.
+"""The tree of random keys, which makes each draw depend only on its position in a request.
 
 A request's key comes from its source's named stream and its index. Every other key derives from its parent's:
 
@@ -26,26 +26,30 @@ from sim.core.compiled.jit import kernel, u8
 
 NETWORK_OUT, NETWORK_BACK, BALANCE = np.uint64(0x4F5554), np.uint64(0x4241434B), np.uint64(0x42414C)
 CANDIDATES, PROBES = np.uint64(0x43414E44), np.uint64(0x50524F42)
-"""Salts by which an attempt's key is derived into the keys of its latencies, of its pick, of what filters leave of the
-view before that, and of the probes that follow it."""
-BACKOFF_WORD, MIX_WORD, RECORD_WORD, KEY_WORD, PRIORITY_WORD, CROWD_WORD, VERSION_WORD, THROTTLE_WORD = range(
+"""Salts that derive from an attempt's key the keys for its network latencies, its balancer pick, its candidate filters,
+and the load probes that follow it."""
+BACKOFF_WORD, MIX_WORD, RECORD_WORD, KEY_WORD, PRIORITY_WORD, CLIENT_GROUP_WORD, VERSION_WORD, THROTTLE_WORD = range(
     2**40 + 1, 2**40 + 9
 )
 MIRROR = np.uint64(0x4D4952)
-"""Words of an attempt's key: jitter of the back-off after it; of a request's key: target in the mix; is it
-recorded; what it is about; its priority; which of the source's clients sends it; of a call's kept key:
-is it for the canaries; of an attempt's: does its client's throttle refuse it. MIRROR is the salt of the keys of a
-call's copy."""
+"""Word indexes within a key's stream, by purpose.
+
+- Attempt's key: backoff jitter (BACKOFF_WORD), client-side throttling (THROTTLE_WORD).
+- Request's key: target in the traffic mix, sampling for recording, request key, priority, client group.
+- Call's kept key: routing to the canaries (VERSION_WORD).
+
+MIRROR is the salt for the keys of a mirrored call.
+"""
 THINK_SALT = np.uint64(0x5448494E4B)
-"""Salt by which the key of a closed user's request is derived into the key of the think time before it."""
+"""Salt that derives the key of a closed-loop user's think time from the key of the following request."""
 BRANCH = np.uint64(0x4252414E4348)
 LIMIT = np.uint64(0x4C494D4954)
-"""Salt by which an attempt's key is derived into those of its server's limits; counted up from the first."""
+"""Salt that derives the key of a server's first limit from an attempt's key. Further limits count up from it."""
 USER_WORDS = 2**40
-"""Words of an attempt's key that belong to behaviours."""
+"""Number of words in an attempt's stream that are reserved for behaviours."""
 
 
 @kernel(u8, u8, u8, u8)
 def step_key(handler_key, salt, visit):
-    """The key of one visit to one step."""
+    """Return the random key for one execution of one step."""
     return derive(handler_key, salt + visit)

@@ -1,4 +1,4 @@
-"""How rows of the kernel's tables are declared."""
+"""Helpers that declare the row types of the kernel's tables."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from typing import Any
 import numpy as np
 
 
-class Record(np.record):  # type: ignore[misc]
-    """Gives Python the same values as compiled code.
+class KernelRecord(np.record):  # type: ignore[misc]
+    """NumPy record that gives Python the same values as compiled code.
 
-    A field comes before the attribute of NumPy that has its name, such as `size`. Integers have 64 bits, so that
-    arithmetic with them does not overflow earlier.
+    Fields take precedence over NumPy attributes of the same name, such as `size`. Integers are widened to 64 bits, so
+    that arithmetic does not overflow sooner than in compiled code.
     """
 
     def __getattribute__(self, name: str) -> Any:
@@ -22,16 +22,16 @@ class Record(np.record):  # type: ignore[misc]
         return np.int64(value) if type(value) is np.int32 else value
 
     def __setattr__(self, name: str, value: Any) -> None:
-        """Five times as fast as NumPy's."""
+        """Set a field. This is five times as fast as NumPy's implementation."""
         try:
             self[name] = value
         except ValueError:
-            super().__setattr__(name, value)  # says what is wrong, or sets what is no field
+            super().__setattr__(name, value)  # raises a clear error, or sets an ordinary attribute
 
 
 def record_type(fields: Any) -> np.dtype[Any]:
-    """The type of a record with these fields: pairs, or a dtype."""
-    return np.dtype((Record, np.dtype(fields)))
+    """Return the record dtype for `fields`, given as (name, type) pairs or as a dtype."""
+    return np.dtype((KernelRecord, np.dtype(fields)))
 
 
 def row(*fields: tuple[Any, ...]) -> np.dtype[Any]:
@@ -39,18 +39,20 @@ def row(*fields: tuple[Any, ...]) -> np.dtype[Any]:
 
 
 def keyed_row(*fields: tuple[Any, ...]) -> np.dtype[Any]:
-    """A row that is sorted by (time, order). `bits` are the time's own, which compare as integers do, and faster: times
-    are never negative."""
+    """Return a row type that is sorted by (time, order).
+
+    `bits` overlays the time as an integer. Times are never negative, so the integers sort the same way, and faster.
+    """
     keys = (
         ("time", "f8"),  # s
         ("order", "i8"),  # class · 2^61 | sequence · 32 | kind
     )
     row = np.dtype([*keys, *fields], align=True)
-    places = {name: place[:2] for name, place in dict(row.fields or {}).items()} | {"bits": (np.dtype("i8"), 0)}
+    offsets = {name: field[:2] for name, field in dict(row.fields or {}).items()} | {"bits": (np.dtype("i8"), 0)}
     layout: Any = {
-        "names": list(places),
-        "formats": [kind for kind, _ in places.values()],
-        "offsets": [offset for _, offset in places.values()],
+        "names": list(offsets),
+        "formats": [kind for kind, _ in offsets.values()],
+        "offsets": [offset for _, offset in offsets.values()],
         "itemsize": row.itemsize,
     }
     return record_type(layout)

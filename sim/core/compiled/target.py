@@ -8,25 +8,25 @@ from contextlib import suppress
 from typing import Any
 
 raised: list[str] = []
-"""What compiled code raised, which it only does where indices are checked or a user's policy raises."""
+"""Exceptions raised by compiled code. They only occur with bounds checking, or in a user's policy."""
 
 
 def target_machine() -> Any:
-    """What LLVM makes code for: this processor, with the options of Numba's own."""
+    """Return the LLVM target machine for this processor, with the same options as Numba's."""
     import llvmlite.binding as llvm
 
     llvm.initialize_native_target()
     llvm.initialize_native_asmprinter()
     llvm.add_symbol("dsim_raise", ctypes.cast(_on_raise, ctypes.c_void_p).value)
     target = llvm.Target.from_default_triple()
-    place = "static" if target.name.startswith("x86") else "default"
+    relocation = "static" if target.name.startswith("x86") else "default"
     processor = {"cpu": llvm.get_host_cpu_name(), "features": llvm.get_host_cpu_features().flatten()}
-    return target.create_target_machine(**processor, opt=3, reloc=place, codemodel="jitdefault", jit=True)
+    return target.create_target_machine(**processor, opt=3, reloc=relocation, codemodel="jitdefault", jit=True)
 
 
 @ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_int32)
 def _on_raise(address: int | None, length: int) -> None:
-    """Of a pickle that begins with an exception's class and arguments; None where they are not known."""
+    """Record an exception of compiled code from its pickled class and arguments. `address` is None if unknown."""
     kind: type = Exception
     arguments: Any = ("in compiled code",)
     if address:

@@ -1,4 +1,4 @@
-"""What every distribution offers, and the registry of them."""
+"""The base class of distributions, their registry, and their compiled form."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from sim.core.parameters import NamedLaw
+from sim.core.parameters import Parameterized
 
 (
     CONSTANT,
@@ -26,21 +26,21 @@ from sim.core.parameters import NamedLaw
     MIXTURE,
     CURVE,
 ) = range(15)
-"""Numbers of the standard laws in the kernel."""
+"""Codes of the standard distributions in the kernel."""
 
 
 def cumulative(shares: list[float]) -> np.ndarray:
-    """Upper ends of the shares within (0, 1]; the last is 1 whatever was rounded."""
+    """Return the cumulative sums of shares, with the last forced to exactly 1."""
     ends = np.cumsum(shares)
     ends[-1] = 1.0
     return ends
 
 
 @dataclass(frozen=True, eq=False)
-class Law:
-    """The compiled form of one distribution: a draw is plus + times · (the standard draw of `code` with a, b, c).
+class CompiledDistribution:
+    """The compiled form of a distribution: a sample is plus + times · (a standard draw of `code` with a, b, c).
 
-    `data` is the law's own table of numbers. A mixture has `parts` instead: (weight, law) of its components.
+    `data` is the distribution's own table of numbers. A mixture has `parts` instead: (weight, component) pairs.
     """
 
     code: int
@@ -50,29 +50,30 @@ class Law:
     times: float = 1.0
     plus: float = 0.0
     data: np.ndarray | None = None
-    parts: tuple[tuple[float, Law], ...] = ()
+    parts: tuple[tuple[float, CompiledDistribution], ...] = ()
 
     @classmethod
-    def constant(cls, value: float) -> Law:
+    def constant(cls, value: float) -> CompiledDistribution:
         return cls(CONSTANT, a=value)
 
-    def affine(self, times: float, plus: float) -> Law:
-        """The law of plus + times · X. Constants and the scale of an exponential fold into `a` (they are hot)."""
+    def affine(self, times: float, plus: float) -> CompiledDistribution:
+        """Return the distribution of plus + times · X. For speed, constants and exponential scales are folded into
+        `a`."""
         if self.code == CONSTANT:
-            return Law.constant(plus + times * self.a)
+            return CompiledDistribution.constant(plus + times * self.a)
         if self.code == EXPONENTIAL:
             return replace(self, a=times * self.a, plus=plus + times * self.plus)
         if self.parts:
-            return replace(self, parts=tuple((weight, law.affine(times, plus)) for weight, law in self.parts))
+            return replace(self, parts=tuple((weight, part.affine(times, plus)) for weight, part in self.parts))
         return replace(self, times=times * self.times, plus=plus + times * self.plus)
 
 
 DISTRIBUTIONS: dict[str, type[Distribution]] = {}
-"""By the name that a scenario gives."""
+"""Distribution classes by their name in scenarios."""
 
 
 @dataclass(frozen=True)
-class Distribution(NamedLaw, ABC):
+class Distribution(Parameterized, ABC):
     """A distribution of non-negative numbers in some unit, seconds for durations.
 
     Equal distributions (same class, same parameters, same file contents) compare and hash equal.
@@ -82,16 +83,16 @@ class Distribution(NamedLaw, ABC):
 
     @abstractmethod
     def mean(self) -> float:
-        """The expectation; may be inf."""
+        """Return the mean, which may be inf."""
 
     @abstractmethod
     def variance(self) -> float:
-        """May be inf; inf where the mean is."""
+        """Return the variance, which may be inf, and is whenever the mean is."""
 
     def minimum(self) -> float:
-        """The lower end of the support."""
+        """Return the lower end of the support."""
         return 0.0
 
     @abstractmethod
-    def lower(self) -> Law:
-        """What the kernel samples."""
+    def lower(self) -> CompiledDistribution:
+        """Return the compiled form that the kernel samples."""

@@ -1,7 +1,7 @@
-"""Numbers as people and spreadsheets write them in the cells of a table: `1.043,75`, `"1,043"`, `12.5 ms`, `0:00:12`.
+"""Parse numbers in table cells as users and spreadsheets write them: `1.043,75`, `"1,043"`, `12.5 ms`, `0:00:12`.
 
-One column has one way to write numbers. So a cell such as `1,043`, which alone may be 1043 or 1.043, is understood by
-the others. Where they do not tell, the person is asked.
+A column uses one number format. An ambiguous cell such as `1,043` (1043 or 1.043) is therefore resolved by the other
+cells. If they do not resolve it, an error asks the user.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ _GROUPS = re.compile("(?<=[0-9])[ \xa0\u202f'’](?=[0-9]{3}(?![0-9]))")
 _NUMBER = re.compile(r"([-+−]?)((?:[0-9][0-9.,]*|[.,][0-9]+)(?:[eE][-+]?[0-9]{1,3})?)\s*(\S.*)?")
 _CLOCK = re.compile(r"([0-9]+):([0-5][0-9]):([0-5][0-9](?:[.,][0-9]+)?)")
 _BRACKETED = re.compile(r".*[(\[]\s*([^()\[\]]+?)\s*[)\]]\s*")
-_ENDING = re.compile(
+_UNIT_SUFFIX = re.compile(
     r".+?(?:[_\s./-]|(?<=[a-z])(?=[A-Z]))"
     r"([uµμnm]?s|secs?|seconds?|(?:milli|micro|nano)s?(?:ec(?:ond)?s?)?|[kMG]i?B)",
     re.IGNORECASE,
 )
 
 
-class Unclear(DsimError):
-    """A cell that has several meanings, or none. `cell` is its place; the text says what is allowed."""
+class CellError(DsimError):
+    """A cell that is invalid or ambiguous. `cell` is its index, and the message says what is allowed."""
 
     def __init__(self, cell: int, text: str) -> None:
         super().__init__(text)
@@ -32,12 +32,12 @@ class Unclear(DsimError):
 
 
 def header_unit(name: str, kind: str) -> float | None:
-    """What the name of a column says about its numbers: `latency (ms)` and `latency_ms` are in milliseconds.
+    """Return the unit in a column's name, in base units, or None: `latency (ms)` and `latency_ms` give 0.001.
 
     Raises: DsimError for `(min)` and `(m)`, which may be minutes, a minimum or milliseconds.
     """
     bracketed = _BRACKETED.fullmatch(name)
-    found = bracketed or _ENDING.fullmatch(name)
+    found = bracketed or _UNIT_SUFFIX.fullmatch(name)
     if found is None:
         return None
     unit, measure = found.group(1), MEASURES[kind]
@@ -54,9 +54,9 @@ def header_unit(name: str, kind: str) -> float | None:
 
 
 def read_cells(cells: Sequence[str], kind: str, scale: float | None, separator: str) -> list[float]:
-    """The numbers in base units. `scale` is that of bare numbers, `separator` stands between the table's cells.
+    """Parse cells and return their values in base units. Raise CellError for an invalid or ambiguous cell.
 
-    Raises: Unclear.
+    `scale` is the unit of bare numbers, and `separator` is the table's cell separator.
     """
     texts = [_GROUPS.sub("", cell.strip()) for cell in cells]
     found = [_NUMBER.fullmatch(text) for text in texts]
@@ -64,41 +64,43 @@ def read_cells(cells: Sequence[str], kind: str, scale: float | None, separator: 
     point = _decimal_sign([match.group(2) if match else "" for match in found], separator, are_bytes)
     has_units = scale is None and any(match and match.group(3) for match in found)
     values = []
-    for place, (text, match) in enumerate(zip(texts, found, strict=True)):
+    for index, (text, match) in enumerate(zip(texts, found, strict=True)):
         if clock := _CLOCK.fullmatch(text) if kind == "duration" else None:
             hours, minutes, seconds = clock.groups()
             values.append(int(hours) * 3600 + int(minutes) * 60 + float(seconds.replace(",", ".")))
             continue
         if match is None:
-            raise Unclear(place, "must be a number")
+            raise CellError(index, "must be a number")
         sign, digits, unit = match.groups()
-        number = sign.replace("−", "-") + _plain(digits, point)
+        number = sign.replace("−", "-") + _normalize_digits(digits, point)
         try:
             if unit:
                 values.append(MEASURES[kind].parse(number + unit))
             else:
                 values.append(float(number) * (1.0 if scale is None else scale))
         except UnitError as error:
-            raise Unclear(place, str(error).partition("; ")[2] or "must be a number") from None
+            raise CellError(index, str(error).partition("; ")[2] or "must be a number") from None
         except ValueError:
-            raise Unclear(place, "must be a number") from None
+            raise CellError(index, "must be a number") from None
         if has_units and not unit and values[-1]:
-            raise Unclear(place, "must have a unit, as other cells of the column; or write unit: in the scenario")
+            raise CellError(index, "must have a unit, as other cells of the column; or write unit: in the scenario")
     return values
 
 
-def _plain(digits: str, point: str) -> str:
-    """With a decimal point, and without zeros at the end, which may look like thousands."""
+def _normalize_digits(digits: str, point: str) -> str:
+    """Rewrite digits with a decimal point and no trailing zeros, which could look like a thousands group."""
     plain = digits.replace("," if point == "." else ".", "").replace(point, ".")
     return plain.rstrip("0").rstrip(".") if "." in plain and "e" not in plain.lower() else plain
 
 
 def _decimal_sign(numbers: Sequence[str], separator: str, are_whole: bool) -> str:
-    """The decimal sign of a column. Raises Unclear."""
-    votes = {sign: next((i for i, text in enumerate(numbers) if _shows(text, sign)), None) for sign in ",."}
+    """Return a column's decimal separator. Raise CellError if it is ambiguous or inconsistent."""
+    votes = {
+        sign: next((i for i, text in enumerate(numbers) if _proves_decimal_sign(text, sign)), None) for sign in ",."
+    }
     if votes[","] is not None and votes["."] is not None:
-        raise Unclear(
-            max(votes.values(), key=lambda place: place or 0) or 0,
+        raise CellError(
+            max(votes.values(), key=lambda index: index or 0) or 0,
             "must have the same decimal sign as the other cells of the column",
         )
     if votes[","] is not None or votes["."] is not None:
@@ -112,11 +114,11 @@ def _decimal_sign(numbers: Sequence[str], separator: str, are_whole: bool) -> st
     if separator == ";" and "," in text:  # spreadsheets separate by ; where the comma is the decimal sign
         return ","
     whole, decimal = re.sub("[.,]", "", text), text.replace(",", ".")
-    raise Unclear(unclear, f"may be {whole} or {decimal}; write {whole} or {decimal}0")
+    raise CellError(unclear, f"may be {whole} or {decimal}; write {whole} or {decimal}0")
 
 
-def _shows(text: str, point: str) -> bool:
-    """Can only this sign be the decimal one in a number?"""
+def _proves_decimal_sign(text: str, point: str) -> bool:
+    """Return whether `point` is the only possible decimal separator of a number."""
     other = "." if point == "," else ","
     if text.count(other) > 1 or (other in text and point in text):
         return text.rfind(point) > text.rfind(other) or text.count(other) > 1

@@ -1,4 +1,4 @@
-"""Laws made of others: phases, mixtures, a shift, a factor."""
+"""Distributions composed of others: hyperexponential, mixture, shifted and scaled."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 
 import numpy as np
 
-from sim.core.distributions.base import HYPEREXPONENTIAL, MIXTURE, Distribution, Law, cumulative
+from sim.core.distributions.base import HYPEREXPONENTIAL, MIXTURE, CompiledDistribution, Distribution, cumulative
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Parameters, Signature, needed
 
@@ -33,8 +33,10 @@ class Hyperexponential(Distribution):
     parameters: ClassVar[Parameters] = {
         "mean": Parameter("quantity", "the mean", at_least=0.0),
         "cv": Parameter("ratio", "standard deviation over mean, at least 1", at_least=1.0, at_most=100.0, example="2"),
-        "probabilities": Parameter("list[ratio]", "of the phases; they sum to 1", at_least=0.0, at_most=1.0),
-        "means": Parameter("list[quantity]", "of the phases", at_least=0.0),
+        "probabilities": Parameter(
+            "list[ratio]", "the probability of each phase; they sum to 1", at_least=0.0, at_most=1.0
+        ),
+        "means": Parameter("list[quantity]", "the mean of each phase", at_least=0.0),
     }
     forms = (Signature(("mean", "cv")), Signature(("probabilities", "means")))
 
@@ -55,7 +57,7 @@ class Hyperexponential(Distribution):
         if len(self.probabilities) != len(self.means):
             raise DsimError(
                 f"hyperexponential.means: got {len(self.means)} means for {len(self.probabilities)} probabilities; "
-                "must be as many"
+                "the two lists must have the same length"
             )
         _check_shares("hyperexponential.probabilities", self.probabilities)
 
@@ -66,10 +68,10 @@ class Hyperexponential(Distribution):
         mean = self.mean()
         return math.fsum(p * (m * m + (m - mean) ** 2) for p, m in zip(self.probabilities, self.means, strict=True))
 
-    def lower(self) -> Law:
+    def lower(self) -> CompiledDistribution:
         phases = [(p, m) for p, m in zip(self.probabilities, self.means, strict=True) if p > 0.0]
         table = np.column_stack([cumulative([p for p, _ in phases]), [m for _, m in phases]])
-        return Law(HYPEREXPONENTIAL, a=float(len(phases)), data=table.ravel())
+        return CompiledDistribution(HYPEREXPONENTIAL, a=float(len(phases)), data=table.ravel())
 
 
 @dataclass(frozen=True)
@@ -80,7 +82,7 @@ class Mixture(Distribution):
     parameters: ClassVar[Parameters] = {
         "components": Parameter(
             "list[record]",
-            "what is mixed; the weights sum to 1",
+            "the distributions to mix; the weights sum to 1",
             example="[{weight: 90%, of: 2ms}, {weight: 10%, of: exponential(8ms)}]",
             item={
                 "weight": Parameter("ratio", "probability of this component", at_least=0.0, at_most=1.0),
@@ -102,27 +104,29 @@ class Mixture(Distribution):
         assert len(self.weights) == len(self.parts)
         _check_shares("mixture.components", self.weights)
 
-    def _likely(self) -> list[tuple[float, Distribution]]:
+    def _weighted_parts(self) -> list[tuple[float, Distribution]]:
         return [(w, part) for w, part in zip(self.weights, self.parts, strict=True) if w > 0.0]
 
     def mean(self) -> float:
-        return math.fsum(w * part.mean() for w, part in self._likely())
+        return math.fsum(w * part.mean() for w, part in self._weighted_parts())
 
     def variance(self) -> float:
-        if any(math.isinf(part.variance()) for _, part in self._likely()):
+        if any(math.isinf(part.variance()) for _, part in self._weighted_parts()):
             return math.inf
         mean = self.mean()
-        return math.fsum(w * (part.variance() + (part.mean() - mean) ** 2) for w, part in self._likely())
+        return math.fsum(w * (part.variance() + (part.mean() - mean) ** 2) for w, part in self._weighted_parts())
 
     def minimum(self) -> float:
-        return min(part.minimum() for _, part in self._likely())
+        return min(part.minimum() for _, part in self._weighted_parts())
 
-    def lower(self) -> Law:
-        flat: list[tuple[float, Law]] = []
-        for weight, part in self._likely():
-            law = part.lower()
-            flat += [(weight * inner, piece) for inner, piece in law.parts] if law.parts else [(weight, law)]
-        return Law(MIXTURE, parts=tuple(flat))
+    def lower(self) -> CompiledDistribution:
+        flat: list[tuple[float, CompiledDistribution]] = []
+        for weight, part in self._weighted_parts():
+            compiled = part.lower()
+            flat += (
+                [(weight * inner, piece) for inner, piece in compiled.parts] if compiled.parts else [(weight, compiled)]
+            )
+        return CompiledDistribution(MIXTURE, parts=tuple(flat))
 
 
 @dataclass(frozen=True)
@@ -132,7 +136,7 @@ class Shifted(Distribution):
     name = "shifted"
 
     of: Distribution = needed("distribution", "the distribution that is shifted")
-    plus: float = needed("quantity", "what is added; may be negative down to minus the smallest value")
+    plus: float = needed("quantity", "the constant to add; may be negative if no value becomes negative")
 
     def validate(self) -> None:
         smallest = self.of.minimum()
@@ -151,7 +155,7 @@ class Shifted(Distribution):
     def minimum(self) -> float:
         return self.of.minimum() + self.plus
 
-    def lower(self) -> Law:
+    def lower(self) -> CompiledDistribution:
         return self.of.lower().affine(1.0, self.plus)
 
 
@@ -173,5 +177,5 @@ class Scaled(Distribution):
     def minimum(self) -> float:
         return self.times * self.of.minimum()
 
-    def lower(self) -> Law:
+    def lower(self) -> CompiledDistribution:
         return self.of.lower().affine(self.times, 0.0)

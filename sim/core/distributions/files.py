@@ -1,4 +1,4 @@
-"""Columns of numbers from CSV and Parquet files. All readers of tables share this place."""
+"""Read columns of numbers from CSV and Parquet files. All table readers use this module."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core.distributions.cells import Unclear, header_unit, read_cells
-from sim.core.distributions.layouts import Layout, layout_of, lines_of
+from sim.core.distributions.cells import CellError, header_unit, read_cells
+from sim.core.distributions.layouts import TableLayout, detect_layout, row_line_numbers
 from sim.core.errors import DsimError
 
 if TYPE_CHECKING:
@@ -19,25 +19,25 @@ if TYPE_CHECKING:
 
 PARQUET_SUFFIXES = (".parquet", ".pq")
 TEXT_SUFFIXES = (".csv", ".txt", ".tsv", ".tab", ".dat")
-_SUMS = frozenset(("total", "totals", "grand total", "sum", "average", "mean", "gesamt", "summe", "mittelwert"))
+_TOTAL_LABELS = frozenset(("total", "totals", "grand total", "sum", "average", "mean", "gesamt", "summe", "mittelwert"))
 _UNIT = re.compile(r"\s*[(\[].*|[_\s](?:[nuµm]?s|sec|seconds)\s*$", re.IGNORECASE)
 _WINDOWS = "cp1252"
-"""The code page of western Windows, in which Excel saves a plain CSV file."""
+"""The Western Windows code page, in which Excel saves plain CSV files."""
 
 
 def load_column(path: str | Path, column: str | None = None, unit_scale: float | None = None) -> np.ndarray:
-    """One column of non-negative numbers, float64, times `unit_scale`; without it, in the unit that the header says.
+    """Load a column of non-negative numbers as float64, scaled by `unit_scale` or else by the unit in its header.
 
     Raises: DsimError for a missing or unreadable file, a missing column, and values that are not numbers at least 0.
     """
     frame = load_table(Path(path))
-    return quantities(frame, Path(path), pick_column(frame, Path(path), column), unit_scale)
+    return read_quantities(frame, Path(path), pick_column(frame, Path(path), column), unit_scale)
 
 
 def load_table(path: Path) -> pd.DataFrame:
-    """A text table (first row: names; a lone column of bare values may do without) or a Parquet file as a frame.
+    """Load a text table or Parquet file as a data frame. A text table needs a header, unless it has a single column.
 
-    Titles above the names and empty rows are left out. The frame's index counts the rows of the file.
+    Titles above the header and empty rows are skipped. The frame's index counts the rows of the file.
     """
     import pandas as pd
 
@@ -58,7 +58,7 @@ def load_table(path: Path) -> pd.DataFrame:
 
 
 def pick_column(frame: pd.DataFrame, path: Path, column: str | None) -> str:
-    """The column asked for, or the only one. Case, spaces and a unit in the header need not be given."""
+    """Return the name of the requested column, or of the only one. Matching ignores case, spaces and unit suffixes."""
     names = ", ".join(frame.columns)
     if column is None:
         if len(frame.columns) > 1:
@@ -66,14 +66,14 @@ def pick_column(frame: pd.DataFrame, path: Path, column: str | None) -> str:
         return str(frame.columns[0])
     if column in frame.columns:
         return column
-    for simplified in (_simple, lambda name: _simple(_UNIT.sub("", str(name)))):
-        similar = [str(name) for name in frame.columns if simplified(name) == _simple(column)]
+    for simplified in (_normalize_header, lambda name: _normalize_header(_UNIT.sub("", str(name)))):
+        similar = [str(name) for name in frame.columns if simplified(name) == _normalize_header(column)]
         if len(similar) == 1:
             return similar[0]
     raise DsimError(f"{path}: has no column {column!r}; it has {names}")
 
 
-def quantities(
+def read_quantities(
     frame: pd.DataFrame,
     path: Path,
     column: str,
@@ -82,7 +82,7 @@ def quantities(
     kind: str = "duration",
     at_least: float = 0.0,
 ) -> np.ndarray:
-    """The column in base units, float64. `scale` is that of its bare numbers; without it, the header may say it.
+    """Return a column in base units as float64. `scale` is the unit of bare numbers; by default, the header's unit.
 
     Raises: DsimError for a value that is not finite, less than `at_least`, or that has several meanings.
     """
@@ -94,58 +94,58 @@ def quantities(
         except DsimError as error:
             raise DsimError(f"{path}: {error}") from None
     if frame[column].dtype.kind not in "OTSU":
-        found: np.ndarray = numbers(frame, path, column, at_least) * (1.0 if scale is None else scale)
+        found: np.ndarray = read_numbers(frame, path, column, at_least) * (1.0 if scale is None else scale)
         return found
     codes, cells = pd.factorize(frame[column].astype(object))
-    layout: Layout | None = frame.attrs.get("layout")
+    layout: TableLayout | None = frame.attrs.get("layout")
     try:
         values = read_cells([str(cell) for cell in cells], kind, scale, layout.separator if layout else "")
-    except Unclear as error:
+    except CellError as error:
         at = int(np.argmax(codes == error.cell))
         limit = f" of at least {at_least:g}" if str(error) == "must be a number" else ""
-        raise refusal(frame, path, column, at, f"{error}{limit}") from None
-    return _checked(np.append(values, np.nan)[codes], frame, path, column, at_least)
+        raise cell_error(frame, path, column, at, f"{error}{limit}") from None
+    return _check_range(np.append(values, np.nan)[codes], frame, path, column, at_least)
 
 
-def numbers(frame: pd.DataFrame, path: Path, column: str, at_least: float = 0.0) -> np.ndarray:
-    """The column as float64, every value finite and of at least `at_least`."""
+def read_numbers(frame: pd.DataFrame, path: Path, column: str, at_least: float = 0.0) -> np.ndarray:
+    """Return a column as float64. Raise DsimError unless every value is finite and at least `at_least`."""
     import pandas as pd
 
     values = pd.to_numeric(frame[column], errors="coerce").to_numpy(np.float64, na_value=np.nan)
-    return _checked(values, frame, path, column, at_least)
+    return _check_range(values, frame, path, column, at_least)
 
 
-def refusal(frame: pd.DataFrame, path: Path, column: str, at: int, text: str) -> DsimError:
-    """What is wrong with a cell: `at` is its place in the frame."""
+def cell_error(frame: pd.DataFrame, path: Path, column: str, at: int, text: str) -> DsimError:
+    """Return the error for an invalid cell in row position `at` of the frame."""
     cell = frame[column].iloc[at]
     given = "nothing" if cell is None or cell != cell else cell
     return DsimError(
-        f"{path}: column {column!r}, value number {at + 1}: got {given}; {text}{place_of(frame, path, at)}"
+        f"{path}: column {column!r}, value number {at + 1}: got {given}; {text}{line_hint(frame, path, at)}"
     )
 
 
-def place_of(frame: pd.DataFrame, path: Path, at: int) -> str:
-    """`; see line 7` for a row of a text file."""
-    layout: Layout | None = frame.attrs.get("layout")
-    lines = lines_of(path, layout) if layout else []
+def line_hint(frame: pd.DataFrame, path: Path, at: int) -> str:
+    """Return `; see line 7` for a row of a text file, or an empty string if the line is unknown."""
+    layout: TableLayout | None = frame.attrs.get("layout")
+    lines = row_line_numbers(path, layout) if layout else []
     row = int(frame.index[at]) if layout else 0
     return f"; see line {lines[row]}" if row < len(lines) else ""
 
 
-def _checked(values: np.ndarray, frame: pd.DataFrame, path: Path, column: str, at_least: float) -> np.ndarray:
+def _check_range(values: np.ndarray, frame: pd.DataFrame, path: Path, column: str, at_least: float) -> np.ndarray:
     wrong = np.flatnonzero(~(np.isfinite(values) & (values >= at_least)))
     if wrong.size:
         more = f" ({wrong.size} values are not)" if wrong.size > 1 else ""
-        raise refusal(frame, path, column, int(wrong[0]), f"must be a number of at least {at_least:g}{more}")
+        raise cell_error(frame, path, column, int(wrong[0]), f"must be a number of at least {at_least:g}{more}")
     return values
 
 
 def _read_text(path: Path) -> pd.DataFrame:
-    layout = layout_of(path)
+    layout = detect_layout(path)
     try:
         frame = _read_csv(path, layout)
     except UnicodeDecodeError:
-        layout = Layout(_WINDOWS, layout.separator, layout.header)
+        layout = TableLayout(_WINDOWS, layout.separator, layout.header)
         frame = _read_csv(path, layout)
     frame = frame.dropna(how="all")
     frame.columns = [str(name).strip() for name in frame.columns]
@@ -153,7 +153,7 @@ def _read_text(path: Path) -> pd.DataFrame:
     return frame
 
 
-def _read_csv(path: Path, layout: Layout) -> pd.DataFrame:
+def _read_csv(path: Path, layout: TableLayout) -> pd.DataFrame:
     import pandas as pd
 
     with warnings.catch_warnings():
@@ -171,16 +171,16 @@ def _read_csv(path: Path, layout: Layout) -> pd.DataFrame:
                 dtype=str if layout.separator == ";" else None,  # 1.043 may be a thousand there
             )
         except pd.errors.ParserWarning:
-            at = lines_of(path, layout)[0]
+            at = row_line_numbers(path, layout)[0]
             raise ValueError(
                 f"line {at} has more cells than the header; a comma between digits needs quotes around the cell, "
                 "or ; between the cells"
             ) from None
-    return frame.apply(_whole_numbers) if layout.separator == ";" else frame
+    return frame.apply(_convert_integer_column) if layout.separator == ";" else frame
 
 
-def _whole_numbers(column: pd.Series) -> pd.Series:
-    """As numbers, if all cells are whole ones."""
+def _convert_integer_column(column: pd.Series) -> pd.Series:
+    """Convert a text column to numbers if all its cells are integers."""
     import pandas as pd
 
     is_whole = column.dropna().str.fullmatch(r"\s*[-+]?[0-9]{1,18}\s*").all()
@@ -188,13 +188,13 @@ def _whole_numbers(column: pd.Series) -> pd.Series:
 
 
 def _check_last_row(frame: pd.DataFrame, path: Path) -> None:
-    """Spreadsheets have sums below the values."""
+    """Reject a table whose last row is a spreadsheet's total or average."""
     for column in frame.columns:
         last = frame[column].iloc[-1]
-        if isinstance(last, str) and last.strip(" :").lower() in _SUMS and (frame[column] == last).sum() == 1:
+        if isinstance(last, str) and last.strip(" :").lower() in _TOTAL_LABELS and (frame[column] == last).sum() == 1:
             at = len(frame) - 1
-            raise refusal(frame, path, column, at, "must be a row of values, not their sum; remove the row")
+            raise cell_error(frame, path, column, at, "must be a row of values, not their sum; remove the row")
 
 
-def _simple(name: str) -> str:
+def _normalize_header(name: str) -> str:
     return re.sub(r"[\s_-]+", "_", str(name).strip().casefold())

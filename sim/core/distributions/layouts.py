@@ -1,7 +1,7 @@
-"""Where the header and the rows of a text table are, and what stands between its cells.
+"""Detect the layout of a text table: its encoding, cell separator and header row.
 
-Spreadsheets save `;` where the comma is the decimal sign, put titles above the header, and write UTF-16 or the code
-page of Windows. The first lines of a file tell all of that.
+Spreadsheets use `;` in locales with a decimal comma, put titles above the header, and write UTF-16 or a Windows code
+page. All of this is detected from the first lines of the file.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from sim.core.encodings import encoding_of
 
 SEPARATORS = (",", ";", "\t", "|")
 NONE = "\x1f"
-"""Between the cells of a table with one column: a character that no file has."""
+"""Separator for single-column tables: a control character that does not occur in files."""
 _HEAD_BYTES = 2**16
 _MOST_LINES = 200
 _MOST_TITLES = 10
@@ -33,15 +33,15 @@ _QUANTITY = re.compile(
 
 
 @dataclass(frozen=True)
-class Layout:
+class TableLayout:
     encoding: str
     separator: str
     header: int | None
-    """Its place among the lines that are not empty, from 0; None where the first of them has values."""
+    """Index of the header among the non-empty lines, or None if the first of them holds values."""
 
 
-def layout_of(path: Path) -> Layout:
-    """What the first lines of a table say."""
+def detect_layout(path: Path) -> TableLayout:
+    """Detect a table's layout from its first lines."""
     with path.open("rb") as file:
         head = file.read(_HEAD_BYTES)
     encoding = encoding_of(head)
@@ -49,21 +49,21 @@ def layout_of(path: Path) -> Layout:
     lines = lines[: -1 if len(head) == _HEAD_BYTES and len(lines) > 1 else None][:_MOST_LINES]
     hint = _EXCEL_HINT.fullmatch(lines[0]) if lines else None
     if hint:
-        header = _header(_cells(lines[1:], hint.group(1)))
-        return Layout(encoding, hint.group(1), 1 if header is None else header + 1)
-    separator = next((sign for sign in _by_fit(lines) if _fits(_cells(lines, sign))), NONE)
-    return Layout(encoding, separator, _header(_cells(lines, separator)))
+        header = _find_header(_cells(lines[1:], hint.group(1)))
+        return TableLayout(encoding, hint.group(1), 1 if header is None else header + 1)
+    separator = next((sign for sign in _rank_separators(lines) if _is_multi_column(_cells(lines, sign))), NONE)
+    return TableLayout(encoding, separator, _find_header(_cells(lines, separator)))
 
 
-def lines_of(path: Path, layout: Layout) -> list[int]:
-    """The line, counted from 1, of each row below the header."""
+def row_line_numbers(path: Path, layout: TableLayout) -> list[int]:
+    """Return the line number, from 1, of each data row."""
     lines = _lines(path.read_bytes().decode(layout.encoding, "replace"))
     filled = [number for number, line in enumerate(lines, 1) if line.strip()]
     return filled[0 if layout.header is None else layout.header + 1 :]
 
 
 def is_value(cell: str) -> bool:
-    """Is it a number, a quantity or a time, so that it is no name of a column?"""
+    """Return whether a cell is a number, quantity or time, and therefore not a column name."""
     return bool(_VALUE.fullmatch(cell.strip()) or _QUANTITY.fullmatch(cell.strip()))
 
 
@@ -75,24 +75,25 @@ def _cells(lines: list[str], separator: str) -> list[list[str]]:
     return [*csv.reader(lines, delimiter=separator, skipinitialspace=True)]
 
 
-def _usual(rows: list[list[str]]) -> int:
-    """How many cells most rows have."""
+def _typical_cell_count(rows: list[list[str]]) -> int:
+    """Return the most common number of cells per row."""
     return Counter(map(len, rows)).most_common(1)[0][0] if rows else 0
 
 
-def _by_fit(lines: list[str]) -> list[str]:
-    """The separators, first those that most lines have equally often."""
+def _rank_separators(lines: list[str]) -> list[str]:
+    """Return the candidate separators, sorted by how many lines they split into the same number of cells."""
 
     def fit(separator: str) -> float:
         rows = _cells(lines, separator)
-        return -sum(len(row) == _usual(rows) for row in rows) if _usual(rows) > 1 else 1
+        return -sum(len(row) == _typical_cell_count(rows) for row in rows) if _typical_cell_count(rows) > 1 else 1
 
     return sorted(SEPARATORS, key=fit)
 
 
-def _fits(rows: list[list[str]]) -> bool:
-    """Do they have several cells, the header too? Otherwise the sign is a decimal comma, or stands in text."""
-    usual = _usual(rows)
+def _is_multi_column(rows: list[list[str]]) -> bool:
+    """Return whether the rows and header have several cells. If not, the separator is a decimal comma or part of
+    text."""
+    usual = _typical_cell_count(rows)
     if usual < 2:
         return False
     first = next(row for row in rows if len(row) == usual)
@@ -100,19 +101,19 @@ def _fits(rows: list[list[str]]) -> bool:
     return not above or not all(is_value(cell) or not cell.strip() for cell in first) or len(above[-1]) > 1
 
 
-def _header(rows: list[list[str]]) -> int | None:
-    """The row with the names of the columns: titles and names of groups may stand above it."""
-    usual = _usual(rows)
+def _find_header(rows: list[list[str]]) -> int | None:
+    """Return the index of the header row, or None. Titles and column group names may precede it."""
+    usual = _typical_cell_count(rows)
     filled = [[cell for cell in row if cell.strip()] for row in rows[:_MOST_TITLES]]
     first = next((i for i, cells in enumerate(filled) if 2 * len(cells) > usual and any(map(is_value, cells))), 0)
     if usual == 1:
         if rows and first == 0 and len(rows[0]) == 1 and is_value(rows[0][0]):
             return None
-        return first - 1 if first > 1 and _is_name(filled[first - 1][0]) else 0
+        return first - 1 if first > 1 and _is_column_name(filled[first - 1][0]) else 0
     above = [len(cells) for cells in filled[:first]]
     return above.index(max(above)) if above else 0
 
 
-def _is_name(cell: str) -> bool:
-    """Does a lone cell below a title name a column? Otherwise it may be a value that went wrong."""
+def _is_column_name(cell: str) -> bool:
+    """Return whether a single cell below a title looks like a column name rather than a malformed value."""
     return header_unit(cell, "duration") is not None or cell.strip().lower() in _USUAL_NAMES

@@ -1,4 +1,4 @@
-"""Laws through known points: percentiles of a dashboard, or the buckets of a histogram."""
+"""Distributions through known points: the percentiles of a dashboard, or the buckets of a histogram."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any, ClassVar
 
 import numpy as np
 
-from sim.core.distributions.base import CURVE, LOGNORMAL, Distribution, Law
+from sim.core.distributions.base import CURVE, LOGNORMAL, CompiledDistribution, Distribution
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Parameters, Signature
 from sim.core.units import format_duration
@@ -19,12 +19,12 @@ SHARES = (1, 2, *range(5, 95, 5), 95, 96, 97, 97.5, 98, 99, 99.5, 99.9, 99.95, 9
 
 
 @dataclass(frozen=True)
-class Curve(Distribution):
-    """Base of the two: values (base units), each with the share of draws that are at most as large.
+class QuantileCurve(Distribution):
+    """Base class of distributions through given quantiles: `values` in base units, at cumulative `shares`.
 
-    Between two points, the logarithm of a draw is linear in the standard normal quantile, so that two points make a
-    lognormal law through both. The curve rises, and meets every point. Beyond the last point the law goes on as between
-    the last two: a lognormal tail. Below the first it is alike. No draw is above `most`, if it is given.
+    Between two points, the logarithm of a sample is linear in the standard normal quantile, so two points define a
+    lognormal distribution. The curve is increasing and passes through every point. The first and last pieces are
+    extended as lognormal tails. Samples are capped at `most`, if it is given.
     """
 
     shares: tuple[float, ...]
@@ -32,13 +32,13 @@ class Curve(Distribution):
     most: float | None = None
 
     def points(self) -> np.ndarray:
-        """Rows of (normal quantile, logarithm of the value)."""
+        """Return the points as rows of (normal quantile, logarithm of the value)."""
         from scipy import special
 
         return np.column_stack([special.ndtri(np.array(self.shares)), np.log(self.values)])
 
     def pieces(self) -> Iterator[tuple[float, float, float, float]]:
-        """(from, to, μ, σ): between two normal quantiles z, the logarithm is μ + σ·z."""
+        """Yield (from, to, μ, σ) for each piece: between these normal quantiles z, the logarithm is μ + σ·z."""
         points = self.points()
         for i, ((z, log), (next_z, next_log)) in enumerate(pairwise(points)):
             sigma = (next_log - log) / (next_z - z)
@@ -47,7 +47,7 @@ class Curve(Distribution):
             yield low, high, log - sigma * z, sigma
 
     def _moment(self, power: int) -> float:
-        """E[X^power]: of each piece, a lognormal's partial moment."""
+        """Return E[X^power], as the sum of the pieces' partial lognormal moments."""
         from scipy import special
 
         total = 0.0
@@ -66,11 +66,13 @@ class Curve(Distribution):
     def variance(self) -> float:
         return max(self._moment(2) - self.mean() ** 2, 0.0)
 
-    def lower(self) -> Law:
+    def lower(self) -> CompiledDistribution:
         if len(self.values) == 2 and self.most is None:
             [(_, _, mu, sigma)] = self.pieces()
-            return Law(LOGNORMAL, a=mu, b=sigma)
-        return Law(CURVE, a=math.inf if self.most is None else math.log(self.most), data=self.points().ravel())
+            return CompiledDistribution(LOGNORMAL, a=mu, b=sigma)
+        return CompiledDistribution(
+            CURVE, a=math.inf if self.most is None else math.log(self.most), data=self.points().ravel()
+        )
 
     def validate(self) -> None:
         if len(self.values) < 2:
@@ -84,23 +86,24 @@ class Curve(Distribution):
                 )
 
 
-def _key(share: float) -> str:
+def _percentile_key(share: float) -> str:
     return f"p{share:g}"
 
 
 @dataclass(frozen=True)
-class Percentiles(Curve):
-    """`{p50: 180ms, p99: 1.9s}`: half of the draws are at most 180 ms, 99% at most 1.9 s. See `Curve` for the rest."""
+class Percentiles(QuantileCurve):
+    """`{p50: 180ms, p99: 1.9s}`: half of the samples are at most 180 ms, and 99% at most 1.9 s; lognormal in
+    between."""
 
     name = "percentiles"
     example = "{percentiles: {p50: 180ms, p99: 1.9s}}"
     parameters: ClassVar[Parameters] = {
-        _key(share): Parameter(
+        _percentile_key(share): Parameter(
             "quantity",
-            f"at most as large are {share:g}% of the values",
+            f"{share:g}% of the values are at most this large",
             above=0.0,
             example="8ms",
-            also=(f"{share:g}%", f"{share:g}th", f"p{share:g}".replace(".", ""), *["median"] * (share == 50)),
+            also=(f"{share:g}%", f"{share:g}th", f"p{share:g}".replace(".", ""), *(["median"] if share == 50 else [])),
         )
         for share in SHARES
     } | {"max": Parameter("quantity", "no value is larger", above=0.0, example="10s", also=("p100", "100%"))}
@@ -108,23 +111,27 @@ class Percentiles(Curve):
 
     @classmethod
     def from_parameters(cls, **values: Any) -> Percentiles:
-        given = {share: values[_key(share)] for share in SHARES if values[_key(share)] is not None}
+        given = {
+            share: values[_percentile_key(share)] for share in SHARES if values[_percentile_key(share)] is not None
+        }
         return cls(tuple(share / 100 for share in given), tuple(given.values()), values["max"])
 
 
 @dataclass(frozen=True)
-class Buckets(Curve):
-    """A histogram as Prometheus keeps it: how many values were at most as large as each bound, the last bound `inf`.
+class Buckets(QuantileCurve):
+    """A Prometheus-style histogram: the cumulative count of values up to each bound, where the last bound is `inf`.
 
-    The law meets the share of each bound (see `Curve`); of bounds with equal counts, that of the last. Values above the
-    last finite bound are drawn from the tail. If there were none, no draw is above it, and half of one value counts as
-    if it were.
+    The distribution passes through the share at each bound (see `QuantileCurve`); among bounds with equal counts,
+    through the last. Values above the last finite bound come from the tail. If there were none, samples are capped at
+    that bound, and its count is reduced by one half.
     """
 
     name = "buckets"
     example = "{buckets: {0.1s: 240, 0.5s: 280, inf: 300}}"
     single = "counts"
-    parameters: ClassVar[Parameters] = {"counts": Parameter("buckets", "values up to each bound, in all")}
+    parameters: ClassVar[Parameters] = {
+        "counts": Parameter("buckets", "the cumulative count of values up to each bound")
+    }
 
     @classmethod
     def from_parameters(cls, *, counts: Sequence[tuple[float, float]]) -> Buckets:  # type: ignore[override]

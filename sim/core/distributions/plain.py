@@ -1,4 +1,4 @@
-"""Laws whose draw is the closed inverse of one uniform number."""
+"""Distributions that are sampled by closed-form inversion of one uniform number."""
 
 from __future__ import annotations
 
@@ -6,7 +6,15 @@ import math
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from sim.core.distributions.base import BIMODAL, EXPONENTIAL, PARETO, UNIFORM, WEIBULL, Distribution, Law
+from sim.core.distributions.base import (
+    BIMODAL,
+    EXPONENTIAL,
+    PARETO,
+    UNIFORM,
+    WEIBULL,
+    CompiledDistribution,
+    Distribution,
+)
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Parameters, Signature, needed
 
@@ -16,7 +24,7 @@ SHAPE_MIN = 0.1
 
 @dataclass(frozen=True)
 class WithMean(Distribution):
-    """Base of the laws that are given by their mean, and maybe more."""
+    """Base class of distributions that have the mean as a parameter."""
 
     mean_value: float = needed("quantity", "the mean", at_least=0.0, also=("average", "avg"))
 
@@ -43,13 +51,13 @@ class Constant(Distribution):
     def minimum(self) -> float:
         return self.value
 
-    def lower(self) -> Law:
-        return Law.constant(self.value)
+    def lower(self) -> CompiledDistribution:
+        return CompiledDistribution.constant(self.value)
 
 
 @dataclass(frozen=True)
 class Exponential(WithMean):
-    """Memoryless, cv 1: the law of M/M/1."""
+    """Memoryless, with cv 1: the service time distribution of M/M/1."""
 
     name = "exponential"
     also = ("exp", "expo", "expon")
@@ -58,8 +66,8 @@ class Exponential(WithMean):
     def variance(self) -> float:
         return self.mean_value**2
 
-    def lower(self) -> Law:
-        return Law(EXPONENTIAL, a=self.mean_value)
+    def lower(self) -> CompiledDistribution:
+        return CompiledDistribution(EXPONENTIAL, a=self.mean_value)
 
 
 @dataclass(frozen=True)
@@ -85,8 +93,8 @@ class Uniform(Distribution):
     def minimum(self) -> float:
         return self.low
 
-    def lower(self) -> Law:
-        return Law(UNIFORM, a=self.low, b=self.high)
+    def lower(self) -> CompiledDistribution:
+        return CompiledDistribution(UNIFORM, a=self.low, b=self.high)
 
 
 @dataclass(frozen=True)
@@ -112,8 +120,8 @@ class Bimodal(Distribution):
     def minimum(self) -> float:
         return self.low if self.share < 1.0 else self.high
 
-    def lower(self) -> Law:
-        return Law(BIMODAL, a=self.low, b=self.high, c=self.share)
+    def lower(self) -> CompiledDistribution:
+        return CompiledDistribution(BIMODAL, a=self.low, b=self.high, c=self.share)
 
 
 @dataclass(frozen=True)
@@ -161,8 +169,8 @@ class Pareto(Distribution):
     def minimum(self) -> float:
         return self.scale
 
-    def lower(self) -> Law:
-        return Law(PARETO, a=self.scale, b=-1.0 / self.shape)
+    def lower(self) -> CompiledDistribution:
+        return CompiledDistribution(PARETO, a=self.scale, b=-1.0 / self.shape)
 
 
 @dataclass(frozen=True)
@@ -178,5 +186,5 @@ class Weibull(WithMean):
         log_ratio = math.lgamma(1.0 + 2.0 / self.shape) - 2.0 * math.lgamma(1.0 + 1.0 / self.shape)
         return self.mean_value**2 * math.expm1(log_ratio)
 
-    def lower(self) -> Law:
-        return Law(WEIBULL, a=self.mean_value / math.gamma(1.0 + 1.0 / self.shape), b=1.0 / self.shape)
+    def lower(self) -> CompiledDistribution:
+        return CompiledDistribution(WEIBULL, a=self.mean_value / math.gamma(1.0 + 1.0 / self.shape), b=1.0 / self.shape)

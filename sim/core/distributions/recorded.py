@@ -1,4 +1,4 @@
-"""Values from a file: drawn at random, or taken in order."""
+"""Distributions of recorded values, sampled at random or replayed in order."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any, ClassVar, Self
 
 import numpy as np
 
-from sim.core.distributions.base import EMPIRICAL, REPLAY, Distribution, Law
+from sim.core.distributions.base import EMPIRICAL, REPLAY, CompiledDistribution, Distribution
 from sim.core.distributions.files import load_column
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameter, Parameters, Signature
@@ -16,7 +16,8 @@ from sim.core.parameters import Parameter, Parameters, Signature
 
 @dataclass(frozen=True)
 class Recorded(Distribution):
-    """Base of the two: values (float64, base units) and where they came from. Compared by the values' hash."""
+    """Base class of recorded distributions: values (float64, base units) and their origin. Compared by the values'
+    hash."""
 
     parameters: ClassVar[Parameters] = {
         "file": Parameter("file", "CSV or Parquet file with one value a row"),
@@ -51,7 +52,7 @@ class Recorded(Distribution):
         return float(self.values.mean())
 
     def variance(self) -> float:
-        """Of the values themselves (divided by their number): they are the whole law, not a sample of one."""
+        """Return the population variance, because the values are the whole distribution rather than a sample."""
         return float(self.values.var())
 
     def minimum(self) -> float:
@@ -65,8 +66,8 @@ class Empirical(Recorded):
     name = "empirical"
     single = "file"
 
-    def lower(self) -> Law:
-        return Law(EMPIRICAL, data=np.sort(self.values))
+    def lower(self) -> CompiledDistribution:
+        return CompiledDistribution(EMPIRICAL, data=np.sort(self.values))
 
 
 @dataclass(frozen=True)
@@ -76,5 +77,5 @@ class Replay(Recorded):
     name = "replay"
     single = "file"
 
-    def lower(self) -> Law:
-        return Law(REPLAY, data=self.values)
+    def lower(self) -> CompiledDistribution:
+        return CompiledDistribution(REPLAY, data=self.values)

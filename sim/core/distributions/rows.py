@@ -1,4 +1,4 @@
-"""Distributions as rows of a table, and the numbers they share in one array."""
+"""The kernel's table of distributions: one row each, plus a shared array of their data."""
 
 from __future__ import annotations
 
@@ -8,26 +8,26 @@ from collections.abc import Sequence
 import numpy as np
 
 from sim.core.compiled.row_types import row
-from sim.core.distributions.base import MIXTURE, Distribution, Law, cumulative
+from sim.core.distributions.base import MIXTURE, CompiledDistribution, Distribution, cumulative
 
 DISTRIBUTION = row(
-    ("code", "i8"),  # the standard law: codes.CONSTANT …
-    ("start", "i8"),  # first number of its data
-    ("length", "i8"),  # how many (mixture: components)
+    ("code", "i8"),  # standard distribution: base.CONSTANT …
+    ("start", "i8"),  # offset of its data
+    ("length", "i8"),  # length of its data (mixture: number of components)
     ("times", "f8"),  # a draw is plus + times · standard draw
     ("plus", "f8"),
-    ("a", "f8"),  # parameters of the standard law
+    ("a", "f8"),  # parameters of the standard distribution
     ("b", "f8"),
     ("c", "f8"),
 )
-"""One lowered distribution, 64 bytes."""
+"""Row type of a compiled distribution, 64 bytes."""
 
 PART_WIDTH = 9
-"""Numbers of one component of a mixture: upper end of its share, code, start, length, times, plus, a, b, c."""
+"""Number of values per mixture component: cumulative weight, code, start, length, times, plus, a, b, c."""
 
 
 class DistributionTable:
-    """Collects distributions and their data; equal ones share a row, equal data its place."""
+    """Builder of the kernel's distribution table. Equal distributions share a row, and equal data is stored once."""
 
     def __init__(self) -> None:
         self._rows: list[tuple[float, ...]] = []
@@ -37,7 +37,7 @@ class DistributionTable:
         self._length = 0
 
     def add(self, distribution: Distribution | None) -> int:
-        """The number of the distribution's row; of None, -1."""
+        """Add a distribution and return its row number, or -1 for None."""
         if distribution is None:
             return -1
         if distribution not in self._number:
@@ -46,7 +46,7 @@ class DistributionTable:
         return self._number[distribution]
 
     def append(self, data: np.ndarray) -> int:
-        """The place of these numbers in the shared array."""
+        """Add numbers to the shared array and return their offset."""
         block = np.ascontiguousarray(data, dtype=np.float64)
         identity = (block.size, hashlib.blake2b(block.tobytes(), digest_size=16).digest())
         if identity not in self._starts:
@@ -56,25 +56,27 @@ class DistributionTable:
         return self._starts[identity]
 
     def rows(self) -> np.ndarray:
-        """Shape (distributions,), dtype DISTRIBUTION."""
+        """Return the table's rows: shape (distributions,), dtype DISTRIBUTION."""
         return np.array(self._rows, dtype=DISTRIBUTION)
 
     def data(self) -> np.ndarray:
-        """All numbers, float64."""
+        """Return the shared data array, float64."""
         return np.concatenate([np.empty(0), *self._blocks])
 
-    def _lower(self, law: Law) -> tuple[float, ...]:
-        data, length = law.data, 0 if law.data is None else law.data.size
-        if law.code == MIXTURE:
-            ends = cumulative([weight for weight, _ in law.parts])
-            data = np.array([(end, *self._lower(part)) for end, (_, part) in zip(ends, law.parts, strict=True)]).ravel()
-            length = len(law.parts)
+    def _lower(self, compiled: CompiledDistribution) -> tuple[float, ...]:
+        data, length = compiled.data, 0 if compiled.data is None else compiled.data.size
+        if compiled.code == MIXTURE:
+            ends = cumulative([weight for weight, _ in compiled.parts])
+            data = np.array(
+                [(end, *self._lower(part)) for end, (_, part) in zip(ends, compiled.parts, strict=True)]
+            ).ravel()
+            length = len(compiled.parts)
         start = self.append(data) if data is not None else 0
-        return law.code, start, length, law.times, law.plus, law.a, law.b, law.c
+        return compiled.code, start, length, compiled.times, compiled.plus, compiled.a, compiled.b, compiled.c
 
 
 def lower_distributions(distributions: Sequence[Distribution]) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
-    """Rows (dtype DISTRIBUTION), the data they share (float64), and the row number of each distribution given."""
+    """Compile distributions, and return their rows (dtype DISTRIBUTION), shared data (float64) and row numbers."""
     table = DistributionTable()
     numbers = np.array([table.add(distribution) for distribution in distributions], dtype=np.int64)
     return table.rows(), table.data(), numbers

@@ -1,7 +1,7 @@
-"""Draws from a lowered distribution, compiled.
+"""Compiled samplers for the rows of the distribution table.
 
 Every inversion uses the *upper* tail: from one uniform u, the draw x solves P(X > x) = u, so that small u mean large
-values. Laws drawn from the same key therefore move together (common random numbers), and the long tail gets the fine
+values. Samples with the same key therefore move together (common random numbers), and the long tail gets the fine
 end of the floating-point grid. Interpreted and compiled draws are equal to the bit: plain arithmetic and scalar
 functions of `math` only.
 """
@@ -35,7 +35,7 @@ from sim.core.distributions.base import (
 from sim.core.distributions.rows import DISTRIBUTION, PART_WIDTH, lower_distributions
 
 PART_SALT = np.uint64(0x50415254)
-"""Salt by which a mixture's key is derived into its component's."""
+"""Salt that derives the key of a mixture's component from the mixture's key."""
 
 
 @kernel(f8, f8, f8, f8, f8, f8, f8, f8, f8, f8)
@@ -100,7 +100,7 @@ def normal_upper(p):
 
 
 @kernel(f8, f8, f8, f8, u8)
-def _gamma(d, c, boost, key):
+def _sample_gamma(d, c, boost, key):
     """Gamma of scale 1 (Marsaglia & Tsang, A Simple Method for Generating Gamma Variables, ACM TOMS 26(3), 2000).
 
     d = shape - 1/3 and c = 1/√(9d); a shape below 1 is drawn as shape + 1 and multiplied by U^(1/shape).
@@ -118,7 +118,7 @@ def _gamma(d, c, boost, key):
 
 
 @kernel(f8, f8, f8, u8)
-def _erlang(stage_mean, stages, key):
+def _sample_erlang(stage_mean, stages, key):
     product = 1.0
     for k in range(int(stages)):
         product *= uniform(key, k)
@@ -126,8 +126,9 @@ def _erlang(stage_mean, stages, key):
 
 
 @kernel(f8, i8, i8, f8s, u8)
-def _hyperexponential(start, phases, data, key):
-    """Data: (upper end of the phase's share, mean) a phase; word 0 chooses, word 1 draws."""
+def _sample_hyperexponential(start, phases, data, key):
+    """Sample a hyperexponential. Data holds (cumulative share, mean) per phase; word 0 picks the phase, word 1 the
+    value."""
     choice = uniform(key, 0)
     phase = 0
     while phase < phases - 1 and choice >= data[start + 2 * phase]:
@@ -136,14 +137,15 @@ def _hyperexponential(start, phases, data, key):
 
 
 @kernel(f8, i8, i8, f8s, u8)
-def _empirical(start, length, data, key):
-    """Data in ascending order; the upper tail comes from small uniforms."""
+def _sample_empirical(start, length, data, key):
+    """Sample from recorded values in ascending order. Small uniforms give the upper tail."""
     return data[start + max(length - 1 - int(uniform(key, 0) * length), 0)]
 
 
 @kernel(f8, i8, i8, f8, f8s, u8)
-def _curve(start, length, most, data, key):
-    """Data: (normal quantile, logarithm) of each point; between and beyond them the logarithm is linear."""
+def _sample_quantile_curve(start, length, most, data, key):
+    """Sample a quantile curve. Data holds (normal quantile, logarithm) per point, interpolated and extended
+    linearly."""
     z = normal_upper(uniform(key, 0))
     at = start
     last = start + length - 4
@@ -154,8 +156,8 @@ def _curve(start, length, most, data, key):
 
 
 @kernel(f8, i8, i8, i8, f8, f8, f8, f8s, u8, i8)
-def _standard(code, start, length, a, b, c, data, key, index):
-    """A draw of any law but a mixture, before its factor and shift."""
+def _sample_standard(code, start, length, a, b, c, data, key, index):
+    """Sample any distribution except a mixture, before scaling and shifting."""
     if code == EXPONENTIAL:
         return -a * math.log(uniform(key, 0))
     if code == CONSTANT:
@@ -171,23 +173,23 @@ def _standard(code, start, length, a, b, c, data, key, index):
     if code == WEIBULL:
         return a * math.pow(-math.log(uniform(key, 0)), b)
     if code == GAMMA:
-        return _gamma(a, b, c, key)
+        return _sample_gamma(a, b, c, key)
     if code == ERLANG:
-        return _erlang(a, b, key)
+        return _sample_erlang(a, b, key)
     if code == NORMAL:
         return max(a + b * normal_upper(c * uniform(key, 0)), 0.0)
     if code == HYPEREXPONENTIAL:
-        return _hyperexponential(start, int(a), data, key)
+        return _sample_hyperexponential(start, int(a), data, key)
     if code == EMPIRICAL:
-        return _empirical(start, length, data, key)
+        return _sample_empirical(start, length, data, key)
     if code == CURVE:
-        return _curve(start, length, a, data, key)
+        return _sample_quantile_curve(start, length, a, data, key)
     return data[start + index % length]  # REPLAY
 
 
 @kernel(f8, i8, i8, f8s, u8, i8)
-def _mixture(start, parts, data, key, index):
-    """Word 0 chooses the component, which draws from a key of its own."""
+def _sample_mixture(start, parts, data, key, index):
+    """Sample a mixture. Word 0 picks the component, which is sampled with a derived key."""
     choice = uniform(key, 0)
     at = start
     last = start + (parts - 1) * PART_WIDTH
@@ -195,13 +197,13 @@ def _mixture(start, parts, data, key, index):
         at += PART_WIDTH
     own = derive(key, PART_SALT)
     code, first, length = int(data[at + 1]), int(data[at + 2]), int(data[at + 3])
-    draw = _standard(code, first, length, data[at + 6], data[at + 7], data[at + 8], data, own, index)
+    draw = _sample_standard(code, first, length, data[at + 6], data[at + 7], data[at + 8], data, own, index)
     return data[at + 5] + data[at + 4] * draw
 
 
 @kernel(f8, DISTRIBUTION, f8s, u8, i8)
 def sample(dist, data, key, index):
-    """One draw.
+    """Return one sample of a distribution.
 
     Args:
         dist: a row of the distribution table (dtype DISTRIBUTION).
@@ -214,8 +216,8 @@ def sample(dist, data, key, index):
     if dist.code == CONSTANT:
         return dist.a
     if dist.code == MIXTURE:
-        return _mixture(dist.start, dist.length, data, key, index)
-    draw = _standard(dist.code, dist.start, dist.length, dist.a, dist.b, dist.c, data, key, index)
+        return _sample_mixture(dist.start, dist.length, data, key, index)
+    draw = _sample_standard(dist.code, dist.start, dist.length, dist.a, dist.b, dist.c, data, key, index)
     return dist.plus + dist.times * draw
 
 
@@ -231,9 +233,9 @@ def sample_many(distribution, data, length, key, first, out, count):
 
 
 def draw_many(distribution: Distribution, key: np.uint64, count: int, first: int = 0) -> np.ndarray:
-    """Draws number first, first + 1, … of a distribution; float64, shape (count,).
+    """Return samples number `first` to `first + count - 1` of a distribution, as float64.
 
-    Number i has the key derive(key, i): the same value whatever else is asked for.
+    Sample i uses the key derive(key, i), so its value does not depend on the requested range.
     """
     rows, data, _ = lower_distributions([distribution])
     out = np.empty(count)

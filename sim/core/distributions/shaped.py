@@ -1,4 +1,4 @@
-"""Laws given by mean and spread that need the normal quantile, a rejection or a sum."""
+"""Distributions given by mean and spread: truncated normal, lognormal, gamma and Erlang."""
 
 from __future__ import annotations
 
@@ -6,28 +6,28 @@ import math
 from dataclasses import dataclass
 from typing import ClassVar
 
-from sim.core.distributions.base import ERLANG, GAMMA, LOGNORMAL, NORMAL, Law
+from sim.core.distributions.base import ERLANG, GAMMA, LOGNORMAL, NORMAL, CompiledDistribution
 from sim.core.distributions.plain import WithMean
 from sim.core.errors import DsimError
 from sim.core.parameters import needed
 
 STANDARD_DEVIATION = ("std", "stddev", "sigma", "standard deviation")
 NORMAL_CV_MAX = 0.999
-"""Cutting a normal at 0 cannot reach cv 1: its limit there is the exponential."""
+"""Largest cv of a normal truncated at 0, which approaches the exponential distribution as its cv approaches 1."""
 
 CUT_NEGLIGIBLE_CV = 0.05
-"""Below it the parent has less than 1e-88 of its mass under 0."""
+"""Coefficient of variation below which truncation is ignored: less than 1e-88 of the normal's mass is then below 0."""
 
 ERLANG_STAGES_SUMMED = 12
-"""Up to here an Erlang draw is one logarithm of a product of uniforms, which cannot underflow (12 · 54 bits)."""
+"""Most stages for which an Erlang sample is the logarithm of a product of uniforms; 12 · 54 bits cannot underflow."""
 
 
 @dataclass(frozen=True)
 class Normal(WithMean):
-    """A normal law cut off at 0, with the mean and the standard deviation that it has *after* the cut.
+    """A normal distribution truncated at 0, with the given mean and standard deviation *after* truncation.
 
     The parent's μ and σ are solved from the moments of the truncated normal (Johnson, Kotz & Balakrishnan, Continuous
-    Univariate Distributions 1, 2nd ed. 1994, chapter 13). It is drawn by inversion of what the cut leaves.
+    Univariate Distributions 1, 2nd ed. 1994, chapter 13). It is sampled by inversion.
     """
 
     name = "normal"
@@ -49,26 +49,26 @@ class Normal(WithMean):
         return self.sd**2
 
     def parent(self) -> tuple[float, float]:
-        """μ and σ of the normal law before the cut."""
+        """Return μ and σ of the normal distribution before truncation."""
         cv = self.sd / self.mean_value
         if cv < CUT_NEGLIGIBLE_CV:
             return self.mean_value, self.sd
         from scipy.optimize import brentq  # a quarter of a second
 
-        cut = brentq(lambda x: _cut_moments(x)[1] - cv, -1.0 / cv - 1.0, 40.0, xtol=1e-14, rtol=1e-14)
-        sigma = self.mean_value / _cut_moments(cut)[0]
+        cut = brentq(lambda x: _truncated_normal_moments(x)[1] - cv, -1.0 / cv - 1.0, 40.0, xtol=1e-14, rtol=1e-14)
+        sigma = self.mean_value / _truncated_normal_moments(cut)[0]
         return -cut * sigma, sigma
 
-    def lower(self) -> Law:
+    def lower(self) -> CompiledDistribution:
         from scipy import special
 
         if self.sd == 0.0:
-            return Law.constant(self.mean_value)
+            return CompiledDistribution.constant(self.mean_value)
         mu, sigma = self.parent()
-        return Law(NORMAL, a=mu, b=sigma, c=float(special.ndtr(mu / sigma)))
+        return CompiledDistribution(NORMAL, a=mu, b=sigma, c=float(special.ndtr(mu / sigma)))
 
 
-def _cut_moments(cut: float) -> tuple[float, float]:
+def _truncated_normal_moments(cut: float) -> tuple[float, float]:
     """Mean and cv of Z - cut given Z > cut, for a standard normal Z."""
     from scipy import special
 
@@ -79,7 +79,7 @@ def _cut_moments(cut: float) -> tuple[float, float]:
 
 @dataclass(frozen=True)
 class WithCv(WithMean):
-    """Base of the laws that are given by their mean and their coefficient of variation."""
+    """Base class of distributions given by their mean and coefficient of variation."""
 
     cv: float = needed("ratio", "standard deviation over mean", at_least=0.0, at_most=100.0)
 
@@ -89,23 +89,28 @@ class WithCv(WithMean):
 
 @dataclass(frozen=True)
 class Lognormal(WithCv):
-    """exp of a normal law, with this mean and this coefficient of variation: σ² = ln(1 + cv²), μ = ln(mean) - σ²/2."""
+    """Lognormal with the given mean and coefficient of variation: σ² = ln(1 + cv²), μ = ln(mean) - σ²/2."""
 
     name = "lognormal"
     unclear: ClassVar = {"sigma": lambda mean, sigma: (mean, math.sqrt(math.expm1(min(sigma, 9.0) ** 2)))}
 
-    def lower(self) -> Law:
+    def lower(self) -> CompiledDistribution:
         if self.mean_value == 0.0 or self.cv == 0.0:
-            return Law.constant(self.mean_value)
+            return CompiledDistribution.constant(self.mean_value)
         variance_log = math.log1p(self.cv**2)
-        return Law(LOGNORMAL, a=math.log(self.mean_value) - 0.5 * variance_log, b=math.sqrt(variance_log))
+        return CompiledDistribution(
+            LOGNORMAL, a=math.log(self.mean_value) - 0.5 * variance_log, b=math.sqrt(variance_log)
+        )
 
 
-def _gamma_law(mean: float, shape: float) -> Law:
-    """Marsaglia & Tsang's d and c, for shape + 1 where the shape is below 1 (c: the exponent of the boost, else 0)."""
+def _compile_gamma(mean: float, shape: float) -> CompiledDistribution:
+    """Return the compiled gamma distribution with Marsaglia & Tsang's constants.
+
+    A shape below 1 is sampled as shape + 1 and corrected with the exponent in field `c`, which is otherwise 0.
+    """
     boost = 1.0 / shape if shape < 1.0 else 0.0
     d = (shape + 1.0 if shape < 1.0 else shape) - 1.0 / 3.0
-    return Law(GAMMA, a=d, b=1.0 / math.sqrt(9.0 * d), c=boost, times=mean / shape)
+    return CompiledDistribution(GAMMA, a=d, b=1.0 / math.sqrt(9.0 * d), c=boost, times=mean / shape)
 
 
 @dataclass(frozen=True)
@@ -115,15 +120,15 @@ class Gamma(WithCv):
     name = "gamma"
     unclear: ClassVar = {"shape": lambda mean, shape: (mean, max(shape, 1e-4) ** -0.5)}
 
-    def lower(self) -> Law:
+    def lower(self) -> CompiledDistribution:
         if self.cv == 0.0:
-            return Law.constant(self.mean_value)
-        return _gamma_law(self.mean_value, self.cv**-2.0)
+            return CompiledDistribution.constant(self.mean_value)
+        return _compile_gamma(self.mean_value, self.cv**-2.0)
 
 
 @dataclass(frozen=True)
 class Erlang(WithMean):
-    """The sum of `stages` equal exponentials: cv 1/√stages (Erlang's E_k). Many stages are drawn as a gamma law."""
+    """The sum of `stages` equal exponentials: cv 1/√stages (Erlang's E_k). Many stages are sampled as a gamma."""
 
     name = "erlang"
 
@@ -132,7 +137,7 @@ class Erlang(WithMean):
     def variance(self) -> float:
         return self.mean_value**2 / self.stages
 
-    def lower(self) -> Law:
+    def lower(self) -> CompiledDistribution:
         if self.stages > ERLANG_STAGES_SUMMED:
-            return _gamma_law(self.mean_value, float(self.stages))
-        return Law(ERLANG, a=self.mean_value / self.stages, b=float(self.stages))
+            return _compile_gamma(self.mean_value, float(self.stages))
+        return CompiledDistribution(ERLANG, a=self.mean_value / self.stages, b=float(self.stages))

@@ -1,4 +1,4 @@
-"""Estimates with honest intervals: pure functions over the numbers of independent replications."""
+"""Estimates with confidence intervals: pure functions over the results of independent replications."""
 
 from sim.core.statistics.availability import availability, burn_rate, nines, upper_bound_without_failures
 from sim.core.statistics.bimodal import two_groups

@@ -1,4 +1,4 @@
-"""The share of requests that were answered well, or of windows that met an objective."""
+"""Availability estimates: the share of requests that succeeded, or of windows that met an objective."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from sim.core.statistics.inverse_cdf import beta_quantile
 from sim.core.statistics.means import CONFIDENCE, mean_estimate
 
 FEW = 10
-"""Failures (or successes) in all replications together from which on their spread over replications is trusted."""
+"""Minimum total number of failures (or successes) for which their variance across replications is trusted."""
 
-NOTHING = {
+NO_DATA_REASONS = {
     "requests": "no request was offered",
     "windows": "no whole window with a request lies between warm-up and end",
 }
-"""Why there is no share, by what it is of."""
+"""Reason for a missing availability, by the unit that is counted."""
 
 
 def upper_bound_without_failures(trials: int, confidence: float = CONFIDENCE) -> float:
-    """The largest probability of failure that `trials` good ones in a row leave plausible (one-sided).
+    """Return the one-sided upper bound of the failure probability after `trials` successes and no failure.
 
     Clopper & Pearson 1934 with zero failures, (1 - p)^n = 1 - confidence; about 3/n, the rule of three. It takes
     requests as independent; failures that come in bursts make it optimistic.
@@ -29,7 +29,7 @@ def upper_bound_without_failures(trials: int, confidence: float = CONFIDENCE) ->
 
 
 def exact_share(count: int, trials: int, confidence: float = CONFIDENCE) -> tuple[float, float]:
-    """Clopper & Pearson's two-sided interval of a probability, from `count` hits in `trials` independent ones."""
+    """Return the two-sided Clopper-Pearson interval for `count` hits in `trials` independent trials."""
     tail = 0.5 * (1.0 - confidence)
     low = beta_quantile(count, trials - count + 1, tail) if count else 0.0
     high = beta_quantile(count + 1, trials - count, 1.0 - tail) if count < trials else 1.0
@@ -39,17 +39,17 @@ def exact_share(count: int, trials: int, confidence: float = CONFIDENCE) -> tupl
 def availability(
     good: Sequence[int], offered: Sequence[int], confidence: float = CONFIDENCE, what: str = "requests"
 ) -> Estimate:
-    """The share of good ones: the mean over replications with Student's interval, cut to [0, 1].
+    """Estimate the share of successes as the mean over replications, with Student's t interval clipped to [0, 1].
 
-    Args:
-        good, offered: requests (or what `what` names), one number a replication.
-    Without a single failure (or a single success) the interval is one-sided and has the width of what so many
-    requests can tell: never 100 ± 0 %. With fewer than 10 it is at least as wide as the exact binomial one: spread
-    over a few replications, so few failures look more even than they are.
+    `good` and `offered` hold one count per replication, in the unit named by `what`.
+
+    With no failures (or no successes) the interval is a one-sided binomial bound, never 100 ± 0 %. With fewer than 10
+    it is at least as wide as the exact binomial interval, because so few failures understate the variance across
+    replications.
     """
     total = sum(offered)
     if total == 0:
-        return withheld(NOTHING.get(what, f"no {what}"))
+        return withheld(NO_DATA_REASONS.get(what, f"no {what}"))
     bound = upper_bound_without_failures(total, confidence)
     if sum(good) == total:
         return Estimate(1.0, 1.0 - bound, 1.0, f"no failure in {total} {what}: a one-sided bound")
@@ -67,19 +67,21 @@ def availability(
 
 
 def nines(good_share: Estimate) -> Estimate:
-    """-log10 of the share that is not good: three nines are 99.9 %."""
-    return _through(good_share, lambda share: -math.log10(1.0 - share) if share < 1.0 else math.inf)
+    """Convert an availability to its number of nines, -log10(1 - share): 99.9 % is three nines."""
+    return _map_monotone(good_share, lambda share: -math.log10(1.0 - share) if share < 1.0 else math.inf)
 
 
 def burn_rate(good_share: Estimate, objective: float) -> Estimate:
-    """How many times as fast as the objective allows requests fail: at 1 the error budget lasts just as long as the
-    time it is meant for (Beyer et al., The Site Reliability Workbook, 2018, chapter 5). Over the whole of that time it
-    is the share of the budget that was used."""
-    return _through(good_share, lambda share: (1.0 - share) / (1.0 - objective))
+    """Return the error budget burn rate: the failure rate relative to what the objective allows.
+
+    At 1 the budget lasts exactly its period (Beyer et al., The Site Reliability Workbook, 2018, chapter 5). Measured
+    over the whole period, it is the share of the budget that was used.
+    """
+    return _map_monotone(good_share, lambda share: (1.0 - share) / (1.0 - objective))
 
 
-def _through(estimate: Estimate, function: Callable[[float], float]) -> Estimate:
-    """A monotone function of an estimate: intervals are carried over end by end."""
+def _map_monotone(estimate: Estimate, function: Callable[[float], float]) -> Estimate:
+    """Apply a monotone function to an estimate's value and both ends of its interval."""
     if math.isnan(estimate.value):
         return estimate
     ends = [function(estimate.low), function(estimate.high)] if estimate.has_interval else [NAN, NAN]

@@ -1,4 +1,4 @@
-"""Do replications fall into two groups, so that their average describes none of them?
+"""Detect bimodal outcomes: replications that fall into two groups, so that their average describes neither.
 
 A system that can get stuck (a retry storm, a metastable failure) recovers in some replications and not in others. The
 rule looks for a gap in the sorted values that is wide against the spread within the two groups that it leaves:
@@ -7,7 +7,7 @@ rule looks for a gap in the sorted values that is wide against the spread within
 
 Critical values are the 99 % quantiles of the largest such ratio in normal samples (found by simulation, a million each;
 `tests/core/statistics/test_fates.py` repeats it), but never less than 5: larger samples have a gap somewhere in their
-tails. So a normal sample is split in at most 1 % of all cases. The caller adds what gap is worth speaking of.
+tails. So a normal sample is split in at most 1 % of all cases. The caller sets the smallest gap that matters.
 """
 
 from __future__ import annotations
@@ -18,16 +18,15 @@ from collections.abc import Sequence
 import numpy as np
 
 CRITICAL = {3: 235.0, 4: 27.8, 5: 13.4, 6: 8.99, 7: 6.97, 8: 5.79, 9: 5.03}
-"""By the number of replications; with two there is nothing to compare a gap with."""
+"""Critical gap ratio by number of replications. Two replications are too few for the test."""
 CRITICAL_FROM_10 = 5.0
 
 
 def two_groups(values: Sequence[float], gap_min: float) -> tuple[list[int], list[int]] | None:
-    """The places of the lower and of the higher values, where they fall into two groups; else None.
+    """Return the indexes of the lower and the higher group if the values are bimodal, and otherwise None.
 
-    Args:
-        values: one a replication, on a scale on which equal differences matter equally.
-        gap_min: what the gap between the groups must be at least.
+    `values` has one value per replication, on a scale where equal differences matter equally. `gap_min` is the smallest
+    gap between the groups that counts.
     """
     data = np.asarray(values, dtype=float)
     n = len(data)
@@ -43,7 +42,8 @@ def two_groups(values: Sequence[float], gap_min: float) -> tuple[list[int], list
 
 
 def _gap_ratios(ordered: np.ndarray) -> np.ndarray:
-    """For each cut between neighbours, the gap over the pooled standard deviation of what lies on its sides."""
+    """Return, for each split of the sorted values, the gap divided by the pooled standard deviation of the two
+    sides."""
     n = len(ordered)
     ratios = np.zeros(n - 1)
     for cut in range(1, n):

@@ -1,4 +1,4 @@
-"""A difference between two variants, and what its interval is made of."""
+"""The difference between two variants, with the inputs needed for its confidence interval."""
 
 from __future__ import annotations
 
@@ -14,26 +14,28 @@ BISECTIONS = 60
 
 
 @dataclass(frozen=True, slots=True)
-class Counts:
-    """How many were bad, of how many in all, in each of two variants (base, other)."""
+class FailureCounts:
+    """Numbers of failures and of trials in two variants, each as (base, other)."""
 
     bad: tuple[int, int]
     trials: tuple[int, int]
     factor: float = 1.0
-    """The base is taken so many times."""
+    """Factor by which the base variant's share is multiplied."""
 
     @property
     def rare(self) -> bool:
-        """So few bad ones, or good ones, that their spread over replications says little."""
+        """Whether failures or successes are so few that their variance across replications is unreliable."""
         return sum(self.bad) < FEW or sum(self.trials) - sum(self.bad) < FEW
 
-    def times(self, factor: float) -> Counts:
-        """The same shares in so many times as many trials."""
-        return Counts(_scaled(self.bad, factor), _scaled(self.trials, factor), self.factor)
+    def times(self, factor: float) -> FailureCounts:
+        """Return the counts scaled by `factor`, with the same shares."""
+        return FailureCounts(_scaled(self.bad, factor), _scaled(self.trials, factor), self.factor)
 
     def interval(self, confidence: float) -> tuple[float, float]:
-        """Of the difference other − factor · base in the share of good ones: each end sets the exact binomial end of
-        one variant (Clopper & Pearson 1934) against that of the other. It takes trials as independent."""
+        """Return the interval of the difference in success share, other − factor · base, assuming independent trials.
+
+        Each end combines opposite ends of the two exact binomial intervals (Clopper & Pearson 1934).
+        """
         base, other = (exact_share(bad, n, confidence) for bad, n in zip(self.bad, self.trials, strict=True))
         offset = 1.0 - self.factor
         return offset + self.factor * base[0] - other[1], offset + self.factor * base[1] - other[0]
@@ -45,11 +47,11 @@ def _scaled(counts: tuple[int, int], factor: float) -> tuple[int, int]:
 
 @dataclass(frozen=True, slots=True)
 class Contrast:
-    """A difference other − base whose interval can be asked for at any level of confidence.
+    """A difference, other − base, whose interval can be computed at any confidence level.
 
-    It reaches Student's factor of `degrees` times `error`, plus `resolution`, from the value. As many independent runs
-    would have had `unpaired_error` and `unpaired_degrees` instead. Errors are nan with one replication. The value is
-    nan where it is withheld; `reason` is a sentence that says why something is missing or special.
+    The half-width is Student's t factor for `degrees` times `error`, plus `resolution`. `unpaired_error` and
+    `unpaired_degrees` are the values for the same number of independent runs. Errors are nan with one replication. The
+    value is nan if it is withheld, and `reason` explains any missing or special value.
     """
 
     value: float
@@ -58,25 +60,27 @@ class Contrast:
     unpaired_error: float = NAN
     unpaired_degrees: float = NAN
     correlation: float = NAN
-    """Of the two variants over replications; nan where one of them does not vary."""
+    """Correlation of the two variants across replications; nan if either is constant."""
     resolution: float = 0.0
-    """What rounding may amount to, whatever the replications say."""
+    """Bound on the rounding error, which is added to the half-width."""
     infinite_p: float = NAN
-    """Of an infinite difference: the p of the test that it is one."""
-    counts: Counts | None = None
-    """Given where bad ones are few: then no interval is narrower than what so many trials can tell."""
+    """For an infinite difference, the p-value of the test that it is infinite."""
+    counts: FailureCounts | None = None
+    """Failure counts, if failures are rare. The interval is then at least as wide as the exact binomial one."""
     reason: str = ""
 
     def interval(self, confidence: float = CONFIDENCE) -> Estimate:
         return self._interval(self.error, self.degrees, confidence)
 
     def unpaired(self, confidence: float = CONFIDENCE) -> Estimate:
-        """The interval that as many independent runs would have given (Welch 1947)."""
+        """Return the interval that the same number of independent runs would have given (Welch 1947)."""
         return self._interval(self.unpaired_error, self.unpaired_degrees, confidence)
 
     def p_value(self) -> float:
-        """Two-sided, of no difference: the smallest p whose interval of confidence 1 - p leaves 0 out; nan without
-        interval."""
+        """Return the two-sided p-value for no difference, or nan if there is no interval.
+
+        It is the smallest p whose interval at confidence 1 - p excludes 0.
+        """
         if math.isinf(self.value):
             return self.infinite_p
         if self.counts is not None:
@@ -104,7 +108,7 @@ class Contrast:
         return Estimate(self.value, min(low for low, _ in ends), max(high for _, high in ends), self.reason)
 
     def _p_by_bisection(self) -> float:
-        """In log p; the ends of the interval move outwards as p falls."""
+        """Find the p-value by bisection on log p. The interval widens as p falls."""
         below, above = math.log(SMALLEST_P), 0.0
         if self._leaves_zero_out(SMALLEST_P):
             return SMALLEST_P

@@ -1,4 +1,4 @@
-"""A number with its uncertainty, or the reason why it has none."""
+"""An estimate with its confidence interval, or the reason why it has none."""
 
 from __future__ import annotations
 
@@ -10,8 +10,11 @@ NAN = float("nan")
 
 @dataclass(frozen=True, slots=True)
 class Estimate:
-    """`value` is nan where it is withheld, `low` and `high` (closed ends) are nan without an interval; then `reason`
-    is a sentence that says why. An infinite value is a real one: a quantile that falls among the failures."""
+    """A value with its closed confidence interval [low, high].
+
+    `value` is nan if it is withheld, and `low` and `high` are nan if there is no interval; `reason` then explains why.
+    An infinite value is valid: it is a quantile that falls among the failed requests.
+    """
 
     value: float
     low: float = NAN

@@ -19,15 +19,15 @@ ONE_REPLICATION = "one run gives no interval; run at least two"
 
 
 def student_factor(degrees: float, confidence: float = CONFIDENCE) -> float:
-    """How many standard errors the two-sided interval reaches, with so many degrees of freedom."""
+    """Return the half-width of a two-sided Student's t interval, in standard errors."""
     return student_quantile(degrees, 0.5 + confidence / 2)
 
 
 def mean_estimate(values: Sequence[float], confidence: float = CONFIDENCE) -> Estimate:
-    """The mean of one value a replication, with Student's interval.
+    """Estimate the mean of one value per replication, with Student's t interval.
 
-    A value that is nan (a replication in which there was nothing to measure) withholds the mean: to leave it out
-    would describe only the replications that went well.
+    If any value is nan (that replication had nothing to measure), the mean is withheld: dropping it would bias the
+    result towards the replications that went well.
     """
     data = np.asarray(values, dtype=float)
     n = len(data)

@@ -1,4 +1,4 @@
-"""Where the warm-up ends: MSER-5 (White, Simulation 69(6), 1997; White, Cobb & Spratt, WSC 2000).
+"""Detect the end of the warm-up with MSER-5 (White, Simulation 69(6), 1997; White, Cobb & Spratt, WSC 2000).
 
 The marginal standard error rule cuts where the mean of what is left would be known best:
 
@@ -21,8 +21,8 @@ from collections.abc import Sequence
 import numpy as np
 
 BATCH = 5
-SHORTEST_REST = 0.25
-"""Share of the batches that every cut leaves."""
+MIN_KEPT_SHARE = 0.25
+"""Minimum share of the batches that remain after truncation."""
 
 
 def mser(batch_means: Sequence[float] | np.ndarray) -> np.ndarray:
@@ -33,9 +33,9 @@ def mser(batch_means: Sequence[float] | np.ndarray) -> np.ndarray:
     sums = np.cumsum(ordered[::-1])[::-1]
     squares = np.cumsum(ordered[::-1] ** 2)[::-1]
     errors: np.ndarray = np.maximum(squares - sums**2 / left, 0.0) / left**2
-    return errors[: len(ordered) - int(SHORTEST_REST * len(ordered))]
+    return errors[: len(ordered) - int(MIN_KEPT_SHARE * len(ordered))]
 
 
 def mser_cut(batch_means: Sequence[float] | np.ndarray) -> int:
-    """How many batches to leave out; the fewest where several cuts are equally good."""
+    """Return the number of initial batches to discard; the smallest if several are equally good."""
     return int(np.argmin(mser(batch_means)))

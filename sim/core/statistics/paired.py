@@ -2,7 +2,7 @@
 
 Replication r of one variant and replication r of the other share their draws: they are a pair. The difference is formed
 within each pair, and its uncertainty comes from the spread of the differences (Law, Simulation Modeling and Analysis,
-5th ed., sections 10.2.1 and 11.2); what luck the two have in common cancels.
+5th ed., sections 10.2.1 and 11.2); noise that the two have in common cancels.
 """
 
 from __future__ import annotations
@@ -14,18 +14,18 @@ from dataclasses import replace
 import numpy as np
 
 from sim.core.statistics.availability import FEW
-from sim.core.statistics.contrast import Contrast, Counts
+from sim.core.statistics.contrast import Contrast, FailureCounts
 from sim.core.statistics.estimate import NAN
 from sim.core.statistics.means import ONE_REPLICATION
-from sim.core.statistics.quantiles import RESOLUTION, deleted_quantiles, jackknife_error, pooled_quantile
+from sim.core.statistics.quantiles import RESOLUTION, jackknife_error, leave_one_out_quantiles, pooled_quantile
 
 ROUNDING = 1e-12
-"""Relative spreads below this are the arithmetic's, not the system's."""
+"""Relative spread below which differences are floating-point error."""
 SAME = "every replication gave the same difference"
 
 
 def mean_contrast(base: Sequence[float], other: Sequence[float]) -> Contrast:
-    """The difference of means over replications, one value a replication, in pairs: Student's interval."""
+    """Return the paired difference of means, with one value per replication and Student's t interval."""
     pair = np.array([base, other], dtype=float)
     n = pair.shape[1]
     undefined = int(np.isnan(pair).any(axis=0).sum())
@@ -46,22 +46,24 @@ def share_contrast(
     what: str = "requests",
     factor: float = 1.0,
 ) -> Contrast:
-    """The difference of shares, other − factor · base (good ones, all of them; a number a replication each): the mean
-    of the paired differences. With fewer than 10 bad ones (or good ones) in all, its interval is never narrower than
-    the exact binomial one; where there is none at all, it is that one: a bound, never ±0."""
+    """Return the mean paired difference of success shares, other − factor · base.
+
+    Each variant is (successes, trials), with one count per replication. With fewer than 10 failures (or successes) in
+    total, the interval is at least as wide as the exact binomial one. With none, it is that bound, never ±0.
+    """
     contrast = mean_contrast([factor * share for share in _shares(*base)], _shares(*other))
     trials = (sum(base[1]), sum(other[1]))
-    counts = Counts((trials[0] - sum(base[0]), trials[1] - sum(other[0])), trials, factor)
+    counts = FailureCounts((trials[0] - sum(base[0]), trials[1] - sum(other[0])), trials, factor)
     if math.isnan(contrast.value) or not counts.rare:
         return contrast
-    of = f"in {sum(trials):,} {what}"
+    total = f"in {sum(trials):,} {what}"
     if sum(counts.bad) == 0:
-        return replace(contrast, counts=counts, reason=f"no failure {of}: a bound")
+        return replace(contrast, counts=counts, reason=f"no failure {total}: a bound")
     if sum(counts.bad) == sum(trials):
-        return replace(contrast, counts=counts, reason=f"no success {of}: a bound")
+        return replace(contrast, counts=counts, reason=f"no success {total}: a bound")
     if math.isnan(contrast.error):
         return contrast
-    reason = f"fewer than {FEW} failures (or successes) {of}: at least the exact binomial interval"
+    reason = f"fewer than {FEW} failures (or successes) {total}: at least the exact binomial interval"
     return replace(contrast, counts=counts, reason=reason)
 
 
@@ -71,12 +73,10 @@ def quantile_contrast(
     q: float,
     factor: float = 1.0,
 ) -> Contrast:
-    """The difference of pooled quantiles, other − factor · base. Its error is the jackknife's that deletes the same
-    replication from both.
+    """Return the difference of pooled quantiles, other − factor · base, with a paired jackknife error.
 
-    Args:
-        base, other: histograms and failures, as `pooled_quantile` takes them; in pairs.
-    Withheld where one of the two is withheld, or both are infinite; infinite where one is.
+    `base` and `other` are (histograms, failures), as for `pooled_quantile`. The result is withheld if either quantile
+    is withheld or both are infinite, and infinite if exactly one is.
     """
     pooled = [pooled_quantile(*variant, q) for variant in (base, other)]
     if sum(math.isinf(estimate.value) for estimate in pooled) == 1 and not any(math.isnan(e.value) for e in pooled):
@@ -88,7 +88,7 @@ def quantile_contrast(
     bare = next((estimate for estimate in pooled if not estimate.has_interval), None)
     if bare is not None:
         return Contrast(value, reason=bare.reason)
-    deleted = np.array([factor * deleted_quantiles(*base, q), deleted_quantiles(*other, q)])
+    deleted = np.array([factor * leave_one_out_quantiles(*base, q), leave_one_out_quantiles(*other, q)])
     errors = np.array([jackknife_error(row) for row in deleted])
     contrast = _contrast(value, jackknife_error(deleted[1] - deleted[0]), errors, deleted)
     return replace(contrast, resolution=RESOLUTION * (factor * pooled[0].value + pooled[1].value), reason="")
@@ -111,10 +111,10 @@ def _failed_shares(histograms: Sequence[np.ndarray], failures: Sequence[int]) ->
 
 
 def _infinite_contrast(failed: Sequence[np.ndarray], q: float) -> Contrast:
-    """One variant fails more than the share 1 - q of its requests, so that its quantile is infinite, the other fewer.
+    """Return the contrast when only one variant fails more than 1 - q of its requests, making its quantile infinite.
 
-    Both must be sure: the p is the larger of those of two tests, each Student's on the replications' shares (an
-    intersection–union test, Berger 1982, which needs no adjustment).
+    The p-value is the larger of two t-tests on the replications' failure shares (an intersection–union test, Berger
+    1982, which needs no adjustment).
     """
     worse = max(failed, key=lambda shares: float(shares.mean()))
     value = math.inf if worse is failed[1] else -math.inf
@@ -123,7 +123,7 @@ def _infinite_contrast(failed: Sequence[np.ndarray], q: float) -> Contrast:
 
 
 def _p_of_mean(values: np.ndarray) -> float:
-    """Student's two-sided p of a mean of 0; 1 with one value, which tells nothing of the spread."""
+    """Return the two-sided t-test p-value for a mean of 0, or 1 if there is only one value."""
     if len(values) < 2:
         return 1.0
     error = float(values.std(ddof=1)) / math.sqrt(len(values))
@@ -135,7 +135,7 @@ def _p_of_mean(values: np.ndarray) -> float:
 
 
 def _contrast(value: float, error: float, errors: np.ndarray, pair: np.ndarray) -> Contrast:
-    """From the standard errors of the difference and of both variants; `pair` has shape (2, replications)."""
+    """Build a Contrast from the standard errors of the difference and of both variants. `pair` is (2, replications)."""
     n = pair.shape[1]
     exact = error <= ROUNDING * float(np.abs(pair).max())
     return Contrast(
@@ -150,13 +150,13 @@ def _contrast(value: float, error: float, errors: np.ndarray, pair: np.ndarray) 
 
 
 def _welch_degrees(errors: np.ndarray, n: int) -> float:
-    """Welch–Satterthwaite, for two samples of n."""
+    """Return the Welch–Satterthwaite degrees of freedom for two samples of size n."""
     fourth = float(np.sum(errors**4))
     return float(np.sum(errors**2) ** 2 * (n - 1) / fourth) if fourth > 0.0 else float(n - 1)
 
 
 def correlation(x: np.ndarray, y: np.ndarray) -> float:
-    """Pearson's; nan where one of the two does not vary (beyond rounding)."""
+    """Return Pearson's correlation, or nan if either sample is constant up to rounding."""
     centred = [values - values.mean() for values in (x, y)]
     sizes = [float(np.sqrt(np.sum(c**2))) for c in centred]
     if any(size <= ROUNDING * float(np.abs(v).max()) for size, v in zip(sizes, (x, y), strict=True)):

@@ -30,9 +30,9 @@ from sim.core.statistics.means import CONFIDENCE, ONE_REPLICATION, student_facto
 
 TAIL_OBSERVATIONS_MIN = 10
 ROUNDING = 1e-9
-"""Relative errors below this are the arithmetic's: all replications agree."""
+"""Relative error below which all replications are taken to agree exactly."""
 RESOLUTION = 0.5 / BINS_PER_OCTAVE
-"""A bin's midpoint is within this share of what fell in the bin; every interval is wider by it."""
+"""Maximum relative error of a bin's midpoint. Every interval is widened by it."""
 AMONG_FAILURES = "so many requests failed that it is infinite"
 REACHES_FAILURES = "so many requests failed that it may be infinite"
 _EDGES = bin_edges()
@@ -50,7 +50,7 @@ def pooled_quantile(
         inf, without an interval, where the quantile falls among the failures.
     """
     sizes = [int(h.sum()) + f for h, f in zip(histograms, failures, strict=True)]
-    short = _too_short(sizes, q)
+    short = _too_few_requests_reason(sizes, q)
     if short:
         return withheld(short)
     counts, failed = _pooled(histograms), sum(failures)
@@ -72,11 +72,11 @@ def pooled_quantile(
 def slower_share(
     histograms: Sequence[np.ndarray], failures: Sequence[int], limit_s: float, confidence: float
 ) -> tuple[float, float]:
-    """The interval of the share of requests that take longer than a limit, failures among them.
+    """Return the confidence interval of the share of requests that are slower than `limit_s` or fail.
 
-    It answers whether a quantile is below the limit, even where so few requests are slow that the quantile itself has
-    no interval. It is never narrower than that of as many independent requests (Clopper & Pearson 1934). What fell in
-    the limit's own bin may lie on either side.
+    This can show that a quantile is below the limit even when too few requests are slow for the quantile to have an
+    interval. It is never narrower than the interval for independent requests (Clopper & Pearson 1934). Requests in the
+    limit's own bin may count on either side.
     """
     trials = np.array([int(h.sum()) + f for h, f in zip(histograms, failures, strict=True)])
     own = min(int(np.searchsorted(_EDGES, limit_s, side="right")) - 1, BINS - 1)
@@ -88,7 +88,7 @@ def slower_share(
 
 
 def share_interval(hits: np.ndarray, trials: np.ndarray, confidence: float) -> tuple[float, float]:
-    """The interval of a share whose hits come in clusters; shapes (replications,)."""
+    """Return the confidence interval of a share whose hits are clustered. Both arrays have shape (replications,)."""
     share = float(hits.sum() / trials.sum())
     if np.count_nonzero(trials) < 2:  # no other replication to compare with
         return share, share
@@ -103,16 +103,18 @@ def share_interval(hits: np.ndarray, trials: np.ndarray, confidence: float) -> t
     return low, beta_quantile(count + 1.0, independent - count, 1.0 - tail)
 
 
-def deleted_quantiles(histograms: Sequence[np.ndarray], failures: Sequence[int], q: float) -> np.ndarray:
-    """The pooled quantiles (interpolated) that each leave one replication out, shape (replications,)."""
+def leave_one_out_quantiles(histograms: Sequence[np.ndarray], failures: Sequence[int], q: float) -> np.ndarray:
+    """Return the interpolated pooled quantile with each replication left out in turn, shape (replications,)."""
     counts, failed = _pooled(histograms), sum(failures)
     left_out = zip(histograms, failures, strict=True)
     return np.array([interpolated_quantile(counts - h, q, failed - f) for h, f in left_out])
 
 
 def interpolated_quantile(counts: np.ndarray, q: float, failures: int) -> float:
-    """As `sim.core.compiled.histogram.quantile`, but linear within the bin: a smooth function of the counts, which
-    moves by less than a bin when one replication is left out."""
+    """Return a histogram's quantile, interpolated linearly within its bin.
+
+    Unlike `sim.core.compiled.histogram.quantile`, it varies smoothly with the counts, as the jackknife requires.
+    """
     cumulative = np.cumsum(counts)
     rank = q * (int(cumulative[-1]) + failures)
     if rank > cumulative[-1]:
@@ -125,13 +127,13 @@ def interpolated_quantile(counts: np.ndarray, q: float, failures: int) -> float:
 
 
 def jackknife_error(deleted: np.ndarray) -> float:
-    """The standard error from the n estimates that each leave one replication out; shape (n,)."""
+    """Return the jackknife standard error from n leave-one-out estimates, shape (n,)."""
     n = len(deleted)
     return float(np.sqrt((n - 1) / n * np.sum((deleted - deleted.mean()) ** 2)))
 
 
 def count_below(histogram: np.ndarray, latency_s: float) -> float:
-    """How many are faster, linear within the bin: the inverse of `interpolated_quantile`."""
+    """Return the number of requests faster than `latency_s`, interpolated as in `interpolated_quantile`."""
     index = min(int(np.searchsorted(_EDGES, latency_s, side="right")), BINS) - 1
     share = min((latency_s - _EDGES[index]) / (_EDGES[index + 1] - _EDGES[index]), 1.0)
     return float(histogram[:index].sum() + histogram[index] * share)
@@ -144,8 +146,9 @@ def _pooled(histograms: Sequence[np.ndarray]) -> np.ndarray:
     return pooled
 
 
-def _too_short(sizes: Sequence[int], q: float) -> str:
-    """Why the replications are too short for this quantile, or nothing. `sizes` are their numbers of requests."""
+def _too_few_requests_reason(sizes: Sequence[int], q: float) -> str:
+    """Return why replications with `sizes` requests are too short for this quantile, or an empty string if they are
+    not."""
     if not sizes:
         return "no replication has run"
     needed = int(np.ceil(TAIL_OBSERVATIONS_MIN / (1 - q) - 1e-6))

@@ -1,4 +1,4 @@
-"""Ratios of totals: mean durations, mean times between, what one episode costs.
+"""Ratios of totals, such as the mean duration of an episode, the mean time between episodes, or the cost per episode.
 
 In a replication there may be no episode at all, and a mean of the replications' own means would leave those out: the
 value is the sum over all replications divided by the sum. Its error is the jackknife's that leaves out one whole
@@ -20,9 +20,9 @@ from sim.core.statistics.quantiles import jackknife_error
 def ratio_estimate(
     numerators: Sequence[float], denominators: Sequence[float], nothing: str, confidence: float = CONFIDENCE
 ) -> Estimate:
-    """sum(numerators) / sum(denominators), one pair a replication, none negative, with Student's interval from 0 on.
+    """Estimate sum(numerators) / sum(denominators), with a jackknife t interval clipped at 0.
 
-    `nothing` is the reason where the denominators sum to 0.
+    There is one non-negative pair per replication. `nothing` is the reason to report if the denominators sum to 0.
     """
     pair = np.array([numerators, denominators], dtype=float)
     top, bottom = (float(total) for total in pair.sum(axis=1))
@@ -40,8 +40,10 @@ def ratio_estimate(
 
 
 def exact_rate(count: int, exposure: float, confidence: float = CONFIDENCE) -> tuple[float, float]:
-    """Garwood's two-sided interval of the rate of a Poisson process (Biometrika 28, 1936), `count` in `exposure`; with
-    a count of 0 the one-sided bound, about 3 / exposure."""
+    """Return Garwood's two-sided interval for a Poisson rate, given `count` events in `exposure` (Biometrika 28, 1936).
+
+    For a count of 0, return the one-sided bound, about 3 / exposure.
+    """
     from scipy import special
 
     if count == 0:

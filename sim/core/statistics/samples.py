@@ -1,6 +1,6 @@
-"""What the replications of one variant say about one metric: estimated alone, or against another variant.
+"""Per-replication samples of one metric, which can be estimated alone or compared with another variant.
 
-Three kinds: an average, a quantile of all requests together, and a share of good ones. Each holds one entry a
+There are three kinds: an average, a quantile pooled over all requests, and a success share. Each holds one entry per
 replication.
 """
 
@@ -22,15 +22,16 @@ from sim.core.statistics.quantiles import pooled_quantile
 
 class Samples(Protocol):
     def estimate(self, confidence: float = CONFIDENCE) -> Estimate:
-        """With its interval, by default of 95 %."""
+        """Return the metric's estimate and confidence interval, by default at 95 %."""
 
     def minus(self, base: Self, factor: float = 1.0) -> Contrast:
-        """The difference from `factor` times `base`, the same replications of another variant."""
+        """Return the paired difference from `factor` times `base`, which holds the same replications of another
+        variant."""
 
 
 @dataclass(frozen=True, slots=True)
 class Averages:
-    """`values` may be nan where there was nothing to measure."""
+    """One average per replication; nan for a replication with nothing to measure."""
 
     values: Sequence[float]
 
@@ -44,7 +45,8 @@ class Averages:
 
 @dataclass(frozen=True, slots=True)
 class Latencies:
-    """Histograms of the successes, and failures that rank as infinitely slow, for the quantile q."""
+    """Samples for the latency quantile `q`: histograms of successes, and failure counts that rank as infinitely
+    slow."""
 
     histograms: Sequence[np.ndarray]
     failures: Sequence[int]
@@ -59,7 +61,7 @@ class Latencies:
 
 @dataclass(frozen=True, slots=True)
 class Shares:
-    """`good` ones among `trials`, both of what `what` names."""
+    """Success counts `good` out of `trials` for each replication, in the unit named by `what`."""
 
     good: Sequence[int]
     trials: Sequence[int]

@@ -1,4 +1,4 @@
-"""Does a difference matter? Three answers, also of several tests at once; and how much more it would take for one."""
+"""Verdicts on a difference (differs, equal or undecided), multiple-test corrections, and sample size estimates."""
 
 from __future__ import annotations
 
@@ -13,28 +13,30 @@ from sim.core.statistics.means import CONFIDENCE, student_factor
 Verdict = Literal["differs", "equal", "undecided"]
 
 POWER = 0.8
-"""Chance of a verdict after the replications that are advised."""
+"""Target probability of reaching a verdict with the suggested number of replications."""
 SPREAD_CONFIDENCE = 0.8
 MOST_REPLICATIONS = 100_000
-AT_ZERO = "an end was drawn in to 0: the step-down test decides the sign, the simultaneous interval not the size"
+AT_ZERO = "one end was clipped at 0: the step-down test decides the sign, but the simultaneous interval includes 0"
 
 
 def decide(interval: Estimate, margin: float, rejected: bool) -> Verdict:
-    """`equal` where the whole interval lies within ±margin, 0 or not (Schuirmann 1987: two one-sided tests); else
-    `differs` where the test has `rejected` 0; else `undecided`. With more and more replications the first two are
-    where every comparison ends, by whether the true difference is within the margin."""
+    """Return the verdict on a difference.
+
+    It is `equal` if the whole interval lies within ±margin, whether or not it contains 0 (Schuirmann 1987: two
+    one-sided tests). Otherwise it is `differs` if the test has `rejected` 0, and else `undecided`. With enough
+    replications, every comparison ends as one of the first two.
+    """
     if interval.has_interval and -margin <= interval.low and interval.high <= margin:
         return "equal"
     return "differs" if rejected else "undecided"
 
 
 def more_replications(contrast: Contrast, replications: int, margin: float, confidence: float) -> int | None:
-    """About how many more replications would bring a verdict; None where that cannot be said.
+    """Estimate how many more replications would give a verdict, or return None if that cannot be estimated.
 
-    If the difference stays where it is, an interval that reaches less far than `distance` from it decides: it leaves 0
-    out, or it stays within ±margin. To do so in 80 % of all experiments it has to reach a little less far still (the
-    sum of two Student factors, as in every sample size formula). The spread is not the one that was seen but the upper
-    end of its own one-sided 80 % interval: seen in few replications it is often too small (Browne, Statistics in
+    If the difference stays the same, an interval decides once it either excludes 0 or lies within ±margin. For 80 %
+    power, its half-width uses the sum of two t factors, as in the usual sample size formulas. The standard deviation is
+    the upper end of its one-sided 80 % interval, because few replications often underestimate it (Browne, Statistics in
     Medicine 14, 1995).
     """
     size = abs(contrast.value)
@@ -44,15 +46,17 @@ def more_replications(contrast: Contrast, replications: int, margin: float, conf
 
     def enough(n: int) -> bool:
         few = contrast.counts
-        if few is not None and not _decides(few.times(n / replications).interval(confidence), margin):
+        if few is not None and not _is_decisive(few.times(n / replications).interval(confidence), margin):
             return False
-        return math.isnan(contrast.error) or _reach(contrast.error, replications, n, confidence) <= distance
+        return (
+            math.isnan(contrast.error) or _projected_half_width(contrast.error, replications, n, confidence) <= distance
+        )
 
-    return next((n - replications for n in _candidates(replications) if enough(n)), None)
+    return next((n - replications for n in _candidate_sizes(replications) if enough(n)), None)
 
 
-def _reach(error: float, replications: int, n: int, confidence: float) -> float:
-    """Half of an interval from n replications, and what chance may move it by, from the error of `replications`."""
+def _projected_half_width(error: float, replications: int, n: int, confidence: float) -> float:
+    """Project the half-width for n replications, plus a margin for power, from the standard error of `replications`."""
     from scipy import special
 
     degrees = replications - 1
@@ -61,13 +65,13 @@ def _reach(error: float, replications: int, n: int, confidence: float) -> float:
     return factors * error * spread_factor * math.sqrt(replications / n)
 
 
-def _decides(ends: tuple[float, float], margin: float) -> bool:
+def _is_decisive(ends: tuple[float, float], margin: float) -> bool:
     low, high = ends
     return low > 0.0 or high < 0.0 or (-margin <= low and high <= margin)
 
 
-def _candidates(replications: int) -> Iterator[int]:
-    """Numbers of replications to try, in steps of 5 %: the answer is no more exact than that."""
+def _candidate_sizes(replications: int) -> Iterator[int]:
+    """Yield replication counts to try, in steps of 5 %, which is as precise as the estimate is."""
     n = replications + 1
     while n <= MOST_REPLICATIONS:
         yield n
@@ -77,25 +81,24 @@ def _candidates(replications: int) -> Iterator[int]:
 def holm(p_values: Sequence[float]) -> list[float]:
     """Adjusted p-values (Holm, Scandinavian Journal of Statistics 6, 1979): with m tests, the i-th smallest is
     multiplied by m - i + 1, then made no smaller than those before it. nan is no test and stays nan."""
-    order = sorted((p, place) for place, p in enumerate(p_values) if not math.isnan(p))
+    order = sorted((p, index) for index, p in enumerate(p_values) if not math.isnan(p))
     adjusted = [math.nan] * len(p_values)
     largest = 0.0
-    for rank, (p, place) in enumerate(order):
+    for rank, (p, index) in enumerate(order):
         largest = max(largest, min(1.0, (len(order) - rank) * p))
-        adjusted[place] = largest
+        adjusted[index] = largest
     return adjusted
 
 
 def simultaneous_confidence(tests: int, confidence: float = CONFIDENCE) -> float:
-    """The confidence of each of so many intervals that all hold at once with `confidence` (Bonferroni)."""
+    """Return the confidence level for each of `tests` intervals so that all hold together (Bonferroni)."""
     return 1.0 - (1.0 - confidence) / max(tests, 1)
 
 
 def consistent(interval: Estimate, rejected: bool) -> Estimate:
-    """The interval, with nothing on the far side of 0 where Holm's test has rejected 0.
+    """Clip an interval at 0 if Holm's test has rejected 0, so that the two agree.
 
-    Holm's step-down test rejects a little more than the simultaneous (Bonferroni) intervals do. For such a difference
-    the end beyond 0 is drawn in to 0.
+    Holm's step-down test rejects slightly more often than simultaneous (Bonferroni) intervals do.
     """
     if not rejected or not interval.has_interval or not interval.low < 0.0 < interval.high:
         return interval

@@ -1,4 +1,4 @@
-"""Arrival processes. What the kernel does with them is in `sim.core.traffic.kernel`."""
+"""Arrival processes. Their compiled samplers are in `sim.core.traffic.kernel`."""
 
 from __future__ import annotations
 

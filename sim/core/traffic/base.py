@@ -1,4 +1,4 @@
-"""What every arrival process offers, the registry of them, and the row that the kernel advances."""
+"""The base class of arrival processes, their registry, and the row that holds their state in the kernel."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import numpy as np
 
 from sim.core.compiled.row_types import row
 from sim.core.distributions import Distribution, DistributionTable
-from sim.core.parameters import NamedLaw
+from sim.core.parameters import Parameterized
 
 POISSON, CONSTANT, RENEWAL, SEGMENTS, MMPP, DIURNAL, TRACE, CLOSED, EVERY = range(9)
 """Codes of the processes in the kernel; steps, ramps and spikes are all SEGMENTS."""
@@ -31,12 +31,12 @@ ARRIVAL = row(
     ("episode", "i8"),  # sojourns begun (mmpp)
     ("until_s", "f8"),  # end of the current sojourn (mmpp)
 )
-"""One arrival process: what it is, and where it stands."""
+"""Row type with the parameters and current state of one arrival process."""
 
 
 @dataclass(frozen=True, eq=False)
-class Process:
-    """The compiled form of an arrival process: its code, its parameters, its numbers, its distribution."""
+class CompiledArrivals:
+    """The compiled form of an arrival process: its code, parameters, data and gap distribution."""
 
     code: int
     a: float = 0.0
@@ -49,36 +49,36 @@ class Process:
 
 
 ARRIVALS: dict[str, type[Arrivals]] = {}
-"""By the name that a scenario gives."""
+"""Arrival process classes by their name in scenarios."""
 
 
 @dataclass(frozen=True)
-class Arrivals(NamedLaw, ABC):
-    """When a source's requests are sent. Request i has number i = 0, 1, … in the order of sending."""
+class Arrivals(Parameterized, ABC):
+    """Base class of arrival processes, which decide when a source sends requests. Requests are numbered from 0."""
 
     registry = ARRIVALS
     code: ClassVar[int]
 
     def scaled(self, load: float) -> Self:
-        """`load` times as many requests, made of the same draws: all that is declared per second is multiplied."""
+        """Return the process with all rates multiplied by `load`, using the same random draws."""
         rates = {field.name: getattr(self, field.name) for field in fields(self) if field.name.endswith("per_s")}
-        many = {name: tuple(load * rate for rate in of) for name, of in rates.items() if isinstance(of, tuple)}
+        many = {name: tuple(load * rate for rate in value) for name, value in rates.items() if isinstance(value, tuple)}
         return replace(self, **{name: load * rate for name, rate in rates.items() if name not in many}, **many)
 
     @abstractmethod
     def mean_rate(self, until_s: float) -> float:
-        """Expected arrivals in (0, until_s] over until_s, per second."""
+        """Return the expected arrival rate per second over (0, until_s]."""
 
     @abstractmethod
-    def lower(self) -> Process:
-        """What the kernel advances."""
+    def lower(self) -> CompiledArrivals:
+        """Return the compiled form that the kernel runs."""
 
 
 def lower_arrivals(row: np.record, arrivals: Arrivals, key: np.uint64, table: DistributionTable) -> None:
-    """Fill a row (dtype ARRIVAL, modified in place) with a process that stands at time 0.
+    """Initialize a row of dtype ARRIVAL, in place, with an arrival process at time 0.
 
-    Its numbers and its gap distribution go into `table`. `key` is the source's: arrivals use its words by the number of
-    the arrival, and keys derived from it by salts of their own.
+    Its data and gap distribution are added to `table`. `key` is the source's random key: arrival i uses its word i, and
+    other draws use keys derived from it.
     """
     process = arrivals.lower()
     row.code, row.key = process.code, key

@@ -1,4 +1,4 @@
-"""Times of recorded requests: numbers, dates as logs write them, times since 1970, and spreadsheets' day numbers."""
+"""Parse the timestamps of recorded requests: plain numbers, log dates, Unix times, and spreadsheet serial days."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from sim.core.distributions.cells import header_unit
-from sim.core.distributions.files import numbers, quantities, refusal
+from sim.core.distributions.files import cell_error, read_numbers, read_quantities
 from sim.core.errors import DsimError
 
 if TYPE_CHECKING:
@@ -19,32 +19,32 @@ _IS_DATE = (
 )
 _NUMERIC_DATE = r"([0-9]{1,2})([-/.])([0-9]{1,2})[-/.]([0-9]{4}|[0-9]{2})(?![0-9])[,T]?\s*(.*)"
 _LOG_DATE = r"\[?([0-9]{1,2}/[A-Za-z]{3}/[0-9]{4}):([^\]]*)\]?"
-"""Of the access logs of Apache and nginx: `04/Mar/2024:09:00:01 +0000`."""
+"""Date format of Apache and nginx access logs: `04/Mar/2024:09:00:01 +0000`."""
 _EPOCHS = ((1e9, 1.0), (1e12, 1e-3), (1e15, 1e-6), (1e18, 1e-9))
-"""From which number on these are times since 1970 (2001 or later), and the seconds of one unit."""
+"""For each unit of Unix time: the smallest value taken as a timestamp (the year 2001), and the unit in seconds."""
 _LAST_EPOCH = 4.1
-"""Times the first: the year 2099."""
+"""Ratio of the largest accepted Unix time (the year 2099) to the smallest."""
 _SERIAL_DAYS = (36_526, 73_051)
-"""The years 2000 to 2099 in spreadsheets, which count days since 1900."""
+"""Spreadsheet serial day numbers (days since 1900) of the years 2000 to 2099."""
 _DAY_S = 86_400.0
 
 
-def times_of(frame: pd.DataFrame, path: Path, column: str, scale: float | None, from_zero: bool) -> np.ndarray:
-    """Times in seconds, float64; with `from_zero`, since the first. `scale` is the unit of bare numbers, if given."""
+def read_timestamps(frame: pd.DataFrame, path: Path, column: str, scale: float | None, from_zero: bool) -> np.ndarray:
+    """Return a column's times in seconds, relative to the first if `from_zero`. `scale` is the unit of bare numbers."""
     given = frame[column]
     lowest = -np.inf if from_zero else 0.0
     if given.dtype.kind == "M" or (given.dtype.kind in "OTSU" and _are_dates(given)):
         if not from_zero:
             raise DsimError(f"{path}: column {column!r} has dates, which count from the first; remove from_zero: false")
-        return _since_first(frame, path, column)
+        return _seconds_since_first_date(frame, path, column)
     if given.dtype.kind in "OTSU":
-        read = quantities(frame, path, column, scale, at_least=lowest)
+        read = read_quantities(frame, path, column, scale, at_least=lowest)
         times: np.ndarray = read - read[0] if from_zero else read
         return times
-    times = numbers(frame, path, column, lowest)
+    times = read_numbers(frame, path, column, lowest)
     scale = header_unit(column, "duration") if scale is None else scale
     if scale is None and _are_serial_days(times):
-        return _of_days(times - times[0] if from_zero else times)
+        return _days_to_seconds(times - times[0] if from_zero else times)
     if scale is None:
         scale = next(
             (unit for first, unit in _EPOCHS if first <= times.min() <= times.max() < first * _LAST_EPOCH), 1.0
@@ -58,8 +58,11 @@ def _are_dates(given: pd.Series) -> bool:
 
 
 def _are_serial_days(times: np.ndarray) -> bool:
-    """Day numbers of spreadsheets: of this century, and more exact than times in seconds would be. Either all would lie
-    in one second, or as days they are all whole seconds or milliseconds, which is no accident."""
+    """Return whether numbers are spreadsheet serial days of this century rather than seconds.
+
+    They must have more decimals than seconds would, and either span less than 1, or be whole seconds or milliseconds
+    when read as days.
+    """
     first, last = _SERIAL_DAYS
     if not (first <= times.min() and times.max() < last and times.size > 1):
         return False
@@ -73,16 +76,17 @@ def _are_whole(values: np.ndarray, within: float) -> bool:
     return bool((np.abs(values - np.round(values)) < within).all())
 
 
-def _of_days(days: np.ndarray) -> np.ndarray:
-    """In seconds. Spreadsheets save about eight decimals, which is 1 ms: whole seconds come back as such."""
+def _days_to_seconds(days: np.ndarray) -> np.ndarray:
+    """Convert serial days to seconds. Spreadsheets save about eight decimals (1 ms), so whole seconds are restored."""
     times_s = days * _DAY_S
     digits = 0 if _are_whole(times_s, 2e-3) else 3
     rounded: np.ndarray = np.round(times_s, digits)
     return rounded
 
 
-def _since_first(frame: pd.DataFrame, path: Path, column: str) -> np.ndarray:
-    """Seconds since the first date. Raises: DsimError for one that is none, or for 01/02 where the order matters."""
+def _seconds_since_first_date(frame: pd.DataFrame, path: Path, column: str) -> np.ndarray:
+    """Return the seconds since the first date. Raise DsimError for an invalid date, or an ambiguous day and month
+    order."""
     import pandas as pd
 
     given = frame[column]
@@ -91,25 +95,25 @@ def _since_first(frame: pd.DataFrame, path: Path, column: str) -> np.ndarray:
     else:
         texts = given.astype(str).str.strip().str.replace(_LOG_DATE, r"\1 \2", regex=True)
         texts = texts.str.replace(r"(?<=:[0-9]{2}),(?=[0-9])", ".", regex=True)
-        readings = _readings(texts)
-    found = [_seconds(reading) for reading in readings if not reading.isna().any()]
+        readings = _date_readings(texts)
+    found = [_elapsed_seconds(reading) for reading in readings if not reading.isna().any()]
     if not found:
         at = int(np.argmax(readings[0].isna()))
-        raise refusal(frame, path, column, at, "must be a date and a time, such as 2024-03-04T09:00:01Z")
+        raise cell_error(frame, path, column, at, "must be a date and a time, such as 2024-03-04T09:00:01Z")
     if len(found) > 1 and not np.array_equal(found[0], found[1]):
         at = int(np.argmax(found[0] != found[1]))
-        ways = " or ".join(str(reading.iloc[at].date()) for reading in readings)
-        raise refusal(frame, path, column, at, f"may be {ways}; write dates as 2024-03-04")
+        options = " or ".join(str(reading.iloc[at].date()) for reading in readings)
+        raise cell_error(frame, path, column, at, f"may be {options}; write dates as 2024-03-04")
     return found[0]
 
 
-def _seconds(moments: pd.Series) -> np.ndarray:
+def _elapsed_seconds(moments: pd.Series) -> np.ndarray:
     elapsed: np.ndarray = (moments - moments.iloc[0]).to_numpy("timedelta64[ns]").astype(np.int64) / 1e9
     return elapsed
 
 
-def _readings(texts: pd.Series) -> list[pd.Series]:
-    """The dates that texts may be: several where the day and the month may change places."""
+def _date_readings(texts: pd.Series) -> list[pd.Series]:
+    """Return the possible parses of date texts: two if the order of day and month is ambiguous."""
     import pandas as pd
 
     if texts.str.match(r"[0-9]{1,2}:").all():
@@ -118,13 +122,13 @@ def _readings(texts: pd.Series) -> list[pd.Series]:
     if parts[0].notna().all():
         year = parts[3].where(parts[3].str.len() == 4, "20" + parts[3])
         orders = [(0, 2), (2, 0)] if (parts[1] != ".").all() else [(0, 2)]
-        ways = [year + "-" + parts[month].str.zfill(2) + "-" + parts[day].str.zfill(2) for day, month in orders]
-        return [_parsed((way + " " + parts[4]).str.strip()) for way in ways]
+        dates = [year + "-" + parts[month].str.zfill(2) + "-" + parts[day].str.zfill(2) for day, month in orders]
+        return [_parse_dates((day_text + " " + parts[4]).str.strip()) for day_text in dates]
     parsed = pd.to_datetime(texts, format="ISO8601", utc=True, errors="coerce")
-    return [_parsed(texts) if parsed.isna().any() else parsed]
+    return [_parse_dates(texts) if parsed.isna().any() else parsed]
 
 
-def _parsed(texts: pd.Series) -> pd.Series:
+def _parse_dates(texts: pd.Series) -> pd.Series:
     import pandas as pd
 
     return pd.to_datetime(texts, format="mixed", utc=True, errors="coerce")

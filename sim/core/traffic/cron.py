@@ -1,4 +1,4 @@
-"""`cron`: arrivals at the times of a line of a crontab."""
+"""`cron`: arrivals at the times given by a cron expression."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ import numpy as np
 
 from sim.core.errors import DsimError
 from sim.core.parameters import needed, setting
-from sim.core.traffic.base import EVERY, Arrivals, Process
+from sim.core.traffic.base import EVERY, Arrivals, CompiledArrivals
 from sim.core.units import format_duration
 
 DAY_S = 86_400.0
 FIRST_DAY, DAYS = date(2024, 1, 1), 366
-"""A Monday, and the length of its year."""
+"""First day of the simulated calendar, a Monday, and the number of days in its year."""
 NICKNAMES = {
     "@hourly": "0 * * * *",
     "@daily": "0 0 * * *",
@@ -31,60 +31,67 @@ NICKNAMES = {
 _ITEM = re.compile(r"(?:\*|([0-9]{1,2}|[a-z]{3})(?:-([0-9]{1,2}|[a-z]{3}))?)(?:/([0-9]{1,4}))?")
 
 
-class Field(NamedTuple):
+class CronField(NamedTuple):
     noun: str
     low: int
     high: int
     names: str = ""
 
     def values(self, text: str) -> set[int]:
-        """Of a list of `*`, `5` and `1-5`, each perhaps with a step. `5/15` goes on to the end, as in Kubernetes."""
+        """Parse a list of `*`, `5` and `1-5` items with optional steps. `5/15` runs to the maximum, as in
+        Kubernetes."""
         found: set[int] = set()
         for item in text.split(","):
             if (match := _ITEM.fullmatch(item)) is None:
-                raise self._mistake(item)
+                raise self._error(item)
             first, last, step = match.groups()
             low = self._number(first) if first else self.low
             high = self._number(last) if last else low if first and not step else self.high
             if not self.low <= low <= high <= self.high or int(step or 1) < 1:
-                raise self._mistake(item)
+                raise self._error(item)
             found.update(range(low, high + 1, int(step or 1)))
         return found
 
     def _number(self, word: str) -> int:
-        """Below the lowest if it is none."""
+        """Return the value of a number or name, or a value below `low` if the name is unknown."""
         names = self.names.split()
         return int(word) if word.isdecimal() else self.low + (names.index(word) if word in names else -1)
 
-    def _mistake(self, item: str) -> DsimError:
+    def _error(self, item: str) -> DsimError:
         rule = f"must be *, a number from {self.low} to {self.high}, a rising range such as 1-5, or a step such as */5"
         return DsimError(f"cron.schedule: the {self.noun} is {item!r}; {rule}")
 
 
 FIELDS = (
-    Field("minute", 0, 59),
-    Field("hour", 0, 23),
-    Field("day of the month", 1, 31),
-    Field("month", 1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"),
-    Field("day of the week", 0, 7, "sun mon tue wed thu fri sat"),
+    CronField("minute", 0, 59),
+    CronField("hour", 0, 23),
+    CronField("day of the month", 1, 31),
+    CronField("month", 1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"),
+    CronField("day of the week", 0, 7, "sun mon tue wed thu fri sat"),
 )
 
 
 @lru_cache(maxsize=16)
-def rounds_of(schedule: str, clock_s: float) -> tuple[np.ndarray, float]:
-    """Its times in (0, cycle] and the cycle, in s, where time 0 is `clock_s` after the first day has begun."""
+def firing_times(schedule: str, clock_s: float) -> tuple[np.ndarray, float]:
+    """Return a schedule's firing times in (0, cycle] and the cycle length, in seconds.
+
+    Time 0 is `clock_s` seconds after the start of FIRST_DAY.
+    """
     texts = NICKNAMES.get(schedule.strip().lower(), schedule).lower().replace("?", "*").split()
     if len(texts) != len(FIELDS):
         rule = 'must have five fields: minute, hour, day, month and day of the week; write e.g. "*/5 * * * *"'
         raise DsimError(f"cron.schedule: the expression {schedule!r} {rule}")
-    minutes, hours, of_month, months, of_week = (of.values(text) for of, text in zip(FIELDS, texts, strict=True))
+    minutes, hours, of_month, months, of_week = (
+        cron_field.values(text) for cron_field, text in zip(FIELDS, texts, strict=True)
+    )
     both = all if texts[2].startswith("*") or texts[4].startswith("*") else any
     length = 7 if len(of_month) == 31 and len(months) == 12 else DAYS
     dates = [FIRST_DAY + timedelta(days) for days in range(length)]
     days = [
         number
         for number, day in enumerate(dates)
-        if day.month in months and both([day.day in of_month, day.isoweekday() % 7 in {of % 7 for of in of_week}])
+        if day.month in months
+        and both([day.day in of_month, day.isoweekday() % 7 in {weekday % 7 for weekday in of_week}])
     ]
     if not days:
         raise DsimError(f"cron.schedule: no day of 2024 fits {schedule!r}; write another day or month")
@@ -95,10 +102,11 @@ def rounds_of(schedule: str, clock_s: float) -> tuple[np.ndarray, float]:
 
 @dataclass(frozen=True)
 class Cron(Arrivals):
-    """Jobs that start when the clock fits a cron expression.
+    """Jobs that start when the clock matches a cron expression.
 
-    As crontab(5) of cronie 1.7: where both the day of the month and that of the week are given, either is enough. The
-    clock begins on Monday, 1 January 2024, knows no summer time, and repeats that year. No job waits for its last run.
+    As in crontab(5) of cronie 1.7: if both the day of the month and the day of the week are given, either one matches.
+    The clock starts on Monday, 1 January 2024, has no daylight saving time, and repeats that year. Runs of a job may
+    overlap.
     """
 
     name = "cron"
@@ -108,14 +116,14 @@ class Cron(Arrivals):
 
     schedule: str = needed("text", "minute, hour, day, month and day of the week", example='"*/5 * * * *"')
     requests: int = setting(
-        "integer", "how many arrive in each round", 1, at_least=1, also=("count", "jobs", "clients")
+        "integer", "the number of requests in each round", 1, at_least=1, also=("count", "jobs", "clients")
     )
     within_s: float = setting(
-        "duration", "each comes at a random time up to so much later", 0.0, at_least=0.0, also=("jitter", "spread")
+        "duration", "the maximum random delay of each request", 0.0, at_least=0.0, also=("jitter", "spread")
     )
     clock_s: float = setting("duration", "the time since Monday 0:00 when the run begins", 0.0, at_least=0.0)
     load: float = 1.0
-    """Times as many requests. A fraction of one is left for the next round."""
+    """Factor applied to the number of requests. Fractional requests carry over to the next round."""
 
     def validate(self) -> None:
         if self.within_s > self.period_s:
@@ -124,30 +132,30 @@ class Cron(Arrivals):
 
     @property
     def period_s(self) -> float:
-        """The shortest time from one round to the next."""
-        times_s, cycle_s = rounds_of(self.schedule, 0.0)
+        """Shortest time between two rounds, in seconds."""
+        times_s, cycle_s = firing_times(self.schedule, 0.0)
         return float(np.diff(times_s, append=times_s[0] + cycle_s).min())
 
     @property
     def each(self) -> float:
-        """Requests in a round, on average."""
+        """Mean number of requests per round."""
         return self.requests * self.load
 
     def scaled(self, load: float) -> Cron:
-        """More requests in each round, at the same times."""
+        """Return the process with `load` times as many requests per round, at the same times."""
         return replace(self, load=self.load * load)
 
     def mean_rate(self, until_s: float) -> float:
-        times_s, cycle_s = rounds_of(self.schedule, self.clock_s)
+        times_s, cycle_s = firing_times(self.schedule, self.clock_s)
         cycles, into_s = divmod(until_s, cycle_s)
-        place = int(np.searchsorted(times_s, into_s, side="right")) - 1
-        before = int(cycles) * len(times_s) + place
+        index = int(np.searchsorted(times_s, into_s, side="right")) - 1
+        before = int(cycles) * len(times_s) + index
         if before < 0:
             return 0.0
-        since_s = (into_s - float(times_s[place])) % cycle_s
+        since_s = (into_s - float(times_s[index])) % cycle_s
         sent, with_last = (math.floor(rounds * self.each + 1e-9) for rounds in (before, before + 1))
         return (sent + (min(since_s / self.within_s, 1.0) if self.within_s else 1.0) * (with_last - sent)) / until_s
 
-    def lower(self) -> Process:
-        times_s, cycle_s = rounds_of(self.schedule, self.clock_s)
-        return Process(EVERY, a=self.each, b=cycle_s, d=self.within_s, data=times_s, length=len(times_s))
+    def lower(self) -> CompiledArrivals:
+        times_s, cycle_s = firing_times(self.schedule, self.clock_s)
+        return CompiledArrivals(EVERY, a=self.each, b=cycle_s, d=self.within_s, data=times_s, length=len(times_s))

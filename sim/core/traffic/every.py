@@ -1,4 +1,4 @@
-"""`every`: arrivals that know the clock."""
+"""`every`: batches of arrivals at a fixed interval."""
 
 from __future__ import annotations
 
@@ -7,16 +7,16 @@ from dataclasses import dataclass, replace
 
 from sim.core.errors import DsimError
 from sim.core.parameters import needed, setting
-from sim.core.traffic.base import EVERY, Arrivals, Process
+from sim.core.traffic.base import EVERY, Arrivals, CompiledArrivals
 from sim.core.units import format_duration
 
 
 @dataclass(frozen=True)
 class Every(Arrivals):
-    """Jobs that all start by the clock, such as cron jobs at the full minute.
+    """Jobs that start together at a fixed interval, such as cron jobs at the full minute.
 
-    As timers of systemd 255 (systemd.timer(5)): each job starts at the times of `OnCalendar`, after a delay that is
-    uniform up to `RandomizedDelaySec` and drawn anew each time. No job waits for its last run.
+    As with the timers of systemd 255 (systemd.timer(5)): each job starts at the `OnCalendar` times, after a new uniform
+    random delay of up to `RandomizedDelaySec`. Runs of a job may overlap.
     """
 
     name = "every"
@@ -26,17 +26,19 @@ class Every(Arrivals):
     example = "{every: {period: 1min, requests: 20, within: 1s}}"
 
     period_s: float = needed(
-        "duration", "from one round to the next", at_least=1e-6, example="1min", also=("interval",)
+        "duration", "the time between two rounds", at_least=1e-6, example="1min", also=("interval",)
     )
     requests: int = setting(
-        "integer", "how many arrive in each round", 1, at_least=1, also=("count", "jobs", "clients")
+        "integer", "the number of requests in each round", 1, at_least=1, also=("count", "jobs", "clients")
     )
     within_s: float = setting(
-        "duration", "each comes at a random time up to so much later", 0.0, at_least=0.0, also=("jitter", "spread")
+        "duration", "the maximum random delay of each request", 0.0, at_least=0.0, also=("jitter", "spread")
     )
-    at_s: float = setting("duration", "the first round; 0: after one period", 0.0, at_least=0.0, also=("offset",))
+    at_s: float = setting(
+        "duration", "the time of the first round; 0: after one period", 0.0, at_least=0.0, also=("offset",)
+    )
     load: float = 1.0
-    """Times as many requests. A fraction of one is left for the next round."""
+    """Factor applied to the number of requests. Fractional requests carry over to the next round."""
 
     def validate(self) -> None:
         if self.within_s > self.period_s:
@@ -49,11 +51,11 @@ class Every(Arrivals):
 
     @property
     def each(self) -> float:
-        """Requests in a round, on average."""
+        """Mean number of requests per round."""
         return self.requests * self.load
 
     def scaled(self, load: float) -> Every:
-        """More requests in each round, at the same times."""
+        """Return the process with `load` times as many requests per round, at the same times."""
         return replace(self, load=self.load * load)
 
     def mean_rate(self, until_s: float) -> float:
@@ -64,5 +66,5 @@ class Every(Arrivals):
         share = min(into_s / self.within_s, 1.0) if self.within_s else 1.0
         return (sent + share * (with_last - sent)) / until_s
 
-    def lower(self) -> Process:
-        return Process(EVERY, a=self.each, b=self.period_s, c=self.first_s, d=self.within_s)
+    def lower(self) -> CompiledArrivals:
+        return CompiledArrivals(EVERY, a=self.each, b=self.period_s, c=self.first_s, d=self.within_s)

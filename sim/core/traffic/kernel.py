@@ -1,4 +1,4 @@
-"""The next arrival of a process, compiled.
+"""Compiled functions that compute the next arrival time of each kind of process.
 
 The draw behind arrival i is word i of the source's key (a standard exponential), whatever the process: a source whose
 rate alone is changed keeps its draws. Sojourns and gaps have keys of their own, derived from the source's.
@@ -17,33 +17,36 @@ from sim.core.distributions.sampling import sample
 from sim.core.traffic.base import ARRIVAL, CONSTANT, DIURNAL, EVERY, MMPP, POISSON, RENEWAL, SEGMENTS, TRACE
 
 GAP_SALT, SOJOURN_SALT, STATE_SALT = (name_hash(name) for name in ("gap", "sojourn", "state"))
-"""Salts by which a source's key is derived into those of gaps, of sojourns and of the first state; requests are salted
-by their numbers."""
+"""Salts that derive the keys of gaps, sojourns and the initial state from a source's key. Requests are salted by
+index."""
 NEWTON_STEPS_MAX = 100
-_TURN = 2.0 * math.pi
+_TWO_PI = 2.0 * math.pi
 
 
 @kernel(f8, ARRIVAL)
-def _exponential(arrival):
-    """The standard exponential of the next arrival."""
+def _standard_exponential(arrival):
+    """Return the standard exponential variate for the next arrival."""
     return -math.log(uniform(arrival.key, arrival.index))
 
 
 @kernel(f8, ARRIVAL, DISTRIBUTION, f8s)
-def _renewal(arrival, gap, data):
+def _next_renewal(arrival, gap, data):
     key = derive(derive(arrival.key, GAP_SALT), np.uint64(arrival.index))
     return arrival.time_s + sample(gap, data, key, arrival.index)
 
 
 @kernel(f8, ARRIVAL, f8s)
-def _trace(arrival, data):
+def _next_recorded(arrival, data):
     return data[arrival.start + arrival.index] if arrival.index < arrival.length else math.inf
 
 
 @kernel(f8, ARRIVAL, f8s)
-def _segments(arrival, data):
-    """Data: (start in s, rate per s, slope per s²) a segment; position is the segment of the last arrival."""
-    need = _exponential(arrival)
+def _next_piecewise(arrival, data):
+    """Return the next arrival time for a piecewise linear rate.
+
+    Data holds (start in s, rate per s, slope per s²) per segment. `position` is the segment of the last arrival.
+    """
+    need = _standard_exponential(arrival)
     time_s = arrival.time_s
     at = max(arrival.position, 0)
     while True:
@@ -66,22 +69,22 @@ def _segments(arrival, data):
 
 
 @kernel(f8, ARRIVAL, f8s)
-def _sojourn(arrival, data):
-    """Length of the sojourn number `episode`, in the state `position`."""
+def _sample_sojourn(arrival, data):
+    """Return the length of sojourn number `episode` in state `position`, in seconds."""
     key = derive(arrival.key, SOJOURN_SALT)
     return -data[arrival.start + 3 * arrival.position + 1] * math.log(uniform(key, arrival.episode))
 
 
 @kernel(f8, ARRIVAL, f8s)
-def _mmpp(arrival, data):
-    """Data: (rate, mean sojourn, cumulative share of time) a state."""
+def _next_mmpp(arrival, data):
+    """Return the next MMPP arrival time. Data holds (rate, mean sojourn, cumulative share of time) per state."""
     if arrival.position < 0:
         choice = uniform(derive(arrival.key, STATE_SALT), 0)
         arrival.position = 0
         while arrival.position < arrival.length - 1 and choice >= data[arrival.start + 3 * arrival.position + 2]:
             arrival.position += 1
-        arrival.until_s = _sojourn(arrival, data)
-    need = _exponential(arrival)
+        arrival.until_s = _sample_sojourn(arrival, data)
+    need = _standard_exponential(arrival)
     time_s = arrival.time_s
     while True:
         rate = data[arrival.start + 3 * arrival.position]
@@ -92,22 +95,22 @@ def _mmpp(arrival, data):
         time_s = arrival.until_s
         arrival.episode += 1
         arrival.position = (arrival.position + 1) % arrival.length
-        arrival.until_s = time_s + _sojourn(arrival, data)
+        arrival.until_s = time_s + _sample_sojourn(arrival, data)
 
 
 @kernel(f8, ARRIVAL)
-def _diurnal(arrival):
+def _next_diurnal(arrival):
     """Solve a·(x + b·c/2π·(cos θ - cos(θ + 2πx/c))) = need for the gap x, by Newton's steps within a bracket."""
     mean, swing, period_s = arrival.a, arrival.b, arrival.c
     turns = arrival.time_s / period_s + arrival.d
-    begin = _TURN * (turns - math.floor(turns))
+    begin = _TWO_PI * (turns - math.floor(turns))
     pace = 1.0 + swing * math.sin(begin)
-    need = _exponential(arrival) / mean
-    reach = swing * period_s / _TURN
+    need = _standard_exponential(arrival) / mean
+    reach = swing * period_s / _TWO_PI
     low, high = max(need - 2.0 * reach, need / (1.0 + swing)), need + 2.0 * reach
     gap = min(max(need / max(pace, 0.1), low), high)
     for _ in range(NEWTON_STEPS_MAX):
-        half = 0.5 * _TURN * gap / period_s
+        half = 0.5 * _TWO_PI * gap / period_s
         excess = gap + 2.0 * reach * math.sin(begin + half) * math.sin(half) - need
         slope = 1.0 + swing * math.sin(begin + 2.0 * half)
         if abs(excess) <= 1e-14 * gap * slope:
@@ -122,9 +125,12 @@ def _diurnal(arrival):
 
 
 @kernel(f8, ARRIVAL, f8s)
-def _every(arrival, data):
-    """Rounds 0 to k have ⌊(k + 1)·a⌋ arrivals. The next one is the earliest of those that its round has left, which are
-    uniform in the rest of the round's time. Data, if any: the times of the rounds of one period."""
+def _next_periodic(arrival, data):
+    """Return the next arrival time of a periodic process, in which rounds 0 to k have ⌊(k + 1)·a⌋ arrivals.
+
+    It is the earliest of the round's remaining arrivals, which are uniform over the rest of the round. Data, if
+    present, holds the round times of one period.
+    """
     each, period_s, first_s, within_s = arrival.a, arrival.b, arrival.c, arrival.d
     turn = math.ceil((arrival.index + 1) / each - 1e-9) - 1
     left = max(math.floor((turn + 1) * each + 1e-9) - arrival.index, 1)
@@ -132,7 +138,7 @@ def _every(arrival, data):
     if arrival.length > 0:
         begin_s = turn // arrival.length * period_s + data[arrival.start + turn % arrival.length]
     from_s = max(begin_s, arrival.time_s)
-    return from_s - max(begin_s + within_s - from_s, 0.0) * math.expm1(-_exponential(arrival) / left)
+    return from_s - max(begin_s + within_s - from_s, 0.0) * math.expm1(-_standard_exponential(arrival) / left)
 
 
 @kernel(f8, ARRIVAL, DISTRIBUTION, f8s)
@@ -148,21 +154,21 @@ def next_arrival(arrival, gap, data):
         return math.inf
     code = arrival.code
     if code == POISSON:
-        time_s = arrival.time_s + arrival.a * _exponential(arrival)
+        time_s = arrival.time_s + arrival.a * _standard_exponential(arrival)
     elif code == CONSTANT:
         time_s = (arrival.index + 1) / arrival.a
     elif code == RENEWAL:
-        time_s = _renewal(arrival, gap, data)
+        time_s = _next_renewal(arrival, gap, data)
     elif code == SEGMENTS:
-        time_s = _segments(arrival, data)
+        time_s = _next_piecewise(arrival, data)
     elif code == MMPP:
-        time_s = _mmpp(arrival, data)
+        time_s = _next_mmpp(arrival, data)
     elif code == DIURNAL:
-        time_s = _diurnal(arrival)
+        time_s = _next_diurnal(arrival)
     elif code == EVERY:
-        time_s = _every(arrival, data)
+        time_s = _next_periodic(arrival, data)
     elif code == TRACE:
-        time_s = _trace(arrival, data)
+        time_s = _next_recorded(arrival, data)
     else:
         time_s = math.inf  # CLOSED: the engine moves the users
     arrival.time_s = time_s

@@ -1,4 +1,4 @@
-"""What requests are about: the laws that a source draws their keys from, and the bits of their labels."""
+"""Distributions from which a source draws its request keys, and the bits of request labels."""
 
 from __future__ import annotations
 
@@ -9,21 +9,21 @@ from dataclasses import dataclass
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.core.parameters import NamedLaw, needed, setting
+from sim.core.parameters import Parameterized, needed, setting
 
 SINGLE, STEP = 1000, 0.002
-"""Ranks of `zipf` that have a range of their own, and by how much the ends of later ranges differ."""
+"""Number of `zipf` ranks that each get their own range, and the relative width of the later ranges."""
 MOST_LABELS = 62
-"""In a scenario: each takes a bit of an int64."""
+"""Maximum number of labels in a scenario; each takes one bit of an int64."""
 
 
 KEYS: dict[str, type[Keys]] = {}
-"""By the name that a scenario gives."""
+"""Key distribution classes by their name in scenarios."""
 
 
 @dataclass(frozen=True)
-class Keys(NamedLaw, ABC):
-    """Keys are numbers from 0 on; equal numbers in two sources mean the same thing."""
+class Keys(Parameterized, ABC):
+    """Base class of key distributions. Keys are integers from 0, shared between sources."""
 
     registry = KEYS
 
@@ -31,10 +31,10 @@ class Keys(NamedLaw, ABC):
 
     @abstractmethod
     def ranges(self) -> np.ndarray:
-        """Rows of (probability, first key, how many keys); within one, all keys are equally likely."""
+        """Return rows of (probability, first key, number of keys). Keys within one range are equally likely."""
 
     def moves(self) -> tuple[int, int, int]:
-        """Requests after which all keys move on (0: never), by how many, and of how many, round and round."""
+        """Return how keys shift over time: (requests between shifts or 0 for never, size of a shift, modulus)."""
         return 0, 0, 0
 
 
@@ -55,9 +55,9 @@ class HotKeys(Keys):
 
     name = "hot"
 
-    few: int = needed("integer", "how many of them are hot: the first ones", at_least=1, example="100")
-    share: float = needed("ratio", "share of the requests that are about these", at_least=0, at_most=1, example="90%")
-    moves_after: int = setting("integer", "requests after which the next few are hot; 0: never", 0, at_least=0)
+    few: int = needed("integer", "the number of hot keys, counted from key 0", at_least=1, example="100")
+    share: float = needed("ratio", "the share of requests that use a hot key", at_least=0, at_most=1, example="90%")
+    moves_after: int = setting("integer", "requests after which the next keys become hot; 0: never", 0, at_least=0)
 
     def validate(self) -> None:
         if self.few >= self.keys:
@@ -82,7 +82,7 @@ class ZipfKeys(Keys):
     name = "zipf"
     single = "keys"
 
-    exponent: float = setting("number", "how unequal they are; 0: not at all", 1.0, at_least=0, at_most=10)
+    exponent: float = setting("number", "the skew; 0 is uniform", 1.0, at_least=0, at_most=10)
 
     def ranges(self) -> np.ndarray:
         single = min(self.keys, SINGLE)
@@ -100,5 +100,5 @@ class ZipfKeys(Keys):
 
 
 def bits_of_labels(labels: Iterable[str]) -> dict[str, int]:
-    """Each different label's bit."""
-    return {label: 1 << place for place, label in enumerate(sorted(set(labels)))}
+    """Assign one bit to each distinct label."""
+    return {label: 1 << index for index, label in enumerate(sorted(set(labels)))}

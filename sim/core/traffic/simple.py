@@ -1,4 +1,4 @@
-"""Arrival processes that look the same at every time."""
+"""Stationary arrival processes: Poisson, constant, renewal, MMPP and closed-loop."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ import numpy as np
 from sim.core.distributions import Distribution, Parameter, Scaled
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, needed
-from sim.core.traffic.base import CLOSED, CONSTANT, MMPP, POISSON, RENEWAL, Arrivals, Process
+from sim.core.traffic.base import CLOSED, CONSTANT, MMPP, POISSON, RENEWAL, Arrivals, CompiledArrivals
 
 
 @dataclass(frozen=True)
 class Steady(Arrivals):
-    """Base of the processes with one rate."""
+    """Base class of arrival processes with a single constant rate."""
 
     rate_per_s: float = needed("rate", "arrivals per second", above=0.0)
 
@@ -32,8 +32,8 @@ class Poisson(Steady):
     code = POISSON
     single = "rate"
 
-    def lower(self) -> Process:
-        return Process(POISSON, a=1.0 / self.rate_per_s)
+    def lower(self) -> CompiledArrivals:
+        return CompiledArrivals(POISSON, a=1.0 / self.rate_per_s)
 
 
 @dataclass(frozen=True)
@@ -45,8 +45,8 @@ class ConstantRate(Steady):
     code = CONSTANT
     single = "rate"
 
-    def lower(self) -> Process:
-        return Process(CONSTANT, a=self.rate_per_s)
+    def lower(self) -> CompiledArrivals:
+        return CompiledArrivals(CONSTANT, a=self.rate_per_s)
 
 
 @dataclass(frozen=True)
@@ -67,11 +67,11 @@ class Renewal(Arrivals):
         return Renewal(Scaled(self.gap, 1.0 / load))
 
     def mean_rate(self, until_s: float) -> float:
-        """The long-run rate, 1 / mean gap; the rate from time 0 differs from it until the process has settled."""
+        """Return the long-run rate, 1 / mean gap. The rate from time 0 differs until the process is stationary."""
         return 1.0 / self.gap.mean()
 
-    def lower(self) -> Process:
-        return Process(RENEWAL, gap=self.gap)
+    def lower(self) -> CompiledArrivals:
+        return CompiledArrivals(RENEWAL, gap=self.gap)
 
 
 @dataclass(frozen=True)
@@ -79,7 +79,7 @@ class Mmpp(Arrivals):
     """Markov-modulated Poisson process: bursts (Fischer & Meier-Hellstern, Performance Evaluation 18, 1993).
 
     The states are visited in a cycle; each lasts an exponential time and has its own Poisson rate, which may be 0.
-    Time 0 is a moment like any other: the first state is drawn in proportion to the mean sojourns.
+    The process is stationary from time 0: the first state is drawn in proportion to the mean sojourns.
     """
 
     name = "mmpp"
@@ -117,11 +117,11 @@ class Mmpp(Arrivals):
         weighted = math.fsum(r * s for r, s in zip(self.rates_per_s, self.sojourns_s, strict=True))
         return weighted / math.fsum(self.sojourns_s)
 
-    def lower(self) -> Process:
-        """Data: (rate, mean sojourn, cumulative share of time) a state."""
+    def lower(self) -> CompiledArrivals:
+        """Return the compiled form, with (rate, mean sojourn, cumulative share of time) for each state."""
         share = np.cumsum(self.sojourns_s) / math.fsum(self.sojourns_s)
         data = np.column_stack([self.rates_per_s, self.sojourns_s, share])
-        return Process(MMPP, data=data.ravel(), length=len(data))
+        return CompiledArrivals(MMPP, data=data.ravel(), length=len(data))
 
 
 @dataclass(frozen=True)
@@ -141,13 +141,13 @@ class Closed(Arrivals):
     )
 
     def scaled(self, load: float) -> Closed:
-        """So many times as many users, and at least one."""
+        """Return the process with `load` times as many users, and at least one."""
         return replace(self, users=max(1, round(load * self.users)))
 
     def mean_rate(self, until_s: float) -> float:
-        """An upper bound, reached when responses take no time; inf without think time."""
+        """Return the maximum rate, reached with instant responses; inf without think time."""
         think_s = self.think.mean()
         return self.users / think_s if think_s > 0.0 else math.inf
 
-    def lower(self) -> Process:
-        return Process(CLOSED, length=self.users, gap=self.think)
+    def lower(self) -> CompiledArrivals:
+        return CompiledArrivals(CLOSED, length=self.users, gap=self.think)

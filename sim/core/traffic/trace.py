@@ -1,4 +1,4 @@
-"""Arrivals as they were recorded."""
+"""`trace`: arrivals replayed from a recorded file."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Any, ClassVar
 import numpy as np
 
 from sim.core.distributions import Parameter
-from sim.core.distributions.files import load_table, pick_column, place_of, quantities, refusal
+from sim.core.distributions.files import cell_error, line_hint, load_table, pick_column, read_quantities
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, Signature
-from sim.core.traffic.base import TRACE, Arrivals, Process
-from sim.core.traffic.clocks import times_of
+from sim.core.traffic.base import TRACE, Arrivals, CompiledArrivals
+from sim.core.traffic.clocks import read_timestamps
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -43,32 +43,32 @@ class Trace(Arrivals):
     single = "file"
 
     times_s: np.ndarray = field(repr=False, compare=False)
-    """float64, ascending."""
+    """Arrival times in seconds; float64, ascending."""
     endpoint_names: tuple[str, ...] = ()
     endpoints: np.ndarray | None = field(default=None, repr=False, compare=False)
-    """int32: each request's place in `endpoint_names`."""
+    """Index of each request's endpoint in `endpoint_names`; int32."""
     keys: np.ndarray | None = field(default=None, repr=False, compare=False)
-    """uint64."""
+    """Key of each request; uint64."""
     sizes_bytes: np.ndarray | None = field(default=None, repr=False, compare=False)
-    """float64."""
+    """Size of each request in bytes; float64."""
     origin: str = field(default="times", compare=False)
     speed: float = field(default=1.0, compare=False)
-    """How many times as fast as recorded the trace is played."""
+    """Playback speed relative to the recording."""
     digest: str = field(init=False, repr=False)
 
     @classmethod
     def from_parameters(cls, **values: Any) -> Trace:
         path = values["file"]
         frame = load_table(path)
-        names, endpoints = _endpoints(frame, path, values["endpoint"])
+        names, endpoints = _read_endpoints(frame, path, values["endpoint"])
         return cls(
-            times_s=times_of(
+            times_s=read_timestamps(
                 frame, path, pick_column(frame, path, values["column"]), values["unit"], values["from_zero"]
             ),
             endpoint_names=names,
             endpoints=endpoints,
-            keys=_keys(frame, path, values["key"]),
-            sizes_bytes=_sizes(frame, path, values["size"]),
+            keys=_read_keys(frame, path, values["key"]),
+            sizes_bytes=_read_sizes(frame, path, values["size"]),
             origin=str(path),
         )
 
@@ -90,7 +90,7 @@ class Trace(Arrivals):
         object.__setattr__(self, "digest", digest.hexdigest())
 
     def scaled(self, load: float) -> Trace:
-        """The same requests, sent in a shorter or a longer time."""
+        """Return the same trace, played `load` times as fast."""
         return replace(self, times_s=self.times_s / load, speed=self.speed * load)
 
     def mean_rate(self, until_s: float) -> float:
@@ -100,15 +100,15 @@ class Trace(Arrivals):
         """Return the mean rate, without the idle time that playing the trace faster leaves at the end of a run."""
         return self.mean_rate(min(until_s, max(float(self.times_s[-1]), until_s / self.speed)))
 
-    def lower(self) -> Process:
-        return Process(TRACE, data=self.times_s, length=self.times_s.size)
+    def lower(self) -> CompiledArrivals:
+        return CompiledArrivals(TRACE, data=self.times_s, length=self.times_s.size)
 
 
-def _sizes(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | None:
-    return None if column is None else quantities(frame, path, pick_column(frame, path, column), kind="size")
+def _read_sizes(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | None:
+    return None if column is None else read_quantities(frame, path, pick_column(frame, path, column), kind="size")
 
 
-def _endpoints(frame: pd.DataFrame, path: Path, column: str | None) -> tuple[tuple[str, ...], np.ndarray | None]:
+def _read_endpoints(frame: pd.DataFrame, path: Path, column: str | None) -> tuple[tuple[str, ...], np.ndarray | None]:
     import pandas as pd
 
     if column is None:
@@ -118,12 +118,12 @@ def _endpoints(frame: pd.DataFrame, path: Path, column: str | None) -> tuple[tup
     if (codes < 0).any():
         at = int(np.argmin(codes))
         where = f"{path}: column {column!r}, row {at + 1}"
-        raise DsimError(f"{where}: got nothing; must be an endpoint's name{place_of(frame, path, at)}")
+        raise DsimError(f"{where}: got nothing; must be an endpoint's name{line_hint(frame, path, at)}")
     return tuple(map(str, names)), codes.astype(np.int32)
 
 
-def _keys(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | None:
-    """Whole numbers as they are, text by its hash. Requests without a key share one of their own."""
+def _read_keys(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | None:
+    """Read the key column: integers unchanged, and text hashed. All requests without a key share one extra key."""
     import pandas as pd
 
     from sim.core.compiled.draws import name_hash
@@ -137,7 +137,7 @@ def _keys(frame: pd.DataFrame, path: Path, column: str | None) -> np.ndarray | N
     if given.dtype.kind == "f" and (given.dropna() % 1 == 0).all():  # some were missing, or written as 42.0
         if given.abs().max() >= 2**53:  # no longer exact
             at = int(np.argmax(given.isna()))
-            raise refusal(frame, path, column, at, "must be a whole number in each row, where keys are this large")
+            raise cell_error(frame, path, column, at, "must be a whole number in each row, where keys are this large")
         keys = given.fillna(0).to_numpy().astype(np.int64).astype(np.uint64)
         keys[given.isna().to_numpy()] = name_hash("nan")
         return keys

@@ -1,4 +1,4 @@
-"""Poisson arrivals whose rate follows the clock, by exact inversion of the cumulative rate.
+"""Poisson arrivals with a time-varying rate, by exact inversion of the cumulative rate.
 
 With Λ(t) the integral of the rate, arrival i is where Λ has grown by the i-th standard exponential (Çinlar,
 Introduction to Stochastic Processes, 1975, section 4.7; Lewis & Shedler, Naval Research Logistics Quarterly 26(3),
@@ -19,7 +19,7 @@ import numpy as np
 from sim.core.distributions import Parameter
 from sim.core.errors import DsimError
 from sim.core.parameters import Parameters, needed, setting
-from sim.core.traffic.base import DIURNAL, SEGMENTS, Arrivals, Process
+from sim.core.traffic.base import DIURNAL, SEGMENTS, Arrivals, CompiledArrivals
 
 Segment = tuple[float, float, float]
 """Start in s, rate there per s, slope per s²: linear up to the next segment's start."""
@@ -27,28 +27,28 @@ Segment = tuple[float, float, float]
 
 @dataclass(frozen=True)
 class Piecewise(Arrivals):
-    """Base of rates made of straight segments. The last one is level."""
+    """Base class of piecewise linear rates. The last segment is constant."""
 
     code = SEGMENTS
 
     @abstractmethod
     def segments(self) -> list[Segment]:
-        """In order of their starts; the first starts at 0."""
+        """Return the segments in order of their start times, beginning at 0."""
 
     def mean_rate(self, until_s: float) -> float:
         return sum(span * (rate + 0.5 * slope * span) for span, rate, slope in self.spans(until_s)) / until_s
 
     def spans(self, until_s: float) -> Iterator[Segment]:
-        """The segments before a time, each with its length instead of its start."""
+        """Yield the segments before `until_s`, each with its length in place of its start."""
         segments = self.segments()
         ends = [start for start, _, _ in segments[1:]] + [math.inf]
         for (start, rate, slope), end in zip(segments, ends, strict=True):
             if start < until_s:
                 yield min(end, until_s) - start, rate, slope
 
-    def lower(self) -> Process:
+    def lower(self) -> CompiledArrivals:
         segments = self.segments()
-        return Process(SEGMENTS, data=np.array(segments).ravel(), length=len(segments))
+        return CompiledArrivals(SEGMENTS, data=np.array(segments).ravel(), length=len(segments))
 
 
 @dataclass(frozen=True)
@@ -61,7 +61,7 @@ class Steps(Piecewise):
             "list[record]",
             "the rates, in order of time",
             item={
-                "at": Parameter("duration", "from when", at_least=0.0),
+                "at": Parameter("duration", "the start time", at_least=0.0),
                 "rate": Parameter("rate", "arrivals per second from then on", at_least=0.0),
             },
         )
@@ -95,7 +95,7 @@ class Ramp(Piecewise):
 
     from_per_s: float = needed("rate", "the rate before", at_least=0.0, example="100/s")
     to_per_s: float = needed("rate", "the rate after", at_least=0.0)
-    over_s: float = needed("duration", "how long it takes", above=0.0)
+    over_s: float = needed("duration", "the duration of the ramp", above=0.0)
     at_s: float = setting("duration", "when it begins", 0.0, at_least=0.0)
 
     def segments(self) -> list[Segment]:
@@ -111,7 +111,7 @@ class Spike(Piecewise):
     name = "spike"
 
     base_per_s: float = needed("rate", "the rate before and after", at_least=0.0, example="100/s")
-    peak_per_s: float = needed("rate", "the rate meanwhile", at_least=0.0)
+    peak_per_s: float = needed("rate", "the rate during the spike", at_least=0.0)
     at_s: float = needed("duration", "when it begins", at_least=0.0)
     for_s: float = needed("duration", "how long it lasts", above=0.0)
 
@@ -140,5 +140,5 @@ class Diurnal(Arrivals):
         swing = self.amplitude * self.period_s / (2.0 * math.pi) * (math.cos(begin) - math.cos(end))
         return self.mean_per_s * (1.0 + swing / until_s)
 
-    def lower(self) -> Process:
-        return Process(DIURNAL, a=self.mean_per_s, b=self.amplitude, c=self.period_s, d=self.phase)
+    def lower(self) -> CompiledArrivals:
+        return CompiledArrivals(DIURNAL, a=self.mean_per_s, b=self.amplitude, c=self.period_s, d=self.phase)

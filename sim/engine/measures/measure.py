@@ -9,7 +9,7 @@ from typing import Any, Literal, TypeVar
 
 import numpy as np
 
-from sim.core.numbers import Kind, Unit, measured, unit_of
+from sim.core.numbers import DisplayUnit, Kind, measured, unit_of
 from sim.core.parameters import Parameter
 from sim.core.statistics import Averages, Estimate, Samples, decide
 from sim.core.statistics.means import CONFIDENCE
@@ -152,7 +152,7 @@ class Measure:
             value, digits = round(1.0 - float(f"{1.0 - value:.{digits - 1}g}"), 15), None
         return {"share": format_share, "rate": format_rate, "time": format_duration}[self.unit](value, digits)
 
-    def unit_of(self, values: Iterable[float]) -> Unit:
+    def unit_of(self, values: Iterable[float]) -> DisplayUnit:
         """The unit in which to write all these values."""
         return unit_of(self.unit, min((abs(value) for value in values if 0.0 < abs(value) < np.inf), default=0.0))
 

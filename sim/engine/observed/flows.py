@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core.names import Call
+from sim.core.names import CallName
 from sim.engine.observed.run import Run
 
 KINDS = ("request", "call")
@@ -33,7 +33,7 @@ def flows_of(run: Run) -> list[Flow]:
     found: dict[tuple[str, str, bool], Flow] = {}
     for kind in KINDS:
         for name, columns in run.windows.of(kind):
-            call = Call.read(name)
+            call = CallName.read(name)
             if not call.caller.probe:
                 ends = call.caller.client, call.to.service, kind == "request"
                 flow = found.setdefault(ends, Flow(*ends, *np.zeros((2, len(run.windows)), int)))

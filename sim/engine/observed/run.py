@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Literal
 import numpy as np
 
 from sim.core.compiled.histogram import BINS, quantile
-from sim.core.names import Call
+from sim.core.names import CallName
 from sim.engine.observed.journal import Line
 from sim.engine.observed.series import Series
 
@@ -37,7 +37,7 @@ ScopeKind = Literal[
     "workers",
 ]
 CALLS = ("request", "call")
-"""The kinds that are named after a `Call`: what callers see of a service."""
+"""The kinds that are named after a `CallName`: what callers see of a service."""
 
 
 @dataclass
@@ -109,9 +109,9 @@ class Scope:
     """Of `attempts`, those that failed because of their connection, by `sim.kernel.state.codes.CAUSES`."""
 
     @property
-    def call(self) -> Call:
+    def call(self) -> CallName:
         """Of the kinds in `CALLS`: who calls what."""
-        return Call.read(self.name)
+        return CallName.read(self.name)
 
     @property
     def wanted(self) -> int:

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from sim.core.names import Call
+from sim.core.names import CallName
 from sim.engine.observed.run import CALLS, Run
 
 COLUMNS = ("offered", "ok", "good", "failed", "cancelled", "unanswered")
@@ -88,7 +88,7 @@ def windows_by_thing(run: Run) -> dict[Thing, Windows]:
     found = {(kind, name): _windows(run, of) for kind in ("source", "request") for name, of in run.windows.of(kind)}
     calls: dict[str, dict[str, np.ndarray]] = {}
     for name, of in (call for kind in CALLS for call in run.windows.of(kind)):
-        service = calls.setdefault(Call.read(name).to.service, dict.fromkeys(COLUMNS, np.zeros(len(run.windows))))
+        service = calls.setdefault(CallName.read(name).to.service, dict.fromkeys(COLUMNS, np.zeros(len(run.windows))))
         for column in COLUMNS:
             service[column] = service[column] + of.get(column, 0.0)
     return found | {("service", name): _windows(run, calls[name]) for name in sorted(calls)}

@@ -9,7 +9,7 @@ from statistics import fmean
 
 import numpy as np
 
-from sim.core.names import Numbered
+from sim.core.names import NumberedName
 from sim.core.numbers import write
 from sim.engine.observed.run import Run
 from sim.engine.observed.utilization import Uses
@@ -180,7 +180,7 @@ def saturated_s(
 
 def together(names: Sequence[str]) -> str:
     """Return `app-1…4`, or each name, or the first and how many more."""
-    read = [Numbered.read(name) for name in names]
+    read = [NumberedName.read(name) for name in names]
     numbers = sorted(name.number for name in read if name.number is not None)
     is_one_group = len({name.group for name in read}) == 1 and len(numbers) == len(names)
     if len(names) > 2 and is_one_group and numbers[-1] - numbers[0] == len(numbers) - 1:

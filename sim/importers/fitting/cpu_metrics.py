@@ -9,7 +9,7 @@ from typing import TypeVar
 
 import numpy as np
 
-from sim.core.words import bare
+from sim.core.words import service_name_stem
 from sim.importers.known import MeasuredLoad, SystemFacts, SystemPart
 from sim.importers.monitoring.loads import RateSeries, combine_loads
 
@@ -32,8 +32,8 @@ class MeasuredCpu:
 
 def entry_for_part(values: Mapping[str, T], part: SystemPart) -> T | None:
     """Return the entry of a mapping by workload name that belongs to this part."""
-    names = {bare(name) for name in (part.name, *part.also)}
-    return next((value for name, value in values.items() if bare(name) in names), None)
+    names = {service_name_stem(name) for name in (part.name, *part.also)}
+    return next((value for name, value in values.items() if service_name_stem(name) in names), None)
 
 
 def measured_cpu(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from sim.core.words import bare
+from sim.core.words import service_name_stem
 from sim.importers.fitting.cpu_metrics import entry_for_part, measured_cpu
 from sim.importers.fitting.cpu_model import queueing_factor
 from sim.importers.fitting.graph import CallGraph
@@ -24,9 +24,14 @@ MIN_TIME_S = 0.002
 def add_measured_databases(known: SystemFacts) -> None:
     """Add databases of which only the CPU usage is known, as callees of the only service that counts requests."""
     callers = [part for part in known.parts.values() if part.role == "service" and part.routes]
-    named = {bare(name) for part in known.parts.values() for name in (part.name, *part.also)}
+    named = {service_name_stem(name) for part in known.parts.values() for name in (part.name, *part.also)}
     for name, busy in known.busy_cores.items():
-        if bare(name) not in named and len(callers) == 1 and OWN_STORE.fullmatch(name) and busy.value >= BUSY_CORES:
+        if (
+            service_name_stem(name) not in named
+            and len(callers) == 1
+            and OWN_STORE.fullmatch(name)
+            and busy.value >= BUSY_CORES
+        ):
             database = SystemPart(identifier(name), busy.why, "database", [name])
             known.parts[database.name] = database
             known.links.append(

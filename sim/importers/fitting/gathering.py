@@ -10,7 +10,7 @@ from functools import cache
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.core.words import bare, first_few, listed
+from sim.core.words import first_few, listed, service_name_stem
 from sim.importers.fitting import clocks, names
 from sim.importers.fitting.recording import Attempts, RecordedEndpoint, Recording, Role, Visits, group_rows
 from sim.importers.fitting.roles import classify_spans
@@ -41,7 +41,7 @@ class _RecordingBuilder:
     def __init__(self, spans: SpanTable, same: Mapping[str, str]) -> None:
         self.spans, self.labels, self.notes = spans, spans.labels, list(spans.notes)
         self.named = names.service_names(self.labels, np.bincount(spans.label, minlength=len(self.labels)), same)
-        self.bare = {bare(raw): name for raw, name in self.named.items()}
+        self.bare = {service_name_stem(raw): name for raw, name in self.named.items()}
         service = np.unique([self.named[label.service] for label in self.labels], return_inverse=True)[1][spans.label]
         self.roles = roles = classify_spans(spans, service)
         self.keys: dict[EndpointKey, int] = {}

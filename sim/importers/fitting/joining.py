@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from sim.core.numbers import write
-from sim.core.words import bare
+from sim.core.words import service_name_stem
 from sim.importers.fitting.names import identifier, unique_name
 from sim.importers.known import Fact, Keys, ServerRuntime, ServiceLink, SystemFacts, SystemPart
 from sim.importers.manifests.containers import OWN_STORE
@@ -73,9 +73,9 @@ def _store_names(sources: Sequence[SystemFacts], traced: Collection[str], stores
     kinds = {name: kind for name, kind in kinds.items() if parts[name].role == "database"}
     workloads = (name for source in sources for name in source.busy_cores if name not in parts)
     kinds |= {name: re.sub("^(db|database)$", "", name) for name in workloads if OWN_STORE.fullmatch(name)}
-    named, known = {bare(name) for name in traced}, {bare(name) for name in (*parts, *kinds)}
-    kinds = {name: kind for name, kind in kinds.items() if bare(name) not in named}
-    unmatched, found = {name: kind for name, kind in stores.items() if bare(name) not in known}, {}
+    named, known = {service_name_stem(name) for name in traced}, {service_name_stem(name) for name in (*parts, *kinds)}
+    kinds = {name: kind for name, kind in kinds.items() if service_name_stem(name) not in named}
+    unmatched, found = {name: kind for name, kind in stores.items() if service_name_stem(name) not in known}, {}
     for name, kind in list(unmatched.items()):
         alike = [
             other
@@ -119,13 +119,21 @@ def _match_names(
     (`cart` and `shop-cart`).
     """
     existing = {name: [name] for name in traced} | {name: [name, *part.also] for name, part in before.parts.items()}
-    by_name = {bare(other): name for name, others in existing.items() for other in others} | {
-        bare(candidate): candidate for candidate in existing
+    by_name = {service_name_stem(other): name for name, others in existing.items() for other in others} | {
+        service_name_stem(candidate): candidate for candidate in existing
     }
-    found = {name: by_name.get(bare(same[name]), identifier(same[name])) for name in source.parts if name in same}
+    found = {
+        name: by_name.get(service_name_stem(same[name]), identifier(same[name]))
+        for name in source.parts
+        if name in same
+    }
     for others in (lambda part: [part.name], lambda part: part.also):
         for name, part in source.parts.items():
-            free = [by_name[bare(candidate)] for candidate in others(part) if bare(candidate) in by_name]
+            free = [
+                by_name[service_name_stem(candidate)]
+                for candidate in others(part)
+                if service_name_stem(candidate) in by_name
+            ]
             if name not in found and (free := [candidate for candidate in free if candidate not in found.values()]):
                 found[name] = free[0]
     left, taken = [name for name in source.parts if name not in found], {*existing, *found.values()}

@@ -9,8 +9,8 @@ from typing import Any
 
 from sim.core.names import Endpoint
 from sim.core.numbers import declared_time
-from sim.core.words import bare as plain_name
 from sim.core.words import first_few, listed
+from sim.core.words import service_name_stem as plain_name
 from sim.importers.fitting.database_times import BUSY_CORES
 from sim.importers.fitting.joining import best_supported
 from sim.importers.fitting.yaml_text import Commented, Path, count_with_noun, without_comments

@@ -11,7 +11,7 @@ from ipaddress import ip_address
 import numpy as np
 
 from sim.core.errors import DsimError
-from sim.core.words import bare
+from sim.core.words import service_name_stem
 from sim.importers.telemetry.labels import ID, SpanLabel
 from sim.importers.telemetry.patterns import ANY_PATH
 from sim.model.forms.base import unknown
@@ -48,14 +48,14 @@ def service_names(labels: Sequence[SpanLabel], counts: np.ndarray, same: Mapping
     for name in same:
         if name not in spans:
             raise DsimError(f"--same: {unknown('service', name, spans)}")
-    wished, whole = list(same.values()), {bare(name) for name in spans}
+    wished, whole = list(same.values()), {service_name_stem(name) for name in spans}
     parts = {name: name.partition("/")[0] for name in spans if "/" in name}
-    same = {name: first for name, first in parts.items() if bare(first) in whole} | dict(same)
-    chosen = {bare(name): identifier(name) for name in wished}
+    same = {name: first for name, first in parts.items() if service_name_stem(first) in whole} | dict(same)
+    chosen = {service_name_stem(name): identifier(name) for name in wished}
     for name in sorted(spans, key=lambda name: (-spans[name], name)):
-        if (key := bare(same.get(name, name))) not in chosen:
+        if (key := service_name_stem(same.get(name, name))) not in chosen:
             chosen[key] = unique_name(identifier(name), chosen.values())
-    return {name: chosen[bare(same.get(name, name))] for name in spans}
+    return {name: chosen[service_name_stem(same.get(name, name))] for name in spans}
 
 
 def peer_name(label: SpanLabel, services: Mapping[str, str]) -> str:
@@ -66,8 +66,12 @@ def peer_name(label: SpanLabel, services: Mapping[str, str]) -> str:
         port = re.search(r":([0-9]+)(?:/|$)", label.address)
         return identifier(label.store or (f"port-{port[1]}" if port else peer) or label.operation)
     first = peer.partition(".")[0]
-    if not label.store and bare(first) in services and (peer == first or ".svc" in peer or peer.count(".") == 1):
-        return services[bare(first)]
+    if (
+        not label.store
+        and service_name_stem(first) in services
+        and (peer == first or ".svc" in peer or peer.count(".") == 1)
+    ):
+        return services[service_name_stem(first)]
     if label.store or ".svc" in peer or peer == first:
         return identifier(
             re.sub(r"(?<=[a-z])[-_]?[0-9]+$", "", first) if len(first) > 2 else first or label.store or label.operation

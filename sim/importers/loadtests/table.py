@@ -12,7 +12,7 @@ from itertools import islice
 
 import numpy as np
 
-from sim.core.distributions.cells import Unclear, read_cells
+from sim.core.distributions.cells import CellError, read_cells
 from sim.core.distributions.layouts import SEPARATORS
 from sim.core.errors import DsimError
 
@@ -93,7 +93,7 @@ class Table:
         filled, values = [cells[row] for row in rows], np.full(len(cells), np.nan)
         try:
             values[rows] = self._values(filled, scale)
-        except Unclear as error:
+        except CellError as error:
             allowed = str(error).replace("; or write unit: in the scenario", "")
             raise self.cell_error(key, rows[error.cell], allowed) from None
         wrong = (values < 0.0) | np.isinf(values) | (np.isnan(values) & is_required)

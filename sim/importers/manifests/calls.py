@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from sim.core.units import UnitError, format_duration, parse_duration
-from sim.core.words import bare
+from sim.core.words import service_name_stem
 from sim.importers.known import Basis, Fact, Keys, ServiceLink, SystemPart
 from sim.importers.manifests.containers import OWN_STORE, Container
 
@@ -35,7 +35,7 @@ class HostResolver:
     def __init__(self, parts: Mapping[str, SystemPart], names: Mapping[str, str]) -> None:
         """Create a resolver. `names` maps each host name to the name of its part."""
         self.parts, self._exact = parts, {host.lower(): part for host, part in names.items()}
-        self._bare = {bare(host): part for host, part in reversed(list(names.items()))}
+        self._bare = {service_name_stem(host): part for host, part in reversed(list(names.items()))}
 
     def by_host(self, host: str) -> str | None:
         """Return the part for a host such as `cart`, `cart.shop.svc.cluster.local` or `cart-0.cart`, but not
@@ -51,7 +51,9 @@ class HostResolver:
         """Return the part that a variable prefix such as `CART_SERVICE` or `APP_CART_GRPC` refers to, or None."""
         words = [word for word in name.split("_") if word not in ("GRPC", "HTTP", "API", "BASE", "")]
         texts = (name, *("".join(words[first:]) for first in range(len(words))))
-        return next((self._bare[bare(text)] for text in texts if bare(text) in self._bare), None)
+        return next(
+            (self._bare[service_name_stem(text)] for text in texts if service_name_stem(text) in self._bare), None
+        )
 
     def by_store_kind(self, name: str) -> str | None:
         """Return the only store that a variable prefix such as `DATABASE` or `APP_REDIS` can refer to, or None."""
@@ -69,7 +71,7 @@ def links_to_own_stores(parts: Mapping[str, SystemPart], links: Iterable[Service
     Many programs have that address built in. `parts` is keyed by the names in the manifests.
     """
     called = {link.callee for link in links}
-    owners = {bare(name): part for name, part in parts.items() if part.role == "service"}
+    owners = {service_name_stem(name): part for name, part in parts.items() if part.role == "service"}
     stems = (
         (OWN_STORE.fullmatch(name), part)
         for name, part in parts.items()
@@ -78,7 +80,7 @@ def links_to_own_stores(parts: Mapping[str, SystemPart], links: Iterable[Service
     return [
         ServiceLink(owner.name, part.name, f"{part.origin.rpartition(', ')[2]} by its name")
         for stem, part in stems
-        if stem and stem[1] and (owner := owners.get(bare(stem[1])))
+        if stem and stem[1] and (owner := owners.get(service_name_stem(stem[1])))
     ]
 
 
@@ -97,7 +99,9 @@ def infer_links(
     databases = [name for name in links if hosts.parts[name].role == "database"]
     for target, keys in _call_settings(container):
         named = hosts.by_variable(target) if target else None
-        is_of_some_database = not named and bare(target) in _DATABASE  # as DB_POOL_SIZE, which names no host
+        is_of_some_database = (
+            not named and service_name_stem(target) in _DATABASE
+        )  # as DB_POOL_SIZE, which names no host
         if is_of_some_database and databases:
             has_same_prefix = {name for name in databases if f" {target}_" in links[name].why}  # as DB_HOST
             named = max(databases, key=lambda name: (name in has_same_prefix, _is_not_cache(hosts.parts[name])))

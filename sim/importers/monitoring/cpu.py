@@ -10,7 +10,7 @@ import re
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
-from sim.core.words import bare
+from sim.core.words import service_name_stem
 from sim.importers.known import Basis, Fact, SystemPart
 from sim.importers.monitoring import families
 from sim.importers.monitoring.counting import Scrape, SeriesIncrease
@@ -80,7 +80,13 @@ def _is_compose_container(labels: Mapping[str, str]) -> bool:
 
 def _named(name: str, parts: Sequence[SystemPart]) -> str:
     """Return the name unchanged if it is a part's name or alias, else ""."""
-    return name if any(bare(name) == bare(alias) for part in parts for alias in (part.name, *part.also)) else ""
+    return (
+        name
+        if any(
+            service_name_stem(name) == service_name_stem(alias) for part in parts for alias in (part.name, *part.also)
+        )
+        else ""
+    )
 
 
 def _by_suffix(name: str, parts: Sequence[SystemPart]) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache
 
-from sim.core.words import bare
+from sim.core.words import service_name_stem
 from sim.importers.monitoring import families
 from sim.importers.monitoring.counting import SeriesIncrease
 
@@ -21,11 +21,12 @@ def are_alike(one: str, other: str) -> bool:
 
     Numbered names such as `web-1` and `web-2`, or `shard-a` and `shard-b`, are not alike.
     """
-    if bare(one) == bare(other):
+    if service_name_stem(one) == service_name_stem(other):
         return True
     is_numbered = any(re.search(r"[-_].$", name) for name in (one, other))
     return not is_numbered and (
-        _within_one_typo(bare(one), bare(other)) or _within_one_typo(_alphanumeric(one), _alphanumeric(other))
+        _within_one_typo(service_name_stem(one), service_name_stem(other))
+        or _within_one_typo(_alphanumeric(one), _alphanumeric(other))
     )
 
 

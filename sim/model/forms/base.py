@@ -25,9 +25,9 @@ from pydantic import (
 from pydantic.fields import FieldInfo
 from pydantic_core import ErrorDetails
 
+from sim.core.errors import InputProblem as InputProblem
 from sim.core.errors import Location as Location
-from sim.core.errors import Mistake as Mistake
-from sim.core.readings import meant
+from sim.core.readings import matching_names
 from sim.core.words import MOST_LISTED, first_few, listed
 from sim.model.forms.schemas import Rules, Schema, schema_of
 from sim.model.forms.spellings import note
@@ -66,7 +66,7 @@ class MistakeError(ValueError):
 class MistakesError(ValueError):
     """Several mistakes, each with its location inside the thing that was being read."""
 
-    def __init__(self, found: Iterable[Mistake]) -> None:
+    def __init__(self, found: Iterable[InputProblem]) -> None:
         self.found = tuple(found)
         super().__init__("; ".join(mistake.text for mistake in self.found))
 
@@ -123,7 +123,7 @@ class Form(BaseModel):
         """The mapping that a shorthand stands for; any other value as it is."""
         return {cls.alone: value} if cls.alone and isinstance(value, str) else value
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         """Mistakes between the keys of one mapping whose values are fine one by one."""
         yield from ()
 
@@ -192,7 +192,7 @@ def _alike(given: str, names: Sequence[str], most: int, least: float) -> list[st
 
 def unknown(kind: str, given: str, known: Iterable[str], otherwise: str = "") -> str:
     """The sentence about a name that stands for nothing."""
-    if isinstance(known, Mapping) and len(found := meant(given, other_names(known))) > 1:
+    if isinstance(known, Mapping) and len(found := matching_names(given, other_names(known))) > 1:
         return f"got {show(given)}, which several systems have, each in its own way; write {listed(found, 'or')}"
     names = sorted(known)
     one_of = "one of " if len(names) > 1 else ""
@@ -221,7 +221,7 @@ def read_named(value: Any, what: str, read: Callable[[str, Mapping[str, Any]], _
     if not isinstance(given, Mapping):
         read(name, {})  # names the keys that are required
         text = f"got {show(given)}; must be a mapping of its keys; write {name}: {{}} for none"
-        raise MistakesError([Mistake((name,), text)])
+        raise MistakesError([InputProblem((name,), text)])
     with inside(name):
         return read(name, given)
 
@@ -232,7 +232,7 @@ def with_version(name: str, known: Mapping[str, Any]) -> str:
     if name in known:
         return name
     exact = next((full for full in known if name == full.partition("@")[0]), "")
-    found = [exact] if exact else meant(name, other_names(known))
+    found = [exact] if exact else matching_names(name, other_names(known))
     if len(found) == 1 and not exact:
         note(name, found[0] if "@" in name else found[0].partition("@")[0])
     return found[0] if len(found) == 1 else name
@@ -249,11 +249,11 @@ def other_names(known: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
 def rename_keys(given: Mapping[str, Any], known: Mapping[str, Collection[str]]) -> bool:
     """Give the keys of a mapping their usual names, in place; did any change? Raises MistakesError where that makes two
     keys the same."""
-    others = {key: found[0] for key in given if key not in known and len(found := meant(str(key), known)) == 1}
+    others = {key: found[0] for key in given if key not in known and len(found := matching_names(str(key), known)) == 1}
     for old, new in others.items():
         if new in given:
             raise MistakesError(
-                [Mistake((old,), f"is another name of {new}, which is here too; remove one of the two")]
+                [InputProblem((old,), f"is another name of {new}, which is here too; remove one of the two")]
             )
         note(old, new)
         if hasattr(given, "rename"):
@@ -273,14 +273,14 @@ def inside(*location: str | int) -> Iterator[None]:
     except MistakesError as error:
         raise MistakesError([mistake.below(*location) for mistake in error.found]) from None
     except MistakeError as error:
-        raise MistakesError([Mistake(location, error.text)]) from None
+        raise MistakesError([InputProblem(location, error.text)]) from None
 
 
 def read_each(items: Sequence[Any] | Mapping[Any, Any], read: Callable[[Any], _Item]) -> list[_Item]:
     """Read every item, or every pair of a mapping, so that one that is wrong does not hide another's mistakes. Raises
     MistakesError."""
     result: list[_Item] = []
-    found: list[Mistake] = []
+    found: list[InputProblem] = []
     places = items if isinstance(items, Mapping) else range(len(items))
     for place, item in zip(places, items.items() if isinstance(items, Mapping) else items, strict=True):
         try:
@@ -301,7 +301,7 @@ def read_as(form: type[_Form], value: Any, context: Any = None) -> _Form:
         raise MistakesError(mistakes_in(error)) from None
 
 
-def mistakes_in(error: ValidationError) -> Iterator[Mistake]:
+def mistakes_in(error: ValidationError) -> Iterator[InputProblem]:
     """All mistakes of a reading, with complete sentences."""
     for detail in error.errors(include_url=False):
         inner = detail.get("ctx", {}).get("error")
@@ -309,10 +309,10 @@ def mistakes_in(error: ValidationError) -> Iterator[Mistake]:
             yield from (mistake.below(*_location(detail)) for mistake in inner.found)
         else:
             text = inner.text if isinstance(inner, MistakeError) else f"got {show(detail['input'])}"
-            yield Mistake(_location(detail), text)
+            yield InputProblem(_location(detail), text)
 
 
-def _mistakes_of(cls: type[Form], error: ValidationError, given: Mapping[str, Any]) -> Iterator[Mistake]:
+def _mistakes_of(cls: type[Form], error: ValidationError, given: Mapping[str, Any]) -> Iterator[InputProblem]:
     for detail in error.errors(include_url=False):
         location = _location(detail)
         key = str(location[0]) if location else ""
@@ -322,11 +322,13 @@ def _mistakes_of(cls: type[Form], error: ValidationError, given: Mapping[str, An
         elif detail["type"] == "missing" and (key in given or _is_misspelt(cls, key, given)):
             continue  # it is there, without a value or misspelt
         elif detail["type"] == "missing":
-            yield Mistake((key,), f"the key {key} is missing{_advice(cls, key)}", example_of(cls, key))
+            yield InputProblem((key,), f"the key {key} is missing{_advice(cls, key)}", example_of(cls, key))
         elif detail["type"] == "extra_forbidden":
-            yield Mistake(location, _unknown_key(cls, key, given))
+            yield InputProblem(location, _unknown_key(cls, key, given))
         else:
-            yield Mistake(location, _sentence(cls, detail, inner), example_of(cls, key) if len(location) == 1 else "")
+            yield InputProblem(
+                location, _sentence(cls, detail, inner), example_of(cls, key) if len(location) == 1 else ""
+            )
 
 
 def _is_misspelt(cls: type[Form], missing: str, given: Iterable[str]) -> bool:
@@ -335,12 +337,12 @@ def _is_misspelt(cls: type[Form], missing: str, given: Iterable[str]) -> bool:
     return any(suggestion(key, keys) == suggestion(missing, keys) for key in given if key not in keys)
 
 
-def _without_value(cls: type[Form], keys: Iterable[str]) -> Iterator[Mistake]:
+def _without_value(cls: type[Form], keys: Iterable[str]) -> Iterator[InputProblem]:
     for key in keys:
         if key in keys_of(cls):
-            yield Mistake((key,), f"got nothing; must have a value{_advice(cls, key)}", example_of(cls, key))
+            yield InputProblem((key,), f"got nothing; must have a value{_advice(cls, key)}", example_of(cls, key))
         else:
-            yield Mistake((key,), _unknown_key(cls, key, {}))
+            yield InputProblem((key,), _unknown_key(cls, key, {}))
 
 
 def _sentence(cls: type[Form], detail: ErrorDetails, inner: Any) -> str:

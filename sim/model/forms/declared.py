@@ -16,14 +16,14 @@ from typing import Annotated, Any
 
 from sim.core.distributions import DISTRIBUTIONS, Distribution, Parameter, Percentiles
 from sim.core.errors import DsimError
-from sim.core.parameters import NamedLaw
-from sim.core.readings import plain
+from sim.core.parameters import Parameterized
+from sim.core.readings import normalize_name
 from sim.core.traffic import ARRIVALS, KEYS, Arrivals, Keys
 from sim.core.units import UnitError, format_duration, format_rate, parse_duration, parse_rate
 from sim.core.words import listed
 from sim.model.forms.base import (
+    InputProblem,
     Location,
-    Mistake,
     MistakeError,
     MistakesError,
     inside,
@@ -68,11 +68,11 @@ class Family:
     """A registry whose entries a scenario names."""
 
     noun: str
-    entries: Mapping[str, type[NamedLaw]]
+    entries: Mapping[str, type[Parameterized]]
     example: str
     lone: str | None = None
     """The entry that a lone quantity stands for."""
-    nameless: type[NamedLaw] | None = None
+    nameless: type[Parameterized] | None = None
     """The entry whose parameters need no name above them."""
 
 
@@ -100,27 +100,27 @@ def read_declared(family: Family, value: Any, folder: Path | None) -> Any:
         with inside(name):
             return _build(cls, _with_cv(cls, given), folder)
     if cls.single is None:
-        raise MistakesError([Mistake((name,), f"got {show(given)}; must be a mapping; write {canonical(cls)}")])
+        raise MistakesError([InputProblem((name,), f"got {show(given)}; must be a mapping; write {canonical(cls)}")])
     return _build_alone(cls, given, folder, (name,))
 
 
 def _percentiles(value: Any) -> Mapping[str, Any] | None:
     """Those of a mapping; two may stand under `lognormal`, since that is what they give. Raises MistakeError."""
-    if isinstance(value, Mapping) and len(value) == 1 and plain(str(next(iter(value)))) == "lognormal":
+    if isinstance(value, Mapping) and len(value) == 1 and normalize_name(str(next(iter(value)))) == "lognormal":
         inner = next(iter(value.values()))
         value = inner if isinstance(inner, Mapping) and len(inner) == 2 else value
     if not isinstance(value, Mapping) or not any(_PERCENTILE.fullmatch(str(key)) for key in value):
         return None
-    if mean := next((key for key in value if plain(str(key)) in ("mean", "avg", "average")), None):
+    if mean := next((key for key in value if normalize_name(str(key)) in ("mean", "avg", "average")), None):
         raise MistakeError(
             f"got {mean} beside percentiles, from which the mean follows; write p50 instead, or remove it"
         )
     return value
 
 
-def _with_cv(cls: type[NamedLaw], given: Mapping[str, Any]) -> Mapping[str, Any]:
+def _with_cv(cls: type[Parameterized], given: Mapping[str, Any]) -> Mapping[str, Any]:
     """A standard deviation in units of time says the coefficient of variation."""
-    spread = next((key for key in given if plain(str(key)) in ("sd", "std", "stddev")), None)
+    spread = next((key for key in given if normalize_name(str(key)) in ("sd", "std", "stddev")), None)
     if spread is None or set(cls.parameters) != {"mean", "cv"} or set(given) != {"mean", spread}:
         return given
     mean, deviation = read_parameters(
@@ -129,7 +129,7 @@ def _with_cv(cls: type[NamedLaw], given: Mapping[str, Any]) -> Mapping[str, Any]
     return {"mean": given["mean"], "cv": deviation / mean}
 
 
-def canonical(cls: type[NamedLaw]) -> str:
+def canonical(cls: type[Parameterized]) -> str:
     """The entry with example values, as one writes it in full."""
     if cls.example:
         return cls.example
@@ -185,7 +185,7 @@ def _refuse_spread(text: str) -> None:
     raise MistakeError(f"got {show(text)}, which can mean two things; write {ways}")
 
 
-def _arguments(cls: type[NamedLaw], text: str, argument: str) -> dict[str, Any]:
+def _arguments(cls: type[Parameterized], text: str, argument: str) -> dict[str, Any]:
     """The parameters of `normal(8ms, 2ms)` or `exponential(mean=8ms)` by name; none for a single one without its name.
 
     Raises MistakeError, with all readings, where the numbers may be several parameters.
@@ -221,28 +221,28 @@ def _arguments(cls: type[NamedLaw], text: str, argument: str) -> dict[str, Any]:
     return ways[0]
 
 
-def _written(cls: type[NamedLaw], given: Mapping[str, Any]) -> str:
+def _written(cls: type[Parameterized], given: Mapping[str, Any]) -> str:
     return f"{{{cls.name}: {{{', '.join(f'{name}: {value}' for name, value in given.items())}}}}}"
 
 
-def _entry(family: Family, name: str) -> type[NamedLaw]:
+def _entry(family: Family, name: str) -> type[Parameterized]:
     name = with_version(name, family.entries)
     if name not in family.entries:
         raise MistakeError(unknown(family.noun, name, family.entries, f"write e.g. {family.example}"))
     return family.entries[name]
 
 
-def _build_alone(cls: type[NamedLaw], value: Any, folder: Path | None, at: Location) -> NamedLaw:
+def _build_alone(cls: type[Parameterized], value: Any, folder: Path | None, at: Location) -> Parameterized:
     """With the one value of the single parameter, which stands where the mapping of parameters could."""
     try:
         return _build(cls, {str(cls.single): value}, folder)
     except MistakesError as error:
         named = f"write e.g. {cls.single}: "
-        found = [Mistake((*at, *m.location[1:]), m.text.replace(named, "write e.g. ")) for m in error.found]
+        found = [InputProblem((*at, *m.location[1:]), m.text.replace(named, "write e.g. ")) for m in error.found]
         raise MistakesError(found) from None
 
 
-def _build(cls: type[NamedLaw], given: Mapping[str, Any], folder: Path | None) -> NamedLaw:
+def _build(cls: type[Parameterized], given: Mapping[str, Any], folder: Path | None) -> Parameterized:
     values = read_parameters(cls.parameters, given, folder, canonical(cls))
     _check_names(cls, given)
     try:
@@ -253,7 +253,7 @@ def _build(cls: type[NamedLaw], given: Mapping[str, Any], folder: Path | None) -
         raise MistakesError([mistake._replace(text=mistake.text + unit)]) from None
 
 
-def _check_names(cls: type[NamedLaw], given: Mapping[str, Any]) -> None:
+def _check_names(cls: type[Parameterized], given: Mapping[str, Any]) -> None:
     if any(form.fits(given) for form in cls.forms):
         return
     missing = [name for name in cls.forms[0].required if name not in given]
@@ -265,14 +265,14 @@ def _check_names(cls: type[NamedLaw], given: Mapping[str, Any]) -> None:
     raise MistakeError(f"{has}; must have {ways}; write e.g. {canonical(cls)}")
 
 
-def _placed(cls: type[NamedLaw], text: str) -> Mistake:
+def _placed(cls: type[Parameterized], text: str) -> InputProblem:
     """Take `uniform.high: ` off the sentence and make it a location."""
     head, colon, rest = text.partition(": ")
     name, _, parameter = head.partition(".")
     if not colon or name != cls.name:
-        return Mistake((), text)
+        return InputProblem((), text)
     parameter = parameter.partition("[")[0]
-    return Mistake((parameter,) if parameter in cls.parameters else (), rest)
+    return InputProblem((parameter,) if parameter in cls.parameters else (), rest)
 
 
 def _schema(family: Family) -> Schema:
@@ -283,7 +283,7 @@ def _schema(family: Family) -> Schema:
     return any_of(short, one_key({name: _entry_schema(cls) for name, cls in family.entries.items()}), *nameless)
 
 
-def _call_pattern(name: str, cls: type[NamedLaw]) -> str:
+def _call_pattern(name: str, cls: type[Parameterized]) -> str:
     """`exponential(8ms)`, where there is one parameter that can stand alone."""
     if cls.single is None or cls.parameters[cls.single].is_list:
         return ""
@@ -292,7 +292,7 @@ def _call_pattern(name: str, cls: type[NamedLaw]) -> str:
     return rf"{name}\s*\(\s*{inner}\s*\)"
 
 
-def _entry_schema(cls: type[NamedLaw]) -> Schema:
+def _entry_schema(cls: type[Parameterized]) -> Schema:
     """All parameters, with those of one form together; or the single one alone."""
     mapping = parameters_schema(cls.parameters) | one_way_of(*cls.forms)
     return any_of(mapping, value_schema(cls.parameters[cls.single])) if cls.single else mapping
@@ -331,7 +331,7 @@ def _read_buckets(rule: Parameter, value: Any, folder: Path | None) -> tuple[tup
     for (bound, count), (higher, more), key in zip(counts, counts[1:], [*value][1:], strict=False):
         if higher <= bound or more < count:
             text = "bounds must rise, and counts must not fall, since each has all values up to its bound"
-            raise MistakesError([Mistake((key,), f"got {show(value[key])}; {text}; write e.g. {_BUCKETS}")])
+            raise MistakesError([InputProblem((key,), f"got {show(value[key])}; {text}; write e.g. {_BUCKETS}")])
     return tuple(counts)
 
 

@@ -9,7 +9,7 @@ from typing import Any
 from pydantic import ValidationInfo
 
 from sim.core.plugins import PLUGIN_OPTION
-from sim.core.readings import meant
+from sim.core.readings import matching_names
 from sim.core.words import listed
 from sim.kernel.rpc.hooked import Hooked
 from sim.model import Use
@@ -142,7 +142,7 @@ def read_keys(
     """A class by its name, with all parameters; without its `@version`, the first one. Raises MistakeError or
     MistakesError."""
     name = with_version(name, kinds)
-    if name not in kinds and len(meant(name, other_names(kinds))) > 1:
+    if name not in kinds and len(matching_names(name, other_names(kinds))) > 1:
         raise MistakeError(unknown(noun, name, kinds))
     if name not in kinds:
         way = f"a {noun} of your own needs {PLUGIN_OPTION} FILE.py"

@@ -7,7 +7,7 @@ from typing import Annotated, Any, ClassVar
 
 from sim.core.distributions import Parameter
 from sim.core.words import listed
-from sim.model.forms.base import Form, Location, Mistake, MistakeError, inside
+from sim.model.forms.base import Form, InputProblem, Location, MistakeError, inside
 from sim.model.forms.fields import LABEL_SCHEMA, field_of, read_by, read_identifier, read_label
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA, READERS, Reader
 from sim.model.forms.schemas import Rules, one_or_several, one_way_of
@@ -58,15 +58,15 @@ class EndsForm(Form):
     ends_are: ClassVar[str]
     """What sentences call them."""
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         pair, given = getattr(self, self.both), [key for key in self.given if key in (self.both, "from", "to")]
         if set(given) not in ({self.both}, {"from", "to"}):
             ways = f"{self.both}: [a, b] for both ways, or from: a and to: b for one way"
-            yield Mistake((), f"got {listed(given) or f'no {self.ends_are}'}; must have {ways}")
+            yield InputProblem((), f"got {listed(given) or f'no {self.ends_are}'}; must have {ways}")
         if pair is not None and len(pair) != 2:
             text = f"got {listed(pair)}; must be two {self.ends_are}; write e.g. {self.both}: [a, b]"
-            yield Mistake((self.both,), text)
+            yield InputProblem((self.both,), text)
 
     def pairs(self: Any) -> tuple[tuple[str, str], ...]:
         """(sender, receiver) of each direction."""

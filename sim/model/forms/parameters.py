@@ -12,7 +12,7 @@ from typing import Any, Literal, NamedTuple
 from sim.core.distributions import Parameter
 from sim.core.errors import DsimError
 from sim.core.parameters import plain_limit, words
-from sim.core.readings import tidy, times
+from sim.core.readings import normalize_text, time_units
 from sim.core.units import (
     CORES,
     COUNT,
@@ -20,7 +20,7 @@ from sim.core.units import (
     MEASURES,
     NUMBER,
     PREFIXES,
-    QuestionError,
+    AmbiguousQuantityError,
     UnitError,
     format_size,
     parse_count,
@@ -28,7 +28,7 @@ from sim.core.units import (
 from sim.core.words import listed
 from sim.model import CONNECT_TIMEOUT, RETRIED
 from sim.model.forms.base import (
-    Mistake,
+    InputProblem,
     MistakeError,
     MistakesError,
     other_names,
@@ -67,7 +67,7 @@ def read_parameters(
     """The values of those keys that are declared; `written` is an example of them all. Raises MistakesError with every
     unknown key and wrong value."""
     values: dict[str, Any] = {}
-    found: list[Mistake] = []
+    found: list[InputProblem] = []
     if any(name not in parameters for name in given):
         _name_milliseconds(parameters, given)
         rename_keys(given, other_names(parameters))
@@ -77,16 +77,16 @@ def read_parameters(
             inner = [f"{outer}.{name}" for outer, rule in parameters.items() if name in rule.item and not rule.is_list]
             hint = f"; did you mean {inner[0]}?" if inner else suggestion(name, parameters) or f"; {way}"
             allowed = ", ".join(parameters) or "none"
-            found.append(Mistake((name,), f"unknown key {show(name)}; allowed here: {allowed}{hint}"))
+            found.append(InputProblem((name,), f"unknown key {show(name)}; allowed here: {allowed}{hint}"))
             continue
         if (needs := parameters[name].needs) and needs not in given:
             text = f"there is no {needs}; add it, or remove this"
-            found.append(Mistake((name,), text, is_idle=True))
+            found.append(InputProblem((name,), text, is_idle=True))
         try:
             values[name] = read_value(parameters[name], value, folder)
         except MistakeError as error:
             sample = example(parameters[name])
-            found.append(Mistake((name,), error.advising(name, sample), sample))
+            found.append(InputProblem((name,), error.advising(name, sample), sample))
         except MistakesError as error:
             found += [mistake.below(name) for mistake in error.found]
     if found:
@@ -266,7 +266,7 @@ def _from_text(rule: Parameter, text: str) -> float | None:
             if is_noting():
                 note(text, measure.usual_spelling(text, number) if "" not in measure.units else f"{number:.15g}")
             return number
-        except QuestionError as error:
+        except AmbiguousQuantityError as error:
             raise MistakeError(str(error)) from None
         except UnitError:
             continue
@@ -285,7 +285,7 @@ def _integer(rule: Parameter, value: Any, folder: Path | None) -> int:
     """`10k` is one too, and `3.0`, as spreadsheets write it."""
     try:
         number = parse_count(value, rule.admits) if isinstance(value, str) else value
-    except QuestionError as error:
+    except AmbiguousQuantityError as error:
         raise MistakeError(str(error)) from None
     except DsimError:
         number = None
@@ -306,7 +306,7 @@ _FLAGS = {
 
 
 def _flag(rule: Parameter, value: Any, folder: Path | None) -> bool:
-    flag = _FLAGS.get(tidy(value).lower()) if isinstance(value, str) else value
+    flag = _FLAGS.get(normalize_text(value).lower()) if isinstance(value, str) else value
     if not isinstance(flag, bool):
         raise MistakeError(f"got {show(value)}; must be true or false")
     note(value, str(flag).lower())
@@ -346,7 +346,7 @@ def as_identifier(text: str, between: str = "_") -> str:
 
 
 def _unit(rule: Parameter, value: Any, folder: Path | None) -> float:
-    unit = next((of for of in (str(value), *times(str(value))) if of in DURATIONS), "")
+    unit = next((of for of in (str(value), *time_units(str(value))) if of in DURATIONS), "")
     if not unit:
         raise MistakeError(f"got {show(value)}; must be a unit of time: {listed(DURATIONS, 'or')}")
     return float(DURATIONS[unit])

@@ -20,7 +20,7 @@ from sim.model.filters import FILTERS
 from sim.model.filters.clients import CLIENTS
 from sim.model.forms.base import (
     Form,
-    Mistake,
+    InputProblem,
     MistakeError,
     MistakesError,
     inside,
@@ -384,7 +384,7 @@ def _check_company(used: Mapping[str, tuple[Use, ...]], retries: bool) -> None:
         other = FILTERS[stage][uses[0].name].excludes
         if other in used or (other == "retry" and retries):
             text = f"a call cannot have both {stage} and {other}; remove one of them"
-            raise MistakesError([Mistake((stage,), text)])
+            raise MistakesError([InputProblem((stage,), text)])
 
 
 def _budget(uses: tuple[Use, ...], on: Sequence[str]) -> tuple[Use, ...]:
@@ -405,5 +405,5 @@ def _retry(given: Mapping[str, Any]) -> Retry:
     retry = Retry.made("", {**usual, **given})
     if retry.initial_s > retry.max_s:
         text = f"got initial {format_duration(retry.initial_s)} with max {format_duration(retry.max_s)}"
-        raise MistakesError([Mistake(("retry", "backoff"), f"{text}; initial must be at most max; raise max")])
+        raise MistakesError([InputProblem(("retry", "backoff"), f"{text}; initial must be at most max; raise max")])
     return retry

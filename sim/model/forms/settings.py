@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 from sim.core.parameters import Parameter, Settings
 from sim.core.words import listed
-from sim.model.forms.base import Mistake, MistakeError, MistakesError, read_each, show
+from sim.model.forms.base import InputProblem, MistakeError, MistakesError, read_each, show
 from sim.model.forms.fields import field_of, read_identifier
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA, READERS, Reader, example, parameters_schema, read_parameters
 from sim.model.forms.schemas import Schema, part, some_of
@@ -30,10 +30,12 @@ def read_settings(
     adopt([cls], given)
     values = read_parameters(cls.parameters, given, folder)
     missing = {key: example(cls.parameters[key]) for key in cls.required() if key not in given}
-    found = [Mistake((key,), f"the key {key} is missing; write e.g. {key}: {of}", of) for key, of in missing.items()]
+    found = [
+        InputProblem((key,), f"the key {key} is missing; write e.g. {key}: {of}", of) for key, of in missing.items()
+    ]
     if cls.some_of and not any(key in given for key in cls.some_of):
         ways = f"{listed(cls.some_of, 'or')}; write e.g. {cls.some_of[0]}: {example(cls.parameters[cls.some_of[0]])}"
-        found.append(Mistake((), f"nothing is declared; must have {ways}"))
+        found.append(InputProblem((), f"nothing is declared; must have {ways}"))
     if not found:
         settings = cls.made(version, values, **others)
         found += settings.contradictions(given)

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Any
 
-from sim.core.readings import plain
+from sim.core.readings import normalize_name
 
 Spellings = dict[str, dict[str, None]]
 """By what was written: the usual spellings, as YAML. One text may mean several things in several places."""
@@ -42,7 +42,7 @@ def usual_of(given: Any) -> str:
 def is_none(value: Any, *, or_endless: bool = False) -> bool:
     """Does a value switch something off? `or_endless` is for timeouts; of retries, unlimited is the opposite."""
     words = ("none", "off", "disabled", *(("never", "infinite", "infinity", "inf", "unlimited") if or_endless else ()))
-    found = value is False or (isinstance(value, str) and plain(value) in words)
+    found = value is False or (isinstance(value, str) and normalize_name(value) in words)
     if found:
         note(value, "none")
     return found

@@ -21,7 +21,7 @@ from sim.kernel.resources.io_jobs import disk_time, start_io_job
 from sim.kernel.state.codes import IN_IO, IO_JOB_PC
 from sim.kernel.state.tables import STATE
 from sim.model.forms import Form, StepForm, StepScope
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Draw, Flag, Size
 from sim.model.forms.parameters import value_schema
 from sim.model.steps.draws import draw_key
@@ -58,9 +58,11 @@ class OperationForm(Form):
             return {"sync": True}
         return {"bytes": value} if isinstance(value, str | int | float) and not isinstance(value, bool) else value
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if self.bytes is None and not self.sync:
-            yield Mistake((), "nothing is done; must have bytes, or sync: true; write e.g. {bytes: 4kB, sync: true}")
+            yield InputProblem(
+                (), "nothing is done; must have bytes, or sync: true; write e.g. {bytes: 4kB, sync: true}"
+            )
 
 
 class DiskStepForm(StepForm):

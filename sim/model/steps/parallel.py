@@ -14,7 +14,7 @@ from sim.kernel.state.events import wake
 from sim.kernel.state.rows import new_branch
 from sim.kernel.state.tables import STATE
 from sim.model.forms import Branches, Form, StepForm, StepScope
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Count, Flag, Rest, count_field
 from sim.model.forms.steps import BRANCHES_SCHEMA
 from sim.model.steps.program import Program
@@ -105,10 +105,10 @@ class BranchingForm(Form):
     def expand(cls, value: Any) -> Any:
         return {"of": value} if isinstance(value, list) else value
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         count = self.times * len(self.of)
         if self.need is not None and self.need > count:
-            yield Mistake(("need",), f"got {self.need} of {count} branches; must be at most {count}")
+            yield InputProblem(("need",), f"got {self.need} of {count} branches; must be at most {count}")
 
 
 class ParallelForm(StepForm):

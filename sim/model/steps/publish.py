@@ -17,7 +17,7 @@ from sim.kernel.state.hooks import call_unit
 from sim.kernel.state.tables import STATE
 from sim.model import CallPolicy
 from sim.model.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import REFERENCE_SCHEMA, Flag
 from sim.model.steps.call import Call
 from sim.model.steps.program import Program
@@ -48,9 +48,9 @@ class PublishForm(StepForm):
     confirm: Flag = Field(True, examples=["false"])
     optional: Flag = Field(False, examples=["true"])
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if self.optional and not self.confirm:
-            yield Mistake(("optional",), "without confirmation the step never fails; remove it", is_idle=True)
+            yield InputProblem(("optional",), "without confirmation the step never fails; remove it", is_idle=True)
 
     def resolve(self, scope: StepScope) -> Call | SendOff:
         with inside("publish"):

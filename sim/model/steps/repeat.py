@@ -16,7 +16,7 @@ from sim.core.errors import DsimError
 from sim.kernel.state.codes import LOOP_DEPTH
 from sim.kernel.state.tables import STATE
 from sim.model.forms import Form, StepForm, Steps, StepScope, shares
-from sim.model.forms.base import Mistake, MistakeError, read_each, show
+from sim.model.forms.base import InputProblem, MistakeError, read_each, show
 from sim.model.forms.parameters import read_value, value_schema
 from sim.model.forms.weights import WEIGHT_SCHEMA, read_weight
 from sim.model.steps.draws import draw_branch
@@ -118,9 +118,11 @@ class TurnsForm(Form):
 
     rules = ({"properties": {"steps": {"minItems": 1}}},)
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if not self.steps:
-            yield Mistake(("steps",), "got an empty list; must have at least one step; write e.g. steps: [{io: 5ms}]")
+            yield InputProblem(
+                ("steps",), "got an empty list; must have at least one step; write e.g. steps: [{io: 5ms}]"
+            )
 
 
 class RepeatForm(StepForm):

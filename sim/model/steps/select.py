@@ -12,7 +12,7 @@ from typing import Annotated
 from pydantic import Field
 
 from sim.model.forms import Form, StepForm, Steps, StepScope, inside
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Duration, Flag
 from sim.model.forms.names import Names
 from sim.model.steps.send import Case, Send
@@ -26,12 +26,12 @@ class SelectingForm(Form):
     timeout: Duration | None = Field(None, examples=["10ms"])
     else_: Annotated[Steps | None, Field(alias="else", examples=["[{fail: 100%}]"])] = None
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if len(self.send) == 1 and self.timeout is None and self.else_ is None:
             text = (
                 "got one channel and nothing else to do, which is the step send; must have timeout:, else: or several"
             )
-            yield Mistake((), f"{text}; write {{send: {self.send[0]}}}")
+            yield InputProblem((), f"{text}; write {{send: {self.send[0]}}}")
 
 
 class SelectForm(StepForm):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from sim.core.names import Numbered
+from sim.core.names import NumberedName
 from sim.core.traffic import Closed, Diurnal
 from sim.core.traffic.varying import Piecewise
 from sim.core.words import listed
@@ -189,7 +189,7 @@ def _influential(
 
 def _related(unknowns: Iterable[Unknown], services: Sequence[str], model: Model) -> list[Unknown]:
     """Return the unknowns about these services and their nodes, in the order of the services, then global ones."""
-    nodes = {service.name: {Numbered.read(i.node).group for i in service.instances} for service in model.services}
+    nodes = {service.name: {NumberedName.read(i.node).group for i in service.instances} for service in model.services}
     order: dict[tuple[str, ...], int] = {}
     for name in services:
         for subject in (("services", name), ("stores", name), *(("nodes", n) for n in sorted(nodes.get(name, ())))):

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from rich.console import Console
 from rich.markup import escape
 
-from sim.core.grid import Grid, to_rich, within
+from sim.core.grid import Grid, split_to_width, to_rich
 from sim.core.numbers import declared_time
 from sim.core.units import format_bit_rate
 from sim.scenario.analysis import words
@@ -43,7 +43,11 @@ def print_explanation(found: Explanation, console: Console) -> None:
         grid = table(found)
         if grid.rows:
             console.print()
-        parts = within(grid.narrowed(console.width), console.width, 2) if table is _calls and grid.rows else [grid]
+        parts = (
+            split_to_width(grid.with_wrapped_headers(console.width), console.width, 2)
+            if table is _calls and grid.rows
+            else [grid]
+        )
         for part in parts if grid.rows else ():
             console.print(to_rich(part, console.width))
     if found.directories:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import groupby
 
-from sim.core.names import Backlog, Numbered
+from sim.core.names import Backlog, NumberedName
 from sim.core.numbers import factor as factor
 from sim.core.numbers import number as number
 from sim.core.numbers import percentage as percentage
@@ -40,14 +40,14 @@ def short_list(parts: Sequence[str]) -> str:
 
 def several(names: Sequence[str]) -> str:
     """`app-1…9 and db-1`; where that would be long, `app-1 and 5 more`."""
-    kinds = groupby(names, key=lambda name: Numbered.read(name).group)
+    kinds = groupby(names, key=lambda name: NumberedName.read(name).group)
     parts = [part for _, kind in kinds for part in _numbered(list(kind))]
     return listed(parts) if len(parts) <= MOST_NAMES else f"{names[0]} and {len(names) - 1} more"
 
 
 def _numbered(names: Sequence[str]) -> Sequence[str]:
     """Three or more names whose numbers follow each other as one."""
-    numbers = [Numbered.read(name).number for name in names]
+    numbers = [NumberedName.read(name).number for name in names]
     if len(names) < 3 or numbers[0] is None:
         return names
     follow = list(range(numbers[0], numbers[0] + len(names)))

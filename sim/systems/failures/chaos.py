@@ -13,7 +13,7 @@ from typing import Annotated, Any, NamedTuple
 
 from sim.core.units import format_duration
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion
-from sim.model.forms.base import Mistake, read_as, unknown
+from sim.model.forms.base import InputProblem, read_as, unknown
 from sim.model.forms.declared import PositiveDistribution
 from sim.model.forms.fields import Seed, declare, read_by, read_number, require
 from sim.model.forms.schemas import WEIGHT, any_of, choices_schema, part, some_keys
@@ -80,7 +80,7 @@ def _read_mix(value: Any) -> Mix:
             text = (
                 f"got {show(kind)}, which is no kind of fault that may be drawn; must be among {', '.join(drawable())}"
             )
-            raise MistakesError([Mistake((kind,), text + suggestion(str(kind), drawable()))])
+            raise MistakesError([InputProblem((kind,), text + suggestion(str(kind), drawable()))])
         with inside(kind):
             try:
                 weights[kind] = read_number(weight)
@@ -123,7 +123,7 @@ class ChaosForm(Form):
             with inside("mix"):
                 raise MistakeError(f"got {self.mix.name}, whose faults are all impossible here; write another mix")
         if not weights:
-            raise MistakesError([Mistake(("mix", kind), NO_TARGET.format(kind)) for kind in impossible])
+            raise MistakesError([InputProblem(("mix", kind), NO_TARGET.format(kind)) for kind in impossible])
         times = draws(self.every, seed, "every")
         lengths = draws(self.lasting, seed, "lasting")
         found: list[Drawn] = []

@@ -18,7 +18,7 @@ from sim.core.parameters import parameters_of
 from sim.core.words import listed
 from sim.model import Fault, Once, Renewal, When
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion
-from sim.model.forms.base import Location, Mistake, example_of, keys_of, read_as, rename_keys
+from sim.model.forms.base import InputProblem, Location, example_of, keys_of, read_as, rename_keys
 from sim.model.forms.declared import PositiveDistribution
 from sim.model.forms.fields import (
     Duration,
@@ -79,9 +79,9 @@ class FaultForm(Form, ABC):
         if "kind" in cls.__dict__:
             FAULT_FORMS[cls.kind] = cls
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         if self.at is None:
-            yield Mistake((), "the key at is missing; write e.g. at: 40s")
+            yield InputProblem((), "the key at is missing; write e.g. at: 40s")
 
     @property
     def when(self) -> When:
@@ -108,22 +108,22 @@ class RandomFaultForm(FaultForm):
     )
     mttr: PositiveDistribution | None = declare("a distribution: how long an episode lasts", "exponential(30s)")
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         random = listed(key for key in ("mtbf", "mttr") if key in self.model_fields_set)
         if not random and self.at is None:
             laws = "mtbf: exponential(10min) and mttr: exponential(30s)"
-            yield Mistake((), f"the key at is missing; write e.g. at: 40s, or for a fault at random {laws}")
+            yield InputProblem((), f"the key at is missing; write e.g. at: 40s, or for a fault at random {laws}")
         for key, value in (("at", self.at), ("for", self.for_)):
             if random and value is not None:
-                yield Mistake((key,), f"got {key} beside {random}; must be one of both; {SCHEDULES}")
+                yield InputProblem((key,), f"got {key} beside {random}; must be one of both; {SCHEDULES}")
         if random in ("mtbf", "mttr"):
             key = "mttr" if random == "mtbf" else "mtbf"
-            yield Mistake(
+            yield InputProblem(
                 (), f"the key {key} is missing beside {random}; write e.g. {key}: {example_of(type(self), key)}"
             )
         if self.some_of and not self.model_fields_set.intersection(self.some_of):
             ways = ", or ".join(f"{key}: {example_of(type(self), key)}" for key in self.some_of)
-            yield Mistake((), f"the key {listed(self.some_of, 'or')} is missing; write e.g. {ways}")
+            yield InputProblem((), f"the key {listed(self.some_of, 'or')} is missing; write e.g. {ways}")
 
     @property
     def when(self) -> When:
@@ -146,7 +146,7 @@ class TargetsForm(RandomFaultForm):
         named: tuple[Any, ...] = getattr(self, self.kind)
         return named
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         if self.common_cause is None:
             return
@@ -158,13 +158,13 @@ class TargetsForm(RandomFaultForm):
         elif len(self.targets) < 2:
             text = f"there is only one target; write {self.kind}: as a list, or remove it"
         if text:
-            yield Mistake(("common_cause",), text, is_idle=True)
+            yield InputProblem(("common_cause",), text, is_idle=True)
 
     def strikes(self, cause: str, system: System) -> list[Strike]:
         """One for each target; with several, each has the target in its name."""
         several = len(self.targets) > 1
         found: list[Strike] = []
-        mistakes: list[Mistake] = []
+        mistakes: list[InputProblem] = []
         seen: set[tuple[str, str]] = set()
         for position, target in enumerate(self.targets):
             where = (self.kind, position) if several else (self.kind,)
@@ -265,7 +265,7 @@ def _read_fault(value: Any, info: ValidationInfo) -> FaultForm:
     return read_as(FAULT_FORMS[named[0]], value, info.context)
 
 
-def _without_kind(value: Mapping[str, Any]) -> Mistake:
+def _without_kind(value: Mapping[str, Any]) -> InputProblem:
     """What breaks is not said, or not understood."""
     kinds = list(FAULT_FORMS)
     keys = {key for form in FAULT_FORMS.values() for key in keys_of(form)}
@@ -273,11 +273,11 @@ def _without_kind(value: Mapping[str, Any]) -> Mistake:
         text = (
             "more load is no fault; write arrivals: {spike: {base: 400/s, peak: 2k/s, at: 1min, for: 10s}} in traffic"
         )
-        return Mistake(("spike",), text)
+        return InputProblem(("spike",), text)
     for key in value:
         if key not in keys and (meant := suggestion(str(key), kinds)):
-            return Mistake((key,), f"unknown key {show(key)}; allowed here: {', '.join(kinds)}{meant}")
-    return Mistake(
+            return InputProblem((key,), f"unknown key {show(key)}; allowed here: {', '.join(kinds)}{meant}")
+    return InputProblem(
         (), f"the kind of fault is missing; must have one of the keys {listed(kinds, 'or')}; write e.g. crash: app-2"
     )
 

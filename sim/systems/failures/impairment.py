@@ -14,7 +14,7 @@ from typing import Any, ClassVar
 from sim.core.words import listed
 from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import MistakeError, inside
-from sim.model.forms.base import Location, Mistake
+from sim.model.forms.base import InputProblem, Location
 from sim.model.forms.fields import declare
 from sim.model.forms.schemas import Rules
 from sim.systems.failures.form import ON_THE_NETWORK, RandomFaultForm, Strike
@@ -120,12 +120,12 @@ class WaysForm(RandomFaultForm):
     from_: GroupField | None = declare("whose messages", "{zone: a}", left_out="all", alias="from")
     to: GroupField | None = declare("to whom", "{zone: b}", left_out="all")
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         if self.between is not None and (self.from_ is not None or self.to is not None):
             one_way = listed(key for key, end in (("from", self.from_), ("to", self.to)) if end is not None)
             text = f"got between, which is both ways, beside {one_way}; must be one of the two; remove between"
-            yield Mistake(("between",), f"{text}, or {one_way}")
+            yield InputProblem(("between",), f"{text}, or {one_way}")
 
     def strikes(self, cause: str, system: System) -> list[Strike]:
         if self.between is None:

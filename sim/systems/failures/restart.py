@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.model import Fault, Once, TargetKind, Undo, When
 from sim.model.forms import MistakeError
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import Flag, declare, require
 from sim.model.forms.schemas import Rules
 from sim.systems.failures.random_draws import Dice, Places
@@ -86,11 +86,11 @@ class RestartForm(MachinesForm):
     restart: InstancesField = require("the process is killed and started again", "api-1")
     graceful: Flag = declare("each instance is told to stop first", "true", False)
 
-    def problems(self) -> Iterator[Mistake]:
+    def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         if self.graceful and self.at is None and self.mtbf is not None:
             text = "got a graceful restart at random; must be on a schedule; write at: 40s"
-            yield Mistake(("graceful",), text)
+            yield InputProblem(("graceful",), text)
 
     @classmethod
     def drawn(cls, dice: Dice, places: Places) -> dict[str, Any] | None:

@@ -17,7 +17,7 @@ from sim.core.parameters import Settings
 from sim.core.units import format_duration
 from sim.model import Balance, CallPolicy, Component, Endpoint, Probe, Service
 from sim.model.forms import MistakeError, MistakesError, unknown
-from sim.model.forms.base import Mistake, read_named, with_version
+from sim.model.forms.base import InputProblem, read_named, with_version
 from sim.model.forms.fields import read_by
 from sim.model.forms.schemas import Schema, any_of, choices_schema, one_key, part
 from sim.model.forms.settings import read_settings, settings_part
@@ -201,11 +201,11 @@ class Registry(Settings, Component):
         return f"{self.name}: {self.probed_as}{service}"
 
 
-def too_short(key: str, lasts_s: float, renewal: str, every_s: float) -> Iterator[Mistake]:
+def too_short(key: str, lasts_s: float, renewal: str, every_s: float) -> Iterator[InputProblem]:
     """Whatever has to be renewed must last longer than it takes until it is."""
     if lasts_s <= every_s:
         text = f"got {format_duration(lasts_s)}; must be above {renewal}, which is {format_duration(every_s)}"
-        yield Mistake((key,), text)
+        yield InputProblem((key,), text)
 
 
 def read_registry(value: Any, info: ValidationInfo) -> Registry:
@@ -227,7 +227,7 @@ def read_store(value: Any, info: ValidationInfo) -> Registry:
         registry = _read(STORES, "store", name, given, info)
         if idle := [key for key in given if key in registry.of_discovery]:
             text = "a store only keeps locks; remove it"
-            raise MistakesError([Mistake((key,), text, is_idle=True) for key in idle])
+            raise MistakesError([InputProblem((key,), text, is_idle=True) for key in idle])
         return registry
 
     return read_named(value, "one kind of store such as etcd", read)

@@ -20,9 +20,9 @@ def _run() -> None:
     import sys
     import warnings
 
-    from sim.core.startup import hurry
+    from sim.core.startup import prepare_for_imports
 
-    hurry()
+    prepare_for_imports()
     from sim.ui.cli.commands import build_app
     from sim.ui.cli.errors import ExitStatus, drop_output, print_os_error
     from sim.ui.cli.output import open_streams

@@ -21,7 +21,7 @@ from sim.ui.cli.output import print_json, print_rich
 if TYPE_CHECKING:
     from rich.console import Console
 
-    from sim.core.parameters import NamedLaw, Parameter, Settings
+    from sim.core.parameters import Parameter, Parameterized, Settings
     from sim.kernel.rpc.hooked import Hooked
     from sim.model.forms import Form
     from sim.systems.registries import Registry
@@ -226,7 +226,7 @@ KINDS: Mapping[str, Callable[[], Iterator[CatalogEntry]]] = {
 }
 
 
-def _distribution_entry(cls: type[NamedLaw]) -> CatalogEntry:
+def _distribution_entry(cls: type[Parameterized]) -> CatalogEntry:
     from sim.model.forms.declared import canonical
     from sim.model.forms.parameters import example
 

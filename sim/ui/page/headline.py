@@ -11,8 +11,8 @@ from typing import Any, Literal
 from sim.answer.answer import NOT_RECOVERED, Answer, brief_answer, primary_measure_text
 from sim.answer.outlier_groups import outcome
 from sim.answer.traffic import total_traffic
-from sim.core.names import Stop
-from sim.core.numbers import fits_plus_minus, in_percent, interval_ends, measured, spread_of, write
+from sim.core.names import EarlyStop
+from sim.core.numbers import fits_plus_minus, format_half_width, in_percent, interval_ends, measured, write
 from sim.core.statistics import Estimate
 from sim.engine.measures import MEASURES
 from sim.engine.measures.availability import good_share
@@ -135,8 +135,8 @@ def _bad_runs_headline(look: StateResults, found: BadRuns) -> dict[str, Any]:
         return _headline_json(text, aside=f"in the others {share} {rest.well}", tone="bad")
     if look.answer.stuck:
         return _headline_json(look.answer.stuck.which, aside=look.answer.stuck.then, tone="bad")
-    stop = Stop.read(str(runs[0].stopped))
-    return _headline_json(f"Stopped {stop.when}", aside=stop.in_short, tone="bad")
+    stop = EarlyStop.read(str(runs[0].stopped))
+    return _headline_json(f"Stopped {stop.when}", aside=stop.short_reason, tone="bad")
 
 
 def alerts(look: StateResults, shown: Mapping[str, Any]) -> Iterator[str]:
@@ -157,7 +157,7 @@ def share_and_spread(share: Estimate, requests: int) -> tuple[str, str]:
     """Return `99.49 %` and `± 0.02`. For 0 % or 100 %, the second text gives the number of requests instead."""
     if share.value in (0.0, 1.0):
         return in_percent(share), f"{'none' if share.value == 0.0 else 'all'} of {requests:,} requests"
-    number, width = measured(share, "share", spread=False), spread_of(share, "share")
+    number, width = measured(share, "share", spread=False), format_half_width(share, "share")
     if width and share.half_width > WIDE:
         return number, "not exact yet"
     return number, width and (f"± {width}" if fits_plus_minus(share, "share") else interval_ends(share, "share"))

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from sim.core.errors import DsimError, ScenarioErrors
-from sim.core.names import Call
+from sim.core.names import CallName
 from sim.core.units import format_duration
 from sim.model import Model, Source
 from sim.model.forms import unknown
@@ -168,7 +168,7 @@ def _call_fault(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:
     too, and the fault is then named after the machines.
     """
     try:
-        call = Call.read(target)
+        call = CallName.read(target)
     except ValueError:
         raise DsimError(f"There is no call {target} in this variant.") from None
     caller, callee = call.caller.client, call.to.service

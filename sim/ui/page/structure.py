@@ -8,7 +8,7 @@ from math import ceil
 from pathlib import Path
 from typing import Any, Literal
 
-from sim.core.names import Numbered
+from sim.core.names import NumberedName
 from sim.model import Directory, Instance, Model, Node, Service
 from sim.model.steps.step import calls_in
 from sim.scenario import Scenario, scenario_of
@@ -256,7 +256,7 @@ def _cell_count(size: int, groups: Iterable[tuple[int, int]]) -> int:
 def _row(nodes: Sequence[Node]) -> MachineRow:
     zones, regions = {node.zone for node in nodes} - {DEFAULT_ZONE}, {node.region or "" for node in nodes}
     zone, region = (found.pop() if len(found) == 1 else "" for found in (zones, regions))
-    name = nodes[0].name if len(nodes) == 1 else Numbered.read(nodes[0].name).group or nodes[0].name
+    name = nodes[0].name if len(nodes) == 1 else NumberedName.read(nodes[0].name).group or nodes[0].name
     return MachineRow(name, len(nodes), zone, region, sum(node.cores for node in nodes))
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from sim.answer.releases import release_events
-from sim.core.names import drawn_kind
+from sim.core.names import chaos_fault_kind
 from sim.experiment import Results
 from sim.experiment.downtime import causes_of
 
@@ -144,7 +144,7 @@ def _episodes_title(group: list[Episode], results: Results) -> str:
     chaos = _chaos(results, group[0].variants[0])
     if group[0].name != CHAOS or not chaos:
         return _fault_title(group[0].name, results)
-    kinds = Counter(drawn_kind(episode.fault) for episode in group)
+    kinds = Counter(chaos_fault_kind(episode.fault) for episode in group)
     drawn = ", ".join(f"{count} {kind}" for kind, count in kinds.most_common())
     return f"Chaos with seed {chaos['seed']} ({drawn})"
 

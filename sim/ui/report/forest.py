@@ -14,7 +14,7 @@ from matplotlib.patheffects import withStroke
 from matplotlib.ticker import FuncFormatter, MaxNLocator
 
 from sim.answer.verdicts import not_compared
-from sim.core.numbers import MINUS, MISSING, Unit, measured, write
+from sim.core.numbers import MINUS, MISSING, DisplayUnit, measured, write
 from sim.engine.measures import MEASURES
 from sim.experiment.comparison import Comparison, Difference, Meaning
 from sim.ui.report import style
@@ -98,7 +98,7 @@ def _draw(axes: Axes, differences: Sequence[Difference], rows: Sequence[Row]) ->
         _draw_overflow_arrows(axes, difference, y, unit)
 
 
-def _draw_row(axes: Axes, change: Difference, y: int, unit: Unit) -> None:
+def _draw_row(axes: Axes, change: Difference, y: int, unit: DisplayUnit) -> None:
     value, margin = change.difference.value / unit.scale, change.margin / unit.scale
     if math.isfinite(margin):
         axes.fill_betweenx([y - HALF_BAND, y + HALF_BAND], -margin, margin, color=style.PALE, linewidth=0, zorder=0)
@@ -128,7 +128,7 @@ def difference_label(change: Difference) -> str:
     return f"{text} ({sign}{write(value / base, 'share', 2)})" if base else text
 
 
-def _set_axis(axes: Axes, differences: Sequence[Difference], unit: Unit) -> None:
+def _set_axis(axes: Axes, differences: Sequence[Difference], unit: DisplayUnit) -> None:
     """Scale the axis to the intervals, the margins and zero, with room for labels. Far outliers are cut off."""
     ends = [end for d in differences for end in (d.difference.value, d.difference.low, d.difference.high)]
     longest = style.longest_shown([abs(end) for end in ends if math.isfinite(end)])
@@ -145,7 +145,7 @@ def _set_axis(axes: Axes, differences: Sequence[Difference], unit: Unit) -> None
     axes.set_xlabel({"%": "percentage points", "/s": "per second"}.get(unit.symbol, unit.symbol))
 
 
-def _draw_overflow_arrows(axes: Axes, change: Difference, y: int, unit: Unit) -> None:
+def _draw_overflow_arrows(axes: Axes, change: Difference, y: int, unit: DisplayUnit) -> None:
     """Draw an arrow at the edge of the panel where an interval extends beyond it."""
     low, high = axes.get_xlim()
     look: dict[str, Any] = {

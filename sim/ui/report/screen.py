@@ -10,7 +10,7 @@ from dataclasses import replace
 from rich.console import Console
 from rich.text import Text
 
-from sim.core.grid import Grid, to_rich, within
+from sim.core.grid import Grid, split_to_width, to_rich
 
 WIDTH = 110
 """Maximum line width, since longer lines are hard to read."""
@@ -37,17 +37,17 @@ def print_parts(console: Console, parts: Iterable[Grid | str]) -> None:
         if isinstance(part, str):
             print_paragraph(console, part)
         else:
-            for grid in within(part, console.width, repeated=part.names):
+            for grid in split_to_width(part, console.width, repeated=part.names):
                 console.print(to_rich(grid))
 
 
 def show_fitting(console: Console, grid: Grid) -> None:
     """Print as many leading columns as fit. If only one of p50 and p99 fits, it is p99, which decides verdicts."""
-    shown = within(grid, console.width, repeated=1)[0]
+    shown = split_to_width(grid, console.width, repeated=1)[0]
     last = len(shown.headers) - 1
     if [header[:3] for header in grid.headers[last : last + 2]] == ["p50", "p99"]:
         headers, *rows = ([*row[:last], *row[last + 1 :]] for row in (grid.headers, *grid.rows))
-        shown = within(replace(grid, headers=headers, rows=rows), console.width, repeated=1)[0]
+        shown = split_to_width(replace(grid, headers=headers, rows=rows), console.width, repeated=1)[0]
     console.print(to_rich(replace(shown, caption=grid.caption)))
 
 

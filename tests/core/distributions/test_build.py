@@ -27,11 +27,14 @@ from sim.core.distributions import (
     lower_distributions,
 )
 from sim.core.errors import DsimError
-from sim.core.parameters import NamedLaw
+from sim.core.parameters import Parameterized
 from sim.core.traffic import ARRIVALS
 from tests.core.distributions.cases import CASES, KEY
 
-EVERYTHING: dict[str, type[NamedLaw]] = {**DISTRIBUTIONS, **{f"{name} arrivals": c for name, c in ARRIVALS.items()}}
+EVERYTHING: dict[str, type[Parameterized]] = {
+    **DISTRIBUTIONS,
+    **{f"{name} arrivals": c for name, c in ARRIVALS.items()},
+}
 LIMITED = [
     (kind, name, parameter)
     for kind, cls in EVERYTHING.items()
@@ -43,7 +46,7 @@ cvs = st.floats(0.01, 50.0)
 
 
 @pytest.mark.parametrize("cls", EVERYTHING.values(), ids=EVERYTHING)
-def test_declarations_are_whole(cls: type[NamedLaw]) -> None:
+def test_declarations_are_whole(cls: type[Parameterized]) -> None:
     named = {name for form in cls.forms for name in (*form.required, *form.optional)}
     assert named == set(cls.parameters), "a form names what is not declared, or the other way round"
     assert cls.single is None or (cls.single,) in [form.required for form in cls.forms]
@@ -114,7 +117,7 @@ def test_limits_are_kept(kind: str, name: str, parameter: Parameter) -> None:
         (
             "hyperexponential",
             {"probabilities": [1], "means": [1, 2]},
-            "hyperexponential.means: got 2 means for 1 probabilities; must be as many",
+            "hyperexponential.means: got 2 means for 1 probabilities; the two lists must have the same length",
         ),
         (
             "hyperexponential",

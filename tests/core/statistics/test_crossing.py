@@ -27,7 +27,7 @@ def test_exact_for_mm1() -> None:
 
 
 def test_the_condition_that_fails_first_counts() -> None:
-    gentle = Excess(mm1(LOADS, np.ones(5)).amount / 2.0, mm1(LOADS, np.ones(5)).of)
+    gentle = Excess(mm1(LOADS, np.ones(5)).amount / 2.0, mm1(LOADS, np.ones(5)).allowed)
     both = first_crossing(LOADS, [gentle, mm1(LOADS, np.ones(5))])
     assert both.value == pytest.approx(TRUTH, rel=1e-9)
 

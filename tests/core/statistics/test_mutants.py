@@ -55,12 +55,12 @@ def the_jackknife_lacks_its_factor(patch: Any) -> None:
 
 @caught_by(test_paired.check_quantiles_are_jackknifed_in_pairs)
 def the_jackknife_deletes_different_replications(patch: Any) -> None:
-    right, calls = paired.deleted_quantiles, iter(range(1000))
+    right, calls = paired.leave_one_out_quantiles, iter(range(1000))
 
     def wrong(*arguments: Any) -> np.ndarray:
         return np.roll(right(*arguments), next(calls) % 2)
 
-    patch.setattr(paired, "deleted_quantiles", wrong)
+    patch.setattr(paired, "leave_one_out_quantiles", wrong)
 
 
 @caught_by(test_paired.check_means_are_those_of_scipy)
@@ -70,7 +70,7 @@ def the_interval_is_the_normal_one(patch: Any) -> None:
 
 @caught_by(test_paired.check_no_failure_is_a_bound)
 def no_failure_is_certainty(patch: Any) -> None:
-    patch.setattr(contrast.Counts, "rare", property(lambda self: False))
+    patch.setattr(contrast.FailureCounts, "rare", property(lambda self: False))
 
 
 @caught_by(test_paired.check_no_failure_is_a_bound)

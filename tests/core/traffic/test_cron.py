@@ -71,7 +71,10 @@ def test_mistakes_are_named(schedule: str, message: str) -> None:
 
 
 def test_a_planted_mistake_is_noticed() -> None:
-    cron.rounds_of.cache_clear()
-    with planted(Mutant("sim.core.traffic.cron", "rounds_of", "else any", "else all")), pytest.raises(AssertionError):
+    cron.firing_times.cache_clear()
+    with (
+        planted(Mutant("sim.core.traffic.cron", "firing_times", "else any", "else all")),
+        pytest.raises(AssertionError),
+    ):
         test_either_day_is_enough()
-    cron.rounds_of.cache_clear()
+    cron.firing_times.cache_clear()

@@ -15,7 +15,7 @@ import pytest
 
 from sim import model as machine
 from sim.core.distributions import DISTRIBUTIONS
-from sim.core.parameters import NamedLaw
+from sim.core.parameters import Parameterized
 from sim.core.traffic import ARRIVALS
 from sim.model import Crowd, Fault, Model
 from sim.model.forms import STEP_FORMS
@@ -92,7 +92,7 @@ def fields_missing(thing: Any, keys: set[str]) -> Iterator[str]:
     human = {p.attribute or name: name for name, p in getattr(thing, "parameters", {}).items()}
     for field in dataclasses.fields(thing):
         names = {field.name}
-        if isinstance(thing, NamedLaw):
+        if isinstance(thing, Parameterized):
             name = human.get(field.name, field.name)
             names |= {name, f"{name}_s", f"{field.name}_count"}
         if not keys & names:

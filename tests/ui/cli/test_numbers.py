@@ -6,7 +6,7 @@ import math
 
 import pytest
 
-from sim.core.numbers import Kind, measured, span, write
+from sim.core.numbers import Kind, format_range, measured, write
 from sim.core.statistics import Estimate, availability
 
 
@@ -75,4 +75,4 @@ def test_no_failure_is_a_bound_that_claims_no_more_than_it_may() -> None:
     ],
 )
 def test_spans(low: float, high: float, kind: Kind, text: str) -> None:
-    assert span(low, high, kind) == text
+    assert format_range(low, high, kind) == text

@@ -10,7 +10,7 @@ import pytest
 from rich.console import Console
 
 from sim.answer import not_compared, verdicts
-from sim.core.grid import Grid, to_html, within
+from sim.core.grid import Grid, split_to_width, to_html
 from sim.engine.measures import MEASURES
 from sim.engine.observed.journal import Line
 from sim.experiment import Results
@@ -105,8 +105,8 @@ def test_notebooks_show_verdicts() -> None:
 
 def test_a_grid_is_cut_where_the_terminal_ends() -> None:
     grid = Grid("t", ["name", "first", "second", "third"], [["x", "1", "2", "3"]])
-    assert [part.headers for part in within(grid, 80, repeated=1)] == [["name", "first", "second", "third"]]
-    narrow = within(grid, 25, repeated=1)
+    assert [part.headers for part in split_to_width(grid, 80, repeated=1)] == [["name", "first", "second", "third"]]
+    narrow = split_to_width(grid, 25, repeated=1)
     assert [(part.title, part.headers) for part in narrow] == [
         ("t", ["name", "first", "second"]),
         ("", ["name", "third"]),

@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from sim.core.parameters import NEVER, choice, setting
 from sim.core.units import format_duration
 from sim.model import Probe, ReplicatedLog, Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.systems.registries.consul.consistency import Consistency
 from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope
 
@@ -73,17 +73,17 @@ class Consul(Registry):
     sync_interval_s: float = setting("duration", "how often agents compare their state with the servers", 60.0, above=0)
     reap_interval_s: float = setting("duration", "how often agents look for instances to remove", 30.0, above=0)
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         after_s = self.deregister_critical_after_s
         if after_s is not None and after_s < DEREGISTER_LEAST_S:
             text = f"got {format_duration(after_s)}; must be at least 1min, as Consul demands"
-            yield Mistake(("deregister_critical_after",), text)
+            yield InputProblem(("deregister_critical_after",), text)
         if self.wait_s > WAIT_MOST_S:
             text = f"got {format_duration(self.wait_s)}; must be at most {format_duration(WAIT_MOST_S)}, as in Consul"
-            yield Mistake(("wait",), text)
+            yield InputProblem(("wait",), text)
         for key in OF_CHECKS if not self.check else ():
             if key in given:
-                yield Mistake((key,), "check: false switches its checks off; remove one of the two", is_idle=True)
+                yield InputProblem((key,), "check: false switches its checks off; remove one of the two", is_idle=True)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         log = ReplicatedLog(HEARTBEAT_S * self.raft_multiplier, broken_after_s=10.0, asks_again=False)

@@ -25,7 +25,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Literal
 from sim.core.parameters import NEVER, choice, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, ReplicatedLog, Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.steps.replicate import Replicate
 from sim.systems.registries.etcd.state import minimum_ttl_s
 from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope
@@ -80,13 +80,15 @@ class Etcd(Registry):
         """How long a member works on a request (`ReqTimeout`)."""
         return 5.0 + 2.0 * self.election_s
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         least_s = ELECTION_OVER_HEARTBEAT * self.heartbeat_s
         got = f"got {format_duration(self.election_s)}; must be"
         if self.election_s < least_s:
-            yield Mistake(("election",), f"{got} at least {format_duration(least_s)}, five heartbeats, as etcd demands")
+            yield InputProblem(
+                ("election",), f"{got} at least {format_duration(least_s)}, five heartbeats, as etcd demands"
+            )
         elif self.election_s > LONGEST_ELECTION_S:
-            yield Mistake(("election",), f"{got} at most {format_duration(LONGEST_ELECTION_S)}, as etcd demands")
+            yield InputProblem(("election",), f"{got} at most {format_duration(LONGEST_ELECTION_S)}, as etcd demands")
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         log = ReplicatedLog(self.heartbeat_s, self.server_request_s, asks_again=self.asks_again)

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.parameters import NEVER, setting
 from sim.model import Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope, too_short
 
 if TYPE_CHECKING:
@@ -61,7 +61,7 @@ class Eureka(Registry):
     open_for: int = 0
     """How many clients a server that starts alone and empty expects."""
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         yield from too_short("lease", self.lease_s, "renew", self.renew_s)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:

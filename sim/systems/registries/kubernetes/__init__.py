@@ -30,7 +30,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.parameters import NEVER, setting
 from sim.model import Probe, ReplicatedLog, Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.machines import ReadinessProbe
 from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope, too_short
 
@@ -68,7 +68,7 @@ class Kubernetes(Registry):
         "duration", "least time from one change of a proxy's rules to the next", 1.0, at_least=0
     )
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         yield from too_short("grace", self.grace_s, "lease", self.lease_s)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Literal
 
 from sim.core.parameters import choice, setting
 from sim.model import Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.systems.registries.form import MOST_SERVERS, Registry, RegistryScope, too_short
 
 if TYPE_CHECKING:
@@ -59,14 +59,14 @@ class Redis(Registry):
     def failover_timeout_ms(self) -> int:
         return round(1000 * self.failover_timeout_s)
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.quorum > self.sentinels:
             text = f"got {self.quorum} of {self.sentinels} sentinels; must be at most {self.sentinels}"
-            yield Mistake(("quorum",), f"{text}, or nobody is ever found down")
+            yield InputProblem(("quorum",), f"{text}, or nobody is ever found down")
         alone = "there is one server, so nobody follows it; write servers: 3, or remove it"
         for key in ("read_from", "parallel_syncs") if self.servers == 1 else ():
             if given.get(key, "primary") != "primary":
-                yield Mistake((key,), alone, is_idle=True)
+                yield InputProblem((key,), alone, is_idle=True)
         yield from too_short("ttl", self.ttl_s, "refresh", self.refresh_s)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:

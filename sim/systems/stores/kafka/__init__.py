@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from sim.core.distributions import Constant
 from sim.core.parameters import needed, setting
 from sim.model import Endpoint, Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.registries.form import MOST_SERVERS, RegistryScope
@@ -85,18 +85,18 @@ class Kafka(BrokerStore):
         object.__setattr__(self, "members", self.brokers)
 
     @classmethod
-    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[Mistake]:
+    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[InputProblem]:
         return properties.adopt(given, properties.BROKER)
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         for name, topic in self.topics.items():
             replicas = self._complete(topic).replicas or 0
             if replicas > self.brokers:
                 text = f"got {replicas}; must be at most brokers, which is {self.brokers}"
-                yield Mistake(("topics", name, "replicas"), text)
+                yield InputProblem(("topics", name, "replicas"), text)
             elif topic.min_insync > replicas:
                 text = f"got {topic.min_insync}; must be at most replicas, which is {replicas}"
-                yield Mistake(("topics", name, "min_insync"), text)
+                yield InputProblem(("topics", name, "min_insync"), text)
 
     def _complete(self, topic: Topic) -> Topic:
         linger_s = self.linger_s if topic.linger_s is None else topic.linger_s

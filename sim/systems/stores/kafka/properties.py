@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, MutableMapping
 from typing import Any
 
-from sim.model.forms.base import Mistake, show
+from sim.model.forms.base import InputProblem, show
 
 BROKER = "a broker; put it beside topics"
 TOPIC = "a topic or its producers; put it into each topic: topics: {orders: {…}}"
@@ -62,31 +62,31 @@ IDLE = {
 STRATEGY = "partition.assignment.strategy"
 
 
-def adopt(given: MutableMapping[str, Any], here: str) -> Iterator[Mistake]:
+def adopt(given: MutableMapping[str, Any], here: str) -> Iterator[InputProblem]:
     """Of the keys of a broker, a topic or a consumer."""
     for key, value in list(given.items()):
         place = next((place for place, keys in PLACES.items() if re.fullmatch(keys, key)), None)
         if key == "request.timeout.ms" and here == CONSUMER:
-            yield Mistake((key,), "a consumer learns of a new leader at once", is_idle=True)
+            yield InputProblem((key,), "a consumer learns of a new leader at once", is_idle=True)
         elif place not in (None, here):
-            yield Mistake((key,), f"is a setting of {place}")
+            yield InputProblem((key,), f"is a setting of {place}")
         elif place and (unit := UNITS.get(key.rpartition(".")[2])) and re.fullmatch("[0-9]+|-1", str(value)):
             given[key] = "none" if str(value) == "-1" else f"{value}{unit}"
         elif key == "group.instance.id":
             given[key] = True
         elif key == "group.protocol" and value == "classic" and given.keys() & {STRATEGY, "assignor"}:
-            yield Mistake((key,), "range and cooperative are the classic protocol", is_idle=True)
+            yield InputProblem((key,), "range and cooperative are the classic protocol", is_idle=True)
         elif key == STRATEGY:
             yield from _strategy(given, value)
         elif reason := next((reason for keys, reason in IDLE.items() if re.fullmatch(keys, key)), ""):
-            yield Mistake((key,), reason, is_idle=True)
+            yield InputProblem((key,), reason, is_idle=True)
 
 
-def _strategy(given: MutableMapping[str, Any], value: Any) -> Iterator[Mistake]:
+def _strategy(given: MutableMapping[str, Any], value: Any) -> Iterator[InputProblem]:
     """Of several assignors, a group takes the first."""
     first = str(value[0] if isinstance(value, list) and value else value).split(",")[0].strip()
     if re.fullmatch(r"(.*\.)?(roundrobin|sticky)(assignor)?", first.lower()):
         text = f"got {show(first.rpartition('.')[2])}, which is not modelled; write range, which stops the group too"
-        yield Mistake((STRATEGY,), text)
+        yield InputProblem((STRATEGY,), text)
     else:
         given[STRATEGY] = first

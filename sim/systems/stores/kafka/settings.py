@@ -12,7 +12,7 @@ from math import inf
 from typing import Any, Literal
 
 from sim.core.parameters import NEVER, SIZE, Settings, choice, needed, setting, words
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.messaging import Consuming
 from sim.systems.registries.form import MOST_SERVERS, too_short
 from sim.systems.stores.kafka import properties
@@ -129,20 +129,20 @@ class Topic(Settings):
     )
 
     @classmethod
-    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[Mistake]:
+    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[InputProblem]:
         return properties.adopt(given, properties.TOPIC)
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if given.get("idempotent") and self.idempotent and not self.is_idempotent:
             text = "needs acks: all, retries above 0 and in_flight of at most 5, as Kafka demands; remove it"
-            yield Mistake(("idempotent",), text)
+            yield InputProblem(("idempotent",), text)
         if (self.delivery_timeout_s or inf) < self.request_timeout_s + (self.linger_s or 0.0):
-            yield Mistake(("delivery_timeout",), "must be at least request_timeout + linger, as Kafka demands")
+            yield InputProblem(("delivery_timeout",), "must be at least request_timeout + linger, as Kafka demands")
         if self.buffer_bytes < self.batch_room_bytes:
             key = next(key for key in ("buffer", "batch", "size") if key in given)
-            yield Mistake((key,), "buffer must be at least batch and size, or Kafka refuses each message")
+            yield InputProblem((key,), "buffer must be at least batch and size, or Kafka refuses each message")
         if "retries" in given and self.acks == 0:
-            yield Mistake(("retries",), "with acks: 0 nothing is sent again; remove it", is_idle=True)
+            yield InputProblem(("retries",), "with acks: 0 nothing is sent again; remove it", is_idle=True)
 
     @property
     def is_idempotent(self) -> bool:
@@ -234,18 +234,20 @@ class Poll(Consuming):
     )
 
     @classmethod
-    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[Mistake]:
+    def adopt(cls, given: MutableMapping[str, Any]) -> Iterator[InputProblem]:
         return properties.adopt(given, properties.CONSUMER)
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         for mistake in too_short("session_timeout", self.session_timeout_s, "heartbeat", self.beat_s):
-            yield mistake if "session_timeout" in given else Mistake(("heartbeat",), "must be below session_timeout")
+            yield (
+                mistake if "session_timeout" in given else InputProblem(("heartbeat",), "must be below session_timeout")
+            )
         if "commit_interval" in given and self.commit != "auto":
-            yield Mistake(
+            yield InputProblem(
                 ("commit_interval",), f"each poll is committed {self.commit} its work; remove it", is_idle=True
             )
         if "retries" in given and self.failed == "discard":
-            yield Mistake(("retries",), "a message that fails is skipped at once; remove it", is_idle=True)
+            yield InputProblem(("retries",), "a message that fails is skipped at once; remove it", is_idle=True)
 
     @property
     def beat_s(self) -> float:

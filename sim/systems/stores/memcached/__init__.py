@@ -21,7 +21,7 @@ from sim.core.distributions import Constant
 from sim.core.parameters import SIZE, setting
 from sim.core.units import format_size
 from sim.model import Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.machines import Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
@@ -63,13 +63,13 @@ class Memcached(CacheStore):
         found: dict[str, Any] = {"memory": f"{memory[1]}MiB"} if memory else {}
         return found | ({"threads": int(threads[1])} if threads else {})
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         memory, item = self.memory_bytes, self.largest_item_bytes
         if memory < 2.0 * item and "largest_item" in given:
             text = f"got {format_size(item)}; must be at most {format_size(memory / 2.0)}, half of the memory"
-            yield Mistake(("largest_item",), f"{text}, as memcached demands")
+            yield InputProblem(("largest_item",), f"{text}, as memcached demands")
         elif memory < 2.0 * item:
-            yield Mistake(("memory",), f"got {format_size(memory)}; must be at least 2MiB, as memcached demands")
+            yield InputProblem(("memory",), f"got {format_size(memory)}; must be at least 2MiB, as memcached demands")
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         return (replace(scope.servers(1, self.nodes), concurrency=Threads(workers=self.threads)),)

@@ -25,7 +25,7 @@ from sim.core.parameters import SIZE, choice, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, Log, Service
 from sim.model.clients import MOST_COUNTED, Accepting
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.machines import Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.replicate import Replicate
@@ -109,26 +109,26 @@ class Postgres(Store):
         """Replicas that must confirm a commit."""
         return 0 if self.synchronous == "off" else self.quorum
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.needed and not self.replicas and not self.strict:
             text = "there is no replica, so the primary goes on alone; write replicas: 1, or remove it"
-            yield Mistake(("synchronous",), text, is_idle=True)
+            yield InputProblem(("synchronous",), text, is_idle=True)
         elif self.needed > self.replicas:
             key = "quorum" if "quorum" in given else "synchronous"
             count = "is 1 replica" if self.replicas == 1 else f"are {self.replicas} replicas"
             text = f"got {given[key]}, but there {count}, so no write would ever end"
-            yield Mistake((key,), f"{text}; write replicas: {self.needed}, or remove it")
+            yield InputProblem((key,), f"{text}; write replicas: {self.needed}, or remove it")
         if self.needed and not self.wait_for_disk:
             text = "got false, but replicas only get what is on the primary's disk, and commits wait for them"
-            yield Mistake(("wait_for_disk",), f"{text}; remove it, or write synchronous: off")
+            yield InputProblem(("wait_for_disk",), f"{text}; remove it, or write synchronous: off")
         if self.replicas == 0:
             for key in ("ttl", "loop_wait", "retry_timeout", "maximum_lag", "dcs_nodes"):
                 if key in given:
-                    yield Mistake((key,), "there is no replica that could be promoted; remove it", is_idle=True)
+                    yield InputProblem((key,), "there is no replica that could be promoted; remove it", is_idle=True)
         least_s = self.loop_wait_s + 2.0 * self.retry_timeout_s
         if self.ttl_s < least_s:
             text = f"got {format_duration(self.ttl_s)}; must be at least {format_duration(least_s)}"
-            yield Mistake(("ttl",), f"{text}, which is loop_wait + 2 × retry_timeout, as Patroni demands")
+            yield InputProblem(("ttl",), f"{text}, which is loop_wait + 2 × retry_timeout, as Patroni demands")
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         servers = scope.servers(self.members, self.nodes)

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from sim.core.errors import Mistake
+from sim.core.errors import InputProblem
 from sim.core.parameters import Settings, choice, setting
 from sim.model.clients import MOST_COUNTED, Accepting
 from sim.model.machines import Threads
@@ -33,10 +33,10 @@ class PgBouncer(Settings):
     )
     query_wait_timeout_s: float = setting("duration", "how long a client waits for a session", 120.0, above=0)
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if "query_wait_timeout" in given and self.pool_mode != "session":
             text = "dsim has it only for pool_mode: session; give the calls a timeout instead"
-            yield Mistake(("query_wait_timeout",), text, is_idle=True)
+            yield InputProblem(("query_wait_timeout",), text, is_idle=True)
 
     def in_front(self, max_connections: int) -> tuple[Threads, Accepting]:
         """How a server that takes so many connections looks to its clients."""

@@ -21,7 +21,7 @@ from typing import Any, ClassVar
 from sim.core.distributions import Constant
 from sim.core.parameters import needed, setting
 from sim.model import Endpoint, Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.registries.form import RegistryScope
@@ -45,12 +45,12 @@ class Rabbitmq(BrokerStore):
     )
     reconnect_s: float = setting("duration", "how often consumers try to reach a broker that is gone", 5.0, above=0)
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         for name, queue in self.queues.items():
             others = [other for other in self.queues if other != name]
             if queue.dead_letters is not None and queue.dead_letters not in others:
                 text = f"got {queue.dead_letters}, which is no other queue of this broker; add it, or remove this"
-                yield Mistake(("queues", name, "dead_letters"), text)
+                yield InputProblem(("queues", name, "dead_letters"), text)
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         return (scope.servers(1, self.nodes),)

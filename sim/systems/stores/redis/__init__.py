@@ -20,7 +20,7 @@ from sim.core.distributions import Constant
 from sim.core.parameters import SIZE, Settings, choice, setting
 from sim.core.units import format_size
 from sim.model import Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.model.machines import EventLoop, Threads
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.hooked import Hooked
@@ -113,31 +113,31 @@ class RedisCache(CacheStore):
             found["memory"] = f"{most[1]}{unit}B"
         return found
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         least = self.own_bytes + LEAST_ROOM
         if self.memory_bytes < least:
             text = f"got {format_size(self.memory_bytes)}, which has no room for an entry: the server itself takes"
-            yield Mistake(("memory",), f"{text} {format_size(self.own_bytes)}; write e.g. memory: 100MB")
+            yield InputProblem(("memory",), f"{text} {format_size(self.own_bytes)}; write e.g. memory: 100MB")
         yield from self._wrong_servers()
         yield from self._idle_keys(given)
 
-    def _wrong_servers(self) -> Iterator[Mistake]:
+    def _wrong_servers(self) -> Iterator[InputProblem]:
         needed = {"wait": self.wait.replicas if self.wait else 0, "min_replicas_to_write": self.min_replicas_to_write}
         for key, count in needed.items():
             if count > self.replicas:
                 text = f"asks for {count} of {self.replicas} replicas, so every write would fail"
-                yield Mistake((key,), f"{text}; write replicas: {count}, or remove it")
+                yield InputProblem((key,), f"{text}; write replicas: {count}, or remove it")
         if self.shards == 2:
-            yield Mistake(("shards",), "got 2; must be 1, or at least 3, as Redis Cluster demands")
+            yield InputProblem(("shards",), "got 2; must be 1, or at least 3, as Redis Cluster demands")
         if self.members > MOST_SERVERS:
-            yield Mistake(
+            yield InputProblem(
                 ("shards",), f"makes {self.members} servers with their replicas; must be at most {MOST_SERVERS}"
             )
         if self.is_watched and self.quorum > self.sentinels:
             text = f"got {self.quorum} of {self.sentinels} sentinels; must be at most {self.sentinels}"
-            yield Mistake(("quorum",), f"{text}, or nobody is ever found down")
+            yield InputProblem(("quorum",), f"{text}, or nobody is ever found down")
 
-    def _idle_keys(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def _idle_keys(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         idle = dict.fromkeys(
             ("node_timeout", "full_coverage") * (self.shards == 1), "there is no cluster; write shards: 3"
         )
@@ -153,7 +153,7 @@ class RedisCache(CacheStore):
         elif not self.sentinels:
             idle |= dict.fromkeys(OF_SENTINELS, "there is no sentinel; write sentinels: 3")
         for key in (key for key in idle if key in given):
-            yield Mistake((key,), f"{idle[key]}, or remove it", is_idle=True)
+            yield InputProblem((key,), f"{idle[key]}, or remove it", is_idle=True)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "members", self.shards * (1 + self.replicas))

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.parameters import setting
 from sim.model import Service
-from sim.model.forms.base import Mistake
+from sim.model.forms.base import InputProblem
 from sim.systems.registries.form import MOST_SERVERS, RegistryScope
 from sim.systems.stores.store import Store
 
@@ -66,9 +66,9 @@ class Redlock(Store):
         usual = RETRIES if wait_s is None else FOR_EVER
         return usual if self.retry_limit is None else self.retry_limit
 
-    def contradictions(self, given: Mapping[str, Any]) -> Iterator[Mistake]:
+    def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.drift >= 1.0:
-            yield Mistake(("drift",), "got 100%; must be below 100%, or no lock is ever valid")
+            yield InputProblem(("drift",), "got 100%; must be below 100%, or no lock is ever valid")
 
     def services(self, scope: RegistryScope) -> tuple[Service, ...]:
         return (scope.servers(self.members, self.nodes),)
