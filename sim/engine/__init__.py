@@ -5,7 +5,20 @@ control plane), which act on the simulation through `cluster`. `collect` reads t
 the `Run` and its readers, and `measures` the numbers by which runs are judged.
 """
 
-from sim.engine.observed.run import Run
-from sim.engine.simulation import Simulation, prepare, simulate
+from __future__ import annotations
+
+from importlib import import_module
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from sim.engine.observed.run import Run
+    from sim.engine.simulation import Simulation, prepare, simulate
 
 __all__ = ["Run", "Simulation", "prepare", "simulate"]
+
+
+def __getattr__(name: str) -> Any:
+    """Import the simulation on first use: reading runs (`observed`, `measures`) does not need it."""
+    if name not in __all__:
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    return getattr(import_module("sim.engine.simulation"), name)

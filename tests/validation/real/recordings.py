@@ -72,7 +72,7 @@ def _testbed(name: str) -> Recorded:
 
 
 SYSTEMS = {
-    "Django, 3 workers": _django(DATA.parents[2] / "scenarios" / "django", ("A", "cap"), ("A", "low"), ("A", "mid")),
+    "Django, 3 workers": _django(DATA.parents[3] / "scenarios/django", ("A", "cap"), ("A", "low"), ("A", "mid")),
     "Django, 10 % sampled": _django(DATA / "django" / "workers-sampled", ("B", "cap"), ("B2", "low"), ("B", "mid")),
     "Django, 8 threads": _django(DATA / "django" / "threads", ("C", "cap"), ("C", "low"), ("C", "mid")),
 } | {name: _testbed(name) for name in ("node-first", "node-second", "database", "shared-host")}

@@ -88,7 +88,7 @@ def test_sampled_traces_alone_give_a_range_and_what_would_narrow_it() -> None:
 
 @pytest.mark.slow
 def test_a_load_test_narrows_the_range_of_sampled_traces() -> None:
-    found = sim.fit(SAMPLED / "traces.jsonl.zst", DATA.parents[1] / "loadtests" / "data" / "django-wrk.txt")
+    found = sim.fit(SAMPLED / "traces.jsonl.zst", DATA.parents[2] / "importers/loadtests/data/django-wrk.txt")
     assert found.saturation.value == pytest.approx(35, rel=0.1) and found.saturation.high < 1.5 * found.saturation.low
     lines = found.text.splitlines()
     about_services = [question for question in found.assumptions if len(question.path) == 2]
@@ -142,5 +142,5 @@ def test_the_range_contains_the_capacity_whatever_the_input(name: str) -> None:
 
 
 def test_a_load_test_alone_gives_a_scenario_in_python_too() -> None:
-    found = sim.fit(DATA.parents[1] / "loadtests" / "data" / "django-wrk.txt")
+    found = sim.fit(DATA.parents[2] / "importers/loadtests/data/django-wrk.txt")
     assert found.saturation.low < 40 and found.calibration.stages and "measured → simulated" in found._repr_html_()
