@@ -8,7 +8,7 @@ from pathlib import Path
 
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Finding
-from sim.scenario.patch import Problems, apply_override
+from sim.scenario.patch import PatchProblems, apply_override
 from sim.scenario.tree import Map, copy_tree, value_at
 from sim.scenario.unknowns import KEY, Corner, Unknown
 from sim.scenario.validation import Judgement, judge
@@ -29,7 +29,7 @@ class VariantDocument:
 
 def judge_with(tree: Map, values: Assignment, variant: str, folder: Path | None, like: ScenarioForm) -> Judgement:
     """Resolve a document with these values. Services that they leave unchanged are taken from `like`."""
-    tree, problems = copy_tree(tree), Problems()
+    tree, problems = copy_tree(tree), PatchProblems()
     for unknown, corner in values.items():
         if unknown.entry is not None and corner in unknown.entry:
             value, mark = copy_tree(unknown.entry[corner]), unknown.entry.marks[corner]

@@ -12,7 +12,7 @@ from yaml import ScalarEvent
 
 from sim.model.forms.scalar import written
 from sim.scenario import syntax
-from sim.scenario.layout import STEP, Place, indent_step, lines_of, top, with_entries
+from sim.scenario.layout import STEP, TextSpan, entry_lines, indent_step, root_span, with_entries
 from sim.scenario.loader import Scenario
 from sim.scenario.reader import read_tree
 from sim.scenario.unknowns import key_path
@@ -26,7 +26,7 @@ def with_value(text: str, path: Sequence[str], value: Any) -> str:
     A list, an alias or an empty mapping on the path is rewritten as a whole. The caller should load the result,
     because a change below an anchor also changes its aliases.
     """
-    node = whole = top(text)
+    node = whole = root_span(text)
     keys: list[str] = []
     for depth, part in enumerate(path):
         key = _spelling(node, keys, part)
@@ -57,17 +57,17 @@ def with_value(text: str, path: Sequence[str], value: Any) -> str:
     return text[: text.rfind("\n", 0, node.key_start) + 1] + (text[line_end + 1 :] if line_end >= 0 else "")
 
 
-def _with_section(text: str, name: str, entries: Mapping[str, Any], whole: Place) -> str:
+def _with_section(text: str, name: str, entries: Mapping[str, Any], whole: TextSpan) -> str:
     """Add a section in block style, so that each later entry gets a line of its own."""
     newline, step = "\r\n" if "\r\n" in text else "\n", indent_step(whole)
-    lines = [line for key, value in entries.items() for line in lines_of(key, value, whole.column + step, step)]
+    lines = [line for key, value in entries.items() for line in entry_lines(key, value, whole.column + step, step)]
     line_end = re.compile(r"\r?\n|\Z").search(text, whole.end)
     assert line_end is not None
     section = newline.join(["", "", f"{' ' * whole.column}{name}:", *lines])
     return text[: line_end.start()] + section + text[line_end.start() :]
 
 
-def _spelling(node: Place, keys: Sequence[str], part: str) -> str | None:
+def _spelling(node: TextSpan, keys: Sequence[str], part: str) -> str | None:
     """Return the key as the file spells it, which may be an alias such as `replicas`."""
     if part in node.entries:
         return part
@@ -93,7 +93,7 @@ def _changed(data: Any, path: Sequence[str], value: Any) -> Any:
     return {key: item for key, item in entries.items() if key != path[0] or item is not None}
 
 
-def _replaced(text: str, node: Place, value: Any) -> str:
+def _replaced(text: str, node: TextSpan, value: Any) -> str:
     gap = re.compile(r"\s*:[ \t]*").match(text, node.key_end)
     is_on_line = gap is not None and gap.end() < node.end and text[gap.end()] not in "\r\n#"
     lead = gap[0] if gap and is_on_line else ": "
@@ -103,7 +103,7 @@ def _replaced(text: str, node: Place, value: Any) -> str:
 def without_layout(text: str) -> str:
     """Return the same document written anew, with its aliases expanded and without comments."""
     tree = read_tree(text, "")[0]
-    return "".join(f"{line}\n" for key, value in tree.items() for line in lines_of(key, value, 0, STEP))
+    return "".join(f"{line}\n" for key, value in tree.items() for line in entry_lines(key, value, 0, STEP))
 
 
 def relocated(scenario: Scenario, folder: Path) -> str:

@@ -17,7 +17,7 @@ from yaml import ScalarEvent
 from sim.core.errors import DsimError
 from sim.model.forms.spellings import Spellings, noting_spellings
 from sim.scenario.loader import Scenario, load_text
-from sim.scenario.pasted import cleaned, unquoted, with_quoted_texts
+from sim.scenario.pasted import clean_pasted_text, unquoted, with_quoted_texts
 from sim.scenario.renames import RENAMES
 from sim.scenario.syntax import NOT_YAML, events
 
@@ -71,7 +71,7 @@ def _meaning(scenario: Scenario) -> Any:
 
 
 def _tidy(text: str, name: str) -> str:
-    tidy = cleaned(text.replace("\r\n", "\n"), name)
+    tidy = clean_pasted_text(text.replace("\r\n", "\n"), name)
     try:
         list(events(tidy))
     except NOT_YAML:

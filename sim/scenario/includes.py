@@ -17,9 +17,9 @@ from sim.core.errors import ScenarioErrors
 from sim.model.forms import show
 from sim.model.forms.parameters import as_identifier
 from sim.scenario.files import MAX_FILE_BYTES, read_scenario
-from sim.scenario.kinds import scenario
+from sim.scenario.kinds import scenario_node
 from sim.scenario.notes import Renamed
-from sim.scenario.patch import Problems, merge, usual_keys
+from sim.scenario.patch import PatchProblems, canonicalize_keys, merge
 from sim.scenario.reader import MOST_VALUES, read_tree
 from sim.scenario.renames import with_new_names
 from sim.scenario.tree import Map, Mark, Seq, copy_tree, size, without
@@ -35,7 +35,7 @@ class Document:
     keys."""
 
     tree: Map
-    problems: Problems
+    problems: PatchProblems
     files: dict[str, str]
     renamed: tuple[Renamed, ...]
 
@@ -54,7 +54,7 @@ class _Includer:
     folder: Path
     scenario: str
     is_foreign: bool = False
-    problems: Problems = field(default_factory=Problems)
+    problems: PatchProblems = field(default_factory=PatchProblems)
     messages: list[str] = field(default_factory=list)
     files: dict[str, str] = field(default_factory=dict)
     renamed: list[Renamed] = field(default_factory=list)
@@ -67,7 +67,7 @@ class _Includer:
         here = chain[-1]
         own, problems = read_tree(text, here.shown, self._folder(here) if len(chain) > 1 else None)
         self.problems += problems
-        usual_keys(own, scenario())
+        canonicalize_keys(own, scenario_node())
         self.renamed += with_new_names(own, here.shown)
         self.files[Path(os.path.normpath(here.relative)).as_posix()] = text
         self._count(own, text, here)
@@ -171,10 +171,10 @@ def _set_scenario_name(tree: Map, file_stem: str) -> None:
             tree.put("title", given, mark)
 
 
-def merge_document(target: Map, document: Map, problems: Problems) -> None:
+def merge_document(target: Map, document: Map, problems: PatchProblems) -> None:
     """Merge a file over its includes, in place. A null inside a variant is kept, since it is the variant's own
     deletion."""
-    merge(target, copy_tree(without(document, "variants")), scenario(), problems, rename=True)
+    merge(target, copy_tree(without(document, "variants")), scenario_node(), problems, rename=True)
     if "variants" not in document:
         return
     given, below = document["variants"], target.get("variants")
@@ -184,7 +184,7 @@ def merge_document(target: Map, document: Map, problems: Problems) -> None:
     for name, patch in given.items():
         known = below.get(name)
         if isinstance(patch, Map) and isinstance(known, Map):
-            merge(known, patch, scenario(), problems, rename=True, keep_null=True)
+            merge(known, patch, scenario_node(), problems, rename=True, keep_null=True)
             below.marks[name] = given.marks[name]
         elif patch is None and name in below:
             below.drop(name)

@@ -1,7 +1,7 @@
-"""Where a file has one of several kinds of things, by the declarations of the language.
+"""Find the keys that exclude each other in a scenario, according to the schema.
 
-A variant that says `limit: {codel: {}}` means another limit than the `fixed` one of the file, not both. So a patch
-pushes out what cannot stand beside it: another kind with its settings, or keys that exclude a given one.
+A variant with `limit: {codel: {}}` replaces the file's `fixed` limit and does not add to it. So a patch displaces
+whatever conflicts with it: another kind with its settings, or keys that exclude a given one.
 """
 
 from __future__ import annotations
@@ -26,129 +26,138 @@ Schema = Mapping[str, Any]
 """JSON schema, with `x-form` where a form declares the keys, and `x-schema-of` where it refers to a part."""
 
 
-class Place:
-    """A place of the language: what a mapping there may have."""
+class SchemaNode:
+    """A position in the scenario schema, with the alternative schemas that a mapping there may follow."""
 
-    def __init__(self, *ways: Schema) -> None:
-        self.ways = [of for way in ways for of in _mappings(way)]
+    def __init__(self, *options: Schema) -> None:
+        self.options = [schema for option in options for schema in _mapping_schemas(option)]
 
-    def below(self, key: str) -> Place:
-        return Place(*(found for way in self.ways if (found := _at(way, key)) is not None))
+    def below(self, key: str) -> SchemaNode:
+        return SchemaNode(*(found for option in self.options if (found := _schema_at(option, key)) is not None))
 
     def rename_keys(self, here: dict[str, Any]) -> None:
-        """Give the keys of a mapping their usual names. Raises MistakesError where that makes two keys the same."""
-        if any(_at(way, key) is None for way in self.ways for key in here):
+        """Rename the keys of a mapping to their canonical names. Raises: MistakesError if two keys become the same."""
+        if any(_schema_at(option, key) is None for option in self.options for key in here):
             rename_keys(here, self._names(here))
 
-    def usual(self, key: str) -> str:
-        """The usual name of a key."""
-        found = [] if any(_at(way, key) is not None for way in self.ways) else matching_names(key, self._names(()))
+    def canonical_key(self, key: str) -> str:
+        """Return the canonical name of a key."""
+        found = (
+            [] if any(_schema_at(option, key) is not None for option in self.options) else matching_names(key, self._names(()))
+        )
         return found[0] if len(found) == 1 else key
 
     def _names(self, here: Collection[str]) -> dict[str, Collection[str]]:
-        """The keys that a mapping may have here, with their other names; so are those of `here` that people choose."""
+        """Return the keys that are allowed here, each with its aliases, including the user-chosen keys in `here`."""
         names: dict[str, Collection[str]] = {}
-        for way in self.ways:
-            names |= way["x-form"].names() if "x-form" in way else dict.fromkeys(way.get("properties", {}), ())
-        return names | {key: () for key in here if any(_at(way, key) is not None for way in self.ways)}
+        for option in self.options:
+            names |= option["x-form"].names() if "x-form" in option else dict.fromkeys(option.get("properties", {}), ())
+        return names | {key: () for key in here if any(_schema_at(option, key) is not None for option in self.options)}
 
-    def pushed_out(self, there: Collection[str], given: Mapping[str, Any]) -> set[str]:
-        """The keys of a mapping that cannot stay when a patch gives these, with their values."""
+    def displaced_keys(self, there: Collection[str], given: Mapping[str, Any]) -> set[str]:
+        """Return the existing keys (`there`) that conflict with the entries that a patch gives."""
         rest = [key for key in there if key not in given]
-        if any(issubclass(way.get("x-form", Form), CallPolicyForm) for way in self.ways):
+        if any(issubclass(option.get("x-form", Form), CallPolicyForm) for option in self.options):
             return {RIVALS[key] for key, value in given.items() if key in RIVALS and not is_none(value)} & set(rest)
         same = set[str]()
-        if len(self.ways) == 1 and "x-form" not in (only := self.ways[0]):  # unknown keys are of no other kind here
-            names = {key: of.get(ALSO, ()) for key, of in only.get("properties", {}).items() if of}
+        if len(self.options) == 1 and "x-form" not in (
+            only := self.options[0]
+        ):  # unknown keys are of no other kind here
+            names = {key: schema.get(ALSO, ()) for key, schema in only.get("properties", {}).items() if schema}
             named = {name for key in given for name in matching_names(key, names)}
             same = {key for key in rest if named.intersection(matching_names(key, names))}
-            rest = [key for key in rest if _at(only, key) is not None]
-        fitting = [way for way in self.ways if all(_at(way, key) is not None for key in given)]
+            rest = [key for key in rest if _schema_at(only, key) is not None]
+        fitting = [option for option in self.options if all(_schema_at(option, key) is not None for key in given)]
         if not rest or not given or not fitting:
             return same
-        return same | min(({key for key in rest if not _stays(way, given, key)} for way in fitting), key=len)
+        return same | min(
+            ({key for key in rest if not _may_coexist(option, given, key)} for option in fitting), key=len
+        )
 
 
-def scenario() -> Place:
-    """The whole file, or a variant."""
-    return Place({"x-form": ScenarioForm})
+def scenario_node() -> SchemaNode:
+    """Return the schema node of a whole file or a variant."""
+    return SchemaNode({"x-form": ScenarioForm})
 
 
-def service() -> Place:
-    return Place({"x-form": ServiceForm})
+def service_node() -> SchemaNode:
+    """Return the schema node of a service."""
+    return SchemaNode({"x-form": ServiceForm})
 
 
-def _stays(way: Schema, given: Collection[str], key: str) -> bool:
-    """May a key stay beside those that are given?"""
-    if _at(way, key) is None or len(given) >= way.get("maxProperties", len(given) + 1):
+def _may_coexist(option: Schema, given: Collection[str], key: str) -> bool:
+    """Return whether a key may remain beside the given ones."""
+    if _schema_at(option, key) is None or len(given) >= option.get("maxProperties", len(given) + 1):
         return False
-    rules = [way, *way.get("allOf", ()), *(way["x-form"].rules if "x-form" in way else ())]
+    rules = [option, *option.get("allOf", ()), *(option["x-form"].rules if "x-form" in option else ())]
     return not any(_excludes(rule, set(given), key) for rule in rules)
 
 
 def _excludes(rule: Schema, given: Set[str], key: str) -> bool:
-    """Does a rule between keys forbid one beside those that are given? Of several ways to say something, one that is
-    given in full excludes the keys of the others."""
+    """Return whether a schema rule forbids a key beside the given ones.
+
+    In a `oneOf`, an alternative that is given in full excludes the keys of the others.
+    """
     if set(never := rule.get("not", {})) == {"required"} and {key} < set(never["required"]) <= given | {key}:
         return True
     if set(condition := rule.get("if", {})) == {"required"} and set(condition["required"]) <= given:
         return _forbids(rule.get("then", {}), key)
-    ways = rule.get("oneOf", ())
-    chosen = [way for way in ways if "required" in way and set(way["required"]) <= given]
-    others = {name for way in ways for name in _named_in(way)}
-    return any(_forbids(way, key) or key in others - _named_in(way) for way in chosen)
+    options = rule.get("oneOf", ())
+    chosen = [option for option in options if "required" in option and set(option["required"]) <= given]
+    others = {name for option in options for name in _required_keys(option)}
+    return any(_forbids(option, key) or key in others - _required_keys(option) for option in chosen)
 
 
-def _named_in(way: Schema) -> set[str]:
-    return {*way.get("required", ()), *(name for one in way.get("anyOf", ()) for name in one.get("required", ()))}
+def _required_keys(option: Schema) -> set[str]:
+    return {*option.get("required", ()), *(name for one in option.get("anyOf", ()) for name in one.get("required", ()))}
 
 
-def _forbids(way: Schema, key: str) -> bool:
-    return way.get("properties", {}).get(key) is False
+def _forbids(option: Schema, key: str) -> bool:
+    return option.get("properties", {}).get(key) is False
 
 
-def _at(way: Schema, key: str) -> Schema | None:
-    """What stands at a key; None where there is no such key."""
-    if "x-form" in way:
-        fields = keys_of(way["x-form"])
-        return _of_type(fields[key].annotation, tuple(fields[key].metadata)) if key in fields else None
-    if key in way.get("properties", {}):
-        found: Schema | None = way["properties"][key] or None
+def _schema_at(option: Schema, key: str) -> Schema | None:
+    """Return the schema of a key's value, or None if the key is not allowed."""
+    if "x-form" in option:
+        fields = keys_of(option["x-form"])
+        return _schema_of_type(fields[key].annotation, tuple(fields[key].metadata)) if key in fields else None
+    if key in option.get("properties", {}):
+        found: Schema | None = option["properties"][key] or None
         return found
-    if way.get("maxProperties") == 1:
+    if option.get("maxProperties") == 1:
         return {}  # of a plugin
-    rest = way.get("additionalProperties", {})
+    rest = option.get("additionalProperties", {})
     return rest if isinstance(rest, Mapping) else None
 
 
-def _mappings(schema: Schema) -> Iterator[Schema]:
-    """The ways in which a value may be a mapping."""
+def _mapping_schemas(schema: Schema) -> Iterator[Schema]:
+    """Yield the alternatives of a schema that are mappings."""
     if "x-schema-of" in schema:
-        yield from _mappings(_part(schema["x-schema-of"]))
+        yield from _mapping_schemas(_named_schema(schema["x-schema-of"]))
     elif "anyOf" in schema:
-        for way in schema["anyOf"]:
-            yield from _mappings(way)
+        for option in schema["anyOf"]:
+            yield from _mapping_schemas(option)
     elif "x-form" in schema or schema.get("type") == "object":
         yield schema
 
 
 @cache
-def _part(name: str) -> Schema:
-    """What the JSON schema has by this name."""
+def _named_schema(name: str) -> Schema:
+    """Return the schema that is registered under this name."""
     form = FORMS.get(name.removesuffix(".mapping"))
     return {"x-form": form} if form else PARTS[name]()
 
 
-def _of_type(kind: Any, metadata: tuple[Any, ...] = ()) -> Schema:
-    """The schema of a field, as far as mappings are concerned."""
-    written = next((of.json_schema for of in metadata if isinstance(of, WithJsonSchema)), None)
+def _schema_of_type(kind: Any, metadata: tuple[Any, ...] = ()) -> Schema:
+    """Return the schema of a field's type, as far as mappings are concerned."""
+    written = next((item.json_schema for item in metadata if isinstance(item, WithJsonSchema)), None)
     if written is not None:
         return written
     if get_origin(kind) is Annotated:
         inner, *more = get_args(kind)
-        return _of_type(inner, tuple(more))
+        return _schema_of_type(inner, tuple(more))
     if get_origin(kind) in (Union, UnionType):
-        return {"anyOf": [_of_type(of) for of in get_args(kind)]}
+        return {"anyOf": [_schema_of_type(member) for member in get_args(kind)]}
     if get_origin(kind) is dict:
-        return {"type": "object", "additionalProperties": _of_type(get_args(kind)[1])}
+        return {"type": "object", "additionalProperties": _schema_of_type(get_args(kind)[1])}
     return {"x-form": kind} if isinstance(kind, type) and issubclass(kind, Form) else {}

@@ -1,4 +1,4 @@
-"""What is written of a link between two places."""
+"""The scenario keys of a network link."""
 
 from __future__ import annotations
 
@@ -28,21 +28,21 @@ Loss = Annotated[float, *read_by(_read_loss, _BELOW_ALL)]
 
 
 class LinkKeys(Form):
-    """Any of the keys of a link."""
+    """The keys of a link, all optional."""
 
     shape = "a mapping such as {bandwidth: 10Gbps}"
 
-    latency: DistributionField | None = declare("a distribution: the time of a message, one way", "1ms")
+    latency: DistributionField | None = declare("a distribution: the one-way latency of a message", "1ms")
     jitter: DistributionField | None = declare("a distribution: added to the latency", "exponential(0.1ms)")
     loss: Loss | None = declare("the share of packets that are lost; below 100%", "0.01%", left_out="`0%`")
-    bandwidth: BitRate | None = declare("in each direction separately", "10Gbps", left_out="unlimited")
+    bandwidth: BitRate | None = declare("the bandwidth in each direction", "10Gbps", left_out="unlimited")
     sharing: Sharing | None = declare("how messages share the bandwidth", "fair", left_out="`first_come`")
 
 
 class LinkForm(LinkKeys):
     shape = "a mapping such as {latency: 1ms}"
     latency: DistributionField = require(
-        "a distribution: the time of a message, one way", "{lognormal: {mean: 1ms, cv: 0.3}}"
+        "a distribution: the one-way latency of a message", "{lognormal: {mean: 1ms, cv: 0.3}}"
     )
 
     def problems(self) -> Iterator[InputProblem]:
@@ -52,17 +52,17 @@ class LinkForm(LinkKeys):
 
 
 class SameNodeForm(Form):
-    """Messages within a node cross no wire."""
+    """The latency within a node, where messages cross no link."""
 
     shape = "a mapping such as {latency: 20us}"
 
-    latency: DistributionField = require("a distribution: the time of a message, one way", "20us")
+    latency: DistributionField = require("a distribution: the one-way latency of a message", "20us")
 
 
 class BetweenForm(EndsForm, LinkForm):
     shape = "a mapping such as {zones: [a, b], latency: 5ms}"
 
-    zones: Names | None = declare("both ways", "[a, b]")
+    zones: Names | None = declare("the two zones; applies in both directions", "[a, b]")
     from_: Identifier | None = declare("one way: the sender", "a", alias="from")
     to: Identifier | None = declare("one way: the receiver", "b")
 
@@ -71,11 +71,11 @@ class BetweenForm(EndsForm, LinkForm):
 
 
 class EdgeForm(EndsForm, LinkKeys):
-    """A link of a graph."""
+    """A link of a topology graph."""
 
     shape = "a mapping such as {between: [a, b], latency: 5ms}"
 
-    between: Vertices | None = declare("both ways", "[a, b]")
+    between: Vertices | None = declare("the two vertices; applies in both directions", "[a, b]")
     from_: Vertex | None = declare("one way: the sender", "a", alias="from")
     to: Vertex | None = declare("one way: the receiver", "b")
 
@@ -84,7 +84,7 @@ class EdgeForm(EndsForm, LinkKeys):
 
 
 def link_of(*layers: LinkKeys) -> Link:
-    """The link that some layers of keys describe, the widest first. Raises MistakeError or MistakesError."""
+    """Merge layers of link keys, from least to most specific, into a link. Raises: MistakeError or MistakesError."""
 
     def narrowest(key: str) -> Any:
         return next((value for layer in reversed(layers) if (value := getattr(layer, key)) is not None), None)
@@ -93,5 +93,5 @@ def link_of(*layers: LinkKeys) -> Link:
     if latency is None:
         raise MistakeError("has no latency; give it one, or one for all links that have none")
     if sharing is not None and bandwidth is None:
-        raise MistakeError("has a way of sharing, but no bandwidth; remove it, or give it a bandwidth")
+        raise MistakeError("has a sharing mode, but no bandwidth; remove it, or give it a bandwidth")
     return Link(latency, narrowest("jitter"), narrowest("loss") or 0.0, bandwidth, sharing or "first_come")

@@ -1,4 +1,5 @@
-"""Scenario files: read, patched into variants, checked, resolved. Every mistake of a file is told at once."""
+"""Load scenario files: read them, apply variants and overrides, validate and resolve. All errors are reported at
+once."""
 
 from __future__ import annotations
 
@@ -26,7 +27,7 @@ from sim.scenario.includes import Document, read_document
 from sim.scenario.notes import Note
 from sim.scenario.origins import Origins, read_origins
 from sim.scenario.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants
-from sim.scenario.play import Knob, read_play, try_out
+from sim.scenario.play import Knob, read_play, validate_knobs
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Mark, copy_tree, entries_of, without
 from sim.scenario.unknowns import CORNERS, Corner, Unknown, read_unknowns, unpinned
@@ -36,17 +37,17 @@ Overrides = Iterable[str] | Mapping[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
-class ScenarioFile:
-    """What a scenario was read from: `name` stands in errors, files that it names are relative to `folder`."""
+class ScenarioSource:
+    """The source of a scenario. `name` appears in errors; the files that it names are relative to `folder`."""
 
     document: Document
     name: str
     folder: Path | None
     is_foreign: bool = False
-    """It came from somebody else, so neither it nor a change of it may name a file."""
+    """Whether the text comes from an untrusted source, so that neither it nor an override may name a file."""
 
 
-class Assigned(NamedTuple):
+class AssignedVariant(NamedTuple):
     """A variant with some unknowns at their pessimistic or optimistic values."""
 
     form: ScenarioForm
@@ -57,31 +58,31 @@ class Assigned(NamedTuple):
 
 @dataclass(frozen=True)
 class Scenario:
-    """A checked scenario: every variant resolves, but for those that name something of a plugin that is not loaded."""
+    """A validated scenario with its variants. All are resolved, except those that need a plugin that is not loaded."""
 
     name: str
     texts: Mapping[str, str]
-    """What the file says about itself: those of title, description, question, predict and look_at that it has."""
+    """The file's descriptive texts: whichever of title, description, question, predict and look_at it has."""
     files: Mapping[str, str]
     """The scenario file and those that it includes as they were read, by their paths relative to its folder; the
     scenario file is the first. Overrides are not applied."""
     variants: tuple[str, ...]
-    """The baseline first, the others in the order of the file."""
+    """The names of the variants: the baseline first, the others in the order of the file."""
     forms: Mapping[str, ScenarioForm]
-    """The human form of each variant."""
+    """The validated document of each variant, before names and defaults are resolved."""
     models: Mapping[str, Model]
     expectations: tuple[Expectation, ...] = ()
     overrides: tuple[str, ...] = ()
-    """What was changed on the way, as `key=value`."""
+    """The overrides that were applied, as `key=value`."""
     play: tuple[Knob, ...] = ()
-    """What readers may change on the page, as far as the file says so."""
+    """The settings that the file offers on the interactive page."""
     notes: tuple[Note, ...] = ()
-    """Lines that change nothing in any variant."""
+    """Notes on the lines that have no effect in any variant."""
     without_plugin: Mapping[str, list[str]] = field(default_factory=dict)
-    """Variants that need a plugin which is not loaded, with a sentence for each place."""
-    file: ScenarioFile | None = field(default=None, repr=False, compare=False)
+    """The variants that need a plugin which is not loaded, each with its error messages."""
+    file: ScenarioSource | None = field(default=None, repr=False, compare=False)
     named_files: frozenset[str] = field(default=frozenset(), repr=False, compare=False)
-    """The files of numbers and graphs that it names."""
+    """The data and topology files that the scenario refers to."""
     unknowns: tuple[Unknown, ...] = ()
     """All declared unknowns, pinned ones included; `unknowns_in` returns those that vary in a variant."""
     origins: Origins = field(default_factory=Origins, repr=False)
@@ -100,7 +101,7 @@ class Scenario:
 
     @property
     def text(self) -> str:
-        """The scenario file itself."""
+        """The text of the scenario file, without its includes."""
         return next(iter(self.files.values()))
 
     @property
@@ -109,11 +110,14 @@ class Scenario:
 
     @property
     def records(self) -> bool:
-        """Does a variant write rows of requests?"""
+        """Whether any variant records individual requests."""
         return any(model.run.record != "none" for model in self.models.values())
 
     def beside(self, overrides: Overrides, variant: str, name: str) -> Scenario:
-        """One variant as it is, and the same once more with changes, under this name. Raises ScenarioErrors."""
+        """Return a scenario of two variants: `variant` as it is, and a copy with overrides called `name`.
+
+        Raises: ScenarioErrors.
+        """
         other, kept = self.changed(overrides, [variant]), {variant: self.resolve(variant)}
         model = replace(other.models[variant], variant=name)
         forms = {variant: self.forms[variant], name: other.forms[variant]}
@@ -129,16 +133,16 @@ class Scenario:
         )
 
     def changed(self, overrides: Overrides, variants: Collection[str] | None = None) -> Scenario:
-        """The same file with more changes, and with these variants only. Raises ScenarioErrors."""
+        """Return the scenario with further overrides, optionally limited to some variants. Raises: ScenarioErrors."""
         assert self.file is not None
         read = {} if self.named_files or is_noting() else self.forms  # a file may have changed since
         with only_files(frozenset()) if self.file.is_foreign else nullcontext():
-            return _read(self.file, (*self.overrides, *override_texts(overrides)), variants, read=read)
+            return _build_scenario(self.file, (*self.overrides, *override_texts(overrides)), variants, read=read)
 
     def resolve(self, variant: str, overrides: Overrides = ()) -> Model:
-        """The machine model of a variant, perhaps with more changes, which the other variants need not understand.
+        """Return the resolved model of a variant, with optional overrides that need to be valid only for it.
 
-        Raises: DsimError for a name that is none, where a plugin is missing, or for changes that make no sense.
+        Raises: DsimError for an unknown variant, a missing plugin, or invalid overrides.
         """
         if variant in self.without_plugin:
             raise ScenarioErrors(self.without_plugin[variant])
@@ -174,17 +178,17 @@ class Scenario:
             for corner in CORNERS if self.unknowns_in(variant) else ():
                 self.at_corner(variant, corner)
 
-    def at_corner(self, variant: str, corner: Corner) -> Assigned:
+    def at_corner(self, variant: str, corner: Corner) -> AssignedVariant:
         """Return one variant with every unknown at its value in a corner. Raises ScenarioErrors."""
         if (variant, corner) not in self._corners:
             self._corners[variant, corner] = self.assigned(variant, dict.fromkeys(self.unknowns_in(variant), corner))
         return self._corners[variant, corner]
 
     @cached_property
-    def _corners(self) -> dict[tuple[str, Corner], Assigned]:
+    def _corners(self) -> dict[tuple[str, Corner], AssignedVariant]:
         return {}
 
-    def assigned(self, variant: str, values: Assignment) -> Assigned:
+    def assigned(self, variant: str, values: Assignment) -> AssignedVariant:
         """Return one variant with each given unknown at its value in the given corner.
 
         Raises: ScenarioErrors for a value that is invalid in the file itself, without variants and overrides.
@@ -192,11 +196,11 @@ class Scenario:
         model = self.resolve(variant)
         values = {entry: corner for entry, corner in values.items() if entry.value(corner) is not None}
         if not values:
-            return Assigned(self.forms[variant], model)
+            return AssignedVariant(self.forms[variant], model)
         assert self.file is not None
         judgement = self._judge(self.documents[variant].tree, values, variant)
         if judgement.form and judgement.model and not judgement.findings:
-            return Assigned(judgement.form, with_spans(judgement.model, self.expectations))
+            return AssignedVariant(judgement.form, with_spans(judgement.model, self.expectations))
         culprits = unknowns_with_errors(judgement.findings, values)
         in_file = self._judge(without(self.file.document.tree, *FILE_ONLY), values, variant).findings
         if not culprits or set(in_file) & set(judgement.findings):
@@ -219,7 +223,7 @@ def load(path: str | Path, overrides: Overrides = (), *, plugins: Iterable[str |
         overrides: `key=value` texts, or a mapping of dotted keys to values as YAML, applied to every variant:
             {"services.api.instances": "3"}.
         plugins: Python files to load first, with policies and behaviours that the scenario names.
-    Raises: ScenarioErrors with one sentence for each mistake; PluginError.
+    Raises: ScenarioErrors with one message for each error; PluginError.
     """
     file = locate(path)
     for plugin in (*plugins_of(file), *plugins):
@@ -228,54 +232,54 @@ def load(path: str | Path, overrides: Overrides = (), *, plugins: Iterable[str |
     try:
         return load_text(text, str(file), overrides, folder=file.parent)
     except ScenarioErrors:
-        if what := manifest_kind(text):
-            raise ScenarioErrors([f"{file}: is {what}, not a scenario; dsim fit {file} makes one of it"]) from None
+        if kind := manifest_kind(text):
+            raise ScenarioErrors([f"{file}: is {kind}, not a scenario; dsim fit {file} makes one of it"]) from None
         raise
 
 
 def scenario_of(given: Scenario | str | Path) -> Scenario:
-    """What a function was given as a scenario: itself, or what `load` finds under a path or a name of the gallery."""
+    """Return a scenario as it is, or load it from a path or a gallery name. Raises: DsimError."""
     if isinstance(given, str | Path):
         return load(given)
     if not hasattr(given, "resolve"):
-        what = "must be a scenario, the path of its file, or a name of the gallery"
-        raise DsimError(f"scenario: got {type(given).__name__}; {what}")
+        expected = "must be a scenario, the path of its file, or a name of the gallery"
+        raise DsimError(f"scenario: got {type(given).__name__}; {expected}")
     return given
 
 
 def load_text(
     text: str, name: str, overrides: Overrides = (), *, folder: Path | None = None, tries_play: bool = True
 ) -> Scenario:
-    """Read a scenario from text; `name` stands in its errors, files that it names are relative to `folder`.
+    """Load a scenario from YAML text. `name` appears in errors; the files that it names are relative to `folder`.
 
-    `tries_play`: the ends of the ranges in `play` are checked, each of which takes as long as a variant.
+    With `tries_play`, the ends of the ranges in `play` are validated too; each takes as long as a variant.
     """
-    file = ScenarioFile(read_document(text, name, folder), name, folder)
-    return _read(file, override_texts(overrides), tries_play=tries_play)
+    file = ScenarioSource(read_document(text, name, folder), name, folder)
+    return _build_scenario(file, override_texts(overrides), tries_play=tries_play)
 
 
 def load_foreign(text: str, name: str, overrides: Overrides = ()) -> Scenario:
-    """Read somebody else's text, which may name no file of this machine. Raises ScenarioErrors."""
-    file = ScenarioFile(read_document(text, name, None, is_foreign=True), name, None, is_foreign=True)
+    """Load a scenario from untrusted text, which may not refer to any local file. Raises: ScenarioErrors."""
+    file = ScenarioSource(read_document(text, name, None, is_foreign=True), name, None, is_foreign=True)
     with only_files(frozenset()):
-        return _read(file, override_texts(overrides))
+        return _build_scenario(file, override_texts(overrides))
 
 
-def _read(
-    file: ScenarioFile,
+def _build_scenario(
+    file: ScenarioSource,
     given: tuple[str, ...],
     only: Collection[str] | None = None,
     *,
     tries_play: bool = True,
     read: Mapping[str, ScenarioForm] | None = None,
 ) -> Scenario:
-    """`read`: forms of the same file by variant, whose services need not be read again."""
+    """Resolve the variants of a file with overrides. `read` has earlier forms by variant, whose services are reused."""
     document, name, folder = file.document, file.name, file.folder
 
-    def told(findings: Iterable[Finding]) -> list[str]:
+    def as_messages(findings: Iterable[Finding]) -> list[str]:
         return [finding.mark.text(name) + finding.text for finding in findings]
 
-    evidence, changes, wrong_evidence = _evidence(document.tree, read_overrides(given))
+    evidence, changes, wrong_evidence = _apply_evidence_overrides(document.tree, read_overrides(given))
     patches, problems = read_variants(document.tree)
     all_patches = list(patches.values())
     are_all = only is None or set(patches) <= set(only)
@@ -303,14 +307,14 @@ def _read(
     origins, wrong_origins = read_origins(evidence)
     problems = [*document.problems, *problems, *wrong_claims, *wrong_knobs, *mixed_warmups(judged)]
     problems += [*wrong_evidence, *wrong_unknowns, *wrong_origins]
-    without_plugin = {v: told(judgement.findings) for v, judgement in judged.items() if judgement.lacks_plugin}
+    without_plugin = {v: as_messages(judgement.findings) for v, judgement in judged.items() if judgement.lacks_plugin}
     if len(without_plugin) == len(judged):
         without_plugin = {}
     found = gather(problems, {v: () if v in without_plugin else j.findings for v, j in judged.items()})
     if tries_play and not found and not changes and only is None:
-        found = gather(try_out(play, documents, lambda tree: judge(tree, "", folder, like)), {"": ()})
+        found = gather(validate_knobs(play, documents, lambda tree: judge(tree, "", folder, like)), {"": ()})
     if found:
-        raise ScenarioErrors(told(found))
+        raise ScenarioErrors(as_messages(found))
     forms = {variant: judgement.form for variant, judgement in judged.items() if judgement.form}
     models = {v: with_spans(judgement.model, expectations) for v, judgement in judged.items() if judgement.model}
     first = next(iter(forms.values()))
@@ -339,7 +343,7 @@ def _read(
 Change = tuple[str, Any, Mark]
 
 
-def _evidence(tree: Map, changes: Iterable[Change]) -> tuple[Map, list[Change], list[Problem]]:
+def _apply_evidence_overrides(tree: Map, changes: Iterable[Change]) -> tuple[Map, list[Change], list[Problem]]:
     """Return the sections of `EVIDENCE` with their overrides applied, the remaining overrides, and any errors."""
     sections = without(tree, *(key for key in tree if key not in EVIDENCE))
     remaining: list[Change] = []

@@ -1,4 +1,4 @@
-"""Distances and reserves: do they change anything?"""
+"""Check whether locality policies and reserve nodes have any effect."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
 
 
-def weigh_localities(
+def check_localities(
     form: ScenarioForm,
     placement: Placement,
     policies: CallPolicyResolver,
@@ -24,32 +24,34 @@ def weigh_localities(
     registered: set[str],
     findings: Findings,
 ) -> None:
-    """`registered`: services whose clients hear from a registry who is healthy."""
+    """Report `locality` and `reserve` settings without effect. `registered` are the services in a registry."""
     hosts = {service.name: [placement.nodes[i.node] for i in service.all_instances] for service in services}
     calls = list(calls_of(services, sources))
     primaries = {(s.name, e.name) for s in services if s.has_primary for e in s.endpoints if not e.role}
     for place, callee, policy in calls:
-        giver = policies.deciding_layer("locality", place, callee)
-        for use in policy.filters.get("locality", ()) if giver else ():
-            assert giver is not None
-            _check_weights(giver, callee[0], hosts.get(callee[0], ()), use, findings)
+        layer = policies.deciding_layer("locality", place, callee)
+        for use in policy.filters.get("locality", ()) if layer else ():
+            assert layer is not None
+            _check_weights(layer, callee[0], hosts.get(callee[0], ()), use, findings)
             text = f"only the primary of {callee[0]} answers {callee[1]}" if callee in primaries else ""
-            text = text or _far(use, hosts.get(callee[0], ()), hosts.get(place[1], ()), callee[0])
-            findings.weigh(giver, ("locality",), not text, text)
-    told = {callee for _, (callee, _), policy in calls if policy.health} | registered
+            text = text or _why_locality_is_moot(use, hosts.get(callee[0], ()), hosts.get(place[1], ()), callee[0])
+            findings.weigh(layer, ("locality",), not text, text)
+    health_aware = {callee for _, (callee, _), policy in calls if policy.health} | registered
     for name, pool in form.nodes.items():
         if pool.reserve:
             here = set(placement.pools[name])
-            mixed = {of for of, on in hosts.items() if here & set(on) and not all(node.reserve for node in on)}
+            mixed = {
+                service for service, on in hosts.items() if here & set(on) and not all(node.reserve for node in on)
+            }
             text = "no client learns that the other instances are dead; write e.g. health: haproxy@2.6 in its calls"
             text += ", or add a registry"
             if not mixed:
                 text = "no service has instances here and on nodes that are not in reserve; remove it, or add some"
-            findings.weigh(form, ("nodes", name, "reserve"), bool(told & mixed), text)
+            findings.weigh(form, ("nodes", name, "reserve"), bool(health_aware & mixed), text)
 
 
-def _far(use: Use, hosts: Sequence[Node], callers: Sequence[Node], callee: str) -> str:
-    """Why no server is nearer than another, if that is so."""
+def _why_locality_is_moot(use: Use, hosts: Sequence[Node], callers: Sequence[Node], callee: str) -> str:
+    """Return the reason why no server is nearer than another, or "" if some are."""
     if use.name == ZoneAware.name and len({node.zone for node in callers}) < 2:
         text = "zone_aware needs callers in several zones"
         return f"{text}; write it in the calls of a service that has instances in two zones or more"
@@ -58,14 +60,14 @@ def _far(use: Use, hosts: Sequence[Node], callers: Sequence[Node], callee: str) 
     return f"all instances of {callee} are in one zone; spread its nodes over zones: [a, b], or remove it"
 
 
-def _check_weights(giver: CallPolicyForm, callee: str, hosts: Sequence[Node], use: Use, findings: Findings) -> None:
-    """One for each zone, and no levels beside them."""
+def _check_weights(layer: CallPolicyForm, callee: str, hosts: Sequence[Node], use: Use, findings: Findings) -> None:
+    """Check that weighted locality has one weight per zone, and no reserve instances."""
     if use.name != EnvoyWeighted.name:
         return
     zones, weights = zones_of(hosts), use.params["weights"]
     if len(weights) != len(zones):
         text = f"got {len(weights)} weights for the {len(zones)} zones of {callee}; must be one for each"
-        findings.add(giver, ("locality",), f"{text}: {listed(zones)}", ("nodes",), ("services", callee))
+        findings.add(layer, ("locality",), f"{text}: {listed(zones)}", ("nodes",), ("services", callee))
     if any(node.reserve for node in hosts):
-        text = f"got weights, but {callee} has instances in reserve, which only envoy knows as a level"
-        findings.add(giver, ("locality",), f"{text}; write locality: envoy", ("nodes",))
+        text = f"got weights, but {callee} has instances in reserve, which only envoy treats as a priority level"
+        findings.add(layer, ("locality",), f"{text}; write locality: envoy", ("nodes",))

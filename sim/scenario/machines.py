@@ -1,4 +1,4 @@
-"""Nodes and the network between them: the sections `nodes` and `network`."""
+"""The scenario sections `nodes` and `network`."""
 
 from __future__ import annotations
 
@@ -16,37 +16,35 @@ from sim.model.machines import Clock, Disk, Growth
 from sim.scenario.links import BetweenForm, LinkForm, SameNodeForm
 from sim.scenario.topologies import TopologyField
 
-MOST_NODES = 100_000
+MAX_NODES = 100_000
 
 
 DEFAULT_ZONE = "default"
 
 
 class PoolForm(Form):
-    """Nodes called pool-1, pool-2 …, dealt over the zones in turn."""
+    """A group of nodes named pool-1, pool-2 …, assigned to its zones in round-robin order."""
 
     shape = "a mapping such as {count: 6, zones: [a, b], cores: 4}"
     later = frozenset({"title"})
 
-    count: Annotated[int, *count_field(1, MOST_NODES)] = declare("how many nodes", 6, 1)
-    zones: Names = declare("in which they are placed, in turn", "[a, b]", DEFAULT_ZONE)
-    cores: Cores = declare("of each node; may be a fraction", 4, 1.0)
-    speed: PositiveNumber = declare("divides the time that work takes", 1, 1.0)
-    racks: Annotated[int, *count_field(1, MOST_NODES)] | None = declare("of each zone", 2)
-    at: Vertices | None = declare("vertices of a graph, in turn", "[host-1, host-2]")
+    count: Annotated[int, *count_field(1, MAX_NODES)] = declare("the number of nodes", 6, 1)
+    zones: Names = declare("the zones of the nodes, assigned round robin", "[a, b]", DEFAULT_ZONE)
+    cores: Cores = declare("the cores of each node; may be a fraction", 4, 1.0)
+    speed: PositiveNumber = declare("relative CPU speed; divides the time that work takes", 1, 1.0)
+    racks: Annotated[int, *count_field(1, MAX_NODES)] | None = declare("the number of racks in each zone", 2)
+    at: Vertices | None = declare("the nodes' vertices in the topology, assigned round robin", "[host-1, host-2]")
     reserve: Flag = declare("its instances get calls only while no other is healthy", True, False)
-    memory: Size | None = declare("of all instances on a node together", "8GB")
-    clock: Annotated[Clock | None, *settings_field(Clock)] = declare(
-        "how wrong the nodes' clocks are", "{drift: 50ppm}"
-    )
-    disk: Annotated[Disk | None, *settings_field(Disk)] = declare("one for each node", "{fsync: exponential(2ms)}")
+    memory: Size | None = declare("the memory of each node, shared by its instances", "8GB")
+    clock: Annotated[Clock | None, *settings_field(Clock)] = declare("the error of the nodes' clocks", "{drift: 50ppm}")
+    disk: Annotated[Disk | None, *settings_field(Disk)] = declare("the disk of each node", "{fsync: exponential(2ms)}")
     autoscale: Annotated[Growth | None, *settings_field(Growth)] = declare(
         "adds nodes for instances that find no room", "{max: 8, provision: 3min}"
     )
 
     @property
     def most(self) -> int:
-        """How many nodes there may be."""
+        """The maximum number of nodes, with autoscaling."""
         return max(self.count, self.autoscale.max if self.autoscale else 0)
 
     def problems(self) -> Iterator[InputProblem]:
@@ -55,12 +53,12 @@ class PoolForm(Form):
             yield InputProblem(("autoscale", "max"), text)
         elif self.autoscale is not None and self.autoscale.max == self.count:
             yield InputProblem(
-                ("autoscale",), "all of its nodes are there at first; raise max, or remove it", is_idle=True
+                ("autoscale",), "the group starts at its maximum size; raise max, or remove it", is_idle=True
             )
 
 
 ZONED = ("same_rack", "same_zone", "across_zones", "across_regions", "between")
-"""Keys of `network` about zones and racks, which have no place beside a graph."""
+"""The keys of `network` about zones and racks, which cannot be combined with a topology."""
 
 
 class NetworkForm(Form):
@@ -69,14 +67,14 @@ class NetworkForm(Form):
         {"if": {"required": ["topology"]}, "then": {"properties": dict.fromkeys(ZONED, False)}, ONLY_PATCHES: True},
     )
 
-    transport: TransportField | None = declare("how messages travel", "tcp", left_out="`ideal`")
+    transport: TransportField | None = declare("the transport protocol of all calls", "tcp", left_out="`ideal`")
     same_node: SameNodeForm | None = declare(
         "between instances of one node; only a `latency`",
         "{latency: 20us}",
-        left_out="as two places in the rack or the zone",
+        left_out="as between nodes of the rack or the zone",
     )
     same_rack: LinkForm | None = declare("between nodes of one rack", "{latency: 50us}", left_out="as `same_zone`")
-    same_zone: LinkForm | None = declare("between places of one zone", "{latency: 0.25ms}", left_out="no time")
+    same_zone: LinkForm | None = declare("within one zone", "{latency: 0.25ms}", left_out="no time")
     across_zones: LinkForm | None = declare(
         "between zones; with regions, zones of one region", "{latency: 1ms}", left_out="no time"
     )
@@ -85,27 +83,29 @@ class NetworkForm(Form):
     )
     regions: dict[Identifier, Names] = declare("which zones are in which region", "{eu: [a, b], us: [c]}", {})
     between: list[BetweenForm] = declare(
-        "links between the given zones; they go before all others", "[{zones: [a, b], latency: 5ms}]", []
+        "links between the given zones; they take precedence over all others", "[{zones: [a, b], latency: 5ms}]", []
     )
-    topology: TopologyField | None = declare("a graph in the place of zones", "{star: {leaves: 6, latency: 0.1ms}}")
+    topology: TopologyField | None = declare(
+        "a graph of links, instead of zones", "{star: {leaves: 6, latency: 0.1ms}}"
+    )
 
     def problems(self) -> Iterator[InputProblem]:
         for key in ZONED if self.topology is not None else ():
             if key in self.given:
-                yield InputProblem((key,), "the links of the topology are all there are; remove it", is_idle=True)
+                yield InputProblem((key,), "the topology defines all links; remove it", is_idle=True)
         if self.across_regions is not None and not self.regions:
             text = "there are no regions; add regions: {eu: [a, b], us: [c]}, or remove it"
             yield InputProblem(("across_regions",), text, is_idle=True)
-        seen: dict[str, str] = {}
+        region_of: dict[str, str] = {}
         for region, zones in self.regions.items():
             for i, zone in enumerate(zones):
-                if zone in seen:
+                if zone in region_of:
                     yield InputProblem(
-                        ("regions", region, i), f"got {zone}, which is in {seen[zone]} already; remove it from one"
+                        ("regions", region, i), f"got {zone}, which is in {region_of[zone]} already; remove it from one"
                     )
-                seen[zone] = region
+                region_of[zone] = region
 
     @property
     def region_of(self) -> dict[str, str]:
-        """The region of each zone that is in one."""
+        """The region of each zone that belongs to one."""
         return {zone: region for region, zones in self.regions.items() for zone in zones}

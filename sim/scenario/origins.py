@@ -15,17 +15,17 @@ BASES = ("measured", "configured", "inferred", "assumed")
 
 
 @dataclass(frozen=True, slots=True)
-class Origin:
+class ValueOrigin:
     """How a value was obtained: `basis` is one of `BASES`, and `source` is free text such as a file name."""
 
     basis: str
     source: str = ""
 
 
-class Origins(dict[str, Origin]):
+class Origins(dict[str, ValueOrigin]):
     """Origins by dotted key. An entry also applies to the keys below it."""
 
-    def lookup(self, key: str) -> Origin | None:
+    def lookup(self, key: str) -> ValueOrigin | None:
         """Return the origin of the longest listed prefix of a dotted key, or None if no prefix is listed."""
         while key and key not in self:
             key = key.rpartition(".")[0]
@@ -49,7 +49,7 @@ def read_origins(tree: Map) -> tuple[Origins, list[Problem]]:
     return origins, problems
 
 
-def _read_origin(entry: Any) -> Origin:
+def _read_origin(entry: Any) -> ValueOrigin:
     fields = entry if isinstance(entry, Map) else {"basis": entry}
     for name in fields:
         if name not in ("basis", "source"):
@@ -60,4 +60,4 @@ def _read_origin(entry: Any) -> Origin:
         raise MistakeError(f"got {show(basis)} as the basis; must be {listed(BASES, 'or')}{hint}")
     if not isinstance(source, str):
         raise MistakeError(f"got {show(source)} as the source; must be text; put it in quotes")
-    return Origin(str(basis), str(source))
+    return ValueOrigin(str(basis), str(source))

@@ -1,7 +1,7 @@
-"""YAML as it comes out of editors, chats, wikis and word processors.
+"""Clean up YAML that was pasted from editors, chats, wikis and word processors.
 
-What stands around and between the words is put right before the parser sees it: a Markdown fence, no-break and
-zero-width spaces, tabs after a colon, typographic quotes. Lines keep their numbers. Text inside a value stays.
+Markdown fences, no-break and zero-width spaces, tabs after a colon and typographic quotes are fixed before parsing.
+Line numbers and the text inside values are preserved.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ TYPOGRAPHIC_QUOTES = tuple("“”„‘’‚")
 _SUSPECT = re.compile("[\t\r\xa0\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff“”„‘’]|^[ ]*(?:```|~~~)", re.MULTILINE)
 _GONE = re.compile("[\u200b\u2060\ufeff]")
 _BLANK = "\t \xa0\u2000-\u200a\u202f\u205f\u3000"
-"""Spaces of all widths, for a class of characters."""
+"""Spaces of all widths, for use in a regular expression's character class."""
 _INDENTATION = re.compile(f"^[ \xa0\u2000-\u200a\u202f\u205f\u3000]+(?=[^{_BLANK}])", re.MULTILINE)
 _AFTER_SIGN = re.compile(f"(?<=[:,\\[{{])[{_BLANK}]+|^( *-)[{_BLANK}]+|[{_BLANK}]+(?=:[{_BLANK}\n]|# |$)", re.MULTILINE)
 _FENCE = re.compile("```|~~~")
@@ -32,8 +32,8 @@ _KEY = re.compile(r"""[^\s#"'\[{][^:]*:(?:\s|$)|["'\[{%<?&*!-]""")
 _EQUALS = re.compile(r"\s*(?:-\s+)?([A-Za-z_][\w.-]*)\s*=\s*(\S.*?)\s*")
 
 
-def cleaned(text: str, name: str) -> str:
-    """The text as its author sees it. Raises ScenarioErrors where a Markdown fence has more than the scenario."""
+def clean_pasted_text(text: str, name: str) -> str:
+    """Return the text as its author sees it. Raises: ScenarioErrors if there is text outside of a Markdown fence."""
     if not _SUSPECT.search(text):
         return text
     text = _GONE.sub("", text.replace("\r\n", "\n").replace("\r", "\n"))
@@ -43,24 +43,25 @@ def cleaned(text: str, name: str) -> str:
 
 
 def unquoted(text: str) -> str | None:
-    """What stands between typographic quotes, if the whole text does."""
+    """Return the text between typographic quotes if they enclose all of it, else None."""
     found = _WORD_QUOTES.fullmatch(text)
     return None if found is None else found.group(1) or found.group(2) or ""
 
 
 def may_lose_comments(text: str) -> bool:
-    """Is there any `8ms# so` or `8ms // so`?"""
+    """Return whether a text has a malformed comment, such as `8ms# why` or `8ms // why`."""
     return re.search(r"[^\s#]#+ | //+ ", text) is not None
 
 
-def lost_comment(value: str) -> str | None:
-    """A value that has its comment in it, as it should be written."""
+def fix_inline_comment(value: str) -> str | None:
+    """Return the correct spelling of a value that has swallowed its comment, or None."""
     found = _LOST_COMMENT.fullmatch(value)
     return f"{found.group(1)}  # {found.group(2)}" if found else None
 
 
-def split_number(key: str, value: object, rest: str) -> str | None:
-    """`{cores: 0,5}` has the keys `cores` and `5`: what was given, and what to write."""
+def decimal_comma_message(key: str, value: object, rest: str) -> str | None:
+    """Return an error message for a number with a comma, or None. YAML reads `{cores: 0,5}` as the keys `cores` and
+    `5`."""
     found = _NUMBER_PART.fullmatch(rest)
     if isinstance(value, bool) or not isinstance(value, int) or not found:
         return None
@@ -69,13 +70,12 @@ def split_number(key: str, value: object, rest: str) -> str | None:
 
 
 def with_quoted_texts(text: str) -> str:
-    """With quotes around a title that is no YAML without them: `title: Zones: does a second one pay?`."""
+    """Quote free texts that are invalid YAML without quotes, as in `title: Zones: does a second one pay?`."""
     return _TEXT_LINE.sub(_with_quotes, text)
 
 
-def cause(text: str, line: int) -> tuple[int, str] | None:
-    """Why text is no YAML, in words for its author, if that is known: the line, and a sentence. `line` is where the
-    parser stopped."""
+def diagnose_syntax_error(text: str, line: int) -> tuple[int, str] | None:
+    """Return the line and an explanation of a common YAML syntax error, or None. `line` is where the parser stopped."""
     lines = text.split("\n")
     first = next((i for i, found in enumerate(lines) if found.strip() and not found.lstrip().startswith("#")), 0)
     if not _KEY.match(lines[first].strip()) and not _EQUALS.fullmatch(lines[first]) and first < line:
@@ -90,7 +90,7 @@ def cause(text: str, line: int) -> tuple[int, str] | None:
 
 
 def _without_fence(text: str, name: str) -> str:
-    """Without the lines ```yaml and ``` around everything."""
+    """Blank the lines of a Markdown code fence around the whole text."""
     lines = text.split("\n")
     filled = [i for i, line in enumerate(lines) if line.strip()]
     indentation = len(lines[filled[0]]) - len(lines[filled[0]].lstrip()) if filled else 0

@@ -1,4 +1,4 @@
-"""Variants and overrides: JSON merge patch (RFC 7396) on trees, strict where a patch would do nothing."""
+"""Apply variants and overrides as JSON merge patches (RFC 7396), and report patches that would do nothing."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from sim.core.words import listed
 from sim.model.forms import MistakeError, MistakesError, show, suggestion, unknown
 from sim.model.forms.fields import read_identifier
 from sim.model.forms.scalar import written
-from sim.scenario.kinds import Place, scenario
+from sim.scenario.kinds import SchemaNode, scenario_node
 from sim.scenario.reader import Problem, parse
 from sim.scenario.renames import in_new_names
 from sim.scenario.tree import Map, Mark, Path, Seq, copy_tree, existing, locate, without
 
 ONLY_VARIANT = "baseline"
 """The name of the one variant of a scenario without `variants:`."""
-MOST_VARIANTS = 100
+MAX_VARIANTS = 100
 OPTION = "--set"
 NAMED_SECTIONS = ("nodes", "services", "traffic", "failures", "rollouts")
 FIXED: dict[Path, str] = {
@@ -27,7 +27,7 @@ FIXED: dict[Path, str] = {
     ("variants",): "variants are not nested",
     ("baseline",): "there is one baseline",
     ("expect",): "a claim names its variant",
-    ("play",): "the page offers the same for every variant",
+    ("play",): "the page offers the same controls for every variant",
     ("unknowns",): "a variant pins an unknown by setting its key",
     ("origins",): "it is about the file's own values",
     ("recorded",): "there is one recording",
@@ -38,31 +38,34 @@ FIXED: dict[Path, str] = {
     ("run", "seed"): "variants are compared on the same draws",
     ("run", "replications"): "variants are compared replication by replication",
 }
-"""What a variant may not change, and why."""
+"""The keys that a variant may not change, each with the reason."""
 
 
 UNREACHABLE = {
-    **dict.fromkeys(("variants", "baseline"), "a change holds for every variant; must name a key outside variants:"),
+    **dict.fromkeys(
+        ("variants", "baseline"), "an override applies to every variant; must name a key outside variants:"
+    ),
     **dict.fromkeys(("expect", "play"), "cannot be changed from outside; change the file"),
     "include": "files are included before anything is changed; change the file",
 }
-"""What an override may not change, and why."""
+"""The sections that an override may not change, each with the reason."""
 
 
-class Problems(list[Problem]):
-    """Mistakes of patches. `idle`: what they say without effect."""
+class PatchProblems(list[Problem]):
+    """The errors found while patching. `idle` has the entries that have no effect, each with the reason."""
 
     def __init__(self) -> None:
         super().__init__()
         self.idle: dict[Mark, str] = {}
 
-    def add(self, others: Problems) -> None:
+    def add(self, others: PatchProblems) -> None:
         self += others
         self.idle |= others.idle
 
 
 def read_variants(tree: Map) -> tuple[dict[str, Map], list[Problem]]:
-    """The patches by name, the baseline's first. Without `variants:` there is one variant, which changes nothing."""
+    """Return the patches by variant name, the baseline's first, and any errors. Without `variants:` there is one empty
+    patch."""
     problems: list[Problem] = []
     variants = tree.get("variants", Map(tree.mark))
     patches: dict[str, Map] = {}
@@ -78,20 +81,20 @@ def read_variants(tree: Map) -> tuple[dict[str, Map], list[Problem]]:
             patches[name] = patch
         except MistakeError as error:
             problems.append((variants.marks[name], error.text))
-    if len(patches) > MOST_VARIANTS:
-        problems.append((tree.marks["variants"], f"got {len(patches)} variants; must be at most {MOST_VARIANTS}"))
+    if len(patches) > MAX_VARIANTS:
+        problems.append((tree.marks["variants"], f"got {len(patches)} variants; must be at most {MAX_VARIANTS}"))
         patches = dict(list(patches.items())[:1])
     if "baseline" in tree:
         baseline = tree["baseline"]
         if isinstance(baseline, str) and baseline in patches:
             patches = {baseline: patches[baseline], **patches}
         elif not isinstance(baseline, str) or baseline not in variants:
-            have = _no_baseline(baseline, variants)
+            have = _invalid_baseline_message(baseline, variants)
             problems.append((tree.marks["baseline"], have))
     return patches or {ONLY_VARIANT: Map(tree.mark)}, problems
 
 
-def _no_baseline(given: Any, variants: Map) -> str:
+def _invalid_baseline_message(given: Any, variants: Map) -> str:
     if not variants:
         return "there are no variants; remove it"
     if isinstance(given, str):
@@ -99,38 +102,39 @@ def _no_baseline(given: Any, variants: Map) -> str:
     return f"got {show(given)}; must name a variant: {listed(variants, 'or')}"
 
 
-def apply_variant(base: Map, patch: Map) -> tuple[Map, Problems]:
-    """The document of one variant; `base` is left as it is."""
-    problems = Problems()
-    result = copy_tree(without(base, *_replaced(patch, problems)))
+def apply_variant(base: Map, patch: Map) -> tuple[Map, PatchProblems]:
+    """Return the document of one variant, and the problems of its patch. `base` is not changed."""
+    problems = PatchProblems()
+    result = copy_tree(without(base, *_replaced_sections(patch, problems)))
     changes = copy_tree(patch)
     if "replace" in changes:
         changes.drop("replace")
     for path, why in FIXED.items():
         if existing(changes, path) == path:
             problems.append((locate(changes, path), f"cannot be changed by a variant: {why}; remove it"))
-    merge(result, changes, scenario(), problems)
+    merge(result, changes, scenario_node(), problems)
     return result, problems
 
 
 def merge(
-    target: Map, patch: Map, place: Place, problems: Problems, *, rename: bool = False, keep_null: bool = False
+    target: Map, patch: Map, node: SchemaNode, problems: PatchProblems, *, rename: bool = False, keep_null: bool = False
 ) -> None:
-    """Lay a patch over a tree, in place. What cannot stand beside the patch goes: `place` knows the kinds of things.
+    """Apply a patch to a tree in place, removing the keys that conflict with it according to `node`.
 
-    `rename`: mappings that both have are from then on found where the patch has them.
-    `keep_null`: a null of the patch is a value, not a deletion (the patch is laid over another patch).
+    Args:
+        rename: report mappings that both have at the patch's location from now on.
+        keep_null: treat a null in the patch as a value and not a deletion, for merging two patches.
     """
-    usual_keys(target, place)
-    usual_keys(patch, place)
-    for key in _pushed_out(place, target, patch):
+    canonicalize_keys(target, node)
+    canonicalize_keys(patch, node)
+    for key in _displaced_keys(node, target, patch):
         target.drop(key)
     for key, value in patch.items():
         mark = patch.marks[key]
         if value is None and not keep_null:
             _delete(target, key, mark, problems)
-        elif _is_merged(place.below(key), target.get(key), value):
-            merge(target[key], value, place.below(key), problems, rename=rename, keep_null=keep_null)
+        elif _is_merged(node.below(key), target.get(key), value):
+            merge(target[key], value, node.below(key), problems, rename=rename, keep_null=keep_null)
             if rename:
                 target.marks[key] = mark
         else:
@@ -139,50 +143,51 @@ def merge(
             target.put(key, value, mark)
 
 
-def usual_keys(here: Map, place: Place) -> None:
-    """Give keys their usual names, in place. Where two become the same, they stay for the reader of the values."""
+def canonicalize_keys(here: Map, node: SchemaNode) -> None:
+    """Rename keys to their canonical names in place. Keys that would collide are left for validation to report."""
     with suppress(MistakesError):
-        place.rename_keys(here)
+        node.rename_keys(here)
 
 
-def _pushed_out(place: Place, there: Map, patch: Map) -> set[str]:
-    return place.pushed_out(there, {key: value for key, value in patch.items() if value is not None}) - patch.keys()
+def _displaced_keys(node: SchemaNode, there: Map, patch: Map) -> set[str]:
+    return node.displaced_keys(there, {key: value for key, value in patch.items() if value is not None}) - patch.keys()
 
 
-def _is_merged(place: Place, there: Any, value: Any) -> bool:
-    """Does a mapping go on with what it has? Not where all of it is of another kind."""
+def _is_merged(node: SchemaNode, there: Any, value: Any) -> bool:
+    """Return whether a patch value is merged into an existing mapping. It replaces one that is entirely of another
+    kind."""
     if not isinstance(there, Map) or not isinstance(value, Map):
         return False
-    return not there or len(_pushed_out(place, there, value)) < len(there)
+    return not there or len(_displaced_keys(node, there, value)) < len(there)
 
 
-def apply_override(tree: Map, key: str, value: Any, mark: Mark) -> Problems:
+def apply_override(tree: Map, key: str, value: Any, mark: Mark) -> PatchProblems:
     """Set one dotted key of `tree`, in place; null deletes. Names with dots and list positions are understood."""
-    problems = Problems()
+    problems = PatchProblems()
     rest = key
-    way: Path = ()
-    place = scenario()
+    path: Path = ()
+    node = scenario_node()
     here: Map | Seq = tree
     while True:
         if isinstance(here, Map):
-            usual_keys(here, place)
+            canonicalize_keys(here, node)
         part, rest = _first_part(here, rest)
         if isinstance(part, str) and part not in here:
-            part = place.usual(part)
+            part = node.canonical_key(part)
         if isinstance(here, Map) and (rest or value is not None):
-            for other in place.pushed_out(here, {str(part): {} if rest else value}):
+            for other in node.displaced_keys(here, {str(part): {} if rest else value}):
                 here.drop(other)
         if not rest:
             _set(here, part, value, mark, problems)
             return problems
-        below = _step_into(here, part, way, mark, problems)
+        below = _step_into(here, part, path, mark, problems)
         if below is None:
             return problems
-        way, place, here = (*way, part), place.below(str(part)), below
+        path, node, here = (*path, part), node.below(str(part)), below
 
 
 def value_of(tree: Map, key: str) -> Any:
-    """What stands at a dotted key, None where nothing does."""
+    """Return the value at a dotted key, or None if there is none."""
     here: Any = tree
     while key and isinstance(here, Map | Seq):
         part, key = _first_part(here, key)
@@ -192,7 +197,7 @@ def value_of(tree: Map, key: str) -> Any:
 
 
 def override_texts(changes: Iterable[str] | Mapping[str, Any]) -> tuple[str, ...]:
-    """As `key=value` texts."""
+    """Return overrides as `key=value` strings."""
     if not isinstance(changes, Mapping):
         return tuple(changes)
     return tuple(
@@ -201,7 +206,7 @@ def override_texts(changes: Iterable[str] | Mapping[str, Any]) -> tuple[str, ...
 
 
 def read_overrides(changes: Iterable[str]) -> list[tuple[str, Any, Mark]]:
-    """From `key=value` texts. Raises ScenarioErrors."""
+    """Parse `key=value` strings into keys, values and their marks. Raises: ScenarioErrors."""
     result, messages = [], []
     for key, _, text in (change.partition("=") for change in changes):
         path: Path = tuple(in_new_names(key.strip().split(".")))
@@ -210,8 +215,8 @@ def read_overrides(changes: Iterable[str]) -> list[tuple[str, Any, Mark]]:
             messages.append(f"{OPTION} {key}: must be KEY=VALUE; write e.g. {OPTION} services.api.instances=3")
             continue
         if more := re.fullmatch(r"([^,{\[(]*),\s*([\w-]+(?:\.[\w-]+)+=.*)", text):
-            way = f"{OPTION} {name}={more[1]} {OPTION} {more[2]}"
-            messages.append(f"{OPTION} {name}: got several changes; must be one each; write {way}")
+            example = f"{OPTION} {name}={more[1]} {OPTION} {more[2]}"
+            messages.append(f"{OPTION} {name}: got several changes; must be one each; write {example}")
             continue
         if path[0] in UNREACHABLE:
             messages.append(f"{OPTION} {name}: {UNREACHABLE[str(path[0])]}")
@@ -228,7 +233,7 @@ def read_overrides(changes: Iterable[str]) -> list[tuple[str, Any, Mark]]:
     return result
 
 
-def _delete(target: Map, key: str, mark: Mark, problems: Problems) -> None:
+def _delete(target: Map, key: str, mark: Mark, problems: PatchProblems) -> None:
     if key in target:
         target.drop(key)
     elif hint := suggestion(key, target):
@@ -237,7 +242,7 @@ def _delete(target: Map, key: str, mark: Mark, problems: Problems) -> None:
         problems.idle[mark] = "there is nothing to delete"
 
 
-def _refuse_deletions(value: Map, problems: Problems) -> None:
+def _refuse_deletions(value: Map, problems: PatchProblems) -> None:
     for key, item in list(value.items()):
         if item is None:
             _delete(Map(value.mark), key, value.marks[key], problems)
@@ -246,8 +251,8 @@ def _refuse_deletions(value: Map, problems: Problems) -> None:
             _refuse_deletions(item, problems)
 
 
-def _replaced(patch: Map, problems: Problems) -> list[str]:
-    """The sections that `replace:` names and the variant gives."""
+def _replaced_sections(patch: Map, problems: PatchProblems) -> list[str]:
+    """Return the sections that `replace:` names and that the variant provides."""
     given = patch.get("replace", Seq(patch.mark))
     names = given if isinstance(given, list) else [given]
     result = []
@@ -261,7 +266,7 @@ def _replaced(patch: Map, problems: Problems) -> list[str]:
 
 
 def _first_part(here: Map | Seq, rest: str) -> tuple[str | int, str]:
-    """Split a dotted key: the longest existing name, or everything to the next dot."""
+    """Split the first part off a dotted key: the longest existing name, or else everything up to the next dot."""
     if isinstance(here, Map):
         names = [name for name in here if rest == name or rest.startswith(name + ".")]
         if names:
@@ -271,7 +276,7 @@ def _first_part(here: Map | Seq, rest: str) -> tuple[str | int, str]:
     return (int(part) if isinstance(here, Seq) and part.isdigit() else part), after
 
 
-def _step_into(here: Map | Seq, part: str | int, place: Path, mark: Mark, problems: Problems) -> Map | Seq | None:
+def _step_into(here: Map | Seq, part: str | int, path: Path, mark: Mark, problems: PatchProblems) -> Map | Seq | None:
     if isinstance(here, Seq):
         if not isinstance(part, int) or part >= len(here):
             problems.append((mark, f"got {show(part)} as a position; must be 0 to {len(here) - 1}"))
@@ -279,9 +284,9 @@ def _step_into(here: Map | Seq, part: str | int, place: Path, mark: Mark, proble
         below = here[part]
     elif part in here:
         below = here[str(part)]
-    elif place and place[0] in NAMED_SECTIONS and len(place) == 1:
+    elif path and path[0] in NAMED_SECTIONS and len(path) == 1:
         hint = suggestion(str(part), here)
-        problems.append((mark, f"got {show(part)}, which {place[0]} does not have; it has {listed(here)}{hint}"))
+        problems.append((mark, f"got {show(part)}, which {path[0]} does not have; it has {listed(here)}{hint}"))
         return None
     else:
         below = Map(mark)
@@ -292,7 +297,7 @@ def _step_into(here: Map | Seq, part: str | int, place: Path, mark: Mark, proble
     return below
 
 
-def _set(here: Map | Seq, part: str | int, value: Any, mark: Mark, problems: Problems) -> None:
+def _set(here: Map | Seq, part: str | int, value: Any, mark: Mark, problems: PatchProblems) -> None:
     if isinstance(here, Map):
         if value is None:
             _delete(here, str(part), mark, problems)

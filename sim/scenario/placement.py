@@ -1,4 +1,4 @@
-"""Where everything stands: nodes from pools, instances spread over them."""
+"""Create the nodes of each group, and place the instances of services on them."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ from sim.model.machines import Cgroup
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.machines import DEFAULT_ZONE, PoolForm
-from sim.scenario.processors import cgroup_of, most_cores
+from sim.scenario.processors import cgroup_of, core_limit
 from sim.scenario.services import ServiceForm
 from sim.scenario.sites import Sites
 from sim.scenario.start_slots import Seats
 
 NOWHERE = Node("nowhere", DEFAULT_ZONE, 1e9)
-"""Stands in for nodes that do not exist, so that the rest can be judged."""
+"""A placeholder for nodes that do not exist, so that validation can continue."""
 
 
-class Nodes(dict[str, Node]):
+class NodesByName(dict[str, Node]):
     """All nodes by their names, and `NOWHERE` under its own."""
 
     def __missing__(self, name: str) -> Node:
@@ -40,44 +40,49 @@ class Placement:
         self.findings = findings
         self.sites = sites
         self.pools = {name: pool_nodes(name, pool, sites) for name, pool in form.nodes.items()}
-        self.nodes = Nodes((node.name, node) for pool in self.pools.values() for node in pool)
+        self.nodes = NodesByName((node.name, node) for pool in self.pools.values() for node in pool)
         self.load: Counter[str] = Counter()
-        """Instances on each node, by its name."""
+        """Number of instances on each node, by node name."""
         self.lent: set[str] = set()
-        """Groups of nodes on which registries and stores stand."""
+        """The node groups that host registries and stores."""
         self.flushed: set[str] = set()
-        """Those of them whose disks are flushed to."""
+        """The node groups whose disks a registry or a store flushes to."""
         self.seats = Seats(form, self.pools)
         self.instances = {
             name: self._instances(name, service, service.running if self.seats.may_grow(service) else service.bounds[1])
             for name, service in form.services.items()
         }
-        self.standby = {name: self._seat(name, of) for name, of in form.services.items() if self.seats.is_scheduled(of)}
-        """Of services whose nodes are drained or added: how many more instances they have than may run."""
+        self.standby = {
+            name: self._add_standby_instances(name, service)
+            for name, service in form.services.items()
+            if self.seats.is_scheduled(service)
+        }
+        """For services whose nodes are drained or added, the number of instances beyond those that may run at once."""
 
-    def _seat(self, name: str, form: ServiceForm) -> int:
-        """Give a service instances wherever one may have to start."""
+    def _add_standby_instances(self, name: str, form: ServiceForm) -> int:
+        """Add standby instances on every node where one may have to start, and return their number."""
         more = enumerate(self.seats.more(form, [i.node for i in self.instances[name]]), len(self.instances[name]) + 1)
         self.instances[name] += tuple(self._instance(f"{name}-{i}", form, host) for i, host in more)
         return len(self.instances[name]) - form.bounds[1]
 
     def add_version(self, name: str, form: ServiceForm, roles: Mapping[str, int]) -> tuple[Instance, ...]:
-        """Instances that a new version of a service may run as: so many of each role, which is part of their names."""
+        """Add the instances of a new version of a service. `roles` has the count for each role, which is part of their
+        names."""
         added = tuple(i for role, count in roles.items() for i in self._instances(f"{name}-{role}", form, count))
         self.instances[name] += added
         return added
 
     def _instances(self, name: str, form: ServiceForm, count: int) -> tuple[Instance, ...]:
-        """The spare ones come last."""
-        hosts = self._hosts(name, form, count) if form.nodes is None else self.spread(count, self._shared(form))
+        """Create and place the instances of a service. The spare ones come last."""
+        hosts = self._hosts(name, form, count) if form.nodes is None else self.spread(count, self._eligible_nodes(form))
         return tuple(self._instance(f"{name}-{i}", form, host) for i, host in enumerate(hosts, 1))
 
     def add_servers(
         self, name: str, count: int, pools: Sequence[str] | None, key: str, *, flushing: bool
     ) -> tuple[Instance, ...]:
-        """Instances of a service that the file does not list: on groups of nodes, or each on a host of its own.
+        """Add the instances of a built-in service, on the given node groups or each on its own host.
 
-        Raises MistakesError, located at the key that names the groups.
+        Raises: MistakesError, located at the key that names the groups.
         """
         if pools is None:
             hosts = self._own_hosts(name, [DEFAULT_ZONE] * count, 1.0)
@@ -91,7 +96,7 @@ class Placement:
         return self.instances[name]
 
     def add_agents(self, name: str, nodes: Sequence[str], *, flushing: bool) -> tuple[Instance, ...]:
-        """One instance on each of some nodes, called after it."""
+        """Add one agent instance on each of the given nodes, named after the node."""
         if flushing:
             self.flushed.update(name for name, pool in self.pools.items() if any(node.name in nodes for node in pool))
         self.instances[name] = tuple(Instance(f"{name}-{node}", node, self.nodes[node].cores) for node in nodes)
@@ -99,10 +104,10 @@ class Placement:
 
     def _check_pool(self, pool: str) -> None:
         if pool not in self.pools and self.findings.can_judge(("nodes", pool)):
-            raise MistakeError(self._unknown(pool))
+            raise MistakeError(self._unknown_pool_message(pool))
 
     def spread(self, count: int, nodes: Sequence[Node]) -> list[Node]:
-        """The node of each instance of one service.
+        """Choose the node of each instance of one service.
 
         Each goes to the node that holds the fewest of its own service; among those, to the zone that holds the fewest
         of its service; then to the node with the fewest instances of any service; then to the first in order.
@@ -132,11 +137,13 @@ class Placement:
             return [NOWHERE] * count
 
     def _own_hosts(self, name: str, zones: Sequence[str], cores: float) -> list[Node]:
-        """One host an instance: name-host-1, name-host-2 … Raises MistakeError where a node has such a name."""
-        seats = [self.sites.of_host(zone) for zone in zones]
+        """Create one host per instance: name-host-1, name-host-2 … Raises: MistakeError if a node has such a name."""
+        positions = [self.sites.of_host(zone) for zone in zones]
         hosts = [
-            Node(f"{name}-host-{i}", seat.zone, cores, site=seat.site, rack=seat.rack, region=seat.region)
-            for i, seat in enumerate(seats, 1)
+            Node(
+                f"{name}-host-{i}", position.zone, cores, site=position.site, rack=position.rack, region=position.region
+            )
+            for i, position in enumerate(positions, 1)
         ]
         taken = next((host.name for host in hosts if host.name in self.nodes), None)
         if taken:
@@ -146,16 +153,16 @@ class Placement:
         self.nodes |= {host.name: host for host in hosts}
         return hosts
 
-    def _shared(self, form: ServiceForm) -> list[Node]:
+    def _eligible_nodes(self, form: ServiceForm) -> list[Node]:
         found: list[Node] = []
         for position, pool in enumerate(form.nodes or ()):
             if pool in self.pools:
                 found += self.pools[pool]
             else:
-                self.findings.add(form, ("nodes", position), self._unknown(pool), ("nodes", pool))
+                self.findings.add(form, ("nodes", position), self._unknown_pool_message(pool), ("nodes", pool))
         return found or [NOWHERE]
 
-    def _unknown(self, pool: str) -> str:
+    def _unknown_pool_message(self, pool: str) -> str:
         if not self.pools:
             return f"got {pool}, but the scenario has no nodes; remove it, or add nodes: {{{pool}: {{count: 3}}}}"
         if pool in self.nodes:
@@ -163,7 +170,7 @@ class Placement:
         return unknown("nodes", pool, {*self.pools, *self.findings.names_removed("nodes")})
 
     def _instance(self, name: str, form: ServiceForm, host: Node) -> Instance:
-        most, cgroup, is_loop = most_cores(form.cores), cgroup_of(form.cores), isinstance(form.concurrency, EventLoop)
+        most, cgroup, is_loop = core_limit(form.cores), cgroup_of(form.cores), isinstance(form.concurrency, EventLoop)
         cores = min(1.0, host.cores) if is_loop else host.cores
         if most is not None:
             place = ("cores", "limit") if isinstance(form.cores, Cgroup) else ("cores",)
@@ -176,17 +183,27 @@ class Placement:
 
 
 def pool_nodes(name: str, pool: PoolForm, sites: Sites) -> tuple[Node, ...]:
-    """name-1, name-2 …"""
+    """Return the nodes of a group, named name-1, name-2 …"""
     own = pool.disk, pool.memory, pool.clock
     return tuple(
-        Node(f"{name}-{i}", seat.zone, pool.cores, pool.speed, seat.site, seat.rack, seat.region, *own, pool.reserve)
-        for i, seat in enumerate(sites.of_pool(name, pool), 1)
+        Node(
+            f"{name}-{i}",
+            position.zone,
+            pool.cores,
+            pool.speed,
+            position.site,
+            position.rack,
+            position.region,
+            *own,
+            pool.reserve,
+        )
+        for i, position in enumerate(sites.of_pool(name, pool), 1)
     )
 
 
 def _host_cores(form: ServiceForm) -> float:
-    """Cores of a dedicated host: one a worker by default, so that workers never wait for each other."""
-    if (most := most_cores(form.cores)) is not None:
+    """Return the cores of a dedicated host: by default one per worker, so that workers never wait for each other."""
+    if (most := core_limit(form.cores)) is not None:
         return float(math.ceil(most))
     usual = form.concurrency.workers if isinstance(form.concurrency, Threads) else 1
     return float(max(usual, math.ceil(form.cores.requested) if isinstance(form.cores, Cgroup) else 1))

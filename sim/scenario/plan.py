@@ -1,4 +1,4 @@
-"""How long a run is, and what of it is measured: the section `run`, its defaults, and whom `warmup: auto` suits."""
+"""Resolve the `run` section: duration, warm-up and time windows, with their defaults and checks."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from sim.scenario.document import AUTO, RunForm, ScenarioForm
 from sim.scenario.findings import Findings
 
 WINDOWS = 600
-"""As many as the default window makes at most."""
-MOST_WINDOWS = 10_000
+"""Maximum number of windows that the default window length produces."""
+MAX_WINDOWS = 10_000
 WINDOWS_S = (1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 43200, 86400)
 WARMUP_SHARE = 0.1
 
 
 def run_plan(form: RunForm, findings: Findings) -> RunPlan:
     window = form.window or _default_window(form.duration)
-    if form.duration / window > MOST_WINDOWS:
+    if form.duration / window > MAX_WINDOWS:
         text = f"got {format_duration(window)}, which makes {form.duration / window:,.0f} windows"
         advice = (
-            f"must make at most {MOST_WINDOWS:,}; write e.g. window: {format_duration(_default_window(form.duration))}"
+            f"must make at most {MAX_WINDOWS:,}; write e.g. window: {format_duration(_default_window(form.duration))}"
         )
         findings.add(form, ("window",), f"{text}; {advice}", ("run", "duration"))
     return RunPlan(
@@ -42,15 +42,17 @@ def run_plan(form: RunForm, findings: Findings) -> RunPlan:
     )
 
 
-def check_steady(form: ScenarioForm, findings: Findings) -> None:
-    """`warmup: auto` looks for one steady state: nothing may be scheduled that changes it."""
+def check_auto_warmup(form: ScenarioForm, findings: Findings) -> None:
+    """Check that with `warmup: auto`, which looks for one steady state, nothing is scheduled that changes it."""
     if form.run.warmup != AUTO:
         return
     why = [f"failures ({listed(form.failures)})"] if form.failures else []
     why += ["chaos"] if form.chaos else []
     why += [f"rollouts ({listed(form.rollouts)})"] if form.rollouts else []
     why += [
-        f"{name}'s {type(source.arrivals).name}" for name, source in form.traffic.items() if _varies(source.arrivals)
+        f"{name}'s {type(source.arrivals).name}"
+        for name, source in form.traffic.items()
+        if _is_time_varying(source.arrivals)
     ]
     if why:
         text = f"got auto with {listed(why)}; must be a time, because such a system has no single"
@@ -58,8 +60,8 @@ def check_steady(form: ScenarioForm, findings: Findings) -> None:
         findings.add(form.run, ("warmup",), text, ("failures",), ("chaos",), ("rollouts",), ("traffic",))
 
 
-def check_users(form: ScenarioForm, sources: Iterable[Source], findings: Findings) -> None:
-    """A closed user may have a request in flight at any time."""
+def check_closed_users(form: ScenarioForm, sources: Iterable[Source], findings: Findings) -> None:
+    """Check that `max_in_flight` allows one request for each closed-loop user."""
     closed = {source.name: source.arrivals.users for source in sources if isinstance(source.arrivals, Closed)}
     users, limit = sum(closed.values()), form.run.max_in_flight
     if users > limit:
@@ -81,12 +83,12 @@ def _warmup_s(form: RunForm, findings: Findings) -> float:
 
 
 def _default_window(duration_s: float) -> float:
-    """The first step of the clock that makes at most WINDOWS windows."""
+    """Return the shortest round window length that gives at most `WINDOWS` windows."""
     return next((float(step) for step in WINDOWS_S if duration_s / step <= WINDOWS), duration_s / WINDOWS)
 
 
-def _varies(arrivals: Arrivals) -> bool:
-    """Does the rate follow the clock? A recorded one may."""
+def _is_time_varying(arrivals: Arrivals) -> bool:
+    """Return whether an arrival rate changes over time. A recorded trace may."""
     if isinstance(arrivals, Steps):
         return len({rate for _, rate, _ in arrivals.segments()}) > 1
     return isinstance(arrivals, Piecewise | Diurnal | Trace)

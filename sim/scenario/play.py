@@ -1,7 +1,7 @@
-"""`play:`, what readers may change on the page: keys as `--set` takes them, with ranges as `dsim sweep` takes them.
+"""Read `play:`, the settings that can be changed on the interactive page.
 
-It changes nothing of what is simulated. Its values are tried when the file is read, so that nobody finds out in front
-of a class that the end of a range cannot run.
+Keys are as for `--set`, and ranges as for `dsim sweep`. The section does not affect the simulation. Its values are
+validated when the file is loaded, so that an invalid end of a range is not first discovered in a demonstration.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ EXAMPLE = "{run.load: 50%..300%}"
 
 @dataclass(frozen=True, slots=True)
 class Knob:
-    """A key that readers may change, and the values that they may give it. `label` is the author's, or empty."""
+    """A key that can be changed on the page, with its allowed values. `label` is the author's, or empty."""
 
     label: str
     range: Range
@@ -35,25 +35,25 @@ class Knob:
 
     @property
     def tried(self) -> tuple[str, ...]:
-        """The ends of a range of numbers, or all values."""
+        """The values to validate: the ends of a numeric range, or all values."""
         values = self.range.values
         return (values[0], values[-1]) if self.range.numbers else values
 
 
-class Refusal(NamedTuple):
-    """Why a value cannot run in a variant; `is_there`: the variant has the key."""
+class KnobError(NamedTuple):
+    """The reason why a knob's value is invalid in a variant. `is_there` is whether the variant has the key."""
 
     is_there: bool
     text: str
 
 
 Judge = Callable[[Map], Judgement]
-End = tuple[Knob, str]
+KnobValue = tuple[Knob, str]
 """A knob, and one of its values."""
 
 
 def read_play(tree: Map) -> tuple[tuple[Knob, ...], list[Problem]]:
-    """What a file declares, and what is wrong with that in itself."""
+    """Return the knobs that a file declares, and their syntax errors."""
     if KEY not in tree:
         return (), []
     given = tree[KEY]
@@ -74,7 +74,7 @@ def read_play(tree: Map) -> tuple[tuple[Knob, ...], list[Problem]]:
 
 
 def _knob(name: str, value: Any, mark: Mark) -> Knob:
-    """From `key: range`, or from `label: {key: range}`."""
+    """Parse a knob from `key: range` or `label: {key: range}`."""
     label, key = "", name
     if isinstance(value, Map) and list(value) != ["log"]:
         if len(value) != 1:
@@ -89,42 +89,43 @@ def _knob(name: str, value: Any, mark: Mark) -> Knob:
     return Knob(label, read_range(key, written(given) if isinstance(given, Map) else given, fine=True), mark)
 
 
-def try_out(knobs: Sequence[Knob], documents: Mapping[str, Map], judge: Judge) -> list[Problem]:
-    """The knobs with a value that no variant can run; `documents` are those of the variants."""
-    refused: dict[End, Refusal] = {}
+def validate_knobs(knobs: Sequence[Knob], documents: Mapping[str, Map], judge: Judge) -> list[Problem]:
+    """Return an error for each knob with a value that is invalid in all variants. `documents` are those of the
+    variants."""
+    refused: dict[KnobValue, KnobError] = {}
     open_ends = [(knob, value) for knob in knobs for value in knob.tried]
     for document in documents.values():
-        found = dict(_refusals(open_ends, document, judge))
+        found = dict(_knob_errors(open_ends, document, judge))
         open_ends = list(found)
         for end, refusal in found.items():
-            refused[end] = max(refused.get(end, refusal), refusal, key=lambda of: of.is_there)
+            refused[end] = max(refused.get(end, refusal), refusal, key=lambda error: error.is_there)
     first = {knob.range.key: (knob.mark, refused[knob, value].text) for knob, value in reversed(open_ends)}
     return [first[knob.range.key] for knob in knobs if knob.range.key in first]
 
 
-def _refusals(ends: Sequence[End], document: Map, judge: Judge) -> Iterator[tuple[End, Refusal]]:
-    """All knobs are turned at once, which takes a fraction of the time; where that fails, one after the other."""
-    by_key: dict[str, list[End]] = {}
+def _knob_errors(ends: Sequence[KnobValue], document: Map, judge: Judge) -> Iterator[tuple[KnobValue, KnobError]]:
+    """Yield the invalid values. All knobs are tried together, which is faster, and one by one only if that fails."""
+    by_key: dict[str, list[KnobValue]] = {}
     for end in ends:
         by_key.setdefault(end[0].range.key, []).append(end)
     for row in zip_longest(*by_key.values()):
         together = [end for end in row if end is not None]
-        if len(together) > 1 and _refusal(together, document, judge) is None:
+        if len(together) > 1 and _knob_error(together, document, judge) is None:
             continue
         for end in together:
-            if refusal := _refusal([end], document, judge):
+            if refusal := _knob_error([end], document, judge):
                 yield end, refusal
 
 
-def _refusal(ends: Sequence[End], document: Map, judge: Judge) -> Refusal | None:
-    """Why one variant cannot run with these values."""
+def _knob_error(ends: Sequence[KnobValue], document: Map, judge: Judge) -> KnobError | None:
+    """Return the reason why a variant is invalid with these values, or None if it is valid."""
     tree = copy_tree(document)
     for key, value, mark in read_overrides(f"{knob.range.key}={value}" for knob, value in ends):
         if problems := apply_override(tree, key, value, mark):
-            return Refusal(False, problems[0][1])
+            return KnobError(False, problems[0][1])
     judgement = judge(tree)
     if judgement.lacks_plugin and not any(finding.mark.origin for finding in judgement.findings):
         return None
     for mark, text in judgement.findings:
-        return Refusal(True, text if mark.origin else f"with {ends[0][1]}, {path_text(mark.path)}: {text}")
+        return KnobError(True, text if mark.origin else f"with {ends[0][1]}, {path_text(mark.path)}: {text}")
     return None

@@ -1,4 +1,4 @@
-"""What a service gets of its node's cores, and how it shares them: its keys `cores` and `scheduler`."""
+"""Read and resolve the service keys `cores` and `scheduler`: its CPU allocation, and how its threads share it."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from sim.model.steps.step import walk
 
 _CORES = Parameter("cores", above=0.0)
 _NAMES = tuple(dict.fromkeys([*(name.partition("@")[0] for name in SCHEDULERS), *SCHEDULERS]))
-USUAL = "linux@6.6"
+DEFAULT_SCHEDULER = "linux@6.6"
 TICK_S = 0.004
 """By default Linux ends slices at timer ticks (`HRTICK` in kernel/sched/features.h; `HZ_250` in kernel/Kconfig.hz)."""
 REGULAR_CV = 0.55
@@ -41,29 +41,29 @@ CoresField = Annotated[float | Cgroup, *read_by(_read_cores, any_of(value_schema
 
 
 def cgroup_of(cores: float | Cgroup | None) -> Cgroup | None:
-    """A part of a core can only be had by a limit. Whole cores are cores."""
+    """Return the cgroup for a `cores` setting. A fractional number implies a CPU limit; a whole number needs none."""
     if isinstance(cores, int | float):
         return Cgroup(cores) if cores % 1.0 else None
     return cores
 
 
-def most_cores(cores: float | Cgroup | None) -> float | None:
+def core_limit(cores: float | Cgroup | None) -> float | None:
     return cores.limit if isinstance(cores, Cgroup) else cores
 
 
 def requested_cores(cores: float | Cgroup | None) -> float:
-    """What a scheduler sets aside; a limit alone is the request too."""
+    """Return the cores that a cluster scheduler reserves. A limit without a request is also the request."""
     return cores.requested if isinstance(cores, Cgroup) else cores or 0.0
 
 
-class Chosen(NamedTuple):
-    """A scheduler as it was written; `name` is empty for one of the file's own. Without `settings`: `none`."""
+class SchedulerChoice(NamedTuple):
+    """A `scheduler` setting. `name` is empty for a custom one, and `settings` is None for `none`."""
 
     name: str
     settings: Scheduler | None
 
     def on(self, cores: float, limit: float | None) -> Scheduler | None:
-        """For an instance that may use so many `cores` at one time."""
+        """Return the scheduler for an instance that may use `cores` cores at once."""
         if self.settings is None:
             return None
         usual = min(cores, max(limit, 2.0)) if limit is not None and self.name == AWARE_OF_LIMITS else cores
@@ -75,13 +75,13 @@ def is_lockstep(arrivals: Arrivals) -> bool:
     return isinstance(arrivals, Closed) and math.sqrt(arrivals.think.variance()) <= REGULAR_CV * arrivals.think.mean()
 
 
-def with_usual_scheduler(service: Service, nodes: Mapping[str, Node], *, has_lockstep: bool = False) -> Service:
+def with_default_scheduler(service: Service, nodes: Mapping[str, Node], *, has_lockstep: bool = False) -> Service:
     """Give a service that names no scheduler Linux's time slices, where they differ much from ideal sharing.
 
     That is so for bursts shorter than a slice, and for regular ones of a few slices. With `has_lockstep`, regular
     bursts of any length get slices, because ideal sharing would keep users who start together in a convoy for ever.
     """
-    linux, steps = SCHEDULERS[USUAL], list(walk(service.steps))
+    linux, steps = SCHEDULERS[DEFAULT_SCHEDULER], list(walk(service.steps))
     works = [step.work for step in steps if isinstance(step, Cpu)]
     if not works or isinstance(service.concurrency, EventLoop) or any(isinstance(step, Behaviour) for step in steps):
         return service
@@ -90,7 +90,7 @@ def with_usual_scheduler(service: Service, nodes: Mapping[str, Node], *, has_loc
     longest_s = math.inf if has_lockstep else LONGEST_SLICED_S
     if not all(deviation_s <= REGULAR_CV * mean_s and mean_s <= longest_s for mean_s, deviation_s in long):
         return service
-    usual = Chosen(USUAL, replace(linux, tick_s=TICK_S) if long else linux)
+    usual = SchedulerChoice(DEFAULT_SCHEDULER, replace(linux, tick_s=TICK_S) if long else linux)
 
     def scheduled(instance: Instance) -> Instance:
         cores = nodes[instance.node].cores if instance.cgroup else instance.cores
@@ -103,9 +103,9 @@ def with_usual_scheduler(service: Service, nodes: Mapping[str, Node], *, has_loc
     )
 
 
-def _read_scheduler(value: Any) -> Chosen:
+def _read_scheduler(value: Any) -> SchedulerChoice:
     if is_none(value):
-        return Chosen("none", None)
+        return SchedulerChoice("none", None)
     own = Parameter("settings", of=Scheduler)
     key, keys = next(iter(value.items())) if isinstance(value, Mapping) and len(value) == 1 else (value, None)
     name = with_version(key, SCHEDULERS) if isinstance(key, str) else ""
@@ -114,13 +114,13 @@ def _read_scheduler(value: Any) -> Chosen:
             given = Scheduler() if keys is None else read_value(own, keys)
         usual = SCHEDULERS[name]
         slice_s = given.slice_s if "slice" in (keys or ()) else usual.slice_s
-        return Chosen(name, Scheduler(slice_s, given.at_once or usual.at_once))
+        return SchedulerChoice(name, Scheduler(slice_s, given.at_once or usual.at_once))
     if isinstance(value, Mapping) and not isinstance(keys, Mapping):
-        return Chosen("", read_value(own, value))
+        return SchedulerChoice("", read_value(own, value))
     hint = suggestion(name, _NAMES) if name else ""
     raise MistakeError(not_one(value, "go | linux | cpython | none | {go: {gomaxprocs: 4}} | {slice: 3ms}") + hint)
 
 
 _OWN = settings_part(Scheduler)
 _SCHEDULERS = any_of(choices_schema(*_NAMES, "none"), one_key(dict.fromkeys(_NAMES, _OWN)), _OWN)
-SchedulerField = Annotated[Chosen, *read_by(_read_scheduler, _SCHEDULERS)]
+SchedulerField = Annotated[SchedulerChoice, *read_by(_read_scheduler, _SCHEDULERS)]

@@ -29,11 +29,11 @@ from sim.model.forms.scalar import PlacedText, resolve_scalar
 from sim.scenario.pasted import (
     FREE_TEXTS,
     TYPOGRAPHIC_QUOTES,
-    cause,
-    cleaned,
-    lost_comment,
+    clean_pasted_text,
+    decimal_comma_message,
+    diagnose_syntax_error,
+    fix_inline_comment,
     may_lose_comments,
-    split_number,
     unquoted,
     with_quoted_texts,
 )
@@ -101,7 +101,7 @@ def parse(
     text: str, name: str, origin: str = "", path: Path = (), included_from: Folder | None = None
 ) -> tuple[Any, list[Problem]]:
     """Any YAML value; `origin` and `path` go into its marks. Raises ScenarioErrors."""
-    text = cleaned(text, name)
+    text = clean_pasted_text(text, name)
     unreadable = _UNREADABLE.search(text)
     if unreadable:
         line = text.count("\n", 0, unreadable.start()) + 1
@@ -181,7 +181,7 @@ class _Builder:
         inner = unquoted(event.value) if event.value[:1] in TYPOGRAPHIC_QUOTES else None
         if inner is not None:
             return inner
-        lost = lost_comment(event.value) if self.may_lose_comments and path[:1] not in FREE_TEXTS else None
+        lost = fix_inline_comment(event.value) if self.may_lose_comments and path[:1] not in FREE_TEXTS else None
         if lost:
             self._problem(event, path, f"got {show(event.value)}; a comment begins with a space and #; write {lost}")
             return resolve_scalar(lost.partition("  #")[0])
@@ -203,7 +203,7 @@ class _Builder:
             value = self._node(next(self.events), (*path, key))
             if key == "<<" and not start.style:
                 merged += self._merged(start, value, path)
-            elif value is None and result and (number := split_number(*list(result.items())[-1], key)):
+            elif value is None and result and (number := decimal_comma_message(*list(result.items())[-1], key)):
                 self._problem(start, path, f"{number}; inside {{ }}, a comma begins the next key")
                 last = next(reversed(result))
                 result[last] = resolve_scalar(number.partition(f"; write {last}: ")[2].split()[0])
@@ -264,7 +264,7 @@ class _Builder:
 
     def _syntax(self, error: MarkedYAMLError) -> str:
         mark = error.problem_mark or error.context_mark
-        known = cause(self.text, mark.line + 1) if mark and not self.origin else None
+        known = diagnose_syntax_error(self.text, mark.line + 1) if mark and not self.origin else None
         if known:
             return f"{self.name}:{known[0]}: {known[1]}"
         problem = str(error.problem or error.context or "cannot be read")

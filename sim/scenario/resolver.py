@@ -20,11 +20,11 @@ from sim.scenario.document import ScenarioForm
 from sim.scenario.elections import elections, leadership_steps
 from sim.scenario.faults import fault_targets, resolve_faults
 from sim.scenario.findings import Findings
-from sim.scenario.localities import weigh_localities
-from sim.scenario.network import Zones
+from sim.scenario.localities import check_localities
+from sim.scenario.network import ZoneSites
 from sim.scenario.placement import Placement
-from sim.scenario.plan import check_steady, check_users, run_plan
-from sim.scenario.processors import is_lockstep, requested_cores, with_usual_scheduler
+from sim.scenario.plan import check_auto_warmup, check_closed_users, run_plan
+from sim.scenario.processors import is_lockstep, requested_cores, with_default_scheduler
 from sim.scenario.queues import connect, consumptions
 from sim.scenario.registries import (
     add_kubelets,
@@ -56,7 +56,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     run = run_plan(form.run, findings)
     if form.judge_by:
         run = replace(run, judged_by=form.judge_by[0], judged_as=form.judge_by[1])
-    sites = Zones(form, findings) if form.network.topology is None else Vertices(form, findings)
+    sites = ZoneSites(form, findings) if form.network.topology is None else Vertices(form, findings)
     placement = Placement(form, sites, findings)
     callees = EndpointDirectory(form.services, answering(form), findings, brokers_of(form))
     for name, count in placement.standby.items():
@@ -74,7 +74,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     services = [_service(name, scope_of(name, service), placement, sessions) for name, service in form.services.items()]
     lockstep = any(is_lockstep(source.arrivals) for source in form.traffic.values())
     services = [
-        s if form.services[s.name].scheduler else with_usual_scheduler(s, placement.nodes, has_lockstep=lockstep)
+        s if form.services[s.name].scheduler else with_default_scheduler(s, placement.nodes, has_lockstep=lockstep)
         for s in services
     ]
     services = versions.added(
@@ -95,13 +95,13 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     network = sites.network()
     system = fault_targets(form, placement, everything, sources, network, added)
     struck, chaos = resolve_faults(form, run, system, findings)
-    check_steady(form, findings)
-    check_users(form, sources, findings)
+    check_auto_warmup(form, findings)
+    check_closed_users(form, sources, findings)
     sites.check(placement.nodes.values(), services, sources)
     policies.weigh()
     weigh_all(form, placement, services, struck, system, findings)
     registered = {service for directory in added.directories for service in directory.services}
-    weigh_localities(form, placement, policies, everything, sources, registered, findings)
+    check_localities(form, placement, policies, everything, sources, registered, findings)
     check_disks(form, services, placement, findings)
     check_memory(form, services, placement.nodes, findings)
     check_clocks(form, services, placement, findings)

@@ -18,7 +18,7 @@ from sim.model.forms.hooked import read_use, uses_schema
 from sim.model.forms.parameters import READERS, Reader, read_value, value_schema
 from sim.model.forms.schemas import part, schema_of
 from sim.scenario.expectations import parse_claims
-from sim.scenario.machines import MOST_NODES
+from sim.scenario.machines import MAX_NODES
 from sim.scenario.tree import Map, Mark
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.rollouts.prometheus import MEASURES
@@ -58,7 +58,7 @@ READERS["claims"] = Reader("errors < 1%", _read_claims, lambda _: schema_of("Cla
 
 
 _SHARE = Parameter("percentage", at_least=0.0, at_most=1.0)
-_PODS = Parameter("integer", at_least=0, at_most=MOST_NODES)
+_PODS = Parameter("integer", at_least=0, at_most=MAX_NODES)
 
 
 def _read_pods(rule: Parameter, value: Any, folder: Path | None) -> int | float:

@@ -66,7 +66,7 @@ from sim.model.machines import (
     Threads,
 )
 from sim.model.steps.lock import LEASE_S
-from sim.scenario.machines import MOST_NODES
+from sim.scenario.machines import MAX_NODES
 from sim.scenario.processors import CoresField, SchedulerField
 from sim.systems.scaling import SCALERS
 from sim.systems.stores import consuming_keys, consuming_kinds
@@ -240,8 +240,8 @@ class ServiceForm(Form):
 
     nodes: Names | None = declare("a group, or a list of groups", "app", left_out="hosts of its own")
     zone: Identifier | None = declare("of its own hosts; not together with `nodes`", "a", left_out="`default`")
-    instances: Annotated[int, *count_field(1, MOST_NODES)] = declare("called `api-1`, `api-2` …", 3, 1)
-    spare: Annotated[int, *count_field(0, MOST_NODES)] = declare(
+    instances: Annotated[int, *count_field(1, MAX_NODES)] = declare("called `api-1`, `api-2` …", 3, 1)
+    spare: Annotated[int, *count_field(0, MAX_NODES)] = declare(
         "additional instances that are off until an autoscaler starts them, if it has no `max`", 4, 0
     )
     autoscale: Annotated[Use | None, *use_field(SCALERS, "scaler")] = declare(

@@ -12,7 +12,7 @@ from typing import Any, Literal
 
 from sim.model.forms import MistakeError, show, unknown
 from sim.model.forms.scalar import written
-from sim.scenario.kinds import scenario
+from sim.scenario.kinds import scenario_node
 from sim.scenario.patch import NAMED_SECTIONS, UNREACHABLE
 from sim.scenario.reader import Problem
 from sim.scenario.renames import in_new_names
@@ -119,7 +119,7 @@ def unpinned(unknowns: Sequence[Unknown], patch: Map, overridden: Iterable[str],
 
 def key_path(key: str) -> KeyPath:
     """Split a dotted key, with aliases such as `replicas` replaced by the usual names."""
-    place, parts = scenario(), []
+    place, parts = scenario_node(), []
     for part in in_new_names(key.split(".")):
         parts.append(place.usual(str(part)))
         place = place.below(parts[-1])

@@ -21,8 +21,8 @@ from sim.model.forms import Form, mistakes_in
 from sim.model.forms.base import READ, InputProblem, Location
 from sim.scenario.document import AUTO, ScenarioForm
 from sim.scenario.findings import Finding, Findings, in_document
-from sim.scenario.notes import Note, described
-from sim.scenario.patch import Problems
+from sim.scenario.notes import Note, describe_location
+from sim.scenario.patch import PatchProblems
 from sim.scenario.reader import Problem, parse
 from sim.scenario.resolver import resolve
 from sim.scenario.services import ServiceForm
@@ -56,7 +56,7 @@ class Judgement:
         """Is nothing else wrong but that names of a plugin are unknown?"""
         return bool(self.findings) and all(PLUGIN_OPTION in finding.text for finding in self.findings)
 
-    def with_problems(self, problems: Problems) -> Judgement:
+    def with_problems(self, problems: PatchProblems) -> Judgement:
         """Those of the patches that made the document."""
         found = tuple(Finding(*problem) for problem in problems)
         return replace(self, findings=(*found, *self.findings), idle={**problems.idle, **self.idle})
@@ -70,7 +70,7 @@ class Judgement:
     def described(self, mark: Mark) -> str:
         assert self.form is not None
         path = in_document(mark)
-        return described(path, value_at(self.form.given, path))
+        return describe_location(path, value_at(self.form.given, path))
 
 
 def judge(document: Map, variant: str, folder: Path | None, like: ScenarioForm | None = None) -> Judgement:

@@ -16,10 +16,10 @@ from sim.model.steps.step import calls_in
 from sim.scenario.calls import EndpointDirectory, endpoints_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
-from sim.scenario.kinds import service
-from sim.scenario.patch import Problems, merge
+from sim.scenario.kinds import service_node
+from sim.scenario.patch import PatchProblems, merge
 from sim.scenario.placement import Placement
-from sim.scenario.processors import is_lockstep, with_usual_scheduler
+from sim.scenario.processors import is_lockstep, with_default_scheduler
 from sim.scenario.rollouts import RolloutForm
 from sim.scenario.services import INLINE, EndpointParts, ServiceForm
 from sim.scenario.tree import Map, Seq, copy_tree, edit, existing
@@ -75,8 +75,8 @@ class Versions:
             findings.add(rollout, ("service",), text)
             return None
         tree = copy_tree(old.given)
-        problems = Problems()
-        merge(tree, rollout.change.patch, service(), problems)
+        problems = PatchProblems()
+        merge(tree, rollout.change.patch, service_node(), problems)
         _into_steps(tree)
         try:
             if problems:
@@ -116,7 +116,7 @@ class Versions:
         new = Service(old.name, *what, form.drain or 0.0, limits=old.limits, spare=seats, slowdown=form.slowdown)
         new = replace(new, stop=form.stop, probes=form.probes)
         lockstep = any(is_lockstep(source.arrivals) for source in self._form.traffic.values())
-        new = new if form.scheduler else with_usual_scheduler(new, placement.nodes, has_lockstep=lockstep)
+        new = new if form.scheduler else with_default_scheduler(new, placement.nodes, has_lockstep=lockstep)
         self._check(rollout, old, new, placement)
         all_stop = len(old.instances)
         return replace(old, spare=old.spare + new.spare, stoppable=all_stop, version=new, canaries=roles["canary"])

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 from jsonschema import Draft202012Validator
-from sim.cli import app
 from sim.errors import DsimError, ScenarioErrors
 from typer.testing import CliRunner
 
+from sim.cli import app
 from sim.scenario import load, load_text, schema
-from sim.scenario.notes import refuse
+from sim.scenario.notes import raise_notes_as_errors
 from sim.scenario.renames import RENAMES, upgraded
 from tests.scenario.files.texts import data_of
 
@@ -37,7 +37,7 @@ def test_an_old_name_is_read_like_the_new_one_and_told_once() -> None:
 
 
 def test_an_old_name_is_no_mistake_with_strict() -> None:
-    refuse(note for note in load_text(OLD, "shop.yaml").notes if str(note) == NOTE)
+    raise_notes_as_errors(note for note in load_text(OLD, "shop.yaml").notes if str(note) == NOTE)
 
 
 def test_included_files_and_options_may_have_old_names(tmp_path: Path) -> None:

@@ -18,7 +18,7 @@ from sim.engine.observed.series import Block, Series
 from sim.kernel.state.tables import ANNEXED, CAPACITY, STATE, annex, new_state
 from sim.model import Instance
 from sim.scenario import Scenario, document, load_text, topologies
-from sim.scenario.network import MOST_SITES
+from sim.scenario.network import MAX_SITES
 
 SERVICE = "services: {api: {cpu: 1ms}}\n"
 SMALL = "scenario: sizes\nrun: {duration: 2s, replications: 1}\ntraffic: {users: {to: api, arrivals: poisson(9/s)}}\n"
@@ -65,7 +65,7 @@ def test_the_annex_keeps_its_last_rows(has_large_pages: bool, monkeypatch: pytes
 def test_the_largest_networks_fit() -> None:
     most = topologies.MOST_VERTICES
     assert most**2 <= min(CAPACITY["latency"], CAPACITY["route"])
-    assert max(MOST_SITES**2, topologies.MOST_LINKS) <= CAPACITY["link"]
+    assert max(MAX_SITES**2, topologies.MOST_LINKS) <= CAPACITY["link"]
 
 
 def test_a_graph_with_more_than_256_vertices_runs() -> None:

@@ -15,7 +15,7 @@ from sim.importers.calibration.parameters import CalibrationParameter
 from sim.model import Model
 from sim.scenario import Scenario, load_text
 from sim.scenario.editing import with_value, without_layout
-from sim.scenario.pasted import cleaned
+from sim.scenario.pasted import clean_pasted_text
 from sim.scenario.patch import read_variants, value_of
 from sim.scenario.reader import parse
 from sim.scenario.resolved import plain
@@ -49,7 +49,9 @@ def write_calibration(
     wanted = _comparable_model(scenario.resolve(scenario.baseline, changes))
     for keeps_layout in (True, False):
         with suppress(ScenarioErrors, *NOT_YAML):
-            text = cleaned(scenario.text, scenario.file.name) if keeps_layout else without_layout(scenario.text)
+            text = (
+                clean_pasted_text(scenario.text, scenario.file.name) if keeps_layout else without_layout(scenario.text)
+            )
             for path, value in edits:
                 text = with_value(text, path, value)
             result = load_text(text, scenario.file.name, folder=scenario.file.folder, tries_play=False)

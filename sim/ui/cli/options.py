@@ -130,9 +130,9 @@ def read(file: Path, changes: Sequence[str] | None, plugins: Sequence[Path] | No
 def reject_ineffective(scenarios: Iterable[Scenario]) -> None:
     """Check that every setting of the scenarios has an effect. Raises: ScenarioErrors."""
     from sim.scenario.diagnostics import notes
-    from sim.scenario.notes import refuse
+    from sim.scenario.notes import raise_notes_as_errors
 
-    refuse(note for scenario in scenarios for note in notes(scenario))
+    raise_notes_as_errors(note for scenario in scenarios for note in notes(scenario))
 
 
 def read_budget(replications: int | None, time: str | None) -> Budget:

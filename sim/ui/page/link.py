@@ -17,7 +17,7 @@ from typing import Any
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.plugins import loaded_plugins
 from sim.scenario import Scenario
-from sim.scenario.layout import lines_of
+from sim.scenario.layout import entry_lines
 from sim.scenario.loader import load_foreign
 
 MARK = "#link="
@@ -43,7 +43,7 @@ class LinkContent:
         text = scenario.text
         if len(scenario.files) > 1:
             entries = scenario.file.document.tree.items()
-            text = "".join(f"{line}\n" for key, value in entries for line in lines_of(key, value, 0, 2))
+            text = "".join(f"{line}\n" for key, value in entries for line in entry_lines(key, value, 0, 2))
         return cls(Path(scenario.file.name).name, text, scenario.overrides)
 
     @classmethod

@@ -16,8 +16,15 @@ from sim.model.forms.fields import read_identifier
 from sim.scenario import Scenario, kinds, load_text
 from sim.scenario.document import FILE_ONLY
 from sim.scenario.files import decode
-from sim.scenario.layout import STEP, indent_step, lines_of, top, with_entries
-from sim.scenario.patch import apply_override, apply_variant, override_texts, read_overrides, read_variants, usual_keys
+from sim.scenario.layout import STEP, entry_lines, indent_step, root_span, with_entries
+from sim.scenario.patch import (
+    apply_override,
+    apply_variant,
+    canonicalize_keys,
+    override_texts,
+    read_overrides,
+    read_variants,
+)
 from sim.scenario.resolved import plain
 from sim.scenario.tree import Map, copy_tree, without
 from sim.ui.page.injected_faults import State, overrides, scenario_of_state
@@ -36,7 +43,7 @@ def patch_text(scenario: Scenario, state: State) -> str:
     name = next(name for name in names if name not in scenario.variants)
     entries = _entries(scenario, name, _patch(scenario, state["variant"], useful))
     return "\n".join(
-        [f"{VARIANTS}:", *(line for entry in entries.items() for line in lines_of(*entry, STEP, STEP)), ""]
+        [f"{VARIANTS}:", *(line for entry in entries.items() for line in entry_lines(*entry, STEP, STEP)), ""]
     )
 
 
@@ -144,13 +151,13 @@ def _patch(scenario: Scenario, variant: str, changes: Mapping[str, str]) -> dict
     sections = [name for name in ([replaced] if isinstance(replaced, str) else replaced) if name in target]
     base = copy_tree(without(document, *FILE_ONLY, *sections))
     whole = {"replace": sections, **{name: target[name] for name in sections}} if sections else {}
-    return {**whole, **_merge_patch(base, target, kinds.scenario())}
+    return {**whole, **_merge_patch(base, target, kinds.scenario_node())}
 
 
-def _merge_patch(base: Map, target: Map, place: kinds.Place) -> dict[str, Any]:
+def _merge_patch(base: Map, target: Map, place: kinds.SchemaNode) -> dict[str, Any]:
     """Return the merge patch from `base` to `target`. Keys that the patch displaces anyway get no explicit null."""
-    usual_keys(base, place)
-    usual_keys(target, place)
+    canonicalize_keys(base, place)
+    canonicalize_keys(target, place)
     patch: dict[str, Any] = {}
     for key, value in target.items():
         if isinstance(value, Map) and isinstance(base.get(key), Map) and base[key] != value:
@@ -158,7 +165,7 @@ def _merge_patch(base: Map, target: Map, place: kinds.Place) -> dict[str, Any]:
         elif key not in base or base[key] != value:
             patch[key] = value
     gone = [key for key in base if key not in target]
-    return dict.fromkeys(key for key in gone if key not in place.pushed_out(base, patch)) | patch
+    return dict.fromkeys(key for key in gone if key not in place.displaced_keys(base, patch)) | patch
 
 
 def _entries(scenario: Scenario, name: str, patch: Mapping[str, Any]) -> dict[str, Any]:
@@ -172,7 +179,7 @@ def _entries(scenario: Scenario, name: str, patch: Mapping[str, Any]) -> dict[st
 
 
 def _append_entries(text: str, section: str, entries: Mapping[str, Any]) -> str:
-    whole = top(text)
+    whole = root_span(text)
     if section not in whole.entries:
         return with_entries(text, whole, {section: entries}, indent_step(whole))
     place = whole.entries[section]

@@ -22,7 +22,7 @@ from sim.core.plugins import loaded_plugins
 from sim.engine.observed.blame import sample_of
 from sim.engine.observed.series import Series
 from sim.scenario import Scenario
-from sim.scenario.notes import MOST_TOLD
+from sim.scenario.notes import MAX_PRINTED
 from sim.ui.page.injected_faults import available_faults
 from sim.ui.page.link import LinkContent, LinkedSource
 from sim.ui.page.patch import patch_text, save, save_faults
@@ -126,7 +126,7 @@ class PageSession:
             "needs_files": bool(loaded_plugins() or scenario.named_files),
             "title": scenario.title,
             "texts": dict(scenario.texts),
-            "notes": [str(note) for note in scenario.notes[:MOST_TOLD]],
+            "notes": [str(note) for note in scenario.notes[:MAX_PRINTED]],
             "variants": list(scenario.models),
             "baseline": baseline,
             "replications": scenario.models[baseline].run.replications,

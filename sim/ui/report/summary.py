@@ -23,7 +23,7 @@ from sim.core.words import first_few, listed
 from sim.engine.measures import MEASURES, Measure
 from sim.experiment import Results
 from sim.experiment.comparison import Comparison
-from sim.scenario.notes import told
+from sim.scenario.notes import summarize_notes
 from sim.ui.report.columns import Columns, Row, latency_caption, latency_columns, outcome_columns
 from sim.ui.report.screen import heading, print_paragraph, print_parts, show_fitting
 
@@ -62,7 +62,7 @@ def print_notes(results: Results, console: Console) -> None:
     if results.notes:
         console.print()
         assert results.scenario is not None and results.scenario.file is not None
-        for line in told(results.notes, results.scenario.file.name):
+        for line in summarize_notes(results.notes, results.scenario.file.name):
             print_paragraph(console, line, style="dim")
 
 

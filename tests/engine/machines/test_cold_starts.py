@@ -11,7 +11,7 @@ from sim.engine import simulate
 from sim.engine.measures.availability import good_share
 from sim.model import Start, WarmUp
 from sim.scenario.diagnostics import notes
-from sim.scenario.notes import refuse
+from sim.scenario.notes import raise_notes_as_errors
 from tests.engine.machines.test_starts import starting
 from tests.engine.machines.told import ends
 from tests.validation.reference.build import crash
@@ -73,7 +73,7 @@ def test_waiting_idle_does_not_warm_a_pod() -> None:
 def test_a_pod_that_warms_up_by_the_clock_while_it_is_idle_gets_a_warning() -> None:
     (warning,) = notes(sim.load_text(IDLE_POD, "pod.yaml"))
     assert "api warms up by the clock for 90 s before it gets any request (in variant wait_idle)" in str(warning)
-    refuse([warning])  # --strict accepts it
+    raise_notes_as_errors([warning])  # --strict accepts it
 
 
 @pytest.mark.parametrize(

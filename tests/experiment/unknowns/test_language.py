@@ -10,7 +10,7 @@ from sim.core.errors import ScenarioErrors
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
 from sim.scenario import load_text
-from sim.scenario.origins import Origin
+from sim.scenario.origins import ValueOrigin
 from tests.experiment.unknowns.website import SYSTEM, site
 
 UNCONTENDED = """\
@@ -121,8 +121,8 @@ def test_errors_name_the_line_of_the_unknown(entry: str, message: str) -> None:
 def test_the_longest_prefix_gives_the_origin() -> None:
     section = "origins: {services.web: measured, services.web.cores: {basis: configured, source: a.yml}, gone: assumed}"
     origins = site(more=section).origins
-    assert origins.lookup("services.web.cores.limit") == Origin("configured", "a.yml")
-    assert origins.lookup("services.web.steps") == Origin("measured")
+    assert origins.lookup("services.web.cores.limit") == ValueOrigin("configured", "a.yml")
+    assert origins.lookup("services.web.steps") == ValueOrigin("measured")
     assert origins.lookup("services.website") is None
     with pytest.raises(ScenarioErrors, match="must be measured, configured, inferred or assumed"):
         site(more="origins: {services: guessed}")

@@ -13,7 +13,7 @@ from sim.engine import Simulation
 from sim.importers.manifests.kubernetes import routes
 from sim.importers.manifests.kubernetes.objects import parse_quantity
 from sim.scenario.diagnostics import notes
-from sim.scenario.notes import told
+from sim.scenario.notes import summarize_notes
 from sim.ui.report.fit import fit_document
 from tests.importers.manifests.clusters import deployment, fitted, pair, service, thing, tree
 from tests.importers.manifests.test_compose import calls
@@ -71,7 +71,7 @@ def test_a_database_is_known_by_its_name(tmp_path) -> None:
 
 def test_limits_of_memory_alone_take_one_line(tmp_path) -> None:
     many = [deployment(name, main={"resources": {"limits": {"memory": "1Gi"}}}) for name in "abcdef"]
-    [line] = told(notes(fitted(tmp_path, *many).scenario), "x")
+    [line] = summarize_notes(notes(fitted(tmp_path, *many).scenario), "x")
     assert line.startswith("No effect: memory of a, b and 4 more, since")
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from sim.core.errors import ScenarioErrors
 from sim.scenario import load_text
-from sim.scenario.notes import refuse, told
+from sim.scenario.notes import raise_notes_as_errors, summarize_notes
 from tests.scenario.files.texts import CLAIM, IDLE, texts
 
 CASES = texts(IDLE)
@@ -25,7 +25,7 @@ def test_each_idle_line_has_its_note(name: str) -> None:
     notes = load_text(CASES[name], f"{name}.yaml", folder=IDLE).notes
     assert expected, "nothing is expected"
     with pytest.raises(ScenarioErrors) as caught:
-        refuse(notes)
+        raise_notes_as_errors(notes)
     assert [message.removeprefix(f"{name}.yaml:") for message in caught.value.messages] == expected
     for note in notes:
         assert re.fullmatch(r"No effect: [^;\n]+\.", str(note))
@@ -55,8 +55,8 @@ def test_a_note_is_a_sentence() -> None:
 
 def test_three_notes_are_told_and_the_others_counted() -> None:
     notes = load_text(SHOP, "f.yaml").notes
-    assert told(notes, "f.yaml") == [str(note) for note in notes]
-    assert told([*notes, *notes], "f.yaml") == [*map(str, notes), "and 3 more: dsim explain f.yaml"]
+    assert summarize_notes(notes, "f.yaml") == [str(note) for note in notes]
+    assert summarize_notes([*notes, *notes], "f.yaml") == [*map(str, notes), "and 3 more: dsim explain f.yaml"]
 
 
 def test_a_line_that_matters_in_one_variant_has_an_effect() -> None:

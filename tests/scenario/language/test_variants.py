@@ -130,7 +130,7 @@ def test_overrides_are_yaml_and_null_deletes() -> None:
         ("run.duration.long=5s", "--set run.duration.long: got a mapping with the key long; must be a time"),
         ("services.api.nodes.x=5", "--set services.api.nodes.x: got a key below nodes, which is app; set nodes itself"),
         ("nodes.app.zones.7=c", "--set nodes.app.zones.7: got 7 as a position; must be 0 to 1"),
-        ("variants.many=null", "--set variants.many: a change holds for every variant"),
+        ("variants.many=null", "--set variants.many: an override applies to every variant"),
         ("failures.app 2 die=null", "--set failures.app 2 die: there is nothing to delete; did you mean app 2 dies?"),
         ("services.db={", "--set services.db: not valid YAML at column 2"),
         ("services.db.instances=[", "--set services.db.instances: not valid YAML at column 2"),

@@ -19,7 +19,7 @@ from sim.importers.manifests.kubernetes.origins import (
 from sim.importers.manifests.kubernetes.pods import PROBES
 from sim.model import Use
 from sim.model.machines import Stop
-from sim.scenario.processors import most_cores, requested_cores
+from sim.scenario.processors import core_limit, requested_cores
 from sim.scenario.services import ServiceForm
 
 HANDLERS = ("httpGet", "tcpSocket", "exec", "grpc")
@@ -64,7 +64,7 @@ def _instances(change: ServiceChange) -> Iterator[ObjectEdit]:
 
 def _cores(change: ServiceChange) -> Iterator[ObjectEdit]:
     def resources(form: ServiceForm) -> dict[str, Any]:
-        both = {"requests": requested_cores(form.cores), "limits": most_cores(form.cores)}
+        both = {"requests": requested_cores(form.cores), "limits": core_limit(form.cores)}
         return {key: {"cpu": f"{round(cores * 1000)}m" if cores else None} for key, cores in both.items()}
 
     if changed := merge_patch(resources(change.old), new := resources(change.new)):

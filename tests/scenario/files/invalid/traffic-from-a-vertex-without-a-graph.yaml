@@ -1,4 +1,4 @@
-# expect: 6: traffic.users.from.vertex: got a vertex, but the network is no graph; write zone: a, or add network: {topology: …}
+# expect: 6: traffic.users.from.vertex: got a vertex, but the network has no topology; write zone: a, or add network: {topology: …}
 scenario: s
 nodes: {app: {count: 2, zones: [a, b]}}
 network: {same_zone: {latency: 40us}}
