@@ -27,7 +27,7 @@ from sim.engine.stops import Stops
 from sim.engine.views import Views, service_of
 from sim.kernel.state.codes import NONE
 from sim.model.checks import CHECKS
-from sim.model.checks.events import Event, View
+from sim.model.checks.events import Event, PublishedView
 
 
 class Route(NamedTuple):
@@ -164,7 +164,7 @@ class Cluster(FaultInjector):
                 self._views.show_all(client, service, alike)
         if self._views.publish(client, service, members) and service == service_of(service):
             self.record("views", "view", client, f"{service}: {' '.join(members)}")
-            self.observe(View(self.env.now, client, service, tuple(members)))
+            self.observe(PublishedView(self.env.now, client, service, tuple(members)))
 
     def in_use(self, healthy: list[str]) -> list[str]:
         """Of instances that somebody believes to be healthy, those in reserve only if there are no others."""

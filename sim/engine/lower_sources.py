@@ -13,7 +13,7 @@ from sim.engine.devices import check_room as _check
 from sim.engine.lower_state import LoweringState
 from sim.engine.lowered import Edge
 from sim.kernel.state.codes import NONE
-from sim.model import Crowd, Source
+from sim.model import ClientGroup, Source
 
 
 class SourceLowering(LoweringState):
@@ -58,7 +58,7 @@ class SourceLowering(LoweringState):
             to.crowd_start = self.laws.append(np.cumsum([crowd.share for crowd in crowds]))
         return int(to.users)
 
-    def _crowd(self, row: int, crowd: Crowd, number: int) -> None:
+    def _crowd(self, row: int, crowd: ClientGroup, number: int) -> None:
         """Some clients of a source: what is their own, beside what its row says of all."""
         S, source = self.state, self.model.sources[number]
         to, caller = S.source[row], CallerName(source.name, region=crowd.region or "")

@@ -40,7 +40,7 @@ class LoweringState:
         self.zone = {name: row for row, name in enumerate(self._zones())}
         self.node_row = {node.name: row for row, node in enumerate(model.nodes)}
         self.service_row = {service.name: row for row, service in enumerate(model.services)}
-        self.instances = [seat for service in model.services for seat in service.seats]
+        self.instances = [seat for service in model.services for seat in service.versioned_instances]
         self.spare = {instance.name for service in model.services for instance in service.spare}
         self.instance_row = {instance.name: row for row, (_, instance) in enumerate(self.instances)}
         self.disk_row: dict[str, int] = {}

@@ -18,7 +18,7 @@ from sim.kernel.state.hooks import set_array
 from sim.kernel.state.metric_tables import SIGNAL
 from sim.kernel.state.tables import NODES
 from sim.kernel.transport.entry import TRANSPORT_UNIT, handle_transport
-from sim.model import CallPolicy, Crowd, Model
+from sim.model import CallPolicy, ClientGroup, Model
 from sim.model.messaging import BrokerRules
 
 
@@ -105,7 +105,7 @@ class Lowered:
         self.epochs: Any = state["epoch"]
 
     @cached_property
-    def crowds(self) -> list[tuple[Crowd, int]]:
+    def crowds(self) -> list[tuple[ClientGroup, int]]:
         """Who the rows of the source table are, and the numbers of their sources in the model."""
         return self.model.crowds
 
@@ -165,7 +165,7 @@ class Lowered:
         wires = Wires(self.state, self.model, self.sites, self.laws)
         self.renew_laws()
         self.state.instances += len(wires.stations)
-        self.state.wire = TRANSPORT_UNIT.address(handle_transport)
+        self.state.transport_unit = TRANSPORT_UNIT.address(handle_transport)
         self.wires = wires
         return wires
 

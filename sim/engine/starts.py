@@ -30,7 +30,7 @@ class Starts:
         self._on_node: dict[str, list[str]] = {}
         self._boot_work = BootWork(env)
         for service in model.services:
-            for runs, instance in service.seats:
+            for runs, instance in service.versioned_instances:
                 if runs.start is not None or runs.probes:
                     self._laws[instance.name] = runs.start or Start()
                     self._on_node.setdefault(instance.node, []).append(instance.name)

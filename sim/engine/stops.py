@@ -31,7 +31,9 @@ class Stops:
     def __init__(self, cluster: Cluster, restart: Callable[[str], None]) -> None:
         """`restart` kills an instance, and starts it again after its back-off."""
         self._cluster, self._env, self._restart = cluster, cluster.env, restart
-        self._runs = {i.name: runs for service in cluster.env.tables.model.services for runs, i in service.seats}
+        self._runs = {
+            i.name: runs for service in cluster.env.tables.model.services for runs, i in service.versioned_instances
+        }
         self._told: dict[str, tuple[int, float]] = {}
         """By instance, the last of its processes that was told to stop."""
 

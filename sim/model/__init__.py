@@ -44,7 +44,7 @@ from sim.model.machines import (
 from sim.model.messaging import BrokerRules, Consumption
 from sim.model.nodes import Instance, Node, zones_of
 from sim.model.services import Endpoint, Log, ReplicatedLog, Service, Workers, prefetch_of
-from sim.model.sources import RESOLVERS, Crowd, Source, Target, clients_site, crowds_of
+from sim.model.sources import RESOLVERS, ClientGroup, Source, Target, client_group_names, clients_site
 from sim.model.system import Component, Directory, Model, Probe, RunPlan
 
 __all__ = [
@@ -59,12 +59,12 @@ __all__ = [
     "CallPolicy",
     "Cgroup",
     "Chaos",
+    "ClientGroup",
     "Clock",
     "Component",
     "Concurrency",
     "Consumption",
     "ContainerProbe",
-    "Crowd",
     "Directory",
     "Disk",
     "DisruptionBudget",
@@ -109,8 +109,8 @@ __all__ = [
     "When",
     "Workers",
     "all_of",
+    "client_group_names",
     "clients_site",
-    "crowds_of",
     "prefetch_of",
     "zones_of",
 ]

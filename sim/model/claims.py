@@ -1,4 +1,4 @@
-"""What people claim of a system: `shoppers.p99 < 400ms`, or `p99 < 50% of no_cache`."""
+"""Claims about a system's metrics, such as `shoppers.p99 < 400ms` or `p99 < 50% of no_cache`."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ Op = Literal["<", "<=", ">", ">="]
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """`metric` is `op` than `limit`, or than `limit` times the same metric of the variant `of`.
+    """A comparison, by `op`, of a metric with `limit`, or with `limit` times the same metric of the variant `of`.
 
-    `metric` is a name that `expect:` knows; `limit` is in seconds, per second, or a share. Without a `source` the claim
-    is about all traffic taken together. It counts the requests that ended in [after_s, before_s); None stands for the
-    whole measured part of the run.
+    `metric` is a name allowed in `expect:`, and `limit` is in seconds, per second, or a share. Without a `source`, the
+    claim covers all traffic. It counts the requests that ended in [after_s, before_s); None means the whole measured
+    part of the run.
     """
 
     text: str
@@ -30,7 +30,7 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Expectation:
-    """An entry of `expect:`; each of its claims is judged by itself. `variant` is None where all are meant."""
+    """An entry of `expect:`, whose claims are evaluated separately. `variant` is None if it applies to all variants."""
 
     claims: tuple[Claim, ...]
     variant: str | None = None

@@ -1,5 +1,4 @@
-"""What clients are like: how their messages travel, and how they probe the servers that they balance over. And how
-servers take their connections."""
+"""Connection settings: client transports, client-side health checks, and the connection limits of servers."""
 
 from __future__ import annotations
 
@@ -11,15 +10,16 @@ from sim.core.errors import InputProblem
 from sim.core.parameters import NEVER, SIZE, Settings, setting
 from sim.core.units import format_duration
 
-MOST_IN_ADVANCE, MOST_COUNTED = 1000, 10**9
-"""Connections that a pool opens at once; connections or requests that the kernel counts."""
+MAX_PREOPENED, MAX_COUNT = 1000, 10**9
+"""Upper limits for the connections that a pool opens in advance, and for the kernel's connection and request
+counters."""
 
 
 @dataclass(frozen=True)
 class Ideal(Settings):
     """Connections are always open and never full; lost messages are sent again.
 
-    Then after twice as long, and so on up to `resend_max_s`."""
+    The retransmission timeout doubles each time, up to `resend_max_s`."""
 
     resend_s: float = setting("duration", "time before a lost message is sent again", 0.2, above=0)
     resend_max_s: float = 120.0
@@ -34,21 +34,25 @@ class Udp(Settings):
 
 @dataclass(frozen=True)
 class Tcp(Settings):
-    """Handshakes, pools, windows, order and retransmission, with Linux's defaults.
+    """TCP with handshakes, connection pools, windows, ordering and retransmission, with Linux's defaults.
 
-    A dial takes one round trip, with TLS 1.3 another (RFC 8446, section 2, without resumption). A lost segment is sent
-    again after the smoothed round trip; the wait doubles each time. The defaults are those of tcp(7), RFC 6298 and RFC
-    6928. Clients as they come:
+    Connecting takes one round trip, and TLS 1.3 adds another (RFC 8446, section 2, without resumption). A lost segment
+    is retransmitted after a timeout based on the smoothed RTT, which doubles each time. The defaults are those of
+    tcp(7), RFC 6298 and RFC 6928. The versions have the defaults of real clients:
 
-    Go: `http.DefaultTransport` (two idle connections a host, kept for 90 s; dials for 30 s; HTTP/1.1 without TLS).
-    Its `KeepAlive: 30s` sets both times of probes up to Go 1.22, and only the first one since 1.23, where the other
-    is 15 s (`newTCPConn` in net/tcpsock.go). gRPC: an HTTP/2 connection a server, least connect timeout 20 s, idle
-    after 30 min. Its client allows 100 streams until the server's settings have come, with which a connection
-    begins; a server of grpc-go sets no limit (`handleSettings` in http2_client.go, `MaxConcurrentStreams`). It
-    leaves the times of probes to the system (grpc-go#6834): on Linux the first comes after two hours. HAProxy:
-    `http-reuse safe`, `pool-purge-delay 5s`, `timeout connect` unset. nginx: `proxy_connect_timeout 60s`, no
-    `keepalive` to upstreams. A ping may take 15 s in Go's HTTP/2 client (x/net 0.20), and 20 s in gRPC's,
-    which also makes this time the socket's `TCP_USER_TIMEOUT` (`newHTTP2Client`)."""
+    - Go: `http.DefaultTransport` keeps two idle connections per host for 90 s, has a 30 s dial timeout, and uses
+      HTTP/1.1 without TLS. Its `KeepAlive: 30s` sets both keep-alive times up to Go 1.22. Since 1.23 it sets only the
+      idle time, and the probe interval is 15 s (`newTCPConn` in net/tcpsock.go).
+    - gRPC: one HTTP/2 connection per server, a minimum connect timeout of 20 s, and an idle timeout of 30 min. The
+      client allows 100 streams until the server's initial settings arrive, and a grpc-go server sets no limit
+      (`handleSettings` in http2_client.go, `MaxConcurrentStreams`). It uses the system's keep-alive times
+      (grpc-go#6834), so on Linux the first probe is sent after two hours.
+    - HAProxy: `http-reuse safe`, `pool-purge-delay 5s`, `timeout connect` unset.
+    - nginx: `proxy_connect_timeout 60s`, no `keepalive` to upstreams.
+
+    The ping timeout is 15 s in Go's HTTP/2 client (x/net 0.20) and 20 s in gRPC's, which also uses it as the socket's
+    `TCP_USER_TIMEOUT` (`newHTTP2Client`).
+    """
 
     versions: ClassVar = {
         "tcp": {},
@@ -78,37 +82,37 @@ class Tcp(Settings):
         "nginx@1.24": {"max_idle": 0, "idle_timeout_s": 60.0, "connect_timeout_s": 60.0},
     }
 
-    streams: int | None = setting("integer", "requests at once on one connection", 1, at_least=1, words=NEVER)
+    streams: int | None = setting("integer", "concurrent requests per connection", 1, at_least=1, words=NEVER)
     max_connections: int | None = setting(
-        "integer", "from one client instance to one address", None, at_least=1, example="10", left_out="unlimited"
+        "integer", "connections per client instance and address", None, at_least=1, example="10", left_out="unlimited"
     )
     max_idle: int | None = setting(
-        "integer", "open connections kept without a request", None, at_least=0, example="2", left_out="unlimited"
+        "integer", "idle connections that are kept open", None, at_least=0, example="2", left_out="unlimited"
     )
-    idle_timeout_s: float = setting("duration", "how long they are kept", 90.0, above=0)
+    idle_timeout_s: float = setting("duration", "how long an idle connection is kept", 90.0, above=0)
     connect_timeout_s: float | None = setting(
-        "duration", "how long a dial may take", None, above=0, words=NEVER, example="1s"
+        "duration", "the timeout for opening a connection", None, above=0, words=NEVER, example="1s"
     )
-    tls: bool = setting("flag", "one more round trip to dial (TLS 1.3)", False)
-    segment_bytes: float = setting("size", "bytes of a message in one packet", 1460.0, **SIZE)
-    initial_window: int = setting("integer", "segments that may be on their way at first", 10, at_least=1)
-    receive_window_bytes: float = setting("size", "most bytes that may be on their way", 6291456.0, **SIZE)
-    rto_min_s: float = setting("duration", "least wait before a segment is sent again", 0.2, above=0)
-    rto_initial_s: float = setting("duration", "first wait before a handshake is sent again", 1.0, above=0)
-    rto_max_s: float = setting("duration", "longest wait of both", 120.0, above=0)
-    retries: int = setting("integer", "how often a segment is sent again", 15, at_least=0)
-    dial_retries: int = setting("integer", "how often a handshake is sent again", 6, at_least=0)
+    tls: bool = setting("flag", "one more round trip to connect (TLS 1.3)", False)
+    segment_bytes: float = setting("size", "the maximum segment size", 1460.0, **SIZE)
+    initial_window: int = setting("integer", "the initial congestion window, in segments", 10, at_least=1)
+    receive_window_bytes: float = setting("size", "the maximum bytes in flight", 6291456.0, **SIZE)
+    rto_min_s: float = setting("duration", "the minimum retransmission timeout", 0.2, above=0)
+    rto_initial_s: float = setting("duration", "the initial retransmission timeout of a handshake", 1.0, above=0)
+    rto_max_s: float = setting("duration", "the maximum retransmission timeout", 120.0, above=0)
+    retries: int = setting("integer", "the maximum retransmissions of a segment", 15, at_least=0)
+    dial_retries: int = setting("integer", "the maximum retransmissions of a handshake", 6, at_least=0)
     keep_alive_s: float | None = setting(
-        "duration", "silence after which a connection is probed", None, above=0, words=NEVER, example="15s"
+        "duration", "idle time before the first keep-alive probe", None, above=0, words=NEVER, example="15s"
     )
-    keep_alive_every_s: float = setting("duration", "from one probe to the next", 75.0, above=0)
-    keep_alive_probes: int = setting("integer", "probes without an answer that end a connection", 9, at_least=1)
+    keep_alive_every_s: float = setting("duration", "the interval between keep-alive probes", 75.0, above=0)
+    keep_alive_probes: int = setting("integer", "unanswered probes that close a connection", 9, at_least=1)
     min_connections: int = setting(
         "integer",
-        "opened with the first request, and kept",
+        "connections that are opened with the first request and kept open",
         0,
         at_least=0,
-        at_most=MOST_IN_ADVANCE,
+        at_most=MAX_PREOPENED,
         example="10",
         also=("min idle", "minimum idle", "min conns"),
     )
@@ -123,17 +127,17 @@ class Tcp(Settings):
     )
     max_requests_per_connection: int | None = setting(
         "integer",
-        "nor after so many requests",
+        "a connection is retired after this many requests",
         None,
         at_least=1,
-        at_most=MOST_COUNTED,
+        at_most=MAX_COUNT,
         words=NEVER,
         example="1000",
         also=("max requests", "keepalive requests"),
     )
     ping_s: float | None = setting(
         "duration",
-        "silence after which HTTP/2 pings the server",
+        "idle time before HTTP/2 pings the server",
         None,
         above=0,
         words=NEVER,
@@ -149,7 +153,7 @@ class Tcp(Settings):
     )
     ping_timeout_s: float = setting(
         "duration",
-        "a ping without an answer ends the connection after this time",
+        "an unanswered ping closes the connection after this time",
         15.0,
         above=0,
         needs="ping",
@@ -157,7 +161,7 @@ class Tcp(Settings):
     )
     user_timeout_s: float | None = setting(
         "duration",
-        "data without an acknowledgement ends the connection after this time",
+        "unacknowledged data closes the connection after this time",
         None,
         above=0,
         words=NEVER,
@@ -196,8 +200,10 @@ Transport = Ideal | Udp | Tcp
 
 @dataclass(frozen=True, slots=True)
 class Accepting:
-    """How each instance of a service takes the connections of `Tcp`; None is no bound. With `sessions`, only so many
-    are served, and a further one waits for up to `session_wait_s`."""
+    """Server-side limits on the `Tcp` connections of each instance; None means no limit.
+
+    With `sessions`, only that many connections are served at once, and others wait for up to `session_wait_s`.
+    """
 
     max_connections: int | None = None
     keep_alive_s: float | None = None
@@ -209,9 +215,9 @@ class Accepting:
 
 @dataclass(frozen=True)
 class HealthCheck(Settings):
-    """How a client probes the servers that it balances over, by the rules of `system`.
+    """Active health checks that a client runs on its servers, following the rules of `system`.
 
-    A probe is a request, or a connection; it fails when it is refused, reset, answered badly or not in time.
+    A probe is a request, or a connection; it fails when it is refused or reset, returns an error, or times out.
 
     HAProxy: `inter`, `fall`, `rise` of a `server` line with `check`; `fastinter` and `downinter` are `inter` where they
     are not set, and so is the time for a whole check without `timeout check` (configuration manual, section 5.2;
@@ -227,18 +233,23 @@ class HealthCheck(Settings):
     }
 
     system: str
-    interval_s: float = setting("duration", "from the end of one probe to the next", 2.0, above=0)
+    interval_s: float = setting("duration", "the time from the end of one probe to the next", 2.0, above=0)
     fast_interval_s: float = setting(
-        "duration", "the same while a change is being counted", None, above=0, example="500ms", left_out="`interval`"
+        "duration",
+        "the interval while a server is changing state",
+        None,
+        above=0,
+        example="500ms",
+        left_out="`interval`",
     )
     down_interval_s: float = setting(
-        "duration", "while the server is out", None, above=0, example="5s", left_out="`interval`"
+        "duration", "the interval while a server is marked down", None, above=0, example="5s", left_out="`interval`"
     )
     timeout_s: float = setting(
         "duration", "how long a probe may take", None, above=0, example="1s", left_out="`interval`"
     )
-    fall: int = setting("integer", "failures in a row that take a server out", 3, at_least=1)
-    rise: int = setting("integer", "successes in a row that bring it back", 2, at_least=1)
+    fall: int = setting("integer", "consecutive failures that mark a server down", 3, at_least=1)
+    rise: int = setting("integer", "consecutive successes that mark a server up", 2, at_least=1)
     endpoint: str | None = setting(
         "name", "the endpoint to call; without it, a probe only opens a connection", None, example="health"
     )

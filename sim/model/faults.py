@@ -10,12 +10,13 @@ from typing import Any, ClassVar, Literal
 from sim.core.distributions import Distribution
 
 TargetKind = Literal["node", "instance", "service", "zone", "rack", "region", "link", "traffic", "several"]
-"""What a fault may strike; `traffic` are messages between some places, `several` are several of the others at once."""
+"""Kinds of fault target. `traffic` is the messages between some locations, and `several` combines other targets."""
 
 
 @dataclass(frozen=True, slots=True)
 class Once:
-    """During [at_s, at_s + for_s); for_s None: until the end."""
+    """A fault schedule with one episode, during [at_s, at_s + for_s). If `for_s` is None, it lasts until the run
+    ends."""
 
     at_s: float
     for_s: float | None = None
@@ -23,8 +24,10 @@ class Once:
 
 @dataclass(frozen=True, slots=True)
 class Renewal:
-    """At random, from 0 on: well for a time drawn from `mtbf`, struck for one drawn from `mttr`, and so on: an
-    alternating renewal process. The share of time struck tends to mttr / (mtbf + mttr), with their means."""
+    """A random fault schedule: from time 0, healthy periods drawn from `mtbf` alternate with outages drawn from `mttr`.
+
+    In this alternating renewal process, the share of time in outage tends to mttr / (mtbf + mttr), using their means.
+    """
 
     mtbf: Distribution
     mttr: Distribution
@@ -32,20 +35,22 @@ class Renewal:
 
 When = Once | Renewal
 Undo = Callable[[], object]
-"""Takes back what a fault did."""
+"""A function that reverts the effect of a fault."""
 
 
 def all_of(undos: Iterable[Undo]) -> Undo:
-    """Carries out several in their order."""
+    """Combine undo functions into one that calls them in order."""
     kept = list(undos)
     return lambda: [undo() for undo in kept]
 
 
 @dataclass(frozen=True, slots=True)
 class Fault(ABC):
-    """Something breaks; what, the kinds in `sim.systems.failures` say. `cause` is the entry of `failures` that it comes
-    from; `name` has the target beside it where one entry strikes several. `target` is the name of a thing of
-    `target_kind`, or says in words which it is (`between zone a and zone b`)."""
+    """Base class of injected faults. The kinds are in `sim.systems.failures`.
+
+    `cause` is the entry of `failures` that the fault comes from, and `name` adds the target if that entry has several.
+    `target` is the name of an object of `target_kind`, or a description such as `between zone a and zone b`.
+    """
 
     name: str
     cause: str
@@ -55,55 +60,55 @@ class Fault(ABC):
 
     @property
     def subject(self) -> str:
-        """What it strikes, as the subject of a sentence: `node app-2`."""
+        """The target as the subject of a sentence: `node app-2`."""
         return f"{self.target_kind} {self.target}"
 
     @property
     def stream(self) -> str:
-        """Name of the stream that its times are drawn from, if they are."""
+        """Name of the random stream for the times of a random schedule."""
         return f"fault:{self.cause}:{self.target_kind}:{self.target}"
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """Names of the hosts that it strikes as such."""
+        """Names of the nodes that the fault targets directly."""
         return (self.target,) if self.target_kind == "node" else ()
 
     @property
     def instances(self) -> tuple[str, ...]:
-        """Names of the processes that it strikes as such."""
+        """Names of the instances that the fault targets directly."""
         return (self.target,) if self.target_kind == "instance" else ()
 
     @property
     def kills(self) -> bool:
-        """Are its nodes and instances dead meanwhile?"""
+        """Whether the targeted nodes and instances are dead during the fault."""
         return False
 
     def has_target(self, cluster: Any) -> bool:
-        """Is there anything to strike now? Else the episode does not happen."""
+        """Return whether the fault has a target at this time. If not, the episode is skipped."""
         return True
 
     touches_network: ClassVar[bool] = False
-    """Does it need more of the network than latencies?"""
+    """Whether the fault needs the transport model rather than a latency-only network."""
 
     @property
     @abstractmethod
     def condition(self) -> str:
-        """What the target then is: `down`."""
+        """The target's state during the fault, such as `down`."""
 
     @property
     def takes_down(self) -> tuple[tuple[TargetKind, str], ...]:
-        """The nodes and instances that serve nobody while it is in force, as (kind, name)."""
+        """The nodes and instances that cannot serve requests during the fault, as (kind, name)."""
         return ()
 
     @abstractmethod
     def start(self, cluster: Any) -> Undo:
-        """Strike, through the control plane's handle (`sim.engine.cluster.Cluster`). Returns what ends it. Faults may
+        """Inject the fault through a `sim.engine.cluster.Cluster`, and return a function that ends it. Faults may
         overlap."""
 
 
 @dataclass(frozen=True, slots=True)
 class Chaos:
-    """What `chaos` drew with `seed`: names of entries of `failures`, and what would stand there in a scenario file."""
+    """The faults that `chaos` drew with `seed`: for each, its name under `failures` and its text in scenario syntax."""
 
     seed: int
     entries: tuple[tuple[str, str], ...]

@@ -10,9 +10,11 @@ from sim.core.distributions import Distribution
 
 @dataclass(frozen=True, slots=True)
 class Link:
-    """One direction from a site to another: one-way `latency`, to which `jitter` adds; each packet is lost with the
-    probability `loss`; messages occupy the `bandwidth_bps` (bits per second) one after the other (`first_come`) or
-    all at once in equal shares (`fair`)."""
+    """A one-way network link between two sites.
+
+    `jitter` is added to `latency`, and each packet is lost with probability `loss`. Messages use `bandwidth_bps` (bits
+    per second) in FIFO order (`first_come`) or in equal shares (`fair`).
+    """
 
     latency: Distribution
     jitter: Distribution | None = None
@@ -23,11 +25,11 @@ class Link:
 
 @dataclass(frozen=True, slots=True)
 class Network:
-    """Links by (site of the sender, site of the receiver), both directions listed.
+    """The network's links, by (sender's site, receiver's site). Both directions are listed.
 
-    A site is what the nodes' `site` names: a zone, or a vertex of a graph. Without `routed` a message takes the link
-    of its pair of sites, and where there is none no time at all; with it, the links on the way of least mean latency.
-    A message within one node takes `same_node`; where that is None, what the pair of sites says.
+    A site is a zone or a graph vertex, as named by a node's `site`. Without `routed`, a message uses the direct link
+    between two sites, and takes no time if there is none. With it, a message follows the route with the lowest mean
+    latency. A message within one node takes `same_node`, or the site's own latency if that is None.
     """
 
     links: dict[tuple[str, str], Link] = field(default_factory=dict)

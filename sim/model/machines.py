@@ -1,4 +1,4 @@
-"""What machines and processes are made of: disks, memory, clocks, workers, and how instances start."""
+"""Settings of machines and processes: disks, CPU limits, memory, clocks, workers, probes, startup and shutdown."""
 
 from __future__ import annotations
 
@@ -13,20 +13,23 @@ from sim.core.parameters import NEVER, SIZE, Settings, choice, needed, setting
 from sim.core.units import format_size
 
 SLACK = 1e-9
-"""Of cores, so that ten times 100m fit into one."""
+"""Rounding tolerance for sums of cores, so that ten requests of 100m fit into one core."""
 METRICS_EVERY_S = 15.0
-"""How often a monitor asks all instances: `--metric-resolution` in the manifests that metrics-server releases."""
+"""Scrape interval of instance metrics: `--metric-resolution` in the released manifests of metrics-server."""
 
 
 @dataclass(frozen=True, slots=True)
 class Disk(Settings):
-    """One device with one queue. An operation that moves bytes takes an `access` and bytes / `bytes_per_s`, a flush an
-    `fsync`. None: no time (of `fsync`: nothing flushes)."""
+    """A disk with a single queue.
+
+    A read or write takes `access` plus bytes / `bytes_per_s`, and a flush takes `fsync`. None means no time; if `fsync`
+    is None, nothing is flushed.
+    """
 
     access: Distribution | None = setting("distribution", "time until an operation begins", None, example="100us")
     fsync: Distribution | None = setting("distribution", "time of a flush", None, example="exponential(2ms)")
     bytes_per_s: float | None = setting(
-        "byte_rate", "how fast it moves bytes", None, key="throughput", example="500MB/s", **SIZE
+        "byte_rate", "the transfer rate", None, key="throughput", example="500MB/s", **SIZE
     )
 
     some_of = ("access", "throughput", "fsync")
@@ -34,7 +37,7 @@ class Disk(Settings):
 
 @dataclass(frozen=True, slots=True)
 class Cgroup(Settings):
-    """What Linux lets a container have of its node's cores, as Kubernetes sets it
+    """A container's CPU request and limit, as Kubernetes sets them in Linux cgroups
     (`sim.kernel.resources.scheduler`)."""
 
     limit: float | None = setting(
@@ -42,12 +45,14 @@ class Cgroup(Settings):
     )
     request: float | None = setting(
         "cores",
-        "its weight on a full node, and the 100 % of an autoscaler; by default the limit",
+        "its weight on a saturated node, and 100 % utilization for an autoscaler; by default the limit",
         None,
         at_least=0.001,
         example="100m",
     )
-    period_s: float = setting("duration", "of the limit", 0.1, at_least=0.001, at_most=1.0, example="10ms")
+    period_s: float = setting(
+        "duration", "the period over which the limit is enforced", 0.1, at_least=0.001, at_most=1.0, example="10ms"
+    )
 
     some_of = ("limit", "request")
 
@@ -57,7 +62,7 @@ class Cgroup(Settings):
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if self.limit is None and "period" in given:
-            yield InputProblem(("period",), "there is no limit that it is the period of; remove it", is_idle=True)
+            yield InputProblem(("period",), "there is no CPU limit to enforce; remove it", is_idle=True)
         if self.limit is not None and self.requested > self.limit:
             yield InputProblem(
                 ("request",), f"got {self.requested:g} cores; must be at most the limit of {self.limit:g}"
@@ -66,7 +71,7 @@ class Cgroup(Settings):
 
 @dataclass(frozen=True, slots=True)
 class Scheduler(Settings):
-    """Bursts take turns: so many run `at_once`, each for a slice, and the others wait in one queue."""
+    """Time slicing: up to `at_once` CPU bursts run for one slice each, while the others wait in a single queue."""
 
     slice_s: float = setting(
         "duration", "how long a burst runs before one that waits gets its turn", 0.003, at_least=1e-5, example="5ms"
@@ -90,25 +95,28 @@ SCHEDULERS = {
     "linux@6.6": Scheduler(0.003),
     "cpython@3.13": Scheduler(0.005, 1),
 }
-"""Go: `forcePreemptNS` in runtime/proc.go. Linux: `base_slice_ns` with 8 cores or more, kernel/sched/fair.c. CPython:
-`sys.getswitchinterval()`, and one lock for all threads."""
+"""Time slices of real schedulers. Go: `forcePreemptNS` in runtime/proc.go. Linux: `base_slice_ns` with 8 or more cores,
+in kernel/sched/fair.c. CPython: `sys.getswitchinterval()`, with one lock for all threads."""
 AWARE_OF_LIMITS = "go@1.25"
-"""Its GOMAXPROCS is the CPU limit rounded up, and at least 2 (runtime/cgroup_linux.go). Older ones take all cores."""
+"""The Go version whose GOMAXPROCS is the CPU limit rounded up, and at least 2 (runtime/cgroup_linux.go). Older versions
+use all cores."""
 
 
 @dataclass(frozen=True, slots=True)
 class Memory(Settings):
-    """Of a process. Above the limit (None: none of its own) it is killed."""
+    """Memory use of a process, which is killed above its limit. None means that it has no limit of its own."""
 
-    limit_bytes: float | None = setting("size", "how much it may hold", None, example="512MB", **SIZE)
-    base_bytes: float = setting("size", "what it holds when it has nothing to do", 0.0, example="200MB", **SIZE)
+    limit_bytes: float | None = setting(
+        "size", "the limit above which the process is killed", None, example="512MB", **SIZE
+    )
+    base_bytes: float = setting("size", "the memory that it uses when idle", 0.0, example="200MB", **SIZE)
     task_bytes: float = setting(
-        "size", "for each request, waiting or in service", 0.0, key="per_request", example="2MB", **SIZE
+        "size", "the memory for each queued or running request", 0.0, key="per_request", example="2MB", **SIZE
     )
 
     def contradictions(self, given: Mapping[str, Any]) -> Iterator[InputProblem]:
         if not self.base_bytes + self.task_bytes:
-            text = "nothing says what the process holds; write e.g. base: 200MB, or per_request: 2MB"
+            text = "the memory use of the process is not given; write e.g. base: 200MB, or per_request: 2MB"
             yield InputProblem((), text, is_idle=True)
         least = self.base_bytes + self.task_bytes
         if self.limit_bytes is not None and self.limit_bytes < least:
@@ -118,12 +126,15 @@ class Memory(Settings):
 
 @dataclass(frozen=True, slots=True)
 class Clock(Settings):
-    """A node's clocks: both run (1 + `drift`) times as fast as time; the wall clock is `offset_s` ahead at 0."""
+    """A node's clocks. Both run (1 + `drift`) times as fast as true time, and the wall clock starts `offset_s`
+    ahead."""
 
     drift: float = setting(
-        "drift", "how much faster than time it runs", 0.0, at_least=-0.1, at_most=0.1, example="50ppm"
+        "drift", "how much faster than true time the clock runs", 0.0, at_least=-0.1, at_most=0.1, example="50ppm"
     )
-    offset_s: float = setting("duration", "how far ahead it is at 0", 0.0, at_least=-1e9, at_most=1e9, example="-20ms")
+    offset_s: float = setting(
+        "duration", "how far ahead the wall clock is at time 0", 0.0, at_least=-1e9, at_most=1e9, example="-20ms"
+    )
 
     some_of = ("drift", "offset")
 
@@ -133,11 +144,11 @@ class WarmUp(Settings):
     """CPU bursts run at `speed` times their full speed until `for_s` has passed and `requests` have been served."""
 
     for_s: Distribution | None = setting(
-        "distribution", "how long it takes, with or without requests", None, above=0, example="30s"
+        "distribution", "the duration of the warm-up, with or without requests", None, above=0, example="30s"
     )
-    speed: float = setting("number", "share of the full speed meanwhile", 1.0, above=0, below=1, example="0.3")
+    speed: float = setting("number", "share of the full speed during the warm-up", 1.0, above=0, below=1, example="0.3")
     requests: int | None = setting(
-        "integer", "how many requests it has to serve first", None, at_least=1, at_most=10**12, example="5000"
+        "integer", "how many requests it must serve to be warm", None, at_least=1, at_most=10**12, example="5000"
     )
 
     some_of = ("for", "requests")
@@ -149,10 +160,10 @@ class WarmUp(Settings):
 
 @dataclass(frozen=True, slots=True)
 class Start(Settings):
-    """How an instance comes back after a crash: it boots, dead to callers, then warms up. All are warm at time 0."""
+    """How an instance starts: it is unavailable while it boots, and slow while it warms up. All are warm at time 0."""
 
     boot: Distribution | None = setting(
-        "distribution", "from the start to the first request", None, above=0, example="5s"
+        "distribution", "the time from the start until it accepts requests", None, above=0, example="5s"
     )
     warm_up: WarmUp | None = setting("settings", "how slow it is at first", None, of=WarmUp)
     boot_cpu: Distribution | None = setting(
@@ -174,13 +185,13 @@ class Start(Settings):
 
 @dataclass(frozen=True, slots=True)
 class Stop(Settings):
-    """How an instance ends that is told to stop, as a pod does (`sim.engine.stops`)."""
+    """Graceful shutdown of an instance, as for a Kubernetes pod (`sim.engine.stops`)."""
 
     pre_stop_s: float = setting("duration", "a sleep before SIGTERM", 0.0, at_least=0, example="5s")
     on_sigterm: str = choice("what the process does after SIGTERM and its `drain`", "finish", "exit", "ignore")
     grace_s: float = setting(
         "duration",
-        "from the beginning to SIGKILL",
+        "the time from the start of the shutdown to SIGKILL",
         30.0,
         above=0,
         also=("grace period", "termination grace period", "termination grace period seconds"),
@@ -189,7 +200,7 @@ class Stop(Settings):
 
 @dataclass(frozen=True, slots=True)
 class DisruptionBudget(Settings):
-    """A PodDisruptionBudget. A whole number is one of instances, any other a share of them."""
+    """A Kubernetes PodDisruptionBudget. An integer is a number of instances, and a float is a share of them."""
 
     min_available: int | float | None = setting("pods", "instances that have to stay ready", None, example="2")
     max_unavailable: int | float | None = setting("pods", "instances that may be missing", None, example="25%")
@@ -201,8 +212,10 @@ class DisruptionBudget(Settings):
             yield InputProblem((), "got min_available and max_unavailable; must be only one of them; remove the other")
 
     def needed(self, pods: int) -> int:
-        """How many of so many have to be ready. Both shares are rounded up (`getExpectedPodCount` in
-        `pkg/controller/disruption` of Kubernetes 1.35)."""
+        """Return how many of `pods` instances must be ready.
+
+        Both kinds of share are rounded up (`getExpectedPodCount` in `pkg/controller/disruption` of Kubernetes 1.35).
+        """
         given = self.min_available if self.max_unavailable is None else self.max_unavailable
         count = given if isinstance(given, int) else math.ceil(round((given or 0.0) * pods, 9))
         return count if self.max_unavailable is None else max(pods - count, 0)
@@ -210,16 +223,16 @@ class DisruptionBudget(Settings):
 
 @dataclass(frozen=True, slots=True)
 class Growth(Settings):
-    """How a group of nodes grows and shrinks (`sim.systems.scaling.nodes`)."""
+    """Autoscaling settings of a node group (`sim.systems.scaling.nodes`)."""
 
     max: int = needed("integer", "how many nodes there are at most", at_least=1, at_most=100_000, example="8")
     provision: Distribution = needed(
-        "distribution", "from the request for a node until it takes instances", above=0, example="3min"
+        "distribution", "the time from requesting a node until it accepts instances", above=0, example="3min"
     )
-    scan_s: float = setting("duration", "from one look to the next", 10.0, at_least=0.1, also=("scan interval",))
+    scan_s: float = setting("duration", "the interval between scans", 10.0, at_least=0.1, also=("scan interval",))
     unneeded_s: float = setting(
         "duration",
-        "an added node goes after it was empty for so long",
+        "how long an added node must be empty before it is removed",
         600.0,
         above=0,
         also=("scale down unneeded time",),
@@ -230,24 +243,29 @@ class Growth(Settings):
 class ContainerProbe(Settings):
     """A liveness or startup probe of a kubelet (`sim.systems.registries.kubernetes.probes`)."""
 
-    period_s: float = setting("duration", "from one probe to the next", 10.0, at_least=0.01, also=("period seconds",))
+    period_s: float = setting("duration", "the interval between probes", 10.0, at_least=0.01, also=("period seconds",))
     timeout_s: float = setting("duration", "how long it waits for an answer", 1.0, above=0, also=("timeout seconds",))
     failures: int = setting(
         "integer", "failures in a row that restart the instance", 3, at_least=1, also=("failure threshold",)
     )
     initial_delay_s: float = setting(
-        "duration", "no probe for so long after a start", 0.0, at_least=0, also=("initial delay seconds",)
+        "duration", "the delay from a start to the first probe", 0.0, at_least=0, also=("initial delay seconds",)
     )
     endpoint: str | None = setting(
-        "name", "what it asks", "", words=NEVER, example="health", left_out="`health`, else `main`, else the first"
+        "name",
+        "the endpoint to probe",
+        "",
+        words=NEVER,
+        example="health",
+        left_out="`health`, else `main`, else the first",
     )
 
 
 @dataclass(frozen=True, slots=True)
 class ReadinessProbe(Settings):
-    """A service's own, with `registry: kubernetes` (`sim.systems.registries.kubernetes.node`)."""
+    """A service's readiness probe, for `registry: kubernetes` (`sim.systems.registries.kubernetes.node`)."""
 
-    period_s: float = setting("duration", "from one probe to the next", 10.0, at_least=0.01, also=("period seconds",))
+    period_s: float = setting("duration", "the interval between probes", 10.0, at_least=0.01, also=("period seconds",))
     timeout_s: float = setting("duration", "how long it waits for an answer", 1.0, above=0, also=("timeout seconds",))
     failures: int = setting(
         "integer", "failures in a row that make the instance unready", 3, at_least=1, also=("failure threshold",)
@@ -256,23 +274,30 @@ class ReadinessProbe(Settings):
         "integer", "successes in a row that make it ready", 1, at_least=1, also=("success threshold",)
     )
     initial_delay_s: float = setting(
-        "duration", "no probe for so long after a start", 0.0, at_least=0, also=("initial delay seconds",)
+        "duration", "the delay from a start to the first probe", 0.0, at_least=0, also=("initial delay seconds",)
     )
     endpoint: str | None = setting(
-        "name", "what it asks", "", words=NEVER, example="health", left_out="`health`, else `main`, else the first"
+        "name",
+        "the endpoint to probe",
+        "",
+        words=NEVER,
+        example="health",
+        left_out="`health`, else `main`, else the first",
     )
 
 
 UNPROBED = ReadinessProbe(period_s=math.inf, endpoint=None)
-"""Of a pod without one, which is ready as soon as its process is up."""
+"""Readiness settings of a pod without a probe, which is ready as soon as its process is up."""
 
 
 @dataclass(frozen=True, slots=True)
 class Threads(Settings):
-    """A worker is held for the whole handler."""
+    """A thread pool: each request holds a worker for its whole handler."""
 
     workers: int = needed("integer", "how many requests are served at once", at_least=1, example="64")
-    queue: int | None = setting("integer", "how many may wait; any where left out", None, at_least=0, example="128")
+    queue: int | None = setting(
+        "integer", "how many requests may wait; unlimited if omitted", None, at_least=0, example="128"
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -282,8 +307,7 @@ class EventLoop:
 
 @dataclass(frozen=True, slots=True)
 class LimitedLoop(Threads, EventLoop):
-    """An event loop that serves only so many requests at once, as a pool of threads does: a Node.js server with
-    `limit: fixed`."""
+    """An event loop with a limit on concurrent requests, such as a Node.js server with `limit: fixed`."""
 
 
 @dataclass(frozen=True, slots=True)

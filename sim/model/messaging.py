@@ -1,4 +1,4 @@
-"""Queues of messages: what a broker keeps, and how services consume."""
+"""Message queue settings: the interface of brokers, and how services consume from them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from sim.core.names import Backlog, Endpoint
 from sim.core.parameters import Settings, choice, setting
 
 MOST_PREFETCH = 2000
-"""To which quorum queues limit consumers that ask for more, or for no limit."""
+"""Prefetch limit that quorum queues apply to consumers that ask for more, or for no limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,22 +20,24 @@ class Consuming(Settings):
 
     @property
     def at_once(self) -> int:
-        """Messages that an instance may work on at once."""
+        """Maximum number of messages that one instance processes concurrently."""
         raise NotImplementedError
 
     def group_of(self, service: str) -> str:
-        """Where each group of consumers gets all messages of a queue: the one that a service is in."""
+        """Return a service's consumer group, or an empty string if the broker has no consumer groups."""
         return ""
 
 
 @dataclass(frozen=True, slots=True)
 class Consume(Consuming):
-    """How the instances of a service consume a queue: each has up to `prefetch` messages that it has not acknowledged.
-    If its handler fails, it puts the message back (`requeue`) or gives it up (`discard`)."""
+    """Consumer settings: each instance holds up to `prefetch` unacknowledged messages.
+
+    If a handler fails, its message is put back into the queue (`requeue`) or dropped (`discard`).
+    """
 
     prefetch: int = setting(
         "integer",
-        "messages that an instance may have at once",
+        "unacknowledged messages per instance, at most",
         MOST_PREFETCH,
         at_least=1,
         at_most=MOST_PREFETCH,
@@ -58,61 +60,70 @@ class Consumption:
     how: Consuming
 
     def backlog(self, service: str) -> str:
-        """The name under which the messages are counted that wait for a service which consumes so."""
+        """Return the name of the backlog of messages that wait for `service`."""
         return str(Backlog(Endpoint(self.broker, self.queue), self.how.group_of(service)))
 
 
 class BrokerRules(ABC):
-    """What makes a service a broker: its queues, each of which is an endpoint too, and its rules for them.
+    """Interface of a message broker: its queues, each of which is also an endpoint, and its delivery rules.
 
-    The kernel has the tables, and follows each request until its messages are done (`sim.kernel.messaging.queues`).
-    When a message is confirmed, who gets it, and what a crash loses, is said by compiled code in the broker's own
-    folder.
+    The kernel owns the tables and tracks each request until its messages are handled (`sim.kernel.messaging.queues`).
+    Compiled code in the broker's own package decides when a message is confirmed, who receives it, and what a crash
+    loses.
     """
 
     __slots__ = ()
     queues: Mapping[str, Any]
-    """Its settings of each queue, by name."""
+    """Settings of each queue, by name."""
     has_library: ClassVar[bool] = False
-    """Do its rules stand for its client library too? Then they carry all messages themselves, from the process of the
-    publisher to that of the consumer (`sim.kernel.messaging.queues`)."""
+    """Whether the rules also model the client library, and so carry messages all the way from publisher to consumer
+    (`sim.kernel.messaging.queues`)."""
 
     def read_by(self, consumers: Sequence[tuple[str, Consumption]]) -> BrokerRules:
-        """The rules, once it is known which services consume what."""
+        """Return the rules specialized for the given (service, consumption) pairs."""
         return self
 
     def backlogs(self, broker: str) -> list[str]:
-        """What is counted by itself, and has a row of the kernel's queues: each queue, or each group that reads one."""
+        """Return the names of the backlogs, one per queue or per consumer group. Each gets a row in the kernel's
+        queues."""
         return [f"{broker}.{queue}" for queue in self.queues]
 
     def most_at_once(self, queue: str) -> float:
-        """How many consumers of one group can work on a queue at a time."""
+        """Return how many consumers of one group can process a queue concurrently."""
         return float("inf")
 
     def last_resorts(self) -> Collection[str]:
-        """Queues that it fills itself, and that need no consumer."""
+        """Return the queues that the broker fills itself and that need no consumer, such as dead-letter queues."""
         return ()
 
     @abstractmethod
     def deliveries(self, queue: str, consumers: Sequence[tuple[int, Any]]) -> list[tuple[float, int]]:
-        """For each service that consumes a queue, given by its number of instances and its settings: the share of the
-        messages that it gets, and how often at most it gets one that fails. `explain` calculates with these."""
+        """Return each consumer's share of the messages and its maximum deliveries of a failing message, for `explain`.
+
+        `consumers` holds the number of instances and the settings of each service that consumes the queue.
+        """
 
     @abstractmethod
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> Any:
-        """Give its row of the kernel's brokers its `rules` and its `own` record, and complete the rows of its `queues`
-        and their consumers. `key` is that of its random numbers. Returns its own tables, if they are not the kernel's:
-        the run keeps them, and the methods below get them as `own`."""
+        """Set `rules` and `own` in the broker's kernel row, and complete the rows of its `queues` and their consumers.
+
+        `key` is its random key. Return any tables of its own: the run keeps them and passes them to the methods below
+        as `own`.
+        """
 
     def lag(self, own: Any, row: int) -> int | None:
-        """What an autoscaler reads of a row of the kernel's queues; None: the messages that are not handled yet."""
+        """Return the lag of a queue row for an autoscaler, or None to use the number of unhandled messages."""
         return None
 
     def counts(self, own: Any, row: int) -> dict[str, int]:
-        """What it has counted there beside deliveries: `out_of_order`, `late`, `rebalances`; and, if the queue has
-        partitions, how its messages are spread over them and over their consumers at the end of the run."""
+        """Return the broker's extra counters for a queue row: `out_of_order`, `late` and `rebalances`.
+
+        For a partitioned queue, also return how its messages are spread over partitions and consumers at the end of the
+        run.
+        """
         return {}
 
     def news(self, own: Any, what: int, subject: int, detail: int, instances: Sequence[str]) -> tuple[str, str, str]:
-        """Event, subject and detail of the journal's line for a SIGNAL_NEWS. `instances` are all names, by row."""
+        """Return the journal's event, subject and detail for a SIGNAL_NEWS. `instances` holds all instance names by
+        row."""
         raise NotImplementedError

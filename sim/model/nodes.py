@@ -22,15 +22,15 @@ class Node:
     cores: float
     speed: float = 1.0
     site: str = ""
-    """Where it stands in the network: its zone, its rack, or a vertex of a graph."""
+    """Location of the node in the network: its zone, its rack, or a graph vertex."""
     rack: str | None = None
     region: str | None = None
     disk: Disk | None = None
     memory_bytes: float | None = None
     clock: Clock | None = None
-    """None: true."""
+    """The node's clock errors, or None for an exact clock."""
     reserve: bool = False
-    """Are its instances used only while no other is healthy?"""
+    """Whether its instances are used only while no other instance is healthy."""
 
     def __post_init__(self) -> None:
         if not self.site:
@@ -38,21 +38,23 @@ class Node:
 
 
 def zones_of(nodes: Iterable[Node]) -> list[str]:
-    """Each zone once, in their order."""
+    """Return the distinct zones of the nodes, in order of first appearance."""
     return list(dict.fromkeys(node.zone for node in nodes))
 
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """A process of a service on a node. `cores` is what it may use of the node: on average where its `cgroup` has a
-    limit, and else at any moment."""
+    """A process of a service on a node.
+
+    `cores` caps its CPU use: on average if its `cgroup` has a limit, and otherwise at every moment.
+    """
 
     name: str
     node: str
     cores: float
     cgroup: Cgroup | None = None
     scheduler: Scheduler | None = None
-    """None: all its bursts run at once, and share its cores."""
+    """Time slicing of its bursts, or None if they all run at once and share its cores."""
 
     @property
     def is_limited(self) -> bool:

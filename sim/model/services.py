@@ -33,16 +33,20 @@ class Endpoint:
     request_bytes: float = 1000.0
     response_bytes: float = 1000.0
     role: str = ""
-    """Which instances answer it, if not those that answer the others: clients have a view SERVICE/ROLE of them."""
+    """Role of the instances that serve this endpoint, if only some do. Clients see them as the list SERVICE/ROLE."""
 
 
 class Log(ABC):
-    """The rules by which the instances of a service replicate writes (`sim.model.steps.replicate`). The kernel has the
-    tables of their logs and carries their notes; the control plane says who leads (`sim.engine.groups`)."""
+    """Rules by which the instances of a service replicate writes (`sim.model.steps.replicate`).
+
+    The kernel holds their logs and carries their messages, and the control plane chooses the leader
+    (`sim.engine.groups`).
+    """
 
     __slots__ = ()
     has_primary: ClassVar[bool] = False
-    """Do calls go to the leader alone, at first the first instance, and to the others only by an endpoint's `role`?"""
+    """Whether calls go only to the leader (initially the first instance), unless an endpoint's `role` selects
+    others."""
 
     @abstractmethod
     def lower(self, group: Any) -> None:
@@ -52,11 +56,12 @@ class Log(ABC):
 
 @dataclass(frozen=True, slots=True)
 class ReplicatedLog(Log):
-    """A service's instances are the members of one group, which replicates a log (Raft, as etcd runs it). The
-    control plane elects who leads. `heartbeat_s` is the leader's period; a request that has waited for `patience_s` is
-    answered with an error (etcd: 5 s and two election timeouts); a connection between members on which nothing gets
-    through for `broken_after_s` is given up (etcd's rafthttp: DefaultConnReadTimeout). `asks_again`: for the index of a
-    read, where the question or its answer was lost."""
+    """Raft replication among a service's instances, as in etcd. The control plane runs the elections.
+
+    `heartbeat_s` is the leader's heartbeat interval. `patience_s` is the request timeout (etcd: 5 s plus two election
+    timeouts). `broken_after_s` is the timeout of a stalled connection between members (DefaultConnReadTimeout in etcd's
+    rafthttp). With `asks_again`, lost read index requests and responses are resent.
+    """
 
     heartbeat_s: float = 0.1
     patience_s: float = 7.0
@@ -72,7 +77,7 @@ class ReplicatedLog(Log):
 
 @dataclass(frozen=True, slots=True)
 class Workers:
-    """In each instance `count` goroutines do the steps with all that comes out of some of its channels."""
+    """A pool of `count` goroutines per instance, which run `steps` for each item received from their `channels`."""
 
     name: str
     count: int
@@ -87,64 +92,65 @@ class Service:
     instances: tuple[Instance, ...]
     endpoints: tuple[Endpoint, ...]
     start: Start | None = None
-    """None: back at once, and warm."""
+    """Boot and warm-up settings, or None if an instance restarts instantly and warm."""
     memory: Memory | None = None
-    """None: none."""
+    """Memory use of each instance, or None if memory is not modelled."""
     drain_s: float = 0.0
-    """How long a process that is told to stop serves on before it ends."""
+    """Seconds for which an instance keeps serving after it is told to stop."""
     log: Log | None = None
-    """None: none."""
+    """Replication rules, or None if the service does not replicate writes."""
     limits: tuple[Use, ...] = ()
-    """Which requests it takes, and in which order; without any, all it has room for, as they come."""
+    """Admission limits and queue disciplines. Without any, requests are admitted in FIFO order while there is room."""
     cache_bytes: float | None = None
-    """How much each instance may keep for others, where it is a cache that they ask."""
+    """Cache capacity of each instance in bytes, if the service is a shared cache."""
     replicas: int = field(default=0, kw_only=True)
-    """So many of `instances`, the last ones, get no calls unless one of the others fails."""
+    """Number of instances, at the end of `instances`, that get calls only if another one fails."""
     spare: tuple[Instance, ...] = ()
-    """Instances that are off until the control plane starts them, beside `instances`."""
+    """Additional instances that are off until the control plane starts them."""
     stoppable: int = 0
-    """So many of `instances`, the last ones, may be stopped as the spare ones may."""
+    """Number of instances, at the end of `instances`, that the control plane may stop."""
     slowdown: tuple[tuple[int, float], ...] = ()
-    """Points of a curve that begins at (0, 1): with so many requests present, work takes so many times as long. It is
-    straight between them, and level after the last."""
+    """Load-dependent slowdown, as points (requests present, factor on work time). The curve starts at (0, 1), is linear
+    between points, and is constant after the last."""
     broker: BrokerRules | None = None
-    """Its queues, where it is a broker."""
+    """Queues and delivery rules, if the service is a message broker."""
     consumes: tuple[Consumption, ...] = ()
     version: Service | None = None
-    """What a roll-out brings: the last of `spare` run this instead. They are its own `spare`."""
+    """The new version of a rollout. Its own `spare` instances, the last of this service's `spare`, run it."""
     canaries: int = 0
-    """So many of these, the first ones, get only the requests that are meant for canaries."""
+    """Number of the new version's instances, counted from the first, that only get canary traffic."""
     buffers: dict[str, int] = field(default_factory=dict)
-    """How much work fits into each channel (Go's) of an instance."""
+    """Buffer size of each Go channel of an instance, by name."""
     workers: tuple[Workers, ...] = ()
-    """Each channel has those of one kind."""
+    """Worker pools. Each channel is read by one pool."""
     accepting: Accepting = field(default_factory=Accepting)
     stop: Stop | None = None
-    """None: SIGTERM comes at once, and the process ends with its drain."""
+    """Shutdown settings. If None, SIGTERM is sent immediately and the process exits after draining."""
     probes: dict[str, ContainerProbe] = field(default_factory=dict)
-    """`liveness` and `startup`, those that it has."""
+    """The service's `liveness` and `startup` probes, if it has them."""
     standby: int | None = None
-    """Where its nodes are drained or added: so many of `spare`, the last ones, are only further places to start in."""
+    """Number of `spare` instances, at the end, that are only alternative placements for node drains and node
+    scaling."""
     request_cores: float = 0.0
-    """What a node has to have left for an instance to start there."""
+    """Free cores that a node needs for an instance to start on it."""
     budget: DisruptionBudget | None = None
     readiness: ReadinessProbe | None = None
-    """None: that of the registry."""
+    """The service's own readiness probe, or None to use the registry's."""
 
     @property
     def most(self) -> int:
-        """How many instances may run at one time, without those of a new version."""
+        """Maximum number of instances that may run at once, excluding those of a new version."""
         return len(self.all_instances) - len(self.new_instances) - (self.standby or 0)
 
     @property
     def steps(self) -> tuple[Any, ...]:
-        """Of all endpoints and workers."""
+        """The top-level steps of all endpoints and workers."""
         endpoints = [step for endpoint in self.endpoints for step in endpoint.steps]
         return (*endpoints, *(step for workers in self.workers for step in workers.steps))
 
     @property
     def serves_on_s(self) -> float:
-        """How long an instance takes new requests after it is told to stop."""
+        """Seconds for which an instance accepts new requests after it is told to stop."""
         if self.stop is None:
             return self.drain_s
         ignores = self.stop.on_sigterm == "ignore"
@@ -152,7 +158,7 @@ class Service:
 
     @property
     def has_primary(self) -> bool:
-        """See `Log`."""
+        """Whether calls go only to the leader of the service's replicated log."""
         return self.log is not None and self.log.has_primary
 
     @property
@@ -161,12 +167,12 @@ class Service:
 
     @property
     def new_instances(self) -> tuple[Instance, ...]:
-        """Those that run the new version."""
+        """The instances that run the new version."""
         return () if self.version is None else self.version.spare
 
     @property
-    def seats(self) -> list[tuple[Service, Instance]]:
-        """All instances, each with what it runs."""
+    def versioned_instances(self) -> list[tuple[Service, Instance]]:
+        """All instances, each paired with the version of the service that it runs."""
         first_new = len(self.all_instances) - len(self.new_instances)
         return [
             (self.version if self.version is not None and number >= first_new else self, instance)
@@ -175,12 +181,12 @@ class Service:
 
     @property
     def elastic(self) -> tuple[Instance, ...]:
-        """Those that the control plane may start and stop."""
+        """The instances that the control plane may start and stop."""
         return self.all_instances[len(self.instances) - self.stoppable if self.standby is None else 0 :]
 
 
 def prefetch_of(services: Sequence[Service], with_spare: bool = False) -> dict[str, int]:
-    """By queue (`jobs.mail`): the messages that all its consumers together may have at once."""
+    """Return, for each backlog (`jobs.emails`), how many messages all its consumers may hold at once."""
     found = Counter[str]()
     brokers = {service.name: service.broker for service in services if service.broker is not None}
     for service in services:

@@ -20,36 +20,42 @@ class Target:
 
 
 RESOLVERS = 10
-"""Crowds of a region: its clients ask so many resolvers for names, whose answers expire at different times."""
+"""Number of client groups per region. Each uses its own DNS resolver, so their cached answers expire at different
+times."""
 
 
 def clients_site(region: str) -> str:
-    """Where the clients of a region stand: in none of its zones."""
+    """Return the network site of a region's clients, which is outside all of its zones."""
     return f"region {region}"
 
 
-def crowds_of(source: str, region: str = "") -> list[str]:
-    """Names of the clients who send the requests of a source, or those from one of its regions."""
+def client_group_names(source: str, region: str = "") -> list[str]:
+    """Return the names of a source's client groups, or of those in one of its regions."""
     return [f"source:{source}@{region}-{n}" for n in range(1, RESOLVERS + 1)] if region else [f"source:{source}"]
 
 
 @dataclass(frozen=True, slots=True)
-class Crowd:
-    """Clients of a source who stand in one place and know the same: they share a resolver and a balancer's state. The
-    control plane knows them by `name`. `site` None: at the service's door."""
+class ClientGroup:
+    """Clients of a traffic source that share a location, a DNS resolver and a balancer's state.
+
+    The control plane knows the group by `name`. If `site` is None, there is no network between it and the service.
+    """
 
     name: str
     site: str | None
     region: str = ""
-    """Empty where clients stand in one zone."""
+    """Region of the clients; empty if the source is in a single zone."""
     share: float = 1.0
-    """Of the source's requests."""
+    """Share of the source's requests that this group sends."""
 
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """A class of traffic. `zone` None: the clients stand at the service's door (no network between), or in `regions`,
-    each with its share of the requests."""
+    """A traffic source: its arrival process, target endpoints, client location and call policy.
+
+    If `zone` is None, the clients are in `regions`, each with its share of the requests, or else have no network
+    between them and the service.
+    """
 
     name: str
     arrivals: Arrivals
@@ -57,28 +63,28 @@ class Source:
     zone: str | None
     policy: CallPolicy
     keys: Keys | None = None
-    """What its requests are about; None: what the trace says, or each about something of its own."""
+    """Distribution of request keys. If None, keys come from the trace, or each request has a unique key."""
     priorities: tuple[tuple[int, float], ...] = ((0, 1.0),)
-    """Each priority of its requests, and the share of them that has it. Higher is more important."""
+    """Pairs of (priority, share of the requests). A higher priority is more important."""
     labels: tuple[str, ...] = ()
     slo_latency_s: float | None = None
     slo_availability: float | None = None
-    """The share of requests that has to be good: answered well, and within `slo_latency_s` where that is declared."""
+    """Target share of good requests: those that succeed, within `slo_latency_s` if that is set."""
     regions: tuple[tuple[str, float], ...] = ()
 
     @property
-    def crowds(self) -> tuple[Crowd, ...]:
+    def crowds(self) -> tuple[ClientGroup, ...]:
         if not self.regions:
-            return (Crowd(crowds_of(self.name)[0], self.zone),)
+            return (ClientGroup(client_group_names(self.name)[0], self.zone),)
         return tuple(
-            Crowd(name, clients_site(region), region, share / RESOLVERS)
+            ClientGroup(name, clients_site(region), region, share / RESOLVERS)
             for region, share in self.regions
-            for name in crowds_of(self.name, region)
+            for name in client_group_names(self.name, region)
         )
 
     @property
     def sites(self) -> dict[str, float]:
-        """Where its clients stand in the network, and the share of each place; empty at the service's door."""
+        """Share of the clients at each network site; empty if there is no network between them and the service."""
         if not self.regions:
             return {} if self.zone is None else {self.zone: 1.0}
         return {clients_site(region): share for region, share in self.regions}

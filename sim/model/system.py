@@ -13,13 +13,15 @@ from sim.model.faults import Chaos, Fault
 from sim.model.links import Network
 from sim.model.nodes import Node
 from sim.model.services import Service
-from sim.model.sources import Crowd, Source
+from sim.model.sources import ClientGroup, Source
 
 
 @dataclass(frozen=True, slots=True)
 class Probe:
-    """Requests that daemons at the instances of `client` (a service, or `source:NAME`) may send to a service, beside
-    all traffic (`Cluster.issue`). `policy` bounds and carries them."""
+    """Declaration of requests that daemons may send to a service, in addition to the traffic (`Cluster.issue`).
+
+    `client` is a service or `source:NAME`, and `policy` sets the timeouts and the transport.
+    """
 
     name: str
     client: str
@@ -30,12 +32,16 @@ class Probe:
 
 @dataclass(frozen=True, slots=True)
 class RunPlan:
-    """What is measured: requests whose intended arrival lies in [warmup_s, duration_s]. The run then drains for at
-    most `drain_s`. With `warmup_auto`, `warmup_s` is 0 and who reads the runs finds the cut (MSER-5).
-    `window_s` is the step of the time series. `record` writes a row a request: none, all, or the
-    share `record_share` of them. `max_in_flight` stops an overload. `spans` are parts of the run, [from, to) in
-    seconds, whose traffic is measured once more by itself. `judged_by` names the measure that the question is about,
-    and `judged_as` has the file's words for it; both may be empty."""
+    """Duration, sampling and measurement settings of a run.
+
+    Requests are measured if their intended arrival time is in [warmup_s, duration_s]. The run then drains for at most
+    `drain_s`. With `warmup_auto`, `warmup_s` is 0 and the warm-up is detected afterwards (MSER-5).
+
+    `window_s` is the step of the time series. `record` writes one row per request: for none, all, or a share
+    `record_share`. `max_in_flight` stops an overloaded run. `spans` are intervals [from, to), in seconds, whose traffic
+    is also measured separately. `judged_by` names the main metric of the scenario's question, and `judged_as` is its
+    text in the file; both may be empty.
+    """
 
     duration_s: float
     warmup_s: float
@@ -53,8 +59,10 @@ class RunPlan:
     judged_as: str = ""
 
     def span(self, after_s: float | None, before_s: float | None) -> tuple[float, float] | None:
-        """The part of the run that a claim names; None where it names none. It begins with the measurement and ends
-        with the run, unless it says otherwise."""
+        """Return the interval that a claim names, or None if it names none.
+
+        The interval starts with the measurement and ends with the run, unless `after_s` or `before_s` is given.
+        """
         if after_s is None and before_s is None:
             return None
         return self.warmup_s if after_s is None else after_s, self.duration_s if before_s is None else before_s
@@ -62,8 +70,10 @@ class RunPlan:
 
 @dataclass(frozen=True, slots=True)
 class Directory:
-    """A registry or a store, for readers: what of it runs is among the components. `services` are found through it
-    (none through a store), `members` are its own, of the service that it adds first."""
+    """Description of a registry or a store, for reports. Its running parts are among the model's components.
+
+    `services` are discovered through it (none for a store), and `members` are the instances of its own first service.
+    """
 
     name: str
     kind: str
@@ -72,17 +82,17 @@ class Directory:
     members: tuple[str, ...]
     keeps: str = "keys"
     settings: Component | None = None
-    """The object of its kind, which knows all else about it."""
+    """The registry or store object, which holds all its other settings."""
 
 
 class Component(ABC):
-    """Something of the control plane that runs through the whole simulation: a registry, a store, health checks."""
+    """A part of the control plane that runs for the whole simulation, such as a registry, a store or health checks."""
 
     name: str
 
     @abstractmethod
     def start(self, cluster: Any) -> None:
-        """Make its daemons and give clients their first views, before time 0."""
+        """Create the component's daemons and give clients their initial server lists, before time 0."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,18 +106,21 @@ class Model:
     services: tuple[Service, ...]
     sources: tuple[Source, ...]
     faults: tuple[Fault, ...] = ()
-    """All that breaks, what `chaos` drew at the end."""
+    """All injected faults, with those drawn by `chaos` at the end."""
     chaos: Chaos | None = None
     components: tuple[Component, ...] = ()
     """The registry, if there is one, the stores, and health checks."""
     directories: tuple[Directory, ...] = ()
     probes: tuple[Probe, ...] = ()
     checks: tuple[str, ...] = ()
-    """What runs are held against while they go on: `raft`, `linearizable`."""
+    """Names of the invariants that are checked during a run, such as `raft` and `linearizable`."""
 
     @property
-    def crowds(self) -> list[tuple[Crowd, int]]:
-        """All that send requests, and the numbers of their sources: first one of each source, then the others."""
-        found = [(crowd, number) for number, source in enumerate(self.sources) for crowd in source.crowds]
-        first = {number: crowd for crowd, number in reversed(found)}
-        return [*((first[n], n) for n in range(len(self.sources))), *(of for of in found if of[0] is not first[of[1]])]
+    def crowds(self) -> list[tuple[ClientGroup, int]]:
+        """All client groups with their source's index: the first group of each source, followed by all others."""
+        found = [(group, number) for number, source in enumerate(self.sources) for group in source.crowds]
+        first = {number: group for group, number in reversed(found)}
+        return [
+            *((first[n], n) for n in range(len(self.sources))),
+            *(pair for pair in found if pair[0] is not first[pair[1]]),
+        ]

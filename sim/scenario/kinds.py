@@ -43,7 +43,9 @@ class SchemaNode:
     def canonical_key(self, key: str) -> str:
         """Return the canonical name of a key."""
         found = (
-            [] if any(_schema_at(option, key) is not None for option in self.options) else matching_names(key, self._names(()))
+            []
+            if any(_schema_at(option, key) is not None for option in self.options)
+            else matching_names(key, self._names(()))
         )
         return found[0] if len(found) == 1 else key
 

@@ -156,11 +156,11 @@ def add_kubelets(
     form: ScenarioForm, placement: Placement, services: Sequence[Service], added: Added, findings: Findings
 ) -> None:
     """A process on each node that has instances with liveness or startup probes, whatever the registry."""
-    nodes = dict.fromkeys(i.node for service in services for runs, i in service.seats if runs.probes)
+    nodes = dict.fromkeys(i.node for service in services for runs, i in service.versioned_instances if runs.probes)
     if not nodes:
         return
     scope = Scope(KUBELETS, placement, tuple(nodes), False, {service.name: service for service in services})
-    probed = [service for service in services if any(runs.probes for runs, _ in service.seats)]
+    probed = [service for service in services if any(runs.probes for runs, _ in service.versioned_instances)]
     try:
         agents = scope.agents("prober")
     except MistakeError as error:

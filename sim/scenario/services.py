@@ -12,7 +12,7 @@ from sim.core.distributions import Parameter
 from sim.core.parameters import NEVER
 from sim.core.words import listed
 from sim.model import Use
-from sim.model.clients import MOST_COUNTED
+from sim.model.clients import MAX_COUNT
 from sim.model.forms import (
     STEP_FORMS,
     CallPolicyForm,
@@ -196,7 +196,7 @@ class ElectedForm(Form):
 
 
 Scale = Annotated[float, *field_of(Parameter("percentage", at_least=0.0, at_most=MOST_LOAD))]
-Counted = Annotated[int, *count_field(1, MOST_COUNTED)]
+Counted = Annotated[int, *count_field(1, MAX_COUNT)]
 OF_CONNECTIONS = "max_connections", "keep_alive", "max_connection_age", "max_requests_per_connection"
 """Keys of a service, in the order of `Accepting`."""
 

@@ -11,7 +11,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.views import Views
 from sim.kernel.state import tables
 from sim.model import Balance, CallPolicy, Probe
-from sim.model.checks.events import Registration
+from sim.model.checks.events import InstanceRegistered
 from tests.engine.small import Ears, Made, run_with
 
 PROBES = (
@@ -137,7 +137,7 @@ def test_components_have_names() -> None:
 
 def test_checks_watch_the_run() -> None:
     def begin(cluster: Cluster) -> None:
-        cluster.observe(Registration(0.0, "api", "api-1"))
+        cluster.observe(InstanceRegistered(0.0, "api", "api-1"))
         cluster.publish("web-1", "api", ["api-2"])
 
     _, run = run_with(begin, checks=("views",))

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from sim.engine.observed.journal import TRUTH, VIEW, Line
 from sim.engine.observed.run import CALLS, Run
-from sim.model import crowds_of
+from sim.model import client_group_names
 
 REGISTERED, HEALTHY, UNHEALTHY = "registered", "healthy", "unhealthy"
 OUT = (UNHEALTHY, "expired", "evicted", "deregistered")
@@ -124,7 +124,9 @@ def _clients(run: Run, instances: Mapping[str, Sequence[str]]) -> list[tuple[str
     for scope in run.scopes:
         if scope.kind in CALLS and not (caller := scope.call.caller).probe:
             is_source = scope.kind == "request"
-            clients = crowds_of(caller.client, caller.region) if is_source else instances.get(caller.client, ())
+            clients = (
+                client_group_names(caller.client, caller.region) if is_source else instances.get(caller.client, ())
+            )
             found |= dict.fromkeys((client, scope.call.to.service) for client in clients)
     return list(found)
 

@@ -1,4 +1,4 @@
-"""Balancing policies: each file in this folder is one. Users' policies come from plugins the same way."""
+"""Load-balancing policies, one family per file. Plugins register their policies in the same way."""
 
 from sim.core.compiled.draws import uniform
 from sim.core.plugins import import_all

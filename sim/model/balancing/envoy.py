@@ -1,5 +1,5 @@
-"""`envoy_least_request`: of two random servers the one with fewer requests. `envoy_round_robin`: in turn; each client
-begins with another server."""
+"""`envoy_least_request`: picks the less loaded of two random servers. `envoy_round_robin`: picks servers in turn; each
+client starts at a different server."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.model.balancing.policy import register
-from sim.model.balancing.shared import WEIGHTS, Counting, fewest_outstanding, is_new
+from sim.model.balancing.shared import WEIGHTS, CountsOutstanding, fewest_outstanding, is_new_server
 
-LEAST_SHARE = 0.1
-"""Of its weight, for a new server (`min_weight_percent`)."""
+MIN_WEIGHT_SHARE = 0.1
+"""Minimum share of its weight that a new server gets during slow start (`min_weight_percent`)."""
 AGGRESSION = "above 1, a new server gets its share sooner; below 1, later"
 SLOW_START = {
     "slow_start": Parameter(
@@ -21,74 +21,76 @@ SLOW_START = {
     ),
     "aggression": Parameter("number", AGGRESSION, default=1.0, above=0.0, needs="slow_start"),
 }
-BY_TURNS = {
+EDF_CLIENT_FIELDS = {
     "slow_start": "f8",
     "aggression": "f8",
     "bias": "f8",
-    "views": "i8",  # that the client has had
-    "newest": "f8",  # when it heard of the newest server
+    "views": "i8",  # number of server lists that the client has had
+    "newest": "f8",  # when the newest server was added
     "by_turns": "i8",  # 1: weights differ, or a server is new
     "skip": "i8",  # 1: the first turn is still to be drawn
     "clock": "f8",
     "turns": "i8",
 }
-TURN = {"weights": "f8", "outstanding": "i8", "seen": "i8", "since": "f8", "due": "f8", "turn": "i8"}
+EDF_SERVER_FIELDS = {"weights": "f8", "outstanding": "i8", "seen": "i8", "since": "f8", "due": "f8", "turn": "i8"}
 
 
 @kernel()
-def plan(client, server, now):
-    """When a server is due again: sooner with a high weight, few requests under way, and if it is not new
-    (`hostWeight`, `applySlowStartFactor`)."""
+def schedule_server(client, server, now):
+    """Set a server's next deadline in the earliest-deadline-first schedule (`hostWeight`, `applySlowStartFactor`).
+
+    It is sooner for a high weight and few active requests, and later during slow start.
+    """
     weight = server.weights / math.pow(server.outstanding + 1.0, client.bias)
     age = now - server.since
     if age < client.slow_start:
-        weight *= max(LEAST_SHARE, math.pow(max(age, 0.001) / client.slow_start, 1.0 / client.aggression))
+        weight *= max(MIN_WEIGHT_SHARE, math.pow(max(age, 0.001) / client.slow_start, 1.0 / client.aggression))
     client.turns += 1
     server.turn = client.turns
     server.due = client.clock + 1.0 / weight
 
 
 @kernel()
-def next_due(client, view, servers, now):
-    """The server that is due first; of several, the one that was planned first."""
+def pop_earliest_deadline(client, view, servers, now):
+    """Return and reschedule the server with the earliest deadline. Ties go to the one scheduled first."""
     best = view[0]
     for endpoint in view:
         server, first = servers[endpoint], servers[best]
         if server.due < first.due or (server.due == first.due and server.turn < first.turn):
             best = endpoint
     client.clock = max(client.clock, servers[best].due)
-    plan(client, servers[best], now)
+    schedule_server(client, servers[best], now)
     return best
 
 
 @kernel()
-def by_turns(client, view, servers, now, seed):
-    """Servers in turn by weight. Each client begins at another place, so that they don't all ask the same server."""
+def pick_by_edf(client, view, servers, now, seed):
+    """Pick by weighted round robin. Each client starts at a random offset, so that clients do not synchronize."""
     if client.skip:
         client.skip = 0
         for _ in range(int(uniform(seed, 0) * len(view))):
-            next_due(client, view, servers, now)
-    return next_due(client, view, servers, now)
+            pop_earliest_deadline(client, view, servers, now)
+    return pop_earliest_deadline(client, view, servers, now)
 
 
 @kernel()
-def plan_anew(client, view, servers, now):
-    """The client knows other servers than before (`EdfLoadBalancerBase::refresh`)."""
+def rebuild_schedule(client, view, servers, now):
+    """Rebuild the schedule after the client's server list has changed (`EdfLoadBalancerBase::refresh`)."""
     client.views += 1
     least, most = math.inf, 0.0
     for endpoint in view:
         server = servers[endpoint]
         least, most = min(least, server.weights), max(most, server.weights)
-        if is_new(client, server):
+        if is_new_server(client, server):
             server.since = client.newest = now if client.views > 1 else now - client.slow_start
     client.clock, client.skip = 0.0, 1
     client.by_turns = int(least < most or now - client.newest < client.slow_start)
     for endpoint in view:
-        plan(client, servers[endpoint], now)
+        schedule_server(client, servers[endpoint], now)
 
 
 @register
-class EnvoyLeastRequest(Counting):
+class EnvoyLeastRequest(CountsOutstanding):
     """Envoy, early 2026: source/extensions/load_balancing_policies/least_request, common/load_balancer_impl.cc.
 
     With equal weights, the servers are drawn with replacement, and the first with the fewest requests is taken. With
@@ -101,17 +103,17 @@ class EnvoyLeastRequest(Counting):
     parameters = {
         "choices": Parameter("integer", "servers compared", default=2, at_least=2, words={"all": 0}),
         "weights": WEIGHTS,
-        "bias": Parameter("number", "weight of requests under way, if weights differ", default=1.0, at_least=0),
+        "bias": Parameter("number", "exponent of the active requests, if weights differ", default=1.0, at_least=0),
         **SLOW_START,
     }
-    client_state = BY_TURNS
-    server_state = TURN
+    client_state = EDF_CLIENT_FIELDS
+    server_state = EDF_SERVER_FIELDS
     compares: ClassVar[int | str] = "choices"
     repeats = True
 
     def pick(client, view, servers, now, seed):
         if client.by_turns:
-            return by_turns(client, view, servers, now, seed)
+            return pick_by_edf(client, view, servers, now, seed)
         if client.choices == 0:
             return fewest_outstanding(view, servers, seed)
         best = view[int(uniform(seed, 0) * len(view))]
@@ -122,7 +124,7 @@ class EnvoyLeastRequest(Counting):
         return best
 
     def on_view_change(client, view, servers, now):
-        plan_anew(client, view, servers, now)
+        rebuild_schedule(client, view, servers, now)
 
 
 @register
@@ -132,13 +134,13 @@ class EnvoyRoundRobin(EnvoyLeastRequest):
 
     name = "envoy_round_robin"
     parameters = {"weights": WEIGHTS, **SLOW_START}
-    client_state = {"cursor": "i8", **BY_TURNS}
+    client_state = {"cursor": "i8", **EDF_CLIENT_FIELDS}
     compares = 1
     repeats = False
 
     def pick(client, view, servers, now, seed):
         if client.by_turns:
-            return by_turns(client, view, servers, now, seed)
+            return pick_by_edf(client, view, servers, now, seed)
         if client.cursor == 0:
             client.cursor = 1 + int(uniform(seed, 0) * len(view))
         client.cursor += 1

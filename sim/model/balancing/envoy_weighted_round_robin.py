@@ -1,10 +1,21 @@
-"""Envoy's weighted round robin by reports: servers that answer more requests for their use of CPU get more."""
+"""Envoy's client-side weighted round robin: weights follow each server's reported requests per unit of CPU."""
 
 from __future__ import annotations
 
 from sim.core.parameters import Parameter
-from sim.model.balancing.envoy import BY_TURNS, TURN, EnvoyRoundRobin, by_turns, plan_anew
-from sim.model.balancing.grpc_weighted_round_robin import REPORTED, TIMES, counts, hear
+from sim.model.balancing.envoy import (
+    EDF_CLIENT_FIELDS,
+    EDF_SERVER_FIELDS,
+    EnvoyRoundRobin,
+    pick_by_edf,
+    rebuild_schedule,
+)
+from sim.model.balancing.grpc_weighted_round_robin import (
+    REPORT_FIELDS,
+    TIMING_PARAMETERS,
+    has_valid_weight,
+    record_weight,
+)
 from sim.model.balancing.policy import register
 
 
@@ -18,56 +29,56 @@ class EnvoyWeightedRoundRobin(EnvoyRoundRobin):
     """
 
     name = "envoy_weighted_round_robin"
-    parameters = TIMES | {
-        "error_penalty": Parameter("ratio", "CPU use that a share of failures counts as", default=0.0, at_least=0)
+    parameters = TIMING_PARAMETERS | {
+        "error_penalty": Parameter("ratio", "CPU utilization added per unit of error rate", default=0.0, at_least=0)
     }
-    client_state = BY_TURNS | {"next_s": "f8"}
-    server_state = TURN | REPORTED
+    client_state = EDF_CLIENT_FIELDS | {"next_s": "f8"}
+    server_state = EDF_SERVER_FIELDS | REPORT_FIELDS
 
     def pick(client, view, servers, now, seed):
         if now >= client.next_s:
             client.next_s = now + client.update
-            if set_weights(client, view, servers, now):
-                plan_anew(client, view, servers, now)
-        return by_turns(client, view, servers, now, seed)
+            if refresh_weights(client, view, servers, now):
+                rebuild_schedule(client, view, servers, now)
+        return pick_by_edf(client, view, servers, now, seed)
 
     def on_response(client, servers, now, endpoint, report):
         servers[endpoint].outstanding -= 1
         if report.rate > 0.0:
             utilization = report.utilization + client.error_penalty * report.errors / report.rate
             if utilization > 0.0:
-                hear(servers[endpoint], now, max(int(report.rate / utilization), 1))
+                record_weight(servers[endpoint], now, max(int(report.rate / utilization), 1))
 
     def on_view_change(client, view, servers, now):
         for endpoint in view:
             servers[endpoint].weights = max(servers[endpoint].weights, 1.0)
-        plan_anew(client, view, servers, now)
+        rebuild_schedule(client, view, servers, now)
         for endpoint in view:
             if servers[endpoint].since == now:
                 servers[endpoint].reports = 0
 
 
-def set_weights(client, view, servers, now):
-    """Let the weights be those that servers have earned. Does any change?"""
-    usual, changed = median(client, view, servers, now), False
+def refresh_weights(client, view, servers, now):
+    """Set each server's weight from its reports, or to the median without them. Return whether any weight changed."""
+    usual, changed = median_weight(client, view, servers, now), False
     for endpoint in view:
         server = servers[endpoint]
-        weight = server.weight if counts(client, server, now) else usual
+        weight = server.weight if has_valid_weight(client, server, now) else usual
         changed = changed or weight != server.weights
         server.weights = weight
     return changed
 
 
-def median(client, view, servers, now):
-    """Of all weights that count, 1 without any; nobody needs it if all count."""
+def median_weight(client, view, servers, now):
+    """Return the median of the valid weights. Return 1 if none is valid, or if all are and it is not needed."""
     count, lower, upper = 0, 1.0, 1.0
     for endpoint in view:
-        count += counts(client, servers[endpoint], now)
+        count += has_valid_weight(client, servers[endpoint], now)
     for endpoint in view if count < len(view) else view[:0]:
         weight, below, equal = servers[endpoint].weight, 0, 0
-        if counts(client, servers[endpoint], now):
+        if has_valid_weight(client, servers[endpoint], now):
             for other in view:
-                if counts(client, servers[other], now):
+                if has_valid_weight(client, servers[other], now):
                     below += servers[other].weight < weight
                     equal += servers[other].weight == weight
             lower = weight if below <= (count - 1) // 2 < below + equal else lower

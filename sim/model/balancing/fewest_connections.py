@@ -1,4 +1,4 @@
-"""`fewest_connections`: a new connection goes to the server that has the fewest, of all clients."""
+"""`fewest_connections`: sends a new connection to the server with the fewest connections from all clients."""
 
 from __future__ import annotations
 

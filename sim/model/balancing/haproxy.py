@@ -1,6 +1,6 @@
-"""`haproxy_random`: of two random servers the one with fewer requests. `haproxy_random@2.6`: of two
-random servers the one with fewer requests, but some servers are drawn more often. `haproxy_leastconn`: of all servers
-the one with the fewest requests for its weight."""
+"""`haproxy_random`: picks the less loaded of two random servers. `haproxy_random@2.6`: picks the less loaded of two
+random servers, but draws some servers more often. `haproxy_leastconn`: picks the server with the fewest requests
+relative to its weight."""
 
 from __future__ import annotations
 
@@ -13,23 +13,23 @@ from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.model.balancing.haproxy_weights import (
     CLIENT_FIELDS,
-    HEAVIEST,
+    MAX_WEIGHT,
     POINTS,
     SERVER_FIELDS,
     SLOW_START,
-    notice,
-    points_of,
-    warm_up,
+    advance_slow_starts,
+    begin_slow_starts,
+    effective_weight,
 )
 from sim.model.balancing.policy import Policy, register
-from sim.model.balancing.shared import WEIGHTS, Counting, draw_by_weight
+from sim.model.balancing.shared import WEIGHTS, CountsOutstanding, draw_by_weight
 
-FAR = 1000
-"""So many random numbers are kept for each draw."""
+WORDS_PER_DRAW = 1000
+"""Number of random words reserved for each draw of a server."""
 
 
 def full_hash(number: np.ndarray) -> np.ndarray:
-    """HAProxy's hash of integers of 32 bits (`__full_hash` in include/haproxy/intops.h)."""
+    """Return HAProxy's hash of 32-bit integers (`__full_hash` in include/haproxy/intops.h)."""
     a: np.ndarray = number.astype(np.uint32)
     a = a + np.uint32(0x7ED55D16) + (a << 12)
     a = a ^ np.uint32(0xC761C23C) ^ (a >> 19)
@@ -41,19 +41,19 @@ def full_hash(number: np.ndarray) -> np.ndarray:
 
 
 def shares_of_ring(points: np.ndarray) -> np.ndarray:
-    """The share of the ring that is nearest to each server, by its number of points."""
+    """Return the share of the hash ring nearest to each server, given its number of points."""
     owner = np.repeat(np.arange(len(points)), points)
     number = np.arange(len(owner)) - np.repeat(np.cumsum(points) - points, points)
-    place = full_hash((owner + 1) * HEAVIEST * POINTS + number).astype(np.float64)
-    order = np.argsort(place)
-    gap = np.diff(place[order], append=place[order[:1]] + 2.0**32)
+    position = full_hash((owner + 1) * MAX_WEIGHT * POINTS + number).astype(np.float64)
+    order = np.argsort(position)
+    gap = np.diff(position[order], append=position[order[:1]] + 2.0**32)
     nearest = (gap + np.roll(gap, 1)) / 2.0**33
     return np.bincount(owner[order], nearest, len(points))
 
 
 @kernel()
-def rate(server, now):
-    """Requests sent in the last second (`read_freq_ctr_period_estimate`)."""
+def recent_request_rate(server, now):
+    """Estimate the requests sent to a server in the last second (`read_freq_ctr_period_estimate`)."""
     before, sent, left = server.sent_before, server.sent, server.second + 1.0 - now
     if left < 0.0:
         before = sent if left >= -1.0 else 0
@@ -62,17 +62,18 @@ def rate(server, now):
 
 
 @kernel()
-def move(client, server, more):
-    """Put a server behind those with the same key."""
+def requeue_server(client, server, more):
+    """Add `more` to a server's outstanding requests, update its sort key, and put it behind servers with the same
+    key."""
     server.outstanding += more
     busy = server.outstanding > 0
-    server.key = (server.outstanding + 1) * HEAVIEST * POINTS // points_of(server) if busy else 0
+    server.key = (server.outstanding + 1) * MAX_WEIGHT * POINTS // effective_weight(server) if busy else 0
     client.changes += 1
     server.changed = client.changes
 
 
 @register
-class HaproxyRandom(Counting):
+class HaproxyRandom(CountsOutstanding):
     """HAProxy 3.5-dev5 (August 2026), `balance random`: `get_server_rnd` in src/backend.c, src/lb_chash.c.
 
     A server is drawn as the nearest to a random place on a ring of hashes, where a weight of 1 is only 16 points. So
@@ -104,7 +105,7 @@ class HaproxyRandom(Counting):
     @classmethod
     def image(cls, params: Mapping[str, Any], server_count: int) -> np.ndarray:
         weights = np.broadcast_to(np.asarray(params["weights"]), server_count)
-        points = np.maximum(1, np.rint(POINTS * np.minimum(weights, HEAVIEST))).astype(np.int64)
+        points = np.maximum(1, np.rint(POINTS * np.minimum(weights, MAX_WEIGHT))).astype(np.int64)
         share = shares_of_ring(points)
         state = {"weights": share, "points": points, "heaviest": share.max(initial=0.0)}
         return super().image({**params, **state}, server_count)
@@ -112,10 +113,12 @@ class HaproxyRandom(Counting):
     def pick(client, view, servers, now, seed):
         best = draw_by_weight(client, view, servers, seed, 0)
         for draw in range(1, client.draws):
-            endpoint = draw_by_weight(client, view, servers, seed, FAR * draw)
+            endpoint = draw_by_weight(client, view, servers, seed, WORDS_PER_DRAW * draw)
             new, old = servers[endpoint], servers[best]
             more = new.outstanding * old.points - old.outstanding * new.points
-            if more < 0.0 or (more == 0.0 and rate(new, now) * old.points <= rate(old, now) * new.points):
+            if more < 0.0 or (
+                more == 0.0 and recent_request_rate(new, now) * old.points <= recent_request_rate(old, now) * new.points
+            ):
                 best = endpoint
         return best
 
@@ -159,12 +162,12 @@ class HaproxyLeastconn(Policy):
     retries_at = "another"
 
     def on_view_change(client, view, servers, now):
-        notice(client, view, servers, now)
+        begin_slow_starts(client, view, servers, now)
 
     def pick(client, view, servers, now):
-        if warm_up(client, servers, now):
+        if advance_slow_starts(client, servers, now):
             for endpoint in view:
-                move(client, servers[endpoint], 0)
+                requeue_server(client, servers[endpoint], 0)
         best = view[0]
         for endpoint in view:
             server, least = servers[endpoint], servers[best]
@@ -173,7 +176,7 @@ class HaproxyLeastconn(Policy):
         return best
 
     def on_send(client, servers, endpoint):
-        move(client, servers[endpoint], 1)
+        requeue_server(client, servers[endpoint], 1)
 
     def on_response(client, servers, endpoint):
-        move(client, servers[endpoint], -1)
+        requeue_server(client, servers[endpoint], -1)

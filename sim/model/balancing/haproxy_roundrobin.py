@@ -1,53 +1,53 @@
-"""`haproxy_roundrobin`: in turn by weight."""
+"""`haproxy_roundrobin`: picks servers in turn, by weight."""
 
 from __future__ import annotations
 
 from sim.core.compiled.jit import kernel
 from sim.model.balancing.haproxy_weights import (
     CLIENT_FIELDS,
-    HEAVIEST,
+    MAX_WEIGHT,
     POINTS,
     SERVER_FIELDS,
     SLOW_START,
-    notice,
-    points_of,
-    warm_up,
+    advance_slow_starts,
+    begin_slow_starts,
+    effective_weight,
 )
 from sim.model.balancing.policy import NOBODY, Policy, register
 from sim.model.balancing.shared import WEIGHTS
 
 
 @kernel()
-def rank(server):
-    """Of servers that are due at the same place, the heavier comes first (`fwrr_queue_srv`)."""
-    return HEAVIEST * server.due + (HEAVIEST * POINTS + server.rest - points_of(server)) // POINTS
+def queue_key(server):
+    """Return a server's sort key: its due position, with heavier servers first among equals (`fwrr_queue_srv`)."""
+    return MAX_WEIGHT * server.due + (MAX_WEIGHT * POINTS + server.rest - effective_weight(server)) // POINTS
 
 
 @kernel()
-def begin(client, servers):
-    """A new round, of all servers that the client knows."""
+def start_round(client, servers):
+    """Start a new round over all servers in the client's list."""
     client.round = 0
     for endpoint in range(len(servers)):
         server = servers[endpoint]
-        client.round += points_of(server) if server.seen == client.views else 0
+        client.round += effective_weight(server) if server.seen == client.views else 0
         server.due = server.rest = 0
     client.place = client.round
 
 
 @kernel()
 def next_in_round(client, view, servers):
-    """The server that is due; if none is, the heaviest that has had no place yet; then the next one that is due in this
-    round."""
+    """Return the server that is due; else the heaviest one not yet picked in this round; else the next one due in
+    it."""
     due = fresh = NOBODY
     for endpoint in view:
         server = servers[endpoint]
         if server.due == 0:
             least = servers[max(fresh, 0)]
-            if fresh == NOBODY or (-points_of(server), server.picked) < (-points_of(least), least.picked):
+            if fresh == NOBODY or (-effective_weight(server), server.picked) < (-effective_weight(least), least.picked):
                 fresh = endpoint
         elif server.due < 2 * client.round:
             least = servers[max(due, 0)]
-            if due == NOBODY or (rank(server), server.picked) < (rank(least), least.picked):
+            if due == NOBODY or (queue_key(server), server.picked) < (queue_key(least), least.picked):
                 due = endpoint
     return due if due != NOBODY and (servers[due].due <= client.place or fresh == NOBODY) else fresh
 
@@ -75,18 +75,18 @@ class HaproxyRoundRobin(Policy):
     retries_at = "another"
 
     def on_view_change(client, view, servers, now):
-        notice(client, view, servers, now)
-        begin(client, servers)
+        begin_slow_starts(client, view, servers, now)
+        start_round(client, servers)
 
     def pick(client, view, servers, now):
-        if warm_up(client, servers, now):
-            begin(client, servers)
+        if advance_slow_starts(client, servers, now):
+            start_round(client, servers)
         best = NOBODY
         while best == NOBODY:
             best = next_in_round(client, view, servers)
             if best == NOBODY:
-                begin(client, servers)
-        server, points = servers[best], points_of(servers[best])
+                start_round(client, servers)
+        server, points = servers[best], effective_weight(servers[best])
         if server.due == 0:
             server.due = client.place
         server.rest += client.round % points

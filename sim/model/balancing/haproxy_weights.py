@@ -1,14 +1,14 @@
-"""Weights of servers as HAProxy has them: in sixteenths, of which a server that returns has few at first."""
+"""HAProxy's effective server weights, counted in sixteenths, with slow start for returning servers."""
 
 from __future__ import annotations
 
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
-from sim.model.balancing.shared import is_new
+from sim.model.balancing.shared import is_new_server
 
 POINTS = 16
-"""What a weight of 1 counts (`BE_WEIGHT_SCALE`)."""
-HEAVIEST = 256
+"""Internal value of a weight of 1 (`BE_WEIGHT_SCALE`)."""
+MAX_WEIGHT = 256
 SLOW_START = {
     "slow_start": Parameter(
         "duration",
@@ -19,31 +19,31 @@ SLOW_START = {
     )
 }
 CLIENT_FIELDS = {"views": "i8", "warm": "f8"}
-"""`warm`: when the last server has all its weight, s; 0 if all have."""
+"""Client state for slow start. `warm` is the time in seconds when the last slow start ends, or 0 if none is running."""
 SERVER_FIELDS = {"seen": "i8", "since": "f8", "missing": "i8"}
-"""`missing`: sixteenths of its weight that the server does not have yet."""
+"""Server state for slow start. `missing` is the number of sixteenths of its weight that it does not have yet."""
 
 
 @kernel()
-def points_of(server):
-    """Its present weight, in sixteenths."""
+def effective_weight(server):
+    """Return a server's current weight, in sixteenths."""
     return max(1, int((POINTS - server.missing) * server.weights + 0.5))
 
 
 @kernel()
-def notice(client, view, servers, now):
-    """Servers that return, or are new, begin with little weight. When the client starts, all have theirs."""
+def begin_slow_starts(client, view, servers, now):
+    """Begin the slow start of new and returning servers. Servers in a client's first list have their full weight."""
     client.views += 1
     for endpoint in view:
         server = servers[endpoint]
-        if is_new(client, server) and client.views > 1 and client.slow_start > 0.0:
+        if is_new_server(client, server) and client.views > 1 and client.slow_start > 0.0:
             server.since, client.warm = now, now + client.slow_start
             server.missing = POINTS
 
 
 @kernel()
-def warm_up(client, servers, now):
-    """Has the weight of a server grown since the last request (`server_recalc_eweight`)?"""
+def advance_slow_starts(client, servers, now):
+    """Update the weights of servers in slow start, and return whether any has grown (`server_recalc_eweight`)."""
     if client.warm == 0.0:
         return False
     has_grown = False

@@ -1,4 +1,4 @@
-"""What policies that hash have in common: weights, and a bound on the load of each server."""
+"""Shared parts of hash-based policies: weights, and consistent hashing with bounded loads."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ _ONE, _TWO = np.uint64(1), np.uint64(2)
 
 
 class HashPolicy(Policy):
-    """Counts the attempts that are under way."""
+    """Base class of hash-based policies, which counts attempts in flight for the load bound."""
 
     parameters = {
         "balance_factor": Parameter(
             "ratio",
-            "most attempts under way at a server, as a share of the mean",
+            "maximum attempts in flight per server, relative to the mean",
             0.0,
             at_least=1.0,
             at_most=100.0,
@@ -43,27 +43,26 @@ class HashPolicy(Policy):
 
 
 @kernel()
-def has_room(client, server, total):
-    """May the server get one more attempt? `total`: the weights of all servers."""
+def is_below_load_bound(client, server, total):
+    """Return whether a server may take another attempt. `total` is the sum of all servers' weights."""
     slots = ((client.active + 1) * round(100.0 * client.balance_factor) + 99) // 100
     return server.active < max(math.ceil(slots * server.weights / total), 1)
 
 
 @kernel()
-def first_with_room(client, view, servers, key, total, chosen):
-    """The server of a key. If that has as much work as it may have: the first that has less, in an order of the key's
-    own.
+def apply_load_bound(client, view, servers, key, total, chosen):
+    """Return `chosen` if it is below its load bound, and otherwise the first such server in a key-specific order.
 
-    If all keys went on to the same next server, it would be the next one to be full.
+    If all keys overflowed to the same next server, that server would fill up in turn.
     """
-    if client.balance_factor == 0.0 or has_room(client, servers[chosen], total):
+    if client.balance_factor == 0.0 or is_below_load_bound(client, servers[chosen], total):
         return chosen
     count = len(view)
-    place, step = int(word(key, _ONE) >> _ONE) % count, int(word(key, _TWO) >> _ONE) % count
+    index, step = int(word(key, _ONE) >> _ONE) % count, int(word(key, _TWO) >> _ONE) % count
     while math.gcd(step, count) != 1:
         step += 1
     for _ in range(count):
-        if has_room(client, servers[view[place]], total):
-            return view[place]
-        place = (place + step) % count
+        if is_below_load_bound(client, servers[view[index]], total):
+            return view[index]
+        index = (index + step) % count
     return chosen

@@ -1,10 +1,10 @@
-"""Join the idle queue, by reports: the server that was the first to tell the client that it is idle."""
+"""Join-Idle-Queue with notifications: picks the server that first told the client that it is idle."""
 
 from __future__ import annotations
 
 from sim.core.compiled.draws import uniform
 from sim.model.balancing.policy import Policy, register
-from sim.model.balancing.shared import is_among
+from sim.model.balancing.shared import is_in_view
 
 
 @register
@@ -21,7 +21,7 @@ class JoinIdleQueueReported(Policy):
 
     def pick(client, view, servers, seed):
         before, endpoint = -1, client.first - 1
-        while endpoint >= 0 and not is_among(view, endpoint):
+        while endpoint >= 0 and not is_in_view(view, endpoint):
             before, endpoint = endpoint, servers[endpoint].next - 1
         if endpoint < 0:
             return view[int(uniform(seed, 0) * len(view))]

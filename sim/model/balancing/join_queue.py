@@ -1,13 +1,13 @@
-"""`join_shortest_queue`: the server with the fewest requests, as if clients could see that. `join_idle_queue`: an idle
-server, as if clients could see it."""
+"""`join_shortest_queue`: picks the server with the fewest requests, with perfect knowledge. `join_idle_queue`: picks an
+idle server, with perfect knowledge."""
 
 from __future__ import annotations
 
 from sim.core.compiled.draws import uniform
 from sim.model.balancing.policy import Policy, register
-from sim.model.balancing.shared import fewest
+from sim.model.balancing.shared import make_least_picker
 
-fewest_present = fewest("in_system")
+fewest_present = make_least_picker("in_system")
 
 
 @register

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from sim.model.balancing.policy import register
-from sim.model.balancing.shared import Counting, fewest_outstanding
+from sim.model.balancing.shared import CountsOutstanding, fewest_outstanding
 
 
 @register
-class LeastOutstanding(Counting):
-    """Source: the textbook's; `haproxy_leastconn` and `nginx_least_conn` are real ones. Ties are broken at random.
+class LeastOutstanding(CountsOutstanding):
+    """Source: textbook; real ones are `haproxy_leastconn` and `nginx_least_conn`. Ties are broken at random.
 
     With one client it is join-the-shortest-queue; with many, each sees its own attempts only.
     """

@@ -1,4 +1,4 @@
-"""Maglev: each key has its own server, by a table in which all servers have equal shares."""
+"""Maglev hashing: maps each key to a server with a lookup table in which all servers have equal shares."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import numpy as np
 from sim.core.compiled.draws import derive, word
 from sim.core.compiled.jit import i8, kernel, u8
 from sim.core.parameters import Parameter
-from sim.model.balancing.hashing import HashPolicy, first_with_room
+from sim.model.balancing.hashing import HashPolicy, apply_load_bound
 from sim.model.balancing.policy import register
 
 _ZERO, _ONE = np.uint64(0), np.uint64(1)
@@ -19,12 +19,12 @@ _ZERO, _ONE = np.uint64(0), np.uint64(1)
 
 @kernel(i8, u8, u8, i8)
 def hash_below(key, number, size):
-    """A hash from 0 to size - 1."""
+    """Return a hash from 0 to size - 1."""
     return np.int64(word(key, number) % np.uint64(size))
 
 
-def prime_from(number: int) -> int:
-    """The least prime number that is not smaller."""
+def next_prime(number: int) -> int:
+    """Return the smallest prime that is at least `number`."""
     while number < 2 or any(number % divisor == 0 for divisor in range(2, math.isqrt(number) + 1)):
         number += 1
     return number
@@ -50,11 +50,11 @@ class Maglev(HashPolicy):
 
     @classmethod
     def image(cls, params: Mapping[str, Any], server_count: int) -> np.ndarray:
-        return super().image({**params, "table_size": prime_from(params["table_size"])}, server_count)
+        return super().image({**params, "table_size": next_prime(params["table_size"])}, server_count)
 
     @classmethod
     def table_words(cls, params: Mapping[str, Any], server_count: int) -> int:
-        return 1 + (prime_from(params["table_size"]) + 1) // 2 + 2 * server_count
+        return 1 + (next_prime(params["table_size"]) + 1) // 2 + 2 * server_count
 
     def fill(client, view, servers, table, seed):
         size, total, most = client.table_size, 0.0, 0.0
@@ -64,9 +64,9 @@ class Maglev(HashPolicy):
         table[0:1].view(np.float64)[0] = total
         entries = table[1:].view(np.int32)  # endpoint + 1; 0: free
         first = 1 + (size + 1) // 2
-        places, taken = table[first : first + len(view)], table[first + len(view) : first + 2 * len(view)]
+        positions, taken = table[first : first + len(view)], table[first + len(view) : first + 2 * len(view)]
         for number in range(len(view)):
-            places[number] = hash_below(derive(seed, np.uint64(view[number])), _ZERO, size)
+            positions[number] = hash_below(derive(seed, np.uint64(view[number])), _ZERO, size)
         turn, filled = 0, 0
         while filled < size:
             turn += 1
@@ -75,14 +75,14 @@ class Maglev(HashPolicy):
                 if turn * weight < taken[number] * most or filled == size:
                     continue
                 step = 1 + hash_below(derive(seed, np.uint64(view[number])), _ONE, size - 1)
-                place = places[number]
-                while entries[place] != 0:
-                    place = (place + step) % size
-                entries[place] = view[number] + 1
-                places[number] = place
+                slot = positions[number]
+                while entries[slot] != 0:
+                    slot = (slot + step) % size
+                entries[slot] = view[number] + 1
+                positions[number] = slot
                 taken[number] += 1
                 filled += 1
 
     def pick(client, view, servers, key, table):
         chosen = table[1:].view(np.int32)[hash_below(key, _ZERO, client.table_size)] - 1
-        return first_with_room(client, view, servers, key, table[0:1].view(np.float64)[0], chosen)
+        return apply_load_bound(client, view, servers, key, table[0:1].view(np.float64)[0], chosen)

@@ -1,23 +1,24 @@
-"""`nginx_round_robin`: in turn by weight; servers that fail pause. `nginx_least_conn`: the fewest requests for its
-weight; servers that fail pause."""
+"""`nginx_round_robin`: picks servers in turn by weight, and pauses failing ones. `nginx_least_conn`: picks the server
+with the fewest requests relative to its weight, and pauses failing ones."""
 
 from __future__ import annotations
 
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.model.balancing.policy import NOBODY, register
-from sim.model.balancing.shared import WEIGHTS, Counting
+from sim.model.balancing.shared import WEIGHTS, CountsOutstanding
 
 
 @kernel()
-def rests(client, server, now):
-    """Has this server failed too often lately? nginx counts whole seconds."""
+def is_marked_failed(client, server, now):
+    """Return whether a server is paused for having failed too often recently. nginx counts whole seconds."""
     return 0 < client.max_fails <= server.fails and int(now) - server.checked <= client.fail_timeout
 
 
 @kernel()
-def gain(server):
-    """A server's weight is added to what it has; a weight that failures have lowered recovers by 1."""
+def add_effective_weight(server):
+    """Add a server's effective weight to its current weight and return it. A weight lowered by failures recovers by
+    1."""
     weight = server.weights - server.lost
     server.current += weight
     server.lost = max(0.0, server.lost - 1.0)
@@ -25,14 +26,14 @@ def gain(server):
 
 
 @kernel()
-def choose(client, server, total, now):
+def record_pick(client, server, total, now):
     server.current -= total
     if int(now) - server.checked > client.fail_timeout:
         server.checked = int(now)
 
 
 @register
-class NginxRoundRobin(Counting):
+class NginxRoundRobin(CountsOutstanding):
     """nginx 1.31.4, `ngx_http_upstream_get_peer` and `…_free_round_robin_peer` in ngx_http_upstream_round_robin.c.
 
     Weights 5, 1, 1 give a a b a c a a. A failure costs a server weight ÷ `max_fails` of its weight. After `max_fails`
@@ -64,12 +65,12 @@ class NginxRoundRobin(Counting):
         best, total = NOBODY, 0.0
         for endpoint in view:
             server = servers[endpoint]
-            if not rests(client, server, now):
-                total += gain(server)
+            if not is_marked_failed(client, server, now):
+                total += add_effective_weight(server)
                 if best == NOBODY or server.current > servers[best].current:
                     best = endpoint
         if best != NOBODY:
-            choose(client, servers[best], total, now)
+            record_pick(client, servers[best], total, now)
         return best
 
     def on_response(client, servers, now, endpoint, outcome):
@@ -98,7 +99,7 @@ class NginxLeastConn(NginxRoundRobin):
         best, equal = NOBODY, 0
         for endpoint in view:
             server, least = servers[endpoint], servers[max(best, 0)]
-            if not rests(client, server, now):
+            if not is_marked_failed(client, server, now):
                 more = server.outstanding * least.weights - least.outstanding * server.weights
                 if best == NOBODY or more < 0.0:
                     best, equal = endpoint, 0
@@ -110,9 +111,9 @@ class NginxLeastConn(NginxRoundRobin):
             for endpoint in view:
                 server = servers[endpoint]
                 is_equal = server.outstanding * least.weights == least.outstanding * server.weights
-                if is_equal and not rests(client, server, now):
-                    total += gain(server)
+                if is_equal and not is_marked_failed(client, server, now):
+                    total += add_effective_weight(server)
                     if server.current > servers[best].current:
                         best = endpoint
-        choose(client, servers[best], total, now)
+        record_pick(client, servers[best], total, now)
         return best

@@ -1,5 +1,5 @@
-"""`finagle_peak_ewma`: of two random servers the one with less latency × requests. `linkerd_peak_ewma`: as
-`finagle_peak_ewma`, but a new server counts as if it had answered in 30 ms."""
+"""`finagle_peak_ewma`: picks, of two random servers, the one with the lower latency × requests. `linkerd_peak_ewma`:
+like `finagle_peak_ewma`, but a new server starts with a latency of 30 ms."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.model.balancing.policy import register
-from sim.model.balancing.shared import Counting, is_new
+from sim.model.balancing.shared import CountsOutstanding, is_new_server
 
 PENALTY = (2**47 - 1) * 1e-9
 """Load of a server that has not answered yet, s (`Long.MaxValue >> 16` ns)."""
 
 
 @kernel()
-def observe(client, server, now, latency):
-    """A latency above the average replaces it. A lower one counts more, the longer ago the last one was."""
+def update_peak_ewma(client, server, now, latency):
+    """Update a server's peak EWMA: a higher latency replaces it, and a lower one is weighted by the time elapsed."""
     old = math.exp((server.seen_at - now) / client.decay)
     server.latency = latency if latency > server.latency else server.latency * old + latency * (1.0 - old)
     server.seen_at = now
@@ -25,15 +25,16 @@ def observe(client, server, now, latency):
 
 @kernel()
 def load(client, server, now):
-    """To look at a server is to observe a latency of 0: so a slow one gets another chance."""
-    observe(client, server, now, 0.0)
+    """Return a server's load. Each read counts as a latency of 0, so the average decays and a slow server is
+    retried."""
+    update_peak_ewma(client, server, now, 0.0)
     if server.latency == 0.0 and server.outstanding > 0:
         return PENALTY + 1e-9 * server.outstanding
     return server.latency * (server.outstanding + 1)
 
 
 @register
-class FinaglePeakEwma(Counting):
+class FinaglePeakEwma(CountsOutstanding):
     """Finagle 24.5: PeakEwma.scala, Ema.scala and P2CPick.scala in finagle-core.
 
     Two different servers are drawn, and the one with the lower load is taken: its average latency × (its requests under
@@ -43,7 +44,7 @@ class FinaglePeakEwma(Counting):
 
     name = "finagle_peak_ewma"
     also = ("ewma", "peak ewma")
-    parameters = {"decay": Parameter("duration", "time in which the average forgets", default=10.0, above=0.0)}
+    parameters = {"decay": Parameter("duration", "decay time of the moving average", default=10.0, above=0.0)}
     client_state = {"start": "f8", "views": "i8"}
     server_state = {"outstanding": "i8", "seen": "i8", "latency": "f8", "seen_at": "f8"}
     compares = 2
@@ -57,12 +58,12 @@ class FinaglePeakEwma(Counting):
 
     def on_response(client, servers, now, started, endpoint):
         servers[endpoint].outstanding -= 1
-        observe(client, servers[endpoint], now, now - started)
+        update_peak_ewma(client, servers[endpoint], now, now - started)
 
     def on_view_change(client, view, servers, now):
         client.views += 1
         for endpoint in view:
-            if is_new(client, servers[endpoint]):
+            if is_new_server(client, servers[endpoint]):
                 servers[endpoint].latency, servers[endpoint].seen_at = client.start, now
 
 
@@ -75,5 +76,5 @@ class LinkerdPeakEwma(FinaglePeakEwma):
     also = ("ewma", "peak ewma")
     parameters = {
         **FinaglePeakEwma.parameters,
-        "start": Parameter("duration", "latency that a new server is taken to have", default=0.03, above=0.0),
+        "start": Parameter("duration", "initial latency of a new server", default=0.03, above=0.0),
     }

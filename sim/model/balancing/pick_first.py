@@ -12,8 +12,8 @@ from sim.model.balancing.policy import Policy, register
 
 
 @kernel()
-def leave(client, server):
-    """Connect to another server next: to each once, in order, until one answers."""
+def disconnect_server(client, server):
+    """Drop the connection and mark its server as tried, so that the others are tried in order until one responds."""
     server.tried = client.tries
     client.chosen = client.connected = 0
     client.silent_since = 0.0
@@ -35,32 +35,32 @@ class PickFirst(Policy):
     parameters = {
         "shuffle": Parameter("flag", "each client tries the servers in its own order", default=False),
         "broken_after": Parameter(
-            "duration", "time without any answer after which it gives up a connection", default=924.6, above=0.0
+            "duration", "time without a response after which a connection is dropped", default=924.6, above=0.0
         ),
     }
     client_state = {
         "chosen": "i8",  # endpoint + 1; 0: none
-        "place": "i8",  # where it stood in the view
+        "place": "i8",  # its index in the view
         "connected": "i8",  # 1: it has answered
-        "silent_since": "f8",  # when the first request left that has no answer; 0: there is none
-        "tries": "i8",  # to connect to any server
+        "silent_since": "f8",  # send time of the oldest unanswered request; 0: none
+        "tries": "i8",  # number of passes over the server list
     }
-    server_state = {"tried": "i8"}  # in which of the client's tries it could not be reached
+    server_state = {"tried": "i8"}  # the pass in which it was last unreachable
 
     def pick(client, view, servers, now, seed):
         if client.silent_since > 0.0 and now - client.silent_since > client.broken_after:
-            leave(client, servers[client.chosen - 1])
+            disconnect_server(client, servers[client.chosen - 1])
         if client.place < len(view) and view[client.place] == client.chosen - 1:
             return client.chosen - 1
         client.tries = max(client.tries, 1)
         least = math.inf
         while least == math.inf:
-            for place in range(len(view)):
-                rank = uniform(seed, place) if client.shuffle else 1.0 * place
-                if view[place] == client.chosen - 1:  # the view has changed, but still has it
+            for index in range(len(view)):
+                rank = uniform(seed, index) if client.shuffle else 1.0 * index
+                if view[index] == client.chosen - 1:  # the view has changed, but still has it
                     rank = -1.0
-                if rank < least and servers[view[place]].tried < client.tries:
-                    least, client.place = rank, place
+                if rank < least and servers[view[index]].tried < client.tries:
+                    least, client.place = rank, index
             client.tries += least == math.inf
         if least >= 0.0:
             client.chosen, client.connected, client.silent_since = view[client.place] + 1, 0, 0.0
@@ -74,7 +74,7 @@ class PickFirst(Policy):
         if endpoint != client.chosen - 1 or outcome == CANCELLED:
             return
         if outcome in (REFUSED, RESET) or (outcome == TIMEOUT and not client.connected):
-            leave(client, servers[endpoint])
+            disconnect_server(client, servers[endpoint])
         elif outcome != TIMEOUT:
             client.tries += 1 - client.connected
             client.connected, client.silent_since = 1, 0.0

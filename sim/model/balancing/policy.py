@@ -1,4 +1,4 @@
-"""What a balancing policy is, and where policies are registered."""
+"""The base class of load-balancing policies, and their registry."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from sim.kernel.rpc.hooked import COMMON_ARGUMENTS, REQUEST_ARGUMENTS, Hook, Hoo
 
 POLICIES: dict[str, type[Policy]] = {}
 NOBODY = -1
-"""What `pick` returns if no server may get the request: the attempt fails as `unavailable`."""
+"""Value that `pick` returns if no server may get the request. The attempt then fails as `unavailable`."""
 
 
 class Policy(Hooked):
     """A balancing policy: hooks over the state of one client towards one service.
 
-    Each hook takes what it needs of the names behind it, in any order:
+    Each hook takes any subset of its listed parameters, in any order:
 
     - `pick(client, view, servers, now, seed) -> int`: the endpoint to send to, one of `view` (asked where there is a
       choice), or `NOBODY`. It may also ask for what the request carries: `key`, `priority`, `labels`, `deadline`
       (`sim.kernel.rpc.hooked.REQUEST_ARGUMENTS`); and for `client_number`: 0, 1 … for the instances of a calling
       service;
-    - `on_send(client, servers, now, endpoint)`: an attempt leaves for it;
+    - `on_send(client, servers, now, endpoint)`: an attempt is sent to `endpoint`;
     - `on_response(client, servers, now, started, endpoint, outcome, report)`: the client learns how the attempt that
       it sent at `started` ended: the answer, a refusal or reset, its own timeout or cancellation (`outcome` is a code
       of `sim.kernel.state.codes`, 0 is ok). `report` is what the server says about its load in an answer
@@ -75,18 +75,18 @@ class Policy(Hooked):
 
     perfect_knowledge: ClassVar[bool] = False
     compares: ClassVar[int | str | None] = None
-    """For `dsim explain`: among how many servers it chooses by their load; 0: all, 1: it does not look at the load. Or
-    the parameter that says so. None: not known."""
+    """For `dsim explain`: the number of servers whose load it compares (0: all, 1: it ignores load), or the name of the
+    parameter that sets it. None if unknown."""
     takes_first: ClassVar[bool] = False
-    """For `dsim explain`: does one server get everything, as long as it can be reached?"""
+    """For `dsim explain`: whether one server gets all requests while it is reachable."""
     repeats: ClassVar[bool] = False
-    """For `dsim explain`: does it draw these with replacement, so that they may be one and the same?"""
+    """For `dsim explain`: whether the compared servers are drawn with replacement."""
     draws_full: ClassVar[bool] = False
-    """With `limit: haproxy`: may it draw a server that has no room, so that the request waits?"""
+    """For `limit: haproxy`: whether it may pick a server that is full, so that the request waits."""
     by_connection: ClassVar[str] = ""
-    """The policy that it is where it picks for connections, and so sees no requests; it gets the same `weights`."""
+    """Name of the policy that replaces this one, with the same `weights`, when balancing per connection."""
     retries_at: ClassVar[str] = "any"
-    """Where its system sends a request again, as `Retry.server` has it."""
+    """Where the modelled system sends retries, as a value of `Retry.server`."""
     pick: ClassVar[Callable[..., Any]]
     on_send: ClassVar[Callable[..., Any] | None] = None
     on_response: ClassVar[Callable[..., Any] | None] = None
@@ -98,23 +98,23 @@ class Policy(Hooked):
 
     @classmethod
     def table_words(cls, params: Mapping[str, Any], server_count: int) -> int:
-        """The room that `fill` needs for so many servers."""
+        """Return the size in words of the table that `fill` needs for `server_count` servers."""
         return 0
 
     @classmethod
     def goes_by_key(cls) -> bool:
-        """Does it choose a server for each key?"""
+        """Return whether the policy picks a server by the request's key."""
         return "key" in signature(cls.pick).parameters
 
     @classmethod
     def needs_reports(cls) -> bool:
-        """Do servers have to say how they are?"""
-        hears = cls.on_response is not None and "report" in signature(cls.on_response).parameters
-        return hears or cls.probe is not None or cls.on_idle is not None
+        """Return whether the policy needs load reports from servers."""
+        reads_report = cls.on_response is not None and "report" in signature(cls.on_response).parameters
+        return reads_report or cls.probe is not None or cls.on_idle is not None
 
 
 def register(policy: type[Policy]) -> type[Policy]:
-    """Make a policy known by its name. Raises PluginError where the class is not a usable policy."""
+    """Register a policy under its name. Raise PluginError if the class is invalid."""
     if not hasattr(policy, "pick"):
         raise PluginError(f"policy {policy.__name__}: needs the hook `pick(view, …)`; see sim.model.balancing.Policy")
     if policy.perfect_knowledge:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from sim.core.parameters import Parameter
 from sim.model.balancing.policy import register
-from sim.model.balancing.shared import Counting, drawn
+from sim.model.balancing.shared import CountsOutstanding, draw_without_replacement
 
 
 @register
-class PowerOfTwo(Counting):
+class PowerOfTwo(CountsOutstanding):
     """Source: Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", IEEE TPDS 12(10), 2001.
 
     The d candidates are distinct (drawn by a partial Fisher–Yates shuffle whose swaps are replayed, not stored); ties
@@ -26,7 +26,7 @@ class PowerOfTwo(Counting):
         best = -1
         least = 0
         for number in range(choices):
-            endpoint = view[drawn(seed, number, count)]
+            endpoint = view[draw_without_replacement(seed, number, count)]
             outstanding = servers[endpoint].outstanding
             is_less = (best < 0) | (outstanding < least)
             best = endpoint if is_less else best

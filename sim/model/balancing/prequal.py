@@ -1,11 +1,11 @@
-"""Prequal: of the servers that were probed lately, the fastest of those with few requests."""
+"""Prequal: picks the fastest of the recently probed servers that have few requests in flight."""
 
 from __future__ import annotations
 
 from sim.core.compiled.draws import uniform
 from sim.core.parameters import Parameter
 from sim.model.balancing.policy import Policy, register
-from sim.model.balancing.shared import drawn, is_among
+from sim.model.balancing.shared import draw_without_replacement, is_in_view
 
 RECENT, MOST_USES = 64, 16.0
 
@@ -26,29 +26,29 @@ class Prequal(Policy):
     name = "prequal"
     parameters = {
         "probes": Parameter("integer", "servers probed after each request", default=3, at_least=1, at_most=64),
-        "pool": Parameter("integer", "answers that a client keeps", default=16, at_least=2, at_most=64),
-        "age": Parameter("duration", "age at which an answer is dropped", default=1.0, above=0),
-        "evict": Parameter("integer", "answers that each request drops", default=1, at_least=0, at_most=64),
+        "pool": Parameter("integer", "probe responses that a client keeps", default=16, at_least=2, at_most=64),
+        "age": Parameter("duration", "age at which a probe response is dropped", default=1.0, above=0),
+        "evict": Parameter("integer", "probe responses that each request removes", default=1, at_least=0, at_most=64),
         "hot": Parameter("ratio", "quantile of requests at a server above which it is hot", default=0.84, at_most=1.0),
-        "reuse": Parameter("ratio", "the larger, the more requests one answer serves", default=1.0, at_least=0),
+        "reuse": Parameter("ratio", "higher values reuse a probe response for more requests", default=1.0, at_least=0),
     }
     client_state = {"size": "i8", "entries": "64i8", "uses": "f8", "evicted": "i8"}
     client_state |= {"heard": "i8", "recent": f"{RECENT}i8", "ordered": f"{RECENT}i8"}
     server_state = {"present": "i8", "latency_s": "f8", "heard_s": "f8", "uses": "f8"}
 
     def pick(client, view, servers, now, seed):
-        place = 0
-        while place < client.size:
-            if now - servers[client.entries[place]].heard_s > client.age:
-                drop(client, place)
+        index = 0
+        while index < client.size:
+            if now - servers[client.entries[index]].heard_s > client.age:
+                remove_pool_entry(client, index)
             else:
-                place += 1
+                index += 1
         count = min(client.heard, RECENT)
         limit = client.ordered[int(client.hot * (count - 1))] if count else 0
         best = -1
-        for place in range(client.size):
-            if is_among(view, client.entries[place]) and (best < 0 or is_better(client, servers, place, best, limit)):
-                best = place
+        for index in range(client.size):
+            if is_in_view(view, client.entries[index]) and (best < 0 or is_better(client, servers, index, best, limit)):
+                best = index
         if best < 0 or client.size < 2:
             picked = view[int(uniform(seed, 0) * len(view))]
         else:
@@ -57,31 +57,31 @@ class Prequal(Policy):
             server.present += 1
             server.uses -= 1.0
             if server.uses < uniform(seed, 1):
-                drop(client, best)
+                remove_pool_entry(client, best)
         for _ in range(min(client.evict, client.size)):
             worst = 0
-            for place in range(1, client.size):
-                older = servers[client.entries[place]].heard_s < servers[client.entries[worst]].heard_s
-                if older if client.evicted % 2 == 0 else is_better(client, servers, worst, place, limit):
-                    worst = place
-            drop(client, worst)
+            for index in range(1, client.size):
+                older = servers[client.entries[index]].heard_s < servers[client.entries[worst]].heard_s
+                if older if client.evicted % 2 == 0 else is_better(client, servers, worst, index, limit):
+                    worst = index
+            remove_pool_entry(client, worst)
             client.evicted += 1
         return picked
 
     def probe(client, view, seed, number):
-        return view[drawn(seed, number, len(view))] if number < min(client.probes, len(view)) else -1
+        return view[draw_without_replacement(seed, number, len(view))] if number < min(client.probes, len(view)) else -1
 
     def on_report(client, servers, now, endpoint, report):
-        remember(client, report.present)
-        place, oldest = 0, 0
-        while place < client.size and client.entries[place] != endpoint:
-            if servers[client.entries[place]].heard_s < servers[client.entries[oldest]].heard_s:
-                oldest = place
-            place += 1
-        if place == client.pool:
-            place = oldest
-        client.size = max(client.size, place + 1)
-        client.entries[place] = endpoint
+        record_requests_in_flight(client, report.present)
+        index, oldest = 0, 0
+        while index < client.size and client.entries[index] != endpoint:
+            if servers[client.entries[index]].heard_s < servers[client.entries[oldest]].heard_s:
+                oldest = index
+            index += 1
+        if index == client.pool:
+            index = oldest
+        client.size = max(client.size, index + 1)
+        client.entries[index] = endpoint
         server = servers[endpoint]
         server.present = report.present
         server.latency_s = report.latency_s
@@ -89,9 +89,9 @@ class Prequal(Policy):
         server.uses = client.uses
 
     def on_response(client, endpoint, outcome):
-        for place in range(client.size if outcome else 0):
-            if client.entries[place] == endpoint:
-                drop(client, place)
+        for index in range(client.size if outcome else 0):
+            if client.entries[index] == endpoint:
+                remove_pool_entry(client, index)
                 break
 
     def on_view_change(client, view):
@@ -99,14 +99,14 @@ class Prequal(Policy):
         client.uses = min(max((1.0 + client.reuse) / supply, 1.0), MOST_USES) if supply > 0.0 else MOST_USES
 
 
-def drop(client, place):
+def remove_pool_entry(client, index):
     client.size -= 1
-    client.entries[place] = client.entries[client.size]
+    client.entries[index] = client.entries[client.size]
 
 
-def is_better(client, servers, place, other, limit):
-    """Cold ones by their latency, then hot ones by their requests."""
-    one, two = servers[client.entries[place]], servers[client.entries[other]]
+def is_better(client, servers, index, other, limit):
+    """Return whether one pool entry beats another: cold servers come first by latency, then hot ones by requests."""
+    one, two = servers[client.entries[index]], servers[client.entries[other]]
     if one.present > limit and two.present > limit:
         return one.present < two.present
     if one.present > limit or two.present > limit:
@@ -114,12 +114,12 @@ def is_better(client, servers, place, other, limit):
     return one.latency_s < two.latency_s
 
 
-def remember(client, present):
-    """Put a number of requests into the recent ones, also in order of size, in place of the oldest."""
-    place, last = client.heard % RECENT, min(client.heard, RECENT - 1)
+def record_requests_in_flight(client, present):
+    """Add a sample of requests in flight to the sliding window and its sorted copy, replacing the oldest."""
+    index, last = client.heard % RECENT, min(client.heard, RECENT - 1)
     hole = last
     if client.heard >= RECENT:
-        while client.ordered[hole] != client.recent[place]:
+        while client.ordered[hole] != client.recent[index]:
             hole -= 1
     while hole > 0 and client.ordered[hole - 1] > present:
         client.ordered[hole] = client.ordered[hole - 1]
@@ -128,5 +128,5 @@ def remember(client, present):
         client.ordered[hole] = client.ordered[hole + 1]
         hole += 1
     client.ordered[hole] = present
-    client.recent[place] = present
+    client.recent[index] = present
     client.heard += 1

@@ -1,4 +1,4 @@
-"""Rendezvous hashing: each key has its own server, which stays the same when other servers come and go."""
+"""Rendezvous hashing: maps each key to a server, which stays the same when other servers join or leave."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Ring hash: each key has its own server, the next one on a ring on which every server stands many times."""
+"""Ring hash: maps each key to the next server on a hash ring, on which every server has many points."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ from sim.core.compiled.draws import derive, word
 from sim.core.compiled.jit import i8, kernel, u8
 from sim.core.parameters import Parameter
 from sim.kernel.rpc.hash_tables import shell_sort
-from sim.model.balancing.hashing import HashPolicy, first_with_room
+from sim.model.balancing.hashing import HashPolicy, apply_load_bound
 from sim.model.balancing.policy import register
 
-MOST = 1 << 23
-"""Hashes on a ring."""
+MAX_RING_SIZE = 1 << 23
+"""Maximum number of points on a ring."""
 SERVER_BITS = 17
-"""Of a place on the ring, the lowest: which server stands there. Above them stands its hash."""
+"""Number of low bits of a ring entry that hold the server. The higher bits hold the hash."""
 _CUT, _SHIFT, _ZERO = np.uint64(SERVER_BITS + 1), np.uint64(SERVER_BITS), np.uint64(0)
 
 
 @kernel(i8, u8, u8)
-def place_of(key, number):
-    """Where something stands on the ring."""
+def ring_position(key, number):
+    """Return the position on the ring of point `number` of a key."""
     return np.int64(word(key, number) >> _CUT << _SHIFT)
 
 
@@ -32,9 +32,9 @@ def place_of(key, number):
 class RingHash(HashPolicy):
     """Consistent hashing (Karger et al., STOC 1997) as Envoy's `ring_hash` does it (ring_hash_lb.cc, 2026).
 
-    The server with the least weight gets so many places that all together have at least `ring_size`, others get more by
-    their weight. With V places each, a server's share of the keys varies by about 1/√V. If the number of servers
-    changes, so may their places, and then a few more keys move than those of the lost server. With `virtual_nodes`, as
+    The server with the least weight gets enough points for a total of at least `ring_size`, and others get more by
+    their weight. With V points each, a server's share of the keys varies by about 1/√V. If the number of servers
+    changes, so may their points, and then a few more keys move than those of the lost server. With `virtual_nodes`, as
     in HAProxy, Cassandra and ketama, only its own keys move.
 
     With `balance_factor` (Mirrokni, Thorup & Zadimoghaddam, "Consistent Hashing with Bounded Loads", SODA 2018) a
@@ -46,11 +46,11 @@ class RingHash(HashPolicy):
     also = ("consistent hash", "consistent hashing")
     parameters = {
         "ring_size": Parameter(
-            "integer", "least number of places on the ring, all servers together", 1024, at_least=1, at_most=MOST
+            "integer", "minimum total number of points on the ring", 1024, at_least=1, at_most=MAX_RING_SIZE
         ),
         "virtual_nodes": Parameter(
             "integer",
-            "places of each server instead, whatever their number",
+            "fixed number of points per server, instead of `ring_size`",
             0,
             at_least=1,
             at_most=100_000,
@@ -64,7 +64,11 @@ class RingHash(HashPolicy):
     def table_words(cls, params: Mapping[str, Any], server_count: int) -> int:
         weights = np.broadcast_to(params["weights"], server_count)
         servers = weights.sum() / weights.min(initial=np.inf)
-        return 2 + server_count + min(MOST, math.ceil((params["virtual_nodes"] or 1) * servers) + params["ring_size"])
+        return (
+            2
+            + server_count
+            + min(MAX_RING_SIZE, math.ceil((params["virtual_nodes"] or 1) * servers) + params["ring_size"])
+        )
 
     def fill(client, view, servers, table, seed):
         total, least = 0.0, math.inf
@@ -72,18 +76,18 @@ class RingHash(HashPolicy):
             total += servers[endpoint].weights
             least = min(least, servers[endpoint].weights)
         each = client.virtual_nodes if client.virtual_nodes > 0 else math.ceil(client.ring_size * least / total)
-        each, count = min(1.0 * each, MOST * least / total), 0
+        each, count = min(1.0 * each, MAX_RING_SIZE * least / total), 0
         for endpoint in view:
             key = derive(seed, np.uint64(endpoint))
             for number in range(round(each * servers[endpoint].weights / least)):
-                table[2 + count] = place_of(key, np.uint64(number)) | endpoint
+                table[2 + count] = ring_position(key, np.uint64(number)) | endpoint
                 count += 1
         table[0] = count
         table[1:2].view(np.float64)[0] = total
         shell_sort(table[2 : 2 + count])
 
     def pick(client, view, servers, key, table):
-        wanted, low, high = place_of(key, _ZERO), 2, 2 + table[0]
+        wanted, low, high = ring_position(key, _ZERO), 2, 2 + table[0]
         while low < high:
             middle = (low + high) // 2
             if table[middle] < wanted:
@@ -91,4 +95,4 @@ class RingHash(HashPolicy):
             else:
                 high = middle
         chosen = table[low if low < 2 + table[0] else 2] & ((1 << SERVER_BITS) - 1)
-        return first_with_room(client, view, servers, key, table[1:2].view(np.float64)[0], chosen)
+        return apply_load_bound(client, view, servers, key, table[1:2].view(np.float64)[0], chosen)

@@ -1,4 +1,4 @@
-"""What several policies share: weights, which servers are new to a client, and lists of servers."""
+"""Helpers shared by balancing policies: weights, detection of new servers, and random selection."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ WEIGHTS = Parameter(
 )
 
 
-class Counting(Policy):
-    """Counts the client's requests that are under way at each server."""
+class CountsOutstanding(Policy):
+    """Base class of policies that count the client's outstanding requests to each server."""
 
     server_state: ClassVar[dict[str, str]] = {"outstanding": "i8"}
 
@@ -28,9 +28,9 @@ class Counting(Policy):
 
 @kernel()
 def draw_by_weight(client, view, servers, seed, first):
-    """A random server; one with twice the weight comes twice as often. Uses the draws from number `first` on.
+    """Return a random server with probability proportional to its weight, using the draws from number `first` on.
 
-    Any server is drawn, and taken with the chance weight ÷ `client.heaviest`; so it takes no longer with more servers.
+    This is rejection sampling against `client.heaviest`, so its cost does not grow with the number of servers.
     """
     draw = first
     while True:
@@ -41,16 +41,18 @@ def draw_by_weight(client, view, servers, seed, first):
 
 
 @kernel()
-def is_new(client, server):
-    """Was this server missing in the client's last view? Ask once for each server of a view, after `client.views` has
-    grown by one."""
+def is_new_server(client, server):
+    """Return whether a server was missing from the client's previous view.
+
+    Call it once for each server of a new view, after incrementing `client.views`.
+    """
     known = server.seen == client.views - 1 and client.views > 1
     server.seen = client.views
     return not known
 
 
-def fewest(field: str) -> Any:
-    """A function (view, records, seed) → endpoint with the least of a field; of several, one at random."""
+def make_least_picker(field: str) -> Any:
+    """Return a function (view, records, seed) that picks the endpoint with the smallest `field`, with random ties."""
 
     @kernel()
     def choose(view, records, seed):
@@ -74,12 +76,12 @@ def fewest(field: str) -> Any:
     return choose
 
 
-fewest_outstanding = fewest("outstanding")
+fewest_outstanding = make_least_picker("outstanding")
 
 
 @kernel()
-def drawn(seed, number, count):
-    """The `number`-th of `count` positions that are drawn one after the other, none of them twice."""
+def draw_without_replacement(seed, number, count):
+    """Return the `number`-th of the positions below `count` when they are drawn without replacement."""
     position = number + int(uniform(seed, number) * (count - number))
     for earlier in range(number - 1, -1, -1):
         if position == earlier + int(uniform(seed, earlier) * (count - earlier)):
@@ -88,11 +90,12 @@ def drawn(seed, number, count):
 
 
 @kernel()
-def is_among(view, endpoint):
-    """Does a view have an endpoint? At once if it lists all endpoints in their order, as most views do."""
+def is_in_view(view, endpoint):
+    """Return whether a view contains an endpoint. This takes constant time for the usual view of all endpoints in
+    order."""
     found = endpoint < len(view) and view[endpoint] == endpoint
-    place = 0
-    while not found and place < len(view):
-        found = view[place] == endpoint
-        place += 1
+    index = 0
+    while not found and index < len(view):
+        found = view[index] == endpoint
+        index += 1
     return found

@@ -1,4 +1,4 @@
-"""Least loaded by reports: the instance that had the fewest requests when the client last asked all of them."""
+"""Least loaded by periodic reports: picks the instance that had the fewest requests at the last poll."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ class StaleLeastLoaded(Policy):
     """
 
     name = "stale_least_loaded"
-    parameters = {"every": Parameter("duration", "time between two looks at all servers", default=1.0, above=0)}
+    parameters = {"every": Parameter("duration", "interval between polls of all servers", default=1.0, above=0)}
     client_state = {"next_s": "f8"}
     server_state = {"present": "i8"}
 

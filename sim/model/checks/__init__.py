@@ -1,22 +1,21 @@
-"""Safety checks: they watch a run and say what must never have happened. They import nothing of what they check.
+"""Safety checks, which observe a run and report violated invariants. They import none of the code that they check.
 
-A run that has `invariants: [raft, linearizable]` makes one object of each and feeds them:
+A run with `invariants: [raft, linearizable]` creates one object for each and feeds it events:
 
     checks = [CHECKS[name]() for name in ("raft", "linearizable")]
     for check in checks:
-        check.observe(event)        # every event, in order of time; each check takes the kinds that it knows
+        check.observe(event)        # every event, in time order; each check ignores the kinds it does not use
     for check in checks:
-        check.violations()          # at the end: a sentence each; empty if all was well
+        check.violations()          # at the end: one sentence per violation
 
-The events are the dataclasses of `sim.model.checks.events`:
+The events are the classes of `sim.model.checks.events`:
 
-    raft           MemberState after every step of a member; MemberRestarted at each start with what the disk holds
-                   (for a group that is old at time 0: then too)
-    linearizable   Operation, once it is answered or known never to be (at the end of the run: all that are under way)
-    swim           MembershipState at every change of an observer's belief, and of its own incarnation;
-                   ObserverRestarted
+    raft           MemberState after every step of a member; MemberRestarted with its disk state at each start,
+                   including time 0 for a group that already exists
+    linearizable   Operation, once it has completed or never will (at the end of the run: all pending ones)
+    swim           MembershipState whenever an observer's belief or own incarnation changes; ObserverRestarted
     fencing        GuardedWrite, at the protected resource
-    views          Registration (at time 0 too), View
+    views          Registration (also at time 0), View
 """
 
 from __future__ import annotations
@@ -31,4 +30,4 @@ from sim.model.checks.views import ViewsCheck
 CHECKS: dict[str, type[Check]] = {
     check.name: check for check in (RaftCheck, LinearizableCheck, SwimCheck, FencingCheck, ViewsCheck)
 }
-"""By the name in a scenario's `invariants:`."""
+"""Check classes by their name in a scenario's `invariants:`."""

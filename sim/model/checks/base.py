@@ -1,4 +1,4 @@
-"""What every check is."""
+"""The base class of safety checks."""
 
 from __future__ import annotations
 
@@ -8,28 +8,28 @@ from typing import Any, ClassVar
 from sim.model.checks.events import Event
 
 SENTENCES_MAX = 20
-"""More violations than these are not told: after the first the rest follow from it."""
+"""Maximum number of violations to report. Later ones usually follow from the first."""
 
 
 class Check(ABC):
-    """Watches one run. It is given every event, in order of time, and takes those that it knows."""
+    """A check of one run. It receives every event in time order, and ignores the kinds that it does not use."""
 
     name: ClassVar[str]
-    """As in the scenario's `invariants:`."""
+    """Name of the check in a scenario's `invariants:`."""
 
     @abstractmethod
     def observe(self, event: Event) -> None:
-        """Take in an event; cheap."""
+        """Process one event. This must be cheap."""
 
     def __init__(self) -> None:
         self._found: list[str] = []
 
-    def _tell(self, event: Any, what: str) -> None:
-        """A violation, with the group (if the event has one) and the time."""
+    def _report(self, event: Any, message: str) -> None:
+        """Record a violation, prefixed with the event's time and group, if it has one."""
         if len(self._found) < SENTENCES_MAX:
             group = getattr(event, "group", "")
-            self._found.append(f"{group} at {event.time_s:.6g} s: {what}".strip())
+            self._found.append(f"{group} at {event.time_s:.6g} s: {message}".strip())
 
     def violations(self) -> list[str]:
-        """A sentence for each violation so far, the earliest first. May take seconds: ask once, at the end."""
+        """Return one sentence per violation, earliest first. This may take seconds, so call it once at the end."""
         return list(self._found)

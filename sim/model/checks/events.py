@@ -1,6 +1,6 @@
-"""What a run tells its checks. Plain values: a check knows nothing of the machinery that made them.
+"""Events that a run sends to its safety checks. They are plain values, independent of the code that produced them.
 
-Times are true times in s. A group is one Raft group (a registry's members), a gossip pool, or one protected resource.
+Times are true simulated times in seconds. A group is a Raft group, a gossip pool, or a protected resource.
 """
 
 from __future__ import annotations
@@ -11,14 +11,14 @@ from dataclasses import dataclass
 from typing import Any, Final, NamedTuple
 
 
-class Unknown:
-    """The output of an operation whose client never heard of its end."""
+class UnknownOutput:
+    """Type of UNKNOWN, the output of an operation whose client never got a response."""
 
     def __repr__(self) -> str:
         return "unknown"
 
 
-UNKNOWN: Final = Unknown()
+UNKNOWN: Final = UnknownOutput()
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +33,7 @@ class Operation:
     client: str
     key: str
     kind: str
-    input: Lease
+    input: LockLease
     output: Any
     called_s: float
     returned_s: float = math.inf
@@ -51,14 +51,14 @@ class Operation:
 
 
 @dataclass(frozen=True, slots=True)
-class Lease:
-    """What a lock is held with. A lease is granted once: its name is never used again."""
+class LockLease:
+    """The lease under which a lock is held. Lease names are never reused."""
 
     name: str
     ttl_s: float
-    """The least true time for which a grant or a renewal holds: on a clock that drifts, less than was declared."""
+    """Minimum true duration of a grant or renewal. With clock drift, it is less than the declared TTL."""
     since_s: float
-    """When its grant was called, or the last renewal before this operation that was answered well."""
+    """Call time of the lease's grant, or of its last successful renewal before this operation."""
 
     def __str__(self) -> str:
         return self.name
@@ -74,39 +74,40 @@ class LogEntry:
 
 
 class MemberState(NamedTuple):
-    """A member of a Raft group after it has taken in a message, a proposal or a tick."""
+    """State of a Raft member after it has processed a message, a proposal or a tick."""
 
     time_s: float
     group: str
     member: str
     role: str
-    """Only `leader` means something here."""
+    """The member's role. Checks only distinguish `leader`."""
     term: int
     commit_index: int
     appended: Sequence[LogEntry] = ()
-    """What its log got since it was last observed: replaces all from the first of these on."""
+    """Entries appended since the last observation. They replace the log from the first of them onwards."""
     applied: Sequence[LogEntry] = ()
-    """What its state machine took in since it was last observed."""
+    """Entries applied to the state machine since the last observation."""
 
 
 class MemberRestarted(NamedTuple):
-    """A member begins again with what its disk holds; also what a group that is old at time 0 begins with."""
+    """State of a Raft member recovered from disk after a restart, or its initial state if the group predates time 0."""
 
     time_s: float
     group: str
     member: str
     term: int
     committed: tuple[int, int] = (0, 0)
-    """(index, term) of the last entry that it knows to be committed: where its state machine stands."""
+    """(index, term) of the last entry known to be committed, up to which the state machine has applied the log."""
     log: Sequence[LogEntry] = ()
-    """All entries after it."""
+    """All log entries after the committed one."""
     durable_term: int = 0
-    """The highest term, and below the last index, of which the disk had confirmed the flush. 0 after a loss of it."""
+    """Highest term whose flush the disk had confirmed; `durable_index` is the last such index. Both are 0 after disk
+    loss."""
     durable_index: int = 0
 
 
 class MembershipState(NamedTuple):
-    """What an observer in a gossip pool believes of a member from now on."""
+    """An observer's new belief about a member of a gossip pool."""
 
     time_s: float
     group: str
@@ -118,7 +119,7 @@ class MembershipState(NamedTuple):
 
 
 class ObserverRestarted(NamedTuple):
-    """An observer in a gossip pool begins anew: it knows nobody."""
+    """An observer in a gossip pool has restarted with an empty member list."""
 
     time_s: float
     group: str
@@ -135,16 +136,16 @@ class GuardedWrite(NamedTuple):
     accepted: bool
 
 
-class Registration(NamedTuple):
-    """The registry knows an instance of a service from now on. What is known at time 0 is told too."""
+class InstanceRegistered(NamedTuple):
+    """An instance has been added to the registry. Instances that are registered at time 0 are reported too."""
 
     time_s: float
     service: str
     instance: str
 
 
-class View(NamedTuple):
-    """A client is told whom to balance over."""
+class PublishedView(NamedTuple):
+    """A client has received the list of servers to balance over."""
 
     time_s: float
     client: str
@@ -153,5 +154,12 @@ class View(NamedTuple):
 
 
 Event = (
-    Operation | MemberState | MemberRestarted | MembershipState | ObserverRestarted | GuardedWrite | Registration | View
+    Operation
+    | MemberState
+    | MemberRestarted
+    | MembershipState
+    | ObserverRestarted
+    | GuardedWrite
+    | InstanceRegistered
+    | PublishedView
 )

@@ -1,15 +1,15 @@
-"""Do a store's locks behave as one copy? Is there one order of the operations on a lock, true to real time, in which a
-single lock would have answered so?
+"""Linearizability check for locks: some order of the operations must respect real time and explain all responses.
 
-Herlihy & Wing 1990. The search is Wing & Gong's (1993), just in time and with memory of what was tried (Lowe 2017,
-"Testing for linearizability", sections 3 and 4): the answers are taken in the order in which they came, and an
-operation is put into the order only when an answer asks for it. Locks are searched one by one (Horn & Kroening 2015:
-P-compositionality). Two reductions make it fast, none of which changes the verdict:
-- an answered operation that only looks is put in order as soon as it fits: nothing can be lost by it;
-- what failed with some unanswered operations done fails with more of them done, for what is not done may still be.
+See Herlihy & Wing 1990. The search is Wing & Gong's (1993), with just-in-time linearization and memoization (Lowe 2017,
+"Testing for linearizability", sections 3 and 4): responses are processed in time order, and an operation is linearized
+only when a response requires it. Locks are checked separately (Horn & Kroening 2015: P-compositionality). Two
+reductions speed it up without changing the verdict:
 
-An operation precedes another if it was answered before the other was called; at equal times, if one client got both
-answers.
+- A completed read-only operation is linearized as soon as it fits.
+- A configuration that failed also fails with more unanswered operations linearized, since those can always be
+  linearized later.
+
+An operation precedes another if it returned before the other was called, or at the same time and for the same client.
 """
 
 from __future__ import annotations
@@ -23,19 +23,19 @@ from sim.model.checks.base import SENTENCES_MAX, Check
 from sim.model.checks.events import UNKNOWN, Event, Operation
 
 CONFIGURATIONS_MAX = 1_000_000
-"""Of one lock: after these the search gives up, undecided. Some ten seconds."""
-STATES_TOLD = 6
-CONCURRENT_TOLD = 4
+"""Number of configurations per lock after which the search ends undecided. This takes about ten seconds."""
+STATES_SHOWN = 6
+CONCURRENT_SHOWN = 4
 
 State = tuple[str | None, int]
-"""Of a lock: the name of the lease that holds it, and the highest token known."""
+"""State of a lock: the name of the lease that holds it, and the highest known token."""
 FREE: State = (None, 0)
 
 
-def step(state: State, operation: Operation) -> State | None:
-    """The state after the operation; None: it cannot answer so here. Output UNKNOWN: what it does.
+def apply_operation(state: State, operation: Operation) -> State | None:
+    """Return the lock's state after an operation, or None if its output is impossible in this state.
 
-    A grant gives a fencing token, ever larger.
+    An operation with the output UNKNOWN always applies. Each grant returns a larger fencing token.
     """
     holder, token = state
     output, lease = operation.output, operation.input.name
@@ -44,7 +44,8 @@ def step(state: State, operation: Operation) -> State | None:
             return (lease, token) if holder is None else state
         if output is None:
             return state if holder is not None else None
-        fits = output > token if holder is None else holder == lease and output >= token  # asked again: it has it
+        # a repeated acquire by the holder
+        fits = output > token if holder is None else holder == lease and output >= token
         return (lease, output) if fits else None
     held = holder == lease
     if output is not UNKNOWN and output != held:
@@ -52,25 +53,25 @@ def step(state: State, operation: Operation) -> State | None:
     return (None, token) if held and operation.kind != "renew" else state
 
 
-def only_looks(operation: Operation) -> bool:
-    """It changes no state in which it can answer so."""
+def is_read_only(operation: Operation) -> bool:
+    """Return whether an operation with this output leaves the lock's state unchanged."""
     return operation.kind == "renew" or operation.output in (None, False)
 
 
-def prepared(history: Sequence[Operation]) -> list[Operation]:
-    """The history of one lock with the ends of leases, and without what says nothing; in the order of the calls."""
-    telling = [operation for operation in history if operation.output is not UNKNOWN or not only_looks(operation)]
-    return sorted([*telling, *ends_of_leases(history)], key=lambda operation: operation.called_s)
+def prepare_history(history: Sequence[Operation]) -> list[Operation]:
+    """Return a lock's history in call order, with lease expirations added and unanswered read-only operations
+    removed."""
+    telling = [operation for operation in history if operation.output is not UNKNOWN or not is_read_only(operation)]
+    return sorted([*telling, *lease_expirations(history)], key=lambda operation: operation.called_s)
 
 
-def ends_of_leases(history: Iterable[Operation]) -> list[Operation]:
-    """An operation `expire`, which is never answered, for each lease that got the lock, or may have got it.
+def lease_expirations(history: Iterable[Operation]) -> list[Operation]:
+    """Return an unanswered `expire` operation for each lease that acquired the lock, or may have.
 
-    It may happen at any time from the end of the lease on, or not at all. The end is reckoned from the *call* of the
-    grant, or of the last renewal that was answered well, plus the lease's time: the server cannot have counted from
-    earlier. So a lock that is handed on too early is not linearizable, and one that is handed on late (a new leader
-    extends leases) is. Of a holder's belief that it still holds the lock this says nothing: that is what fencing is
-    for.
+    It may take effect at any time after the lease ends, or never. The lease ends one TTL after the *call* of its grant
+    or last successful renewal, because the server cannot have started counting earlier. A lock that is handed on too
+    early is therefore not linearizable, while one handed on late (a new leader extends leases) is. Whether a holder
+    still believes that it has the lock is a matter for the fencing check.
     """
     ends: dict[str, float] = {}
     granted: dict[str, Operation] = {}
@@ -85,45 +86,45 @@ def ends_of_leases(history: Iterable[Operation]) -> list[Operation]:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
-    """Of a history."""
+class LinearizabilityResult:
+    """Result of checking one lock's history."""
 
     linearizable: bool | None
-    """None: not decided within the bound on the search."""
+    """Whether the history is linearizable, or None if the search reached its limit."""
     sentence: str = ""
-    """Why not."""
+    """Explanation if the history is not linearizable or is undecided."""
 
 
-def linearizable(history: Sequence[Operation]) -> Verdict:
-    """Hold the history of one lock against the one copy that it should be."""
+def linearizable(history: Sequence[Operation]) -> LinearizabilityResult:
+    """Check whether the history of one lock is linearizable."""
     return _Search(history).verdict()
 
 
 @dataclass(frozen=True, slots=True)
 class _Configuration:
-    """Where a search stands before the next answer."""
+    """State of the search before the next response."""
 
     done: int
-    """Bits of operations that are in the order, and whose answers are still to come."""
+    """Bit mask of the linearized operations whose responses are still to come."""
     guessed: int
-    """Bits of unanswered operations that are in the order."""
+    """Bit mask of the linearized unanswered operations."""
     state: State
 
 
 @dataclass(slots=True)
-class _Turn:
-    """One answer, and who may be put into the order before it."""
+class _Response:
+    """One response, with the operations that may be linearized before it."""
 
     operation: int
     pending: list[int]
-    """Answered operations that have been called by then, and whose answer is this one or a later one."""
+    """Completed operations that were called by then, and that return with this response or later."""
     guesses: int
-    """How many of the unanswered operations have been called by then."""
+    """Number of unanswered operations that were called by then."""
 
 
 @dataclass(slots=True)
-class _Seen:
-    """Configurations, apart from those that another one dominates: the same with fewer guesses."""
+class _VisitedSet:
+    """Set of visited configurations. One is dominated by an otherwise equal one with a subset of its guesses."""
 
     known: dict[tuple[int, State], list[int]] = field(default_factory=dict)
 
@@ -136,43 +137,46 @@ class _Seen:
 
 
 class _Search:
-    """The history of one lock."""
+    """Depth-first search for a linearization of one lock's history."""
 
     def __init__(self, history: Sequence[Operation]) -> None:
         self.history = history
-        operations = prepared(history)
+        operations = prepare_history(history)
         self.answered = [o for o in operations if o.output is not UNKNOWN]
         self.unanswered = [o for o in operations if o.output is UNKNOWN]
-        self.bits = _bits(self.answered)
-        self.turns = _turns(self.answered, self.unanswered)
+        self.bits = _assign_bits(self.answered)
+        self.turns = _order_responses(self.answered, self.unanswered)
         self.turn_of = {turn.operation: number for number, turn in enumerate(self.turns)}
-        self.before = _same_client_at_once(self.answered)
+        self.before = _same_client_predecessors(self.answered)
         self.configurations = 0
         self.deepest = -1
         self.states: set[State] = set()
 
-    def verdict(self) -> Verdict:
-        seen = [_Seen() for _ in range(len(self.turns) + 1)]
-        stack = [self.ways(0, _Configuration(0, 0, FREE))] if self.turns else []
+    def verdict(self) -> LinearizabilityResult:
+        visited = [_VisitedSet() for _ in range(len(self.turns) + 1)]
+        stack = [self.successors(0, _Configuration(0, 0, FREE))] if self.turns else []
         while stack:
             c = next(stack[-1], None)
             if c is None:
                 stack.pop()
             elif len(stack) == len(self.turns):
-                return Verdict(True)
-            elif seen[len(stack)].adds(c):
-                stack.append(self.ways(len(stack), c))
+                return LinearizabilityResult(True)
+            elif visited[len(stack)].adds(c):
+                stack.append(self.successors(len(stack), c))
             if self.configurations > CONFIGURATIONS_MAX:
-                return Verdict(None, f"{self._name()}: no order was found, nor all were tried")
-        return self._failure() if self.turns else Verdict(True)
+                return LinearizabilityResult(
+                    None, f"{self._name()}: no valid order was found before the search reached its limit"
+                )
+        return self._failure() if self.turns else LinearizabilityResult(True)
 
-    def ways(self, number: int, start: _Configuration) -> Iterator[_Configuration]:
-        """All configurations behind the answer of a turn, those with the fewest operations put in order first."""
+    def successors(self, number: int, start: _Configuration) -> Iterator[_Configuration]:
+        """Yield all configurations after response `number`, starting with those that linearize the fewest
+        operations."""
         if number > self.deepest:
             self.deepest, self.states = number, set()
         mine = self.bits[self.turns[number].operation]
-        seen = _Seen()
-        frontier = [self.absorbed(number, start)]
+        visited = _VisitedSet()
+        frontier = [self.with_read_only_applied(number, start)]
         while frontier:
             reached: list[_Configuration] = []
             for c in frontier:
@@ -182,35 +186,40 @@ class _Search:
                 if c.done & mine:
                     yield _Configuration(c.done & ~mine, c.guessed, c.state)
                 else:
-                    reached += [way for way in self.steps(number, c) if seen.adds(way)]
+                    reached += [successor for successor in self.steps(number, c) if visited.adds(successor)]
             frontier = reached
 
     def steps(self, number: int, c: _Configuration) -> Iterator[_Configuration]:
-        """One more operation that changes the state is put in order: an answered one, or an unanswered one."""
+        """Yield the configurations that linearize one more state-changing operation, completed or unanswered."""
         turn = self.turns[number]
         for index in turn.pending:
-            if self.may_come(number, index, c.done) and not only_looks(self.answered[index]):
-                state = step(c.state, self.answered[index])
+            if self.can_linearize(number, index, c.done) and not is_read_only(self.answered[index]):
+                state = apply_operation(c.state, self.answered[index])
                 if state is not None:
-                    yield self.absorbed(number, _Configuration(c.done | self.bits[index], c.guessed, state))
+                    yield self.with_read_only_applied(
+                        number, _Configuration(c.done | self.bits[index], c.guessed, state)
+                    )
         for index in range(turn.guesses):
             if not c.guessed >> index & 1:
-                state = step(c.state, self.unanswered[index])
+                state = apply_operation(c.state, self.unanswered[index])
                 if state is not None and state != c.state:
-                    yield self.absorbed(number, _Configuration(c.done, c.guessed | 1 << index, state))
+                    yield self.with_read_only_applied(number, _Configuration(c.done, c.guessed | 1 << index, state))
 
-    def absorbed(self, number: int, c: _Configuration) -> _Configuration:
-        """With all answered operations in order that only look, and fit."""
+    def with_read_only_applied(self, number: int, c: _Configuration) -> _Configuration:
+        """Return the configuration with all completed read-only operations linearized that fit its state."""
         done = c.done
         for index in self.turns[number].pending:
             operation = self.answered[index]
-            if only_looks(operation) and self.may_come(number, index, done) and step(c.state, operation) is not None:
+            if (
+                is_read_only(operation)
+                and self.can_linearize(number, index, done)
+                and apply_operation(c.state, operation) is not None
+            ):
                 done |= self.bits[index]
         return _Configuration(done, c.guessed, c.state)
 
-    def may_come(self, number: int, index: int, done: int) -> bool:
-        """Is an operation not in the order yet, nor another one missing that the same client got answered when it
-        called this one?"""
+    def can_linearize(self, number: int, index: int, done: int) -> bool:
+        """Return whether an operation is not yet linearized and its same-client predecessor, if any, is."""
         before = self.before.get(index)
         is_free = before is None or self.turn_of[before] < number or bool(done & self.bits[before])
         return is_free and not done & self.bits[index]
@@ -218,22 +227,22 @@ class _Search:
     def _name(self) -> str:
         return f"lock {self.history[0].key!r}"
 
-    def _failure(self) -> Verdict:
+    def _failure(self) -> LinearizabilityResult:
         wrong = self.answered[self.turns[self.deepest].operation]
         prefix = sorted((o for o in self.history if o.called_s <= wrong.returned_s), key=lambda o: o.called_s)
         states = sorted("free" if holder is None else f"held by {holder} with token {n}" for holder, n in self.states)
-        among = f"{', '.join(states[:STATES_TOLD])}{' …' if len(states) > STATES_TOLD else ''}"
+        among = f"{', '.join(states[:STATES_SHOWN])}{' …' if len(states) > STATES_SHOWN else ''}"
         beside = [o for o in prefix if o is not wrong and o.returned_s >= wrong.called_s and o.output is not UNKNOWN]
-        others = f"; at the same time: {'; '.join(str(o) for o in beside[-CONCURRENT_TOLD:])}" if beside else ""
-        return Verdict(
+        others = f"; at the same time: {'; '.join(str(o) for o in beside[-CONCURRENT_SHOWN:])}" if beside else ""
+        return LinearizabilityResult(
             False,
             f"{self._name()} is not linearizable: {wrong}. No order of the {len(prefix)} operations up to then allows "
             f"this answer; it could only be {among}{others}",
         )
 
 
-def _turns(answered: list[Operation], unanswered: list[Operation]) -> list[_Turn]:
-    turns: list[_Turn] = []
+def _order_responses(answered: list[Operation], unanswered: list[Operation]) -> list[_Response]:
+    turns: list[_Response] = []
     by_answer = sorted(range(len(answered)), key=lambda index: (answered[index].returned_s, index))
     pending: list[int] = []
     called = guesses = 0
@@ -244,13 +253,13 @@ def _turns(answered: list[Operation], unanswered: list[Operation]) -> list[_Turn
             called += 1
         while guesses < len(unanswered) and unanswered[guesses].called_s <= now:
             guesses += 1
-        turns.append(_Turn(index, list(pending), guesses))
+        turns.append(_Response(index, list(pending), guesses))
         pending.remove(index)
     return turns
 
 
-def _bits(answered: list[Operation]) -> list[int]:
-    """A bit for each operation; those that are never pending together may share one, so that masks stay small."""
+def _assign_bits(answered: list[Operation]) -> list[int]:
+    """Assign a bit to each operation. Operations that never overlap may share one, which keeps masks small."""
     bits = [0] * len(answered)
     ends: list[float] = []
     for index, operation in enumerate(answered):
@@ -260,8 +269,8 @@ def _bits(answered: list[Operation]) -> list[int]:
     return bits
 
 
-def _same_client_at_once(answered: list[Operation]) -> dict[int, int]:
-    """Operation → the one of the same client that was answered at the very time of its call."""
+def _same_client_predecessors(answered: list[Operation]) -> dict[int, int]:
+    """Map each operation to the same client's previous one, if that returned at exactly the time of its call."""
     last: dict[str, int] = {}
     before: dict[int, int] = {}
     for index, operation in enumerate(answered):
@@ -273,7 +282,7 @@ def _same_client_at_once(answered: list[Operation]) -> dict[int, int]:
 
 
 class LinearizableCheck(Check):
-    """All locks. Keeps the history: its memory grows with it."""
+    """Linearizability check of all locks. It keeps the full history, so its memory grows with the run."""
 
     name: ClassVar[str] = "linearizable"
 
@@ -282,11 +291,11 @@ class LinearizableCheck(Check):
         self._histories: dict[str, list[Operation]] = defaultdict(list)
 
     def observe(self, event: Event) -> None:
-        """Takes `Operation`, when it is answered or known never to be."""
+        """Record an `Operation` that has completed or never will."""
         if isinstance(event, Operation):
             self._histories[event.key].append(event)
 
     def violations(self) -> list[str]:
-        """One sentence for each lock that fails or is undecided."""
+        """Return one sentence for each lock whose history is not linearizable or is undecided."""
         verdicts = [linearizable(history) for history in self._histories.values()]
         return [verdict.sentence for verdict in verdicts if not verdict.linearizable][:SENTENCES_MAX]

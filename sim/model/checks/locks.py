@@ -1,7 +1,8 @@
-"""Fencing: a protected resource never takes a write of an older holder after one of a newer.
+"""Fencing check: a protected resource must never accept an older holder's write after a newer holder's.
 
-Kleppmann 2016, "How to do distributed locking": what a lock with leases cannot promise its holder, tokens can promise
-the resource. So the tokens of accepted writes never decrease, and a token belongs to one holder.
+A lease-based lock cannot guarantee exclusion to its holder, but fencing tokens can guarantee it to the resource
+(Kleppmann 2016, "How to do distributed locking"). The tokens of accepted writes must never decrease, and each token
+must have one holder.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from sim.model.checks.events import Event, GuardedWrite
 
 
 class FencingCheck(Check):
-    """Every protected resource of the run."""
+    """Fencing token check of all protected resources in a run."""
 
     name: ClassVar[str] = "fencing"
 
@@ -23,17 +24,17 @@ class FencingCheck(Check):
         self._holders: dict[tuple[str, int], str] = {}
 
     def observe(self, event: Event) -> None:
-        """Takes `GuardedWrite`; what was not accepted only for its token's holder."""
+        """Check a `GuardedWrite`. For a rejected write, only the token's holder is checked."""
         if not isinstance(event, GuardedWrite):
             return
         holder = self._holders.setdefault((event.group, event.token), event.holder)
         if holder != event.holder:
-            self._tell(event, f"{event.holder} writes with token {event.token}, which is {holder}'s")
+            self._report(event, f"{event.holder} writes with token {event.token}, which is {holder}'s")
         if not event.accepted:
             return
         newest = self._newest.get(event.group)
         if newest is not None and event.token < newest.token:
-            self._tell(
+            self._report(
                 event,
                 f"a stale write of {event.holder} with token {event.token} is accepted after token {newest.token} of "
                 f"{newest.holder} at {newest.time_s:.6g} s",

@@ -1,8 +1,8 @@
-"""The safety properties of Raft (Ongaro & Ousterhout 2014, figure 3), held against what members show of themselves.
+"""Check Raft's safety properties (Ongaro & Ousterhout 2014, figure 3) against the states that members report.
 
-Each observation costs a time proportional to what is new in it. The checker keeps, for all members together, which
-entry precedes which: `(index, term) → (term before, data)`. As long as that never contradicts itself, two logs that
-agree in one entry agree in all before it, which is Log Matching.
+Each observation takes time proportional to its new entries. The checker keeps one map for all members, from `(index,
+term)` to `(previous term, data)`. As long as that map has no conflict, two logs that share an entry also share all
+earlier ones, which is the Log Matching property.
 """
 
 from __future__ import annotations
@@ -15,9 +15,8 @@ from typing import Any, ClassVar
 from sim.model.checks.base import Check
 from sim.model.checks.events import Event, LogEntry, MemberRestarted, MemberState
 
-KEPT = 100_000
-"""Indices behind the newest commit that are still compared. What lies further back is forgotten, so that memory is
-bounded."""
+ENTRIES_KEPT = 100_000
+"""Number of entries before the newest commit that are still compared. Older ones are dropped to bound memory."""
 
 
 @dataclass(slots=True)
@@ -30,7 +29,7 @@ class _Member:
     start: int = 0
     """Index of the first of `terms`, minus one."""
     start_term: int | None = 0
-    """Of the entry at `start`; None where it was forgotten."""
+    """Term of the entry at `start`, or None if it has been dropped."""
     terms: list[int] = field(default_factory=list)
 
     @property
@@ -38,49 +37,49 @@ class _Member:
         return self.start + len(self.terms)
 
     def term_at(self, index: int) -> int | None:
-        """None where the log does not reach, or is compacted."""
+        """Return the term of the entry at `index`, or None if it is beyond the log or compacted."""
         if index == self.start:
             return self.start_term
         return self.terms[index - self.start - 1] if self.start < index <= self.last_index else None
 
 
 @dataclass(frozen=True, slots=True)
-class _Committed:
+class _CommittedEntry:
     term: int
     data: Any
     in_term: int
-    """Of the member that was first seen to have committed it: the leader that did."""
+    """Term of the first member that was observed to commit the entry, which is the leader that committed it."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Elected:
+class _Election:
     member: str
     time_s: float
     last_index: int
     last_term: int
 
 
-class _Group:
-    """Told of every member after every step, and of restarts; says `tell` a sentence for each violation."""
+class _GroupChecker:
+    """Checker of one Raft group. It observes every step and restart, and calls `report` for each violation."""
 
-    def __init__(self, tell: Callable[[str], None]) -> None:
-        self._tell = tell
+    def __init__(self, report: Callable[[str], None]) -> None:
+        self._report = report
         self._members: dict[str, _Member] = {}
-        self.leaders: dict[int, _Elected] = {}
-        """By term: every leader that was seen."""
+        self.leaders: dict[int, _Election] = {}
+        """Every observed leader, by term."""
         self._before: dict[tuple[int, int], tuple[int | None, Any]] = {}
-        self._committed: dict[int, _Committed] = {}
+        self._committed: dict[int, _CommittedEntry] = {}
         self._floor = 0
         self.commit_index = 0
 
     def observe(self, event: MemberState) -> None:
-        """A member after a step."""
+        """Check a member's state after a step."""
         m = self._members.setdefault(event.member, _Member(event.member))
         stays_leader = m.role == event.role == "leader" and m.term == event.term
         if event.appended:
             self._append(m, event.appended, stays_leader)
         if event.term < m.term:
-            self._tell(f"{m.name} went back from term {m.term} to {event.term}")
+            self._report(f"{m.name} went back from term {m.term} to {event.term}")
         m.role, m.term = event.role, event.term
         if event.role == "leader" and not stays_leader:
             self._elect(m, event.time_s)
@@ -90,37 +89,37 @@ class _Group:
             self._apply(m, entry)
 
     def restart(self, event: MemberRestarted) -> None:
-        """A member begins again. Its disk holds at least what it had confirmed."""
+        """Check that a restarted member has recovered at least what its disk had confirmed."""
         old, name = self._members.get(event.member, _Member(event.member)), event.member
         m = self._members[name] = _Member(name, term=event.term)
         if event.term < event.durable_term:
-            self._tell(f"{name} restarts in term {event.term}, and had flushed term {event.durable_term}")
+            self._report(f"{name} restarts in term {event.term}, and had flushed term {event.durable_term}")
         m.start, m.start_term = event.committed
         m.commit_index = m.applied = m.start
         self.commit_index = max(self.commit_index, m.start)
         known = self._committed.get(m.start)
         if known is not None and known.term != m.start_term:
-            self._tell(f"{name} restarts with index {m.start} of term {m.start_term}; committed is term {known.term}")
+            self._report(f"{name} restarts with index {m.start} of term {m.start_term}; committed is term {known.term}")
         self._extend(m, event.log)
         lost = min(event.durable_index, old.last_index)
         if m.last_index < lost:
-            self._tell(f"{name} restarts with a log up to {m.last_index}, and had flushed up to {lost}")
+            self._report(f"{name} restarts with a log up to {m.last_index}, and had flushed up to {lost}")
 
     # Logs -----------------------------------------------------------------------------------------------------------
 
     def _append(self, m: _Member, entries: Sequence[LogEntry], stays_leader: bool) -> None:
         first = entries[0].index
         if first > m.last_index + 1:
-            self._tell(f"{m.name} appends index {first} behind {m.last_index}: a hole in its log")
+            self._report(f"{m.name} appends index {first} behind {m.last_index}: a hole in its log")
             return
         if first <= m.last_index and stays_leader:
-            self._tell(
+            self._report(
                 f"Leader Append-Only: {m.name}, leader of term {m.term}, overwrites its log from index {first} on, "
                 f"which reached to {m.last_index}"
             )
         overwritten = [e for e in entries if e.index <= m.commit_index and m.term_at(e.index) not in (None, e.term)]
         if overwritten or entries[-1].index < m.commit_index:
-            self._tell(
+            self._report(
                 f"{m.name} overwrites its log from index {first} on, and had committed up to index {m.commit_index}"
             )
         del m.terms[max(first - m.start - 1, 0) :]
@@ -135,17 +134,17 @@ class _Group:
             key = entry.index, entry.term
             known = self._before.setdefault(key, (before, entry.data))
             if before is not None and known[0] is not None and known[0] != before:
-                self._tell(
+                self._report(
                     f"Log Matching: {m.name} has index {entry.index} of term {entry.term} behind an entry of term "
                     f"{before}; another log has it behind one of term {known[0]}"
                 )
             elif known[1] != entry.data:
-                self._tell(
+                self._report(
                     f"Log Matching: index {entry.index} of term {entry.term} is {entry.data!r} in the log of {m.name}, "
                     f"and {known[1]!r} in another"
                 )
             elif before is not None and before > entry.term:
-                self._tell(f"{m.name} has term {entry.term} at index {entry.index} behind term {before}")
+                self._report(f"{m.name} has term {entry.term} at index {entry.index} behind term {before}")
 
     # Leaders --------------------------------------------------------------------------------------------------------
 
@@ -153,11 +152,11 @@ class _Group:
         first = self.leaders.get(m.term)
         if first is not None:
             if first.member != m.name:
-                self._tell(
+                self._report(
                     f"Election Safety: {m.name} leads in term {m.term}; {first.member} did since {first.time_s:.6g} s"
                 )
             return
-        self.leaders[m.term] = _Elected(m.name, time_s, m.last_index, m.term_at(m.last_index) or 0)
+        self.leaders[m.term] = _Election(m.name, time_s, m.last_index, m.term_at(m.last_index) or 0)
         for index in range(self.commit_index, self._floor, -1):
             known = self._committed.get(index)
             if known is None or known.in_term >= m.term:
@@ -167,8 +166,8 @@ class _Group:
                 self._incomplete(m.name, m.term, index, known)
             return
 
-    def _incomplete(self, leader: str, term: int, index: int, known: _Committed) -> None:
-        self._tell(
+    def _incomplete(self, leader: str, term: int, index: int, known: _CommittedEntry) -> None:
+        self._report(
             f"Leader Completeness: {leader}, leader of term {term}, lacks index {index} of term {known.term}, "
             f"which was committed in term {known.in_term}"
         )
@@ -177,9 +176,9 @@ class _Group:
 
     def _commit(self, m: _Member, commit_index: int) -> None:
         if commit_index < m.commit_index:
-            self._tell(f"{m.name} takes its commit index back from {m.commit_index} to {commit_index}")
+            self._report(f"{m.name} takes its commit index back from {m.commit_index} to {commit_index}")
         if commit_index > m.last_index:
-            self._tell(f"{m.name} commits index {commit_index}, and its log ends at {m.last_index}")
+            self._report(f"{m.name} commits index {commit_index}, and its log ends at {m.last_index}")
         for index in range(max(m.commit_index, self._floor) + 1, min(commit_index, m.last_index) + 1):
             self._commit_one(m, index)
         m.commit_index = commit_index
@@ -192,37 +191,38 @@ class _Group:
         known = self._committed.get(index)
         if known is not None:
             if known.term != term:
-                self._tell(
+                self._report(
                     f"State Machine Safety: {m.name} in term {m.term} commits index {index} of term {term}; committed "
                     f"there is an entry of term {known.term}, since term {known.in_term}"
                 )
             return
-        known = self._committed[index] = _Committed(term, self._before[index, term][1], m.term)
+        known = self._committed[index] = _CommittedEntry(term, self._before[index, term][1], m.term)
         self.commit_index = max(self.commit_index, index)
         for later, elected in self.leaders.items():
             if later > m.term and not self._holds(elected, index, term):
                 self._incomplete(elected.member, later, index, known)
 
-    def _holds(self, elected: _Elected, index: int, term: int) -> bool:
-        """Did a leader's log, as it was at its election, hold this entry? By the chain of what precedes what."""
-        at, of = elected.last_index, elected.last_term
+    def _holds(self, elected: _Election, index: int, term: int) -> bool:
+        """Return whether a leader's log contained this entry at its election, by following the chain of previous
+        terms."""
+        at, entry_term = elected.last_index, elected.last_term
         while at > index:
-            before = self._before.get((at, of), (None, None))[0]
+            before = self._before.get((at, entry_term), (None, None))[0]
             if before is None:
                 return True  # compacted before it was observed: not known
-            at, of = at - 1, before
-        return at == index and of == term
+            at, entry_term = at - 1, before
+        return at == index and entry_term == term
 
     def _apply(self, m: _Member, entry: LogEntry) -> None:
         if entry.index != m.applied + 1:
-            self._tell(f"{m.name} applies index {entry.index} after {m.applied}")
+            self._report(f"{m.name} applies index {entry.index} after {m.applied}")
         if entry.index > m.commit_index:
-            self._tell(
+            self._report(
                 f"{m.name} in term {m.term} applies index {entry.index} beyond its commit index {m.commit_index}"
             )
         known = self._committed.get(entry.index)
         if known is not None and (known.term, known.data) != (entry.term, entry.data):
-            self._tell(
+            self._report(
                 f"State Machine Safety: {m.name} applies {entry.data!r} of term {entry.term} at index {entry.index}; "
                 f"committed there is {known.data!r} of term {known.term}"
             )
@@ -231,14 +231,14 @@ class _Group:
     # Housekeeping ---------------------------------------------------------------------------------------------------
 
     def _forget(self, m: _Member) -> None:
-        floor = self.commit_index - KEPT
-        if floor - self._floor > KEPT:
+        floor = self.commit_index - ENTRIES_KEPT
+        if floor - self._floor > ENTRIES_KEPT:
             for index in range(self._floor + 1, floor + 1):
                 self._committed.pop(index, None)
             self._before = {key: value for key, value in self._before.items() if key[0] > floor}
             self._floor = floor
-        if m.start < self._floor - KEPT:
-            keep = m.commit_index - KEPT
+        if m.start < self._floor - ENTRIES_KEPT:
+            keep = m.commit_index - ENTRIES_KEPT
             if keep > m.start:
                 m.start_term = m.term_at(keep)
                 del m.terms[: keep - m.start]
@@ -246,17 +246,19 @@ class _Group:
 
 
 class RaftCheck(Check):
-    """Every Raft group of the run."""
+    """Safety check of all Raft groups in a run."""
 
     name: ClassVar[str] = "raft"
 
     def __init__(self) -> None:
         super().__init__()
         self._now: MemberState | MemberRestarted
-        self.groups: dict[str, _Group] = defaultdict(lambda: _Group(lambda what: self._tell(self._now, what)))
+        self.groups: dict[str, _GroupChecker] = defaultdict(
+            lambda: _GroupChecker(lambda message: self._report(self._now, message))
+        )
 
     def observe(self, event: Event) -> None:
-        """Takes `MemberState` and `MemberRestarted`."""
+        """Check a `MemberState` or `MemberRestarted` event."""
         if isinstance(event, MemberState | MemberRestarted):
             self._now, group = event, self.groups[event.group]
             if isinstance(event, MemberState):

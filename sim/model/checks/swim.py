@@ -1,8 +1,7 @@
-"""Gossip: no resurrection. Das, Gupta & Motivala 2002, section 4.2, with memberlist's order of incarnations.
+"""SWIM check: dead members stay dead (Das, Gupta & Motivala 2002, section 4.2, with memberlist's incarnation order).
 
-To one observer a member that is dead (or has left) at incarnation i is alive again only with an incarnation above i,
-and a suspected one is cleared only with an incarnation above that of the suspicion. What an observer holds of a member
-never goes back to a lower incarnation, and nobody but the member raises it.
+For each observer, a member that is dead, has left or is suspected at incarnation i becomes alive again only with an
+incarnation above i. An observer's incarnation for a member never decreases, and only the member itself raises it.
 """
 
 from __future__ import annotations
@@ -12,11 +11,11 @@ from typing import ClassVar
 from sim.model.checks.base import Check
 from sim.model.checks.events import Event, MembershipState, ObserverRestarted
 
-OVER = ("dead", "left")
+GONE_STATES = ("dead", "left")
 
 
 class SwimCheck(Check):
-    """Every gossip pool of the run."""
+    """Membership check of all gossip pools in a run."""
 
     name: ClassVar[str] = "swim"
 
@@ -26,7 +25,7 @@ class SwimCheck(Check):
         self._own: dict[tuple[str, str], int] = {}
 
     def observe(self, event: Event) -> None:
-        """Takes `MembershipState` (of the member itself too) and `ObserverRestarted`."""
+        """Check a `MembershipState`, including a member's own, or handle `ObserverRestarted`."""
         if isinstance(event, ObserverRestarted):
             self._beliefs.pop((event.group, event.observer), None)
         elif isinstance(event, MembershipState):
@@ -45,25 +44,27 @@ class SwimCheck(Check):
         if event.observer == event.member:
             self._own[key] = max(self._own.get(key, 0), event.incarnation)
         elif event.incarnation > self._own.get(key, 0):
-            what = f"has {event.member} at incarnation {event.incarnation}"
-            self._tell(event, f"{event.observer} {what}; the member itself never went beyond {self._own.get(key, 0)}")
+            change = f"has {event.member} at incarnation {event.incarnation}"
+            self._report(
+                event, f"{event.observer} {change}; the member itself never went beyond {self._own.get(key, 0)}"
+            )
 
     def _compare(self, before: MembershipState, event: MembershipState) -> None:
         was, now = before.incarnation, event.incarnation
-        if event.state == "alive" and before.state in OVER and now <= was:
-            what = f"has {event.member} alive again at incarnation {now}"
-            self._tell(
-                event, f"{event.observer} {what}, and had it {before.state} at {was} since {before.time_s:.6g} s"
+        if event.state == "alive" and before.state in GONE_STATES and now <= was:
+            change = f"has {event.member} alive again at incarnation {now}"
+            self._report(
+                event, f"{event.observer} {change}, and had it {before.state} at {was} since {before.time_s:.6g} s"
             )
         elif event.state == "alive" and before.state == "suspect" and now <= was:
-            self._tell(
+            self._report(
                 event,
                 f"{event.observer} clears {event.member} of a suspicion at incarnation {was} with {now}: not newer",
             )
-        elif event.state == "suspect" and before.state in OVER and now <= was:
-            self._tell(
+        elif event.state == "suspect" and before.state in GONE_STATES and now <= was:
+            self._report(
                 event,
                 f"{event.observer} suspects {event.member} at incarnation {now}, and had it {before.state} at {was}",
             )
         elif now < was:
-            self._tell(event, f"{event.observer} goes back from incarnation {was} of {event.member} to {now}")
+            self._report(event, f"{event.observer} goes back from incarnation {was} of {event.member} to {now}")

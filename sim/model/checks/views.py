@@ -1,7 +1,6 @@
-"""Views: a client balances only over instances that its registry has known.
+"""View check: a client may only balance over instances that were registered at some time.
 
-Nothing here says that a view is fresh: an instance that is gone may stand in a view for as long as its registry lets
-it.
+Views need not be fresh: an instance that is gone may stay in a view for as long as the registry allows.
 """
 
 from __future__ import annotations
@@ -9,11 +8,11 @@ from __future__ import annotations
 from typing import ClassVar
 
 from sim.model.checks.base import Check
-from sim.model.checks.events import Event, Registration, View
+from sim.model.checks.events import Event, InstanceRegistered, PublishedView
 
 
 class ViewsCheck(Check):
-    """Every client of every service."""
+    """Check of every client's view of every service."""
 
     name: ClassVar[str] = "views"
 
@@ -22,15 +21,15 @@ class ViewsCheck(Check):
         self._known: dict[str, set[str]] = {}
 
     def observe(self, event: Event) -> None:
-        """Takes `Registration` and `View`."""
-        if isinstance(event, Registration):
+        """Record an `InstanceRegistered` event, or check a `PublishedView`."""
+        if isinstance(event, InstanceRegistered):
             self._known.setdefault(event.service, set()).add(event.instance)
-        elif isinstance(event, View):
+        elif isinstance(event, PublishedView):
             known = self._known.get(event.service, set())
             whose = f"the view that {event.client} has of {event.service}"
             strangers = [member for member in event.members if member not in known]
             if strangers:
-                self._tell(event, f"{whose} holds {', '.join(strangers)}, which the registry has never known")
+                self._report(event, f"{whose} holds {', '.join(strangers)}, which the registry has never known")
             twice = sorted({member for member in event.members if list(event.members).count(member) > 1})
             if twice:
-                self._tell(event, f"{whose} holds {', '.join(twice)} more than once")
+                self._report(event, f"{whose} holds {', '.join(twice)} more than once")

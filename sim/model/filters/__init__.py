@@ -1,4 +1,4 @@
-"""Filters of calls: what stands between a caller and the wire. Each file in this folder is one."""
+"""Client filters, such as retries, circuit breakers and bulkheads, which run between a caller and the network."""
 
 from sim.core.plugins import import_all
 from sim.kernel.state.codes import CONNECT_TIMEOUT, OUTCOMES, SHED, UNAVAILABLE

@@ -1,4 +1,4 @@
-"""`resilience4j@2.4`: refuses all calls for a while after too many have failed or were slow."""
+"""`resilience4j@2.4`: rejects all calls for a while after too many have failed or were slow."""
 
 from __future__ import annotations
 
@@ -8,15 +8,15 @@ from typing import Any
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
 from sim.kernel.state.codes import CANCELLED, OK, SHED
-from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, Breaks, was_stopped
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, was_never_sent
 from sim.model.filters.filter import SEND, refuse, register
 
 SLOTS = 1000
-"""The largest window."""
+"""Maximum size of the sliding window."""
 
 
 @kernel()
-def clear(client, now):
+def clear_window(client, now):
     client.calls = client.failed = client.slow = 0
     client.head = int(now)
     for slot in range(SLOTS):
@@ -24,22 +24,22 @@ def clear(client, now):
 
 
 @kernel()
-def end_trials(client, now):
-    """Open again where the trials have taken too long."""
+def expire_half_open(client, now):
+    """Reopen a half-open breaker whose trial calls have taken too long."""
     end = client.half_open_at + client.trials_for
     if client.state == HALF_OPEN and client.trials_for > 0.0 and now >= end:
         client.state = OPEN
         client.open_until = end + client.open_for
 
 
-def start(client):
+def take_permit(client):
     client.passed = 0.0
     client.permits -= 1
 
 
-def learn(client, now, started, outcome):
-    """An attempt that passed has ended."""
-    end_trials(client, now)
+def record_outcome(client, now, started, outcome):
+    """Add a permitted attempt's outcome to the sliding window, and open or close the breaker if needed."""
+    expire_half_open(client, now)
     if outcome == CANCELLED:
         client.permits += 1
         return
@@ -71,11 +71,11 @@ def learn(client, now, started, outcome):
         client.open_until = now + client.open_for
     elif client.state == HALF_OPEN:
         client.state = CLOSED
-        clear(client, now)
+        clear_window(client, now)
 
 
 @register
-class Resilience4j(Breaks):
+class Resilience4j(CircuitBreaker):
     """resilience4j 2.4 (`CircuitBreakerStateMachine`, `CircuitBreakerMetrics`, defaults of `CircuitBreakerConfig`).
 
     An answer counts in the window of the state in which it arrives. So an answer to a call from before the breaker
@@ -88,18 +88,16 @@ class Resilience4j(Breaks):
         "failures": Parameter("percentage", "share of failed calls that opens it", default=0.5, above=0.0, at_most=1.0),
         "slow_calls": Parameter("percentage", "share of slow calls that opens it", default=1.0, above=0.0, at_most=1.0),
         "slow_after": Parameter("duration", "a call that takes longer is slow", default=60.0, above=0.0),
-        "window": Parameter("integer", "calls that it judges, the last ones", default=100, at_least=1, at_most=SLOTS),
+        "window": Parameter("integer", "size of the sliding window, in calls", default=100, at_least=1, at_most=SLOTS),
         "seconds": Parameter(
-            "integer", "judge the calls of so many seconds instead, if above 0", default=0, at_least=0, at_most=SLOTS
+            "integer", "size of a time-based window instead, if above 0", default=0, at_least=0, at_most=SLOTS
         ),
-        "minimum": Parameter("integer", "calls in the window before it judges", default=100, at_least=1),
-        "open_for": Parameter("duration", "time for which it refuses all calls", default=60.0, above=0.0),
-        "trials": Parameter("integer", "calls that it then lets pass", default=10, at_least=1, at_most=SLOTS),
-        "trials_for": Parameter(
-            "duration", "longest time for these, after which it opens again", 0.0, above=0.0, words={"none": 0.0}
-        ),
+        "minimum": Parameter("integer", "minimum calls in the window before it can open", default=100, at_least=1),
+        "open_for": Parameter("duration", "time for which it rejects all calls", default=60.0, above=0.0),
+        "trials": Parameter("integer", "calls permitted while it is half-open", default=10, at_least=1, at_most=SLOTS),
+        "trials_for": Parameter("duration", "maximum time in the half-open state", 0.0, above=0.0, words={"none": 0.0}),
     }
-    client_state = Breaks.client_state | {
+    client_state = CircuitBreaker.client_state | {
         "open_until": "f8",
         "half_open_at": "f8",
         "permits": "i8",  # trials that may still leave
@@ -117,24 +115,24 @@ class Resilience4j(Breaks):
         window, minimum = given.get("window", cls.parameters["window"].default), given.get("minimum", 0)
         if given.get("seconds") or minimum <= window:
             return ""
-        text = f"got minimum: {minimum} with window: {window}; of the last {window} calls it never has {minimum}"
+        text = f"got minimum: {minimum} with window: {window}; a window of {window} calls never holds {minimum}"
         return f"{text}, so it could never open; write minimum: {window}, or a larger window"
 
     def admit(client, now):
-        end_trials(client, now)
+        expire_half_open(client, now)
         if client.state == OPEN and now > client.open_until:
             client.state, client.half_open_at = HALF_OPEN, now
             client.permits = client.trials
-            clear(client, now)
+            clear_window(client, now)
         if client.state == OPEN or (client.state == HALF_OPEN and client.permits <= 0):
             return refuse(SHED)
         client.passed = now
         return SEND
 
     def next_attempt(client, now, outcome, wait_s):
-        if was_stopped(client, now):
-            start(client)
-            learn(client, now, now, outcome)
+        if was_never_sent(client, now):
+            take_permit(client)
+            record_outcome(client, now, now, outcome)
         return wait_s
 
-    on_send, on_response = start, learn
+    on_send, on_response = take_permit, record_outcome

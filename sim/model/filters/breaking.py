@@ -1,4 +1,4 @@
-"""What circuit breakers share (the stage `breaker`)."""
+"""Shared parts of circuit breakers (the `breaker` stage)."""
 
 from __future__ import annotations
 
@@ -9,28 +9,28 @@ from sim.model.filters.filter import Filter
 CLOSED, OPEN, HALF_OPEN = 0, 1, 2
 
 
-def was_stopped(client, now):
-    """Did the attempt that has just failed pass the breaker, but never leave?"""
+def was_never_sent(client, now):
+    """Return whether the attempt that just failed had passed the breaker but was never sent."""
     return client.passed == now > 0.0
 
 
-def start(client):
-    """An attempt leaves; after the open time it is the trial."""
+def mark_sent(client):
+    """Record that an attempt was sent. If the breaker was open, this is its trial call, and it becomes half-open."""
     client.passed = 0.0
     if client.state == OPEN:
         client.state = HALF_OPEN
 
 
-class Breaks(Filter):
-    """A filter that refuses all calls for a while after too many have failed.
+class CircuitBreaker(Filter):
+    """Base class of circuit breakers, which reject all calls for a while after too many have failed.
 
-    Libraries call what is behind the breaker inside it. So an attempt that a limit behind it refuses, or that finds no
-    server, has failed for the breaker too: each breaker's `next_attempt` sends and ends it at once.
+    In real libraries the breaker wraps the inner filters. An attempt that an inner limit rejects, or that finds no
+    server, therefore counts as a failure: each breaker's `next_attempt` records it as sent and failed.
     """
 
     stage = "breaker"
     client_state: ClassVar[dict[str, str]] = {
         "state": "i8",
-        "passed": "f8",  # s, when it let an attempt pass that has not left yet; 0: there is none
+        "passed": "f8",  # s, when it admitted an attempt that has not been sent yet; 0: none
     }
-    on_send = start
+    on_send = mark_sent

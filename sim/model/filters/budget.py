@@ -8,7 +8,7 @@ from sim.model.filters.filter import NO_OTHER, SEND, UNDER_WAY, Filter, register
 
 
 @kernel()
-def allows(client, active, retrying):
+def is_within_budget(client, active, retrying):
     return retrying < max(int(client.share * active), client.at_least)
 
 
@@ -25,13 +25,15 @@ class RetryBudget(Filter):
     name, stage = "envoy", "budget"
     parameters = {
         "share": Parameter(
-            "percentage", "most retries, of all active attempts", default=0.2, at_least=0.0, at_most=1.0
+            "percentage", "maximum retries, as a share of the active attempts", default=0.2, at_least=0.0, at_most=1.0
         ),
-        "at_least": Parameter("integer", "retries that are allowed in any case", default=3, at_least=0),
+        "at_least": Parameter("integer", "retries that are always allowed", default=3, at_least=0),
     }
 
     def next_attempt(client, outcome, wait_s, active, retrying):
-        return wait_s if wait_s < 0.0 or outcome == UNDER_WAY or allows(client, active, retrying) else NO_OTHER
+        return (
+            wait_s if wait_s < 0.0 or outcome == UNDER_WAY or is_within_budget(client, active, retrying) else NO_OTHER
+        )
 
     def may_copy(client, active, retrying):
-        return SEND if allows(client, active, retrying) else NO_OTHER
+        return SEND if is_within_budget(client, active, retrying) else NO_OTHER

@@ -1,4 +1,4 @@
-"""`finagle`: requests pay for retries and copies, so that these stay a share of the load."""
+"""`finagle`: a token bucket that limits retries and hedges to a share of the requests."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ PAYMENT = 1000
 
 
 @kernel()
-def settle_balance(client, now):
-    """Forget payments and costs that are too old; returns the balance of the others."""
+def current_balance(client, now):
+    """Expire old deposits and withdrawals, and return the remaining balance."""
     newest = int(now * SLICES / client.live_for)
     client.newest = max(client.newest, newest - SLICES)
     while client.newest < newest:
@@ -25,11 +25,11 @@ def settle_balance(client, now):
 
 
 @kernel()
-def pay(client, now):
-    """Pay for a retry, if the balance allows it."""
+def try_withdraw(client, now):
+    """Withdraw the cost of one retry if the balance allows it, and return whether it did."""
     cost = int(PAYMENT / client.share) if client.share > 0.0 else 1
     reserve = client.a_second * int(client.live_for) * cost
-    if settle_balance(client, now) + reserve < cost:
+    if current_balance(client, now) + reserve < cost:
         return False
     client.paid[client.newest % SLICES] -= cost
     return True
@@ -49,20 +49,22 @@ class FinagleBudget(Filter):
     is_shared = True
     parameters = {
         "share": Parameter("percentage", "retries, as a share of the calls", default=0.2, at_least=0.0, at_most=10.0),
-        "a_second": Parameter("integer", "retries a second that are allowed in any case", default=10, at_least=0),
-        "live_for": Parameter("duration", "how long a payment counts", default=10.0, at_least=1.0, at_most=60.0),
+        "a_second": Parameter("integer", "retries per second that are always allowed", default=10, at_least=0),
+        "live_for": Parameter(
+            "duration", "how long a deposit stays in the bucket", default=10.0, at_least=1.0, at_most=60.0
+        ),
     }
     client_state = {"newest": "i8", "paid": f"{SLICES}i8"}
 
     def next_attempt(client, now, outcome, wait_s):
         if wait_s < 0.0 or outcome == UNDER_WAY:
             return wait_s
-        return wait_s if pay(client, now) else NO_OTHER
+        return wait_s if try_withdraw(client, now) else NO_OTHER
 
     def may_copy(client, now):
-        return SEND if pay(client, now) else NO_OTHER
+        return SEND if try_withdraw(client, now) else NO_OTHER
 
     def on_send(client, now, attempt):
         if attempt == 1 and client.share > 0.0:
-            settle_balance(client, now)
+            current_balance(client, now)
             client.paid[client.newest % SLICES] += PAYMENT

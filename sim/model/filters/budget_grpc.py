@@ -1,4 +1,4 @@
-"""`grpc`: no retries and copies while too many attempts fail."""
+"""`grpc`: stops retries and hedges while too many attempts fail."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ class GrpcThrottle(Filter):
     is_shared = True
     parameters = {
         "tokens": Parameter("integer", "tokens at the start, and at most", default=10, at_least=1, at_most=1000),
-        "ratio": Parameter("number", "tokens that a good answer gives back", default=0.1, at_least=0.001, at_most=1000),
+        "ratio": Parameter("number", "tokens that a success adds", default=0.1, at_least=0.001, at_most=1000),
     }
     client_state = {"on": "i8", "missing": "i8"}
-    """`on`: as the retries or copies have it."""
+    """Client state. `on` is the mask of outcomes that are retried or hedged, and `missing` the tokens used."""
 
     def next_attempt(client, outcome, wait_s):
         if wait_s < 0.0 or outcome == UNDER_WAY:

@@ -1,4 +1,4 @@
-"""`fixed` and the bulkheads of libraries: a client has only so many calls to a service under way at one time."""
+"""`fixed` and library bulkheads: limit the number of concurrent calls from a client to a service."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from sim.core.distributions import Parameter
 from sim.kernel.state.codes import SHED
 from sim.model.filters.filter import SEND, Bound, Filter, refuse, register
 
-CONCURRENT = Parameter("integer", "most calls under way at one time", at_least=1, example="50")
-QUEUE = Parameter("integer", "most calls that wait for their turn", default=0, at_least=0, example="20")
+CONCURRENT = Parameter("integer", "maximum concurrent calls", at_least=1, example="50")
+QUEUE = Parameter("integer", "maximum queued calls", default=0, at_least=0, example="20")
 
 
 @register
-class Fixed(Filter):
+class FixedBulkhead(Filter):
     """A bulkhead: a service that has become slow holds only so many requests of a caller (Nygard, Release It!, 2nd
     edition 2018, "Bulkheads"). Calls that wait go first come, first served."""
 
@@ -51,7 +51,7 @@ class Fixed(Filter):
 
 
 @register
-class Resilience4jBulkhead(Fixed):
+class Resilience4jBulkhead(FixedBulkhead):
     """resilience4j 2.4 (`SemaphoreBulkhead`, defaults of `BulkheadConfig`): a fair semaphore. Any number of calls may
     wait for it, each for so long."""
 
@@ -68,7 +68,7 @@ class Resilience4jBulkhead(Fixed):
 
 
 @register
-class HystrixPool(Fixed):
+class HystrixPool(FixedBulkhead):
     """Hystrix 1.5 (`HystrixThreadPool`, defaults of `HystrixThreadPoolProperties`): 10 threads make the calls.
 
     By default there is no queue, and the 11th call fails at once. The often quoted `queueSizeRejectionThreshold` of 5
@@ -81,7 +81,7 @@ class HystrixPool(Fixed):
 
 
 @register
-class Polly(Fixed):
+class PollyBulkhead(FixedBulkhead):
     """Polly 8.7 (`AddConcurrencyLimiter`, `RateLimiterConstants`): .NET's `ConcurrencyLimiter`, oldest first."""
 
     name = "polly@8.7"

@@ -1,4 +1,4 @@
-"""`local`: keeps good answers in the caller's own process."""
+"""`local`: caches successful responses in the caller's own process."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ class LocalCache(Filter):
 
     name, stage = "local", "cache"
     parameters = {
-        "entries": Parameter("integer", "most answers that it keeps", 0, at_least=1, at_most=10_000_000, example="10k"),
-        "memory": Parameter("size", "most bytes that they take, instead", 0.0, **SIZE, example="128MB"),
-        "ttl": Parameter("duration", "how long it uses an answer", 0.0, above=0.0, words={"none": 0.0}, example="1min"),
-        "evict": Parameter("word", "which answer goes when it is full", "lru", words=words(*EVICTIONS)),
+        "entries": Parameter("integer", "maximum number of entries", 0, at_least=1, at_most=10_000_000, example="10k"),
+        "memory": Parameter("size", "maximum size, instead of `entries`", 0.0, **SIZE, example="128MB"),
+        "ttl": Parameter("duration", "time to live of an entry", 0.0, above=0.0, words={"none": 0.0}, example="1min"),
+        "evict": Parameter("word", "the eviction policy", "lru", words=words(*EVICTIONS)),
     }
     one_of = ("entries", "memory")

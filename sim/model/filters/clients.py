@@ -1,4 +1,5 @@
-"""How real clients retry when nobody says otherwise, written as in a scenario: `retry: envoy`."""
+"""Default retry policies of real clients, in scenario syntax. A scenario selects one with, for example, `retry:
+envoy`."""
 
 from __future__ import annotations
 
@@ -42,7 +43,7 @@ CLIENTS: dict[str, Mapping[str, Any]] = {
     "resilience4j": {"attempts": 3, "backoff": "500ms", "budget": "none"},
     "polly": {"attempts": 4, "backoff": "2s", "budget": "none"},
 }
-"""A connection that is not open in time is a failed connection to all of them: no server has seen the request.
+"""Retry presets by client. All treat a connect timeout as a connection failure: no server has seen the request.
 
 - `envoy`: `retry_on: 5xx` (`RetryStateImpl`, `JitteredExponentialBackOffStrategy`), and a cluster's usual limit of 3
   retries at one time (circuit_breaker.proto). It does not retry when it knows no server.

@@ -1,4 +1,4 @@
-"""What filters that leave out single servers share (the stage `eject`)."""
+"""Shared parts of outlier ejection filters (the `eject` stage)."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from sim.model.filters.filter import Filter
 IN, OUT = 0, 1
 
 
-class Ejects(Filter):
-    """A filter that judges each server by the answers that this client has had from it."""
+class EjectionFilter(Filter):
+    """Base class of filters that eject servers based on the responses that this client got from them."""
 
     stage = "eject"
     is_shared: ClassVar[bool] = True
-    """All calls of a client to a service share what it knows of the servers."""
+    """All calls from a client to a service share the same per-server state."""
 
     @classmethod
     def contradiction(cls, given: Mapping[str, Any]) -> str:
@@ -37,13 +37,13 @@ class Ejects(Filter):
         "listed": "i8",
         "state": "i8",
         "failures": "i8",  # in a row
-        "times": "i8",  # that it was ejected, less those that it has made good
+        "times": "i8",  # number of ejections, reduced while it is healthy
         "until": "f8",  # s, end of its ejection
     }
 
 
-def renew(client, servers, listed, version):
-    """Forget servers that are no longer listed; returns whether the list has changed."""
+def sync_server_list(client, servers, listed, version):
+    """Reset the state of servers that are no longer listed, and return whether the list has changed."""
     if client.hosts == len(listed) and client.version == version:
         return False
     for endpoint in listed:
@@ -59,9 +59,11 @@ def renew(client, servers, listed, version):
     return True
 
 
-def leave_out(client, servers, now, view, room):
-    """Move the servers that are in, or may be tried, to the front; returns their number. At a `now` of -inf none may
-    be tried."""
+def exclude_ejected(client, servers, now, view, room):
+    """Write the servers that are not ejected, or whose ejection has expired, to `room` and return their number.
+
+    If `now` is -inf, no ejection counts as expired.
+    """
     if client.ejected == 0:
         return len(view)
     count = 0

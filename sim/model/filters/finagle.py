@@ -7,7 +7,7 @@ import math
 from sim.core.compiled.draws import uniform
 from sim.core.distributions import Parameter
 from sim.kernel.state.codes import CANCELLED, OK
-from sim.model.filters.ejection import IN, OUT, Ejects, leave_out, renew
+from sim.model.filters.ejection import IN, OUT, EjectionFilter, exclude_ejected, sync_server_list
 from sim.model.filters.filter import register
 
 TRIED = 2
@@ -36,7 +36,7 @@ def dead_for(client, times, draw):
 
 
 @register
-class Finagle(Ejects):
+class Finagle(EjectionFilter):
     """Finagle's failure accrual 24.5 (`FailureAccrualFactory`, `FailureAccrualPolicy`), with its default policy.
 
     A server is dead after 5 failures in a row, or when less than 80 % of its requests succeed, by a moving average over
@@ -58,7 +58,7 @@ class Finagle(Ejects):
         "out_for": Parameter("duration", "for how long it is dead; grows with each time", default=5.0, above=0.0),
         "longest": Parameter("duration", "longest time for which it is dead", default=300.0, above=0.0),
     }
-    server_state = Ejects.server_state | {
+    server_state = EjectionFilter.server_state | {
         "rare": "i8",  # times that it was dead for too few successes
         "successes": "f8",  # moving average
         "seen": "f8",  # s, when that was brought up to date; 0: never
@@ -68,12 +68,12 @@ class Finagle(Ejects):
     }
 
     def candidates(client, servers, now, view, listed, version, room):
-        if renew(client, servers, listed, version):
+        if sync_server_list(client, servers, listed, version):
             for server in range(len(servers)):
                 if servers[server].listed == 0:
                     servers[server].rare = 0
                     servers[server].seen = servers[server].since = 0.0
-        count = leave_out(client, servers, now, view, room)
+        count = exclude_ejected(client, servers, now, view, room)
         return count if count > 0 else len(view)
 
     def on_send(servers, now, endpoint):

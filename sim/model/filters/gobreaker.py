@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from sim.core.distributions import Parameter
 from sim.kernel.state.codes import OK, SHED
-from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, Breaks, was_stopped
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, was_never_sent
 from sim.model.filters.filter import SEND, refuse, register
 
 
@@ -30,7 +30,7 @@ def learn(client, now, started, outcome):
 
 
 @register
-class Gobreaker(Breaks):
+class Gobreaker(CircuitBreaker):
     """sony/gobreaker 2.4 (`v2/gobreaker.go`), with its default `ReadyToTrip` and without an `Interval`.
 
     Each change of its state begins a new generation, and answers to calls of an older one are ignored. A cancelled call
@@ -43,7 +43,7 @@ class Gobreaker(Breaks):
         "open_for": Parameter("duration", "time for which it refuses all calls", default=60.0, above=0.0),
         "trials": Parameter("integer", "calls that it then lets pass, and that must all succeed", 1, at_least=1),
     }
-    client_state = Breaks.client_state | {
+    client_state = CircuitBreaker.client_state | {
         "since": "f8",  # s, when its generation began
         "sent": "i8",  # in this half-open generation
         "in_a_row": "i8",  # failures while it is closed, successes while it is half-open
@@ -59,7 +59,7 @@ class Gobreaker(Breaks):
         return SEND
 
     def next_attempt(client, now, outcome, wait_s):
-        if was_stopped(client, now):
+        if was_never_sent(client, now):
             start(client)
             learn(client, now, now, outcome)
         return wait_s

@@ -7,7 +7,7 @@ from typing import Any
 
 from sim.core.distributions import Parameter
 from sim.kernel.state.codes import CANCELLED, OK, SHED
-from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, Breaks, start, was_stopped
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, mark_sent, was_never_sent
 from sim.model.filters.filter import SEND, refuse, register, too_few
 
 SLOTS = 600
@@ -48,7 +48,7 @@ def learn(client, now, outcome):
 
 
 @register
-class Hystrix(Breaks):
+class Hystrix(CircuitBreaker):
     """Hystrix 1.5 (`HystrixCircuitBreaker`, `HealthCountsStream`, defaults of `HystrixCommandProperties`).
 
     It judges whole parts of its window only, so the newest calls count from the next look on. After `open_for` one call
@@ -64,7 +64,7 @@ class Hystrix(Breaks):
         "minimum": Parameter("integer", "calls in the window before it judges", default=20, at_least=0),
         "open_for": Parameter("duration", "time for which it refuses all calls", default=5.0, at_least=0.0),
     }
-    client_state = Breaks.client_state | {
+    client_state = CircuitBreaker.client_state | {
         "open_until": "f8",
         "next": "f8",  # s, when a look is due; 0: no call yet
         "looks": "i8",
@@ -87,8 +87,8 @@ class Hystrix(Breaks):
         return SEND if may_pass else refuse(SHED)
 
     def next_attempt(client, now, outcome, wait_s):
-        if was_stopped(client, now):
-            start(client)
+        if was_never_sent(client, now):
+            mark_sent(client)
             learn(client, now, outcome)
         return wait_s
 

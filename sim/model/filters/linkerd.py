@@ -5,14 +5,14 @@ from __future__ import annotations
 from sim.core.compiled.draws import uniform
 from sim.core.distributions import Parameter
 from sim.kernel.state.codes import CANCELLED, OK
-from sim.model.filters.ejection import IN, OUT, Ejects, leave_out, renew
+from sim.model.filters.ejection import IN, OUT, EjectionFilter, exclude_ejected, sync_server_list
 from sim.model.filters.filter import register
 
 TRIED = 2
 
 
 @register
-class Linkerd(Ejects):
+class Linkerd(EjectionFilter):
     """Linkerd's failure accrual (`consecutive_failures.rs` of linkerd2-proxy, August 2026), with the defaults of its
     annotations `balancer.linkerd.io/failure-accrual-consecutive-…`.
 
@@ -30,8 +30,8 @@ class Linkerd(Ejects):
     }
 
     def candidates(client, servers, now, view, listed, version, room):
-        renew(client, servers, listed, version)
-        return leave_out(client, servers, now, view, room)
+        sync_server_list(client, servers, listed, version)
+        return exclude_ejected(client, servers, now, view, room)
 
     def on_send(servers, now, endpoint):
         if servers[endpoint].state == OUT and now >= servers[endpoint].until:

@@ -6,7 +6,7 @@ import math
 
 from sim.core.compiled.draws import uniform
 from sim.core.distributions import Parameter
-from sim.model.filters.ejection import OUT, Ejects
+from sim.model.filters.ejection import OUT, EjectionFilter
 
 TINY = 1e-9
 """Sweeps are equally far apart, but their times are rounded."""
@@ -38,11 +38,11 @@ SWEPT = {
 """What both systems have, with the same defaults."""
 
 
-class Sweeps(Ejects):
+class Sweeps(EjectionFilter):
     """A filter that judges servers by their answers since it last looked at all of them."""
 
-    client_state = Ejects.client_state | {"next": "f8"}  # s, when a sweep is due
-    server_state = Ejects.server_state | {"good": "i8", "bad": "i8"}  # answers since the last one
+    client_state = EjectionFilter.client_state | {"next": "f8"}  # s, when a sweep is due
+    server_state = EjectionFilter.server_state | {"good": "i8", "bad": "i8"}  # answers since the last one
 
 
 def time_out(client, server):

@@ -10,7 +10,7 @@ from sim.core.compiled.draws import uniform
 from sim.core.distributions import Parameter
 from sim.kernel.state.codes import CANCELLED, OK
 from sim.model import CallPolicy
-from sim.model.filters.ejection import IN, OUT, leave_out, renew
+from sim.model.filters.ejection import IN, OUT, exclude_ejected, sync_server_list
 from sim.model.filters.filter import register
 from sim.model.filters.outliers import SWEPT, TINY, Sweeps, begin, count_busy, least_success, time_out
 
@@ -92,10 +92,10 @@ class Envoy(Sweeps):
         return f"{100.0 * params['share']:g} % of {servers} servers is less than one; {enough}"
 
     def candidates(client, servers, now, view, listed, version, room, client_number, seed):
-        renew(client, servers, listed, version)
+        sync_server_list(client, servers, listed, version)
         begin(client, now, client_number, seed)
         sweep_of_envoy(client, servers, now, seed)
-        count = leave_out(client, servers, -math.inf, view, room)
+        count = exclude_ejected(client, servers, -math.inf, view, room)
         if count < client.panic * len(listed) and 140 * count < 100 * len(listed):
             for place in range(len(listed)):
                 room[place] = listed[place]

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from sim.kernel.state.codes import OK
-from sim.model.filters.ejection import IN, OUT, leave_out, renew
+from sim.model.filters.ejection import IN, OUT, exclude_ejected, sync_server_list
 from sim.model.filters.filter import register, too_few
 from sim.model.filters.outliers import SWEPT, TINY, Sweeps, begin, count_busy, least_success, time_out
 
@@ -68,10 +68,10 @@ class Grpc(Sweeps):
         return too_few(calls_per_s / servers, params["sweep"], least, " to a server")
 
     def candidates(client, servers, now, view, listed, version, room, client_number, seed):
-        renew(client, servers, listed, version)
+        sync_server_list(client, servers, listed, version)
         begin(client, now, client_number, seed)
         sweep_of_grpc(client, servers, now)
-        return leave_out(client, servers, -math.inf, view, room)
+        return exclude_ejected(client, servers, -math.inf, view, room)
 
     def on_response(client, servers, now, endpoint, outcome):
         if servers[endpoint].listed == 1:

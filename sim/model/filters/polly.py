@@ -7,7 +7,7 @@ from typing import Any
 
 from sim.core.distributions import Parameter
 from sim.kernel.state.codes import CANCELLED, OK, SHED
-from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, Breaks, start, was_stopped
+from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, mark_sent, was_never_sent
 from sim.model.filters.filter import SEND, refuse, register, too_few
 
 SLICES = 10
@@ -46,7 +46,7 @@ def learn(client, now, outcome):
 
 
 @register
-class Polly(Breaks):
+class Polly(CircuitBreaker):
     """Polly 8.7 (`CircuitStateController`, `AdvancedCircuitBehavior`, `RollingHealthMetrics`), with its defaults.
 
     After `open_for` one call may pass, and all others wait for its outcome, for ever if need be. Answers to older calls
@@ -61,7 +61,7 @@ class Polly(Breaks):
         "minimum": Parameter("integer", "calls in the window before it judges", default=100, at_least=2),
         "open_for": Parameter("duration", "time for which it refuses all calls", 5.0, at_least=0.5, at_most=86400.0),
     }
-    client_state = Breaks.client_state | {
+    client_state = CircuitBreaker.client_state | {
         "open_until": "f8",
         "slices": "i8",  # begun since it closed
         "began": f"{SLICES}f8",  # s, by slice; so the next two
@@ -79,8 +79,8 @@ class Polly(Breaks):
         return SEND if may_pass else refuse(SHED)
 
     def next_attempt(client, now, outcome, wait_s):
-        if was_stopped(client, now):
-            start(client)
+        if was_never_sent(client, now):
+            mark_sent(client)
             learn(client, now, outcome)
         return wait_s
 

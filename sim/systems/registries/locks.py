@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import TYPE_CHECKING, Any
 
-from sim.model.checks.events import UNKNOWN, Lease, Operation
+from sim.model.checks.events import UNKNOWN, LockLease, Operation
 from sim.model.steps.lock import locks_in
 
 if TYPE_CHECKING:
@@ -117,7 +117,7 @@ class Attempt(ABC):
         """Give the key back. `then` gets whether it had it, or UNKNOWN."""
 
     @abstractmethod
-    def lease(self) -> Lease:
+    def lease(self) -> LockLease:
         """The lease of the session, as far as its holder knows."""
 
     def begin(self, wait_s: float | None) -> None:

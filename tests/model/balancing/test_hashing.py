@@ -78,12 +78,12 @@ def check_the_ring() -> None:
     """A key belongs to the next server on the ring; behind the last one comes the first."""
     ring = Client(RingHash, range(5), virtual_nodes=3)
     places = sorted(
-        (int(ring_hash.place_of(derive(ring.seed, np.uint64(server)), np.uint64(number))), server)
+        (int(ring_hash.ring_position(derive(ring.seed, np.uint64(server)), np.uint64(number))), server)
         for server in range(5)
         for number in range(3)
     )
     for key, server in ring.home().items():
-        wanted = ring_hash.place_of(np.uint64(key), np.uint64(0))
+        wanted = ring_hash.ring_position(np.uint64(key), np.uint64(0))
         assert server == next((server for place, server in places if place >= wanted), places[0][1])
 
 
@@ -224,11 +224,13 @@ MISTAKES = {
         "sim.model.balancing.ring_hash", "RingHash.fill", "each * servers[endpoint].weights / least", "each"
     ),
     "Maglev goes on from the next entry": Mutant(
-        "sim.model.balancing.maglev", "Maglev.fill", "(place + step)", "(place + 1)"
+        "sim.model.balancing.maglev", "Maglev.fill", "(slot + step)", "(slot + 1)"
     ),
-    "one request too many": Mutant("sim.model.balancing.hashing", "has_room", "server.active <", "server.active <="),
+    "one request too many": Mutant(
+        "sim.model.balancing.hashing", "is_below_load_bound", "server.active <", "server.active <="
+    ),
     "the request itself does not count": Mutant(
-        "sim.model.balancing.hashing", "has_room", "(client.active + 1)", "client.active"
+        "sim.model.balancing.hashing", "is_below_load_bound", "(client.active + 1)", "client.active"
     ),
 }
 

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from sim.kernel.state.codes import ERROR, OK, REFUSED
-from sim.model.balancing.elasticsearch_adaptive import rank
+from sim.model.balancing.elasticsearch_adaptive import server_rank
 from tests.model.balancing.client import Client, says
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
@@ -164,7 +164,7 @@ def check_probes() -> None:
 def check_rank() -> None:
     """One open request, five servers, a queue of 2, 10 ms and 4 ms: as issue 24915 of Elasticsearch has the formula."""
     server = SimpleNamespace(answers=1, outstanding=1, queue=2.9, response_ms=10.0, service_ms=4.0)
-    assert (rank(server, 5, True), rank(server, 5, False)) == (2054.0, 2048.0)
+    assert (server_rank(server, 5, True), server_rank(server, 5, False)) == (2054.0, 2048.0)
 
 
 def check_c3() -> None:
@@ -199,23 +199,23 @@ GRPC, PREQUAL = "sim.model.balancing.grpc_weighted_round_robin", "sim.model.bala
 ENVOY = "sim.model.balancing.envoy_weighted_round_robin"
 C3, IDLE = "sim.model.balancing.elasticsearch_adaptive", "sim.model.balancing.join_idle_queue_reported"
 MISTAKES: list[tuple[Callable[[], None], Mutant]] = [
-    (check_weights, Mutant(GRPC, "share_out", "count < 2", "count < 3")),
-    (check_weights, Mutant(GRPC, "share_out", "total / max(count, 1)", "most")),
+    (check_weights, Mutant(GRPC, "scale_weights", "count < 2", "count < 3")),
+    (check_weights, Mutant(GRPC, "scale_weights", "total / max(count, 1)", "most")),
     (check_utilization, Mutant(GRPC, "GrpcWeightedRoundRobin.on_response", "report.errors / report.rate", "0.0")),
-    (check_times, Mutant(GRPC, "counts", ">= client.expiration", "< 0.0")),
-    (check_times, Mutant(GRPC, "hear", "if server.reports else now", "")),
+    (check_times, Mutant(GRPC, "has_valid_weight", ">= client.expiration", "< 0.0")),
+    (check_times, Mutant(GRPC, "record_weight", "if server.reports else now", "")),
     (check_connections, Mutant(GRPC, "GrpcWeightedRoundRobin.on_response", "servers[endpoint].reports = 0", "pass")),
-    (check_median, Mutant(ENVOY, "median", "(lower + upper) // 2", "1.0")),
+    (check_median, Mutant(ENVOY, "median_weight", "(lower + upper) // 2", "1.0")),
     (check_median, Mutant(ENVOY, "EnvoyWeightedRoundRobin.on_response", "int(report.rate", "(report.rate")),
     (check_choice, Mutant(PREQUAL, "is_better", "return two.present > limit", "return one.latency_s < two.latency_s")),
     (check_reuse, Mutant(PREQUAL, "Prequal.pick", "server.present += 1", "pass")),
     (check_reuse, Mutant(PREQUAL, "Prequal.on_view_change", "(1.0 + client.reuse)", "1.0")),
-    (check_pool, Mutant(PREQUAL, "Prequal.on_report", "place = oldest", "place = 0")),
+    (check_pool, Mutant(PREQUAL, "Prequal.on_report", "index = oldest", "index = 0")),
     (check_pool, Mutant(PREQUAL, "Prequal.on_response", "if outcome else 0", "")),
     (check_evictions, Mutant(PREQUAL, "Prequal.pick", "client.evicted % 2 == 0", "True")),
-    (check_probes, Mutant("sim.model.balancing.shared", "drawn", "position = earlier\n", "pass\n")),
-    (check_rank, Mutant(C3, "rank", "server.outstanding * known", "server.outstanding")),
-    (check_c3, Mutant(C3, "learn", "ALPHA if server.answers else 1.0", "1.0")),
+    (check_probes, Mutant("sim.model.balancing.shared", "draw_without_replacement", "position = earlier\n", "pass\n")),
+    (check_rank, Mutant(C3, "server_rank", "server.outstanding * known", "server.outstanding")),
+    (check_c3, Mutant(C3, "update_averages", "ALPHA if server.answers else 1.0", "1.0")),
     (check_idle_queue, Mutant(IDLE, "JoinIdleQueueReported.on_idle", "if servers[endpoint].queued:", "if False:")),
 ]
 

@@ -7,13 +7,13 @@ from dataclasses import replace
 
 import numpy as np
 
-from sim.model.checks.events import UNKNOWN, Lease, Operation
-from sim.model.checks.linearizability import FREE, State, prepared, step
+from sim.model.checks.events import UNKNOWN, LockLease, Operation
+from sim.model.checks.linearizability import FREE, State, apply_operation, prepare_history
 
 
 def slowly_linearizable(history: Sequence[Operation]) -> bool:
     """Every order of the answered operations with any of the unanswered ones."""
-    return explained(prepared(history), FREE)
+    return explained(prepare_history(history), FREE)
 
 
 def explained(left: Sequence[Operation], state: State) -> bool:
@@ -21,7 +21,7 @@ def explained(left: Sequence[Operation], state: State) -> bool:
         return True
     for position, operation in enumerate(left):
         others = [*left[:position], *left[position + 1 :]]
-        after = step(state, operation)
+        after = apply_operation(state, operation)
         is_next = not any(precedes(left, other, operation) for other in others)
         if is_next and after is not None and explained(others, after):
             return True
@@ -50,7 +50,7 @@ def locks(seed: int, operations: int, clients: int, unanswered: float, early_s: 
         free_at_s[client] = answer_s + random.exponential(1.0)
         times.append((effect_s, client, called_s, answer_s))
     holder, until_s, token = "", 0.0, 0
-    mine: dict[int, Lease] = {}
+    mine: dict[int, LockLease] = {}
     history = []
     for number, (effect_s, client, called_s, answer_s) in enumerate(sorted(times)):
         if effect_s >= until_s - early_s * random.random():
@@ -58,7 +58,7 @@ def locks(seed: int, operations: int, clients: int, unanswered: float, early_s: 
         lease = mine.pop(client, None)
         output: object
         if lease is None:
-            kind, lease = "acquire", Lease(f"l{number}", ttl_s, called_s)
+            kind, lease = "acquire", LockLease(f"l{number}", ttl_s, called_s)
             output = None if holder else token + 1
             if not holder:
                 holder, until_s, token = lease.name, effect_s + ttl_s, token + 1

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from sim.model.checks import linearizability as module
-from sim.model.checks.events import UNKNOWN, Lease, Operation
+from sim.model.checks.events import UNKNOWN, LockLease, Operation
 from sim.model.checks.linearizability import LinearizableCheck, linearizable
 from tests.model.checks.histories import locks, slowly_linearizable
 
@@ -39,7 +39,7 @@ def small_histories(draw: st.DrawFn) -> list[Operation]:
 @st.composite
 def operations(draw: st.DrawFn, client: str, number: int, now_s: int) -> Operation:
     name = draw(st.sampled_from(("acquire", "acquire", "renew", "release")))
-    lease = Lease(f"{client}{draw(st.integers(0, number))}", 3.0, float(now_s))
+    lease = LockLease(f"{client}{draw(st.integers(0, number))}", 3.0, float(now_s))
     answer = draw(st.one_of(st.none(), st.integers(1, 3))) if name == "acquire" else draw(st.booleans())
     return Operation(client, "x", name, lease, answer, float(now_s), float(now_s))
 
@@ -78,11 +78,11 @@ def operation(
 class TestLeases:
     """A lease of 5 s, granted by a call at 0 s."""
 
-    lease = Lease("l1", 5.0, 0.0)
+    lease = LockLease("l1", 5.0, 0.0)
     grant = operation("acquire", lease, 1, 0.0, 0.5)
 
     def next_grant(self, called_s: float, token: int = 2) -> Operation:
-        lease = Lease(f"l{called_s}", 5.0, called_s)
+        lease = LockLease(f"l{called_s}", 5.0, called_s)
         return operation("acquire", lease, token, called_s, called_s + 0.25)
 
     def test_handed_on_too_early(self) -> None:
@@ -106,12 +106,12 @@ class TestLeases:
         assert linearizable([self.grant, renewal, self.next_grant(5.0)]).linearizable is True
 
     def test_it_may_be_handed_on_late(self) -> None:
-        denied = operation("acquire", Lease("l9", 5.0, 50.0), None, 50.0, 51.0)
+        denied = operation("acquire", LockLease("l9", 5.0, 50.0), None, 50.0, 51.0)
         assert linearizable([self.grant, denied, self.next_grant(60.0)]).linearizable is True
 
     def test_released_and_then_denied(self) -> None:
         release = operation("release", self.lease, True, 1.0, 2.0)
-        denied = operation("acquire", Lease("l9", 5.0, 3.0), None, 3.0, 3.5)
+        denied = operation("acquire", LockLease("l9", 5.0, 3.0), None, 3.0, 3.5)
         assert linearizable([self.grant, release, denied]).linearizable is False
 
     def test_a_token_that_is_not_larger(self) -> None:
@@ -119,8 +119,8 @@ class TestLeases:
         assert linearizable([self.grant, release, self.next_grant(3.0, token=1)]).linearizable is False
 
     def test_a_grant_that_was_not_heard_of_ends_too(self) -> None:
-        lost = operation("acquire", Lease("l0", 5.0, 0.0), UNKNOWN, 0.0, np.inf)
-        denied = operation("acquire", Lease("l9", 5.0, 1.0), None, 1.0, 1.5)
+        lost = operation("acquire", LockLease("l0", 5.0, 0.0), UNKNOWN, 0.0, np.inf)
+        denied = operation("acquire", LockLease("l9", 5.0, 1.0), None, 1.0, 1.5)
         assert linearizable([lost, denied, self.next_grant(6.0)]).linearizable is True
         assert linearizable([lost, denied, self.next_grant(2.0)]).linearizable is False
 
@@ -133,7 +133,10 @@ def test_long_histories_of_locks() -> None:
 def test_a_search_that_is_too_long_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "CONFIGURATIONS_MAX", 100)
     verdict = linearizable(locks(1, 400, 8, 0.1))
-    assert verdict.linearizable is None and "no order was found, nor all were tried" in verdict.sentence
+    assert (
+        verdict.linearizable is None
+        and "no valid order was found before the search reached its limit" in verdict.sentence
+    )
 
 
 def test_the_check_tells_each_lock_that_fails() -> None:
@@ -141,7 +144,7 @@ def test_the_check_tells_each_lock_that_fails() -> None:
     for key in ("x", "y", "z"):
         for called_s in (0.0, 6.0 if key == "z" else 2.0):
             grant = operation(
-                "acquire", Lease(f"l{called_s}", 5.0, called_s), int(called_s) + 1, called_s, called_s + 1
+                "acquire", LockLease(f"l{called_s}", 5.0, called_s), int(called_s) + 1, called_s, called_s + 1
             )
             check.observe(replace(grant, key=key))
     assert [sentence[:8] for sentence in check.violations()] == ["lock 'x'", "lock 'y'"]

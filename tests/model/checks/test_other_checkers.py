@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from sim.model.checks.events import GuardedWrite, MembershipState, ObserverRestarted, Registration, View
+from sim.model.checks.events import GuardedWrite, InstanceRegistered, MembershipState, ObserverRestarted, PublishedView
 from sim.model.checks.locks import FencingCheck
 from sim.model.checks.swim import SwimCheck
 from sim.model.checks.views import ViewsCheck
@@ -105,11 +105,11 @@ def test_resources_are_apart() -> None:
 
 def test_views_hold_what_was_registered() -> None:
     check = ViewsCheck()
-    check.observe(Registration(0.0, "cart", "cart-1"))
-    check.observe(View(1.0, "web-1", "cart", ("cart-1",)))
-    check.observe(View(1.0, "web-2", "cart", ()))
+    check.observe(InstanceRegistered(0.0, "cart", "cart-1"))
+    check.observe(PublishedView(1.0, "web-1", "cart", ("cart-1",)))
+    check.observe(PublishedView(1.0, "web-2", "cart", ()))
     assert not check.violations()
-    check.observe(View(2.0, "web-1", "cart", ("cart-1", "cart-2", "cart-1")))
+    check.observe(PublishedView(2.0, "web-1", "cart", ("cart-1", "cart-2", "cart-1")))
     stranger, twice = check.violations()
     assert stranger == "at 2 s: the view that web-1 has of cart holds cart-2, which the registry has never known"
     assert "holds cart-1 more than once" in twice

@@ -177,7 +177,7 @@ def test_groups_are_apart(story: Story) -> None:
 
 def test_memory_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     """What lies far behind the commit index is forgotten, and nothing is held against it any more."""
-    monkeypatch.setattr(raft, "KEPT", 100)
+    monkeypatch.setattr(raft, "ENTRIES_KEPT", 100)
     check = RaftCheck()
     for index in range(1, 1001):
         check.observe(MemberState(float(index), "g", "a", "leader", 1, index, (LogEntry(1, index, index),)))

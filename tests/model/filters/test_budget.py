@@ -49,7 +49,7 @@ def test_a_fifth_of_the_active_requests_may_be_retries() -> None:
 )
 def test_a_planted_mistake_is_noticed(right: str, wrong: str) -> None:
     with (
-        planted(Mutant("sim.model.filters.budget", "allows", right, wrong)),
+        planted(Mutant("sim.model.filters.budget", "is_within_budget", right, wrong)),
         pytest.raises(AssertionError),
     ):
         check_the_rule()

@@ -68,7 +68,10 @@ MUTANTS = (
 
 @pytest.mark.parametrize("right, wrong, check", MUTANTS)
 def test_planted_mistakes_are_noticed(right: str, wrong: str, check: Any) -> None:
-    with planted(Mutant("sim.model.filters.bulkheads", "Fixed.admit", right, wrong)), pytest.raises(AssertionError):
+    with (
+        planted(Mutant("sim.model.filters.bulkheads", "FixedBulkhead.admit", right, wrong)),
+        pytest.raises(AssertionError),
+    ):
         check(plainly)
 
 

@@ -17,7 +17,7 @@ from sim import model as machine
 from sim.core.distributions import DISTRIBUTIONS
 from sim.core.parameters import Parameterized
 from sim.core.traffic import ARRIVALS
-from sim.model import Crowd, Fault, Model
+from sim.model import ClientGroup, Fault, Model
 from sim.model.forms import STEP_FORMS
 from sim.scenario import load, load_text
 from sim.scenario.resolved import as_yaml, plain
@@ -64,7 +64,7 @@ def test_the_valid_scenarios_have_every_kind_of_thing() -> None:
     declared = {cls for cls in declared if cls.__module__ == "sim.model"} - {Fault}
     declared |= {kind for kind in vars(failures).values() if inspect.isclass(kind) and issubclass(kind, Fault)}
     declared |= set(DISTRIBUTIONS.values())
-    declared -= {ClockJump, Together, Crowd}
+    declared -= {ClockJump, Together, ClientGroup}
     assert declared | set(ARRIVALS.values()) <= seen, declared - seen
     kinds = {key for model in models() for key in keys_in(plain(model))}
     written_otherwise = {"publish", "select"}  # as a call to a broker, and as sends

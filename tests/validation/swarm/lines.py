@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from sim.kernel.state.codes import NONE, RETRY
 from sim.kernel.state.events import KIND_MASK
 from sim.model import RETRIED, Use
-from sim.model.filters.bulkheads import Fixed
+from sim.model.filters.bulkheads import FixedBulkhead
 from tests.validation.swarm.snapshot import Rows, Snapshot, chain, doubly_linked
 
-CONCURRENT = list(Fixed.client_fields()).index("concurrent")
+CONCURRENT = list(FixedBulkhead.client_fields()).index("concurrent")
 LIMITS = {
     "fixed": {"concurrent": 2, "queue": 3, "wait": 0.05},
     "resilience4j@2.4": {"concurrent": 1, "wait": 0.02},

@@ -154,7 +154,7 @@ class Snapshot:
 
     def slowdown(self, host: int) -> float:
         """How many times as long work takes at an instance."""
-        curves = [run.slowdown for service in self.tables.model.services for run, _ in service.seats]
+        curves = [run.slowdown for service in self.tables.model.services for run, _ in service.versioned_instances]
         curve = curves[host] if host < len(curves) else ()
         requests, times = zip((0, 1.0), *curve, strict=True)
         return float(np.interp(self.instance.in_system[host], requests, times))

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from sim.core.names import SOURCE
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.model.checks.events import Registration
+from sim.model.checks.events import InstanceRegistered
 from sim.systems.protocols.swim import SERF
 from sim.systems.registries.consul.agent import Agent
 from sim.systems.registries.consul.calls import JITTER_FRACTION, Failed, Servers, Then
@@ -63,7 +63,7 @@ class Datacenter:
         self._make_clients(entries)
         self.locks = ConsulLocks(self)
         for entry in self._entries.values():
-            cluster.observe(Registration(0.0, entry.service, entry.instance))
+            cluster.observe(InstanceRegistered(0.0, entry.service, entry.instance))
         health: list[Command] = [NodeHealth(node, "passing") for node in nodes]
         self.raft.found([*health, *(Register(entry) for entry in self._entries.values())])
 
@@ -92,7 +92,7 @@ class Datacenter:
             case Register(entry) if entry.instance not in self._entries:
                 self._entries[entry.instance] = entry
                 self.cluster.record(self.consul.name, "registered", entry.instance)
-                self.cluster.observe(Registration(self.cluster.env.now, entry.service, entry.instance))
+                self.cluster.observe(InstanceRegistered(self.cluster.env.now, entry.service, entry.instance))
             case Deregister(_, instance):
                 if self._entries.pop(instance, None) is not None:
                     self.cluster.record(self.consul.name, "deregistered", instance)

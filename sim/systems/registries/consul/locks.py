@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from sim.model.checks.events import UNKNOWN, Lease
+from sim.model.checks.events import UNKNOWN, LockLease
 from sim.systems.registries.consul.calls import Failed
 from sim.systems.registries.consul.catalog import Acquire, CreateSession, DestroySession, Release
 from sim.systems.registries.consul.server import KeyFound, KeyQuery, RenewSession, Write
@@ -63,9 +63,9 @@ class ConsulAttempt(Attempt):
 
         self.client.request(Write(Release(self.name, self.session)), answered)
 
-    def lease(self) -> Lease:
+    def lease(self) -> LockLease:
         """A session promises no time: it may end with its node before its TTL."""
-        return Lease(self.session, 0.0, self.called_s)
+        return LockLease(self.session, 0.0, self.called_s)
 
     def lose(self) -> None:
         self._has_session = False

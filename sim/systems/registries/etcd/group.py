@@ -12,7 +12,7 @@ from math import floor
 from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
-from sim.model.checks.events import Registration as Known
+from sim.model.checks.events import InstanceRegistered as Known
 from sim.systems.registries.etcd.client import Client, Session
 from sim.systems.registries.etcd.locks import PREFIX as LOCKS
 from sim.systems.registries.etcd.locks import EtcdLocks

@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from sim.engine.cluster import Cluster
-from sim.model.checks.events import UNKNOWN, Lease
+from sim.model.checks.events import UNKNOWN, LockLease
 from sim.systems.registries.etcd.client import Client, Session, Watched
 from sim.systems.registries.etcd.server import Ranged
 from sim.systems.registries.etcd.state import Create, Delete, Event, KeyValue, Result
@@ -67,9 +67,9 @@ class EtcdAttempt(Attempt):
 
         self.client.write(Delete(self.key), answered)
 
-    def lease(self) -> Lease:
+    def lease(self) -> LockLease:
         session = self.session
-        return Lease(session.lease, session.least_s, max(session.asked_s, self._confirmed_s))
+        return LockLease(session.lease, session.least_s, max(session.asked_s, self._confirmed_s))
 
     def _close(self) -> None:
         self._stop_watching()

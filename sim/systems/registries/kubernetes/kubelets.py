@@ -27,7 +27,7 @@ class Kubelets(Component):
         probers = {cluster.node_of(agent): Prober(cluster, agent) for agent in self.agents}
         containers = cluster.components[self.name] = {}
         for service in cluster.env.tables.model.services:
-            for runs, instance in service.seats:
+            for runs, instance in service.versioned_instances:
                 if runs.probes:
                     requests = {kind: _request_name(service, runs, kind) for kind in runs.probes}
                     containers[instance.name] = Container(probers[instance.node], instance.name, runs.probes, requests)

@@ -24,7 +24,7 @@ from sim.core.distributions import Constant, Distribution
 from sim.core.parameters import SIZE, choice, setting
 from sim.core.units import format_duration
 from sim.model import Endpoint, Log, Service
-from sim.model.clients import MOST_COUNTED, Accepting
+from sim.model.clients import MAX_COUNT, Accepting
 from sim.model.forms.base import InputProblem
 from sim.model.machines import Threads
 from sim.model.steps.cpu import Cpu
@@ -83,7 +83,7 @@ class Postgres(Store):
     write_cpu: Distribution = setting("distribution", "CPU work of a write", Constant(100e-6), example="100us")
     wal_bytes: float = setting("size", "what a write adds to the log", 1000.0, **SIZE)
     max_connections: int = setting(
-        "integer", "connections of a server, idle ones too", 100, at_least=1, at_most=MOST_COUNTED
+        "integer", "connections of a server, idle ones too", 100, at_least=1, at_most=MAX_COUNT
     )
     pgbouncer: PgBouncer | None = setting(
         "settings", "a pooler in front of each server", None, of=PgBouncer, example="{pool_mode: transaction}"

@@ -16,7 +16,7 @@ from typing import Any, Literal
 
 from sim.core.errors import InputProblem
 from sim.core.parameters import Settings, choice, setting
-from sim.model.clients import MOST_COUNTED, Accepting
+from sim.model.clients import MAX_COUNT, Accepting
 from sim.model.machines import Threads
 
 
@@ -29,7 +29,7 @@ class PgBouncer(Settings):
     )
     default_pool_size: int = setting("integer", "connections to the server", 20, at_least=1, also=("pool size",))
     max_client_conn: int = setting(
-        "integer", "connections of clients; it refuses more", 100, at_least=1, at_most=MOST_COUNTED
+        "integer", "connections of clients; it refuses more", 100, at_least=1, at_most=MAX_COUNT
     )
     query_wait_timeout_s: float = setting("duration", "how long a client waits for a session", 120.0, above=0)
 
