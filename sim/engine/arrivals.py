@@ -26,9 +26,9 @@ def choose_crowd(S, source_row, user, key):
     source, data = S.source[source_row], data_of(S)
     who = key if user == NONE else derive(source.key, np.uint64(user - source.first_user))
     share, crowd = uniform(who, CLIENT_GROUP_WORD), 0
-    while crowd < source.crowds - 1 and data[source.crowd_start + crowd] <= share:
+    while crowd < source.client_groups - 1 and data[source.group_shares_start + crowd] <= share:
         crowd += 1
-    return source_row if crowd == 0 else source.other_crowds + crowd - 1
+    return source_row if crowd == 0 else source.other_groups + crowd - 1
 
 
 @kernel(i8, STATE, i8, i8, u8, inline=True)
@@ -50,7 +50,7 @@ def choose_target(S, source_row, number, key):
 @kernel(void, STATE, i8, i8, i8, u8)
 def issue(S, source_row, user, index, key):
     source = S.source[source_row]
-    crowd = source_row if source.crowds < 2 else choose_crowd(S, source_row, user, key)
+    crowd = source_row if source.client_groups < 2 else choose_crowd(S, source_row, user, key)
     target = choose_target(S, crowd, source.issued, key)
     measured = 1 if S.cohort_start <= S.now <= S.cohort_end else 0
     call_row = new_call(S, NONE, crowd, S.branch[target].pc)

@@ -135,7 +135,7 @@ class Request:
         """The names that its traffic gives it (`labels:`)."""
         source = int(self._owner.env.tables.state["task"][self._task]["source"])
         tables = self._owner.env.tables
-        return () if source == codes.NONE else tables.model.sources[tables.crowds[source][1]].labels
+        return () if source == codes.NONE else tables.model.sources[tables.client_groups[source][1]].labels
 
     @property
     def deadline(self) -> float:

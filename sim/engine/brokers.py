@@ -41,7 +41,7 @@ def add_brokers(
     if not places:
         return kept
     S.queues = QUEUES.address(handle_queues)
-    for row, (_, number) in enumerate(model.crowds):
+    for row, (_, number) in enumerate(model.client_groups):
         S.source[row].done = stats + number
     check_room("queue", len(places))
     numbers = {name: number for number, name in enumerate(places)}

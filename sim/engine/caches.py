@@ -76,7 +76,7 @@ def _add_sessions(S: Any, edges: Sequence[Edge], model: Model, rows: Mapping[str
             known.add((edge.client, cell))
             service = S.service[rows[edge.client]] if edge.client in rows else None
             if service is None:
-                names = [f"source:{model.sources[number].name}" for _, number in model.crowds]
+                names = [f"source:{model.sources[number].name}" for _, number in model.client_groups]
                 hosts = [S.source[crowd] for crowd, name in enumerate(names) if name == edge.client]
             else:
                 hosts = [S.instance[service.first_instance + number] for number in range(service.instance_count)]

@@ -262,7 +262,9 @@ class Cluster(FaultInjector):
     def _find_route(self, client: str, to: str, instance: str | None) -> Route:
         tables, state = self._tables, self._tables.state
         if client.startswith(SOURCE):
-            row, source = next((-1 - n, of) for n, (crowd, of) in enumerate(tables.crowds) if crowd.name == client)
+            row, source = next(
+                (-1 - n, of) for n, (crowd, of) in enumerate(tables.client_groups) if crowd.name == client
+            )
             caller = SOURCE + tables.model.sources[source].name
         else:
             row = self._instance(client)

@@ -69,7 +69,7 @@ class Localities:
         for service in model.services:
             shares = self._shares([nodes[i.node] for i in service.instances], [1] * len(service.instances))
             self._callers |= {i.name: shares for i in service.all_instances}
-        for crowd, _ in model.crowds:
+        for crowd, _ in model.client_groups:
             self._places[crowd.name] = (
                 (None, crowd.region) if crowd.region else seats.get(crowd.site or "", (None, None))
             )

@@ -100,7 +100,7 @@ class Hosts:
                 place = node.name, node.site, clock(node.name), len(self.of) + 1, node.region or ""
                 self.of[instance.name] = Host(instance.name, *place, up=up, is_wanted=up)
                 self._on_node.setdefault(tables.node_row[node.name], []).append(instance.name)
-        for crowd, _ in model.crowds:
+        for crowd, _ in model.client_groups:
             self.of[crowd.name] = Host(
                 crowd.name, crowd.name, crowd.site, NodeClock(env, None), len(self.of) + 1, crowd.region
             )

@@ -89,7 +89,7 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
         return {
             "stat": len(self.endpoint_rows) + len(self.edges),
             "edge": len(self.edges),
-            "source": len(self.model.crowds),
+            "source": len(self.model.client_groups),
             "service": len(self.model.services),
             "instance": int(S.instance_rows),
             "node": int(S.node_rows),

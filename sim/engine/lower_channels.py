@@ -31,7 +31,7 @@ class ChannelLowering(LoweringState):
             for instance in range(len(service.all_instances)):
                 S.instance[self.first_instance[service.name] + instance].channels = next_row
                 next_row = self._client_channels(service.name, next_row)
-        for row, (_, number) in enumerate(self.model.crowds):
+        for row, (_, number) in enumerate(self.model.client_groups):
             S.source[row].channels = next_row
             next_row = self._client_channels(f"source:{self.model.sources[number].name}", next_row)
 

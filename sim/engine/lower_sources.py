@@ -20,7 +20,7 @@ class SourceLowering(LoweringState):
     """Fills the rows of traffic sources and their client groups."""
 
     def _sources(self) -> None:
-        crowds = self.model.crowds
+        crowds = self.model.client_groups
         _check("source", len(crowds))
         users = 0
         for row, source in enumerate(self.model.sources):
@@ -52,10 +52,10 @@ class SourceLowering(LoweringState):
             for user in range(first_user, first_user + source.arrivals.users):
                 self.state.user[user].source = row
         if source.regions:
-            crowds = source.crowds
-            to.crowds, to.other_crowds = len(crowds), self.other_crowds
-            self.other_crowds += len(crowds) - 1
-            to.crowd_start = self.laws.append(np.cumsum([crowd.share for crowd in crowds]))
+            crowds = source.client_groups
+            to.client_groups, to.other_groups = len(crowds), self.other_groups
+            self.other_groups += len(crowds) - 1
+            to.group_shares_start = self.laws.append(np.cumsum([crowd.share for crowd in crowds]))
         return int(to.users)
 
     def _crowd(self, row: int, crowd: ClientGroup, number: int) -> None:

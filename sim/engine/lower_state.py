@@ -63,7 +63,7 @@ class LoweringState:
         self.state.drifts = len(self.drifts) > 1
         self.transport_row: dict[Transport, int] = {Ideal(): 0}
         self.pools = 0
-        self.other_crowds = len(model.sources)
+        self.other_groups = len(model.sources)
 
     def _zones(self) -> list[str]:
         named = [node.site for node in self.model.nodes] + [site for s in self.model.sources for site in s.sites]
@@ -144,7 +144,7 @@ class LoweringState:
         """Everything that calls: its name, whose edges it has (a service, or itself as `source:NAME`), and its row."""
         for row, (service, instance) in enumerate(self.instances):
             yield instance.name, service.name, self.state["instance"][row]
-        for row, (crowd, number) in enumerate(self.model.crowds):
+        for row, (crowd, number) in enumerate(self.model.client_groups):
             yield crowd.name, f"source:{self.model.sources[number].name}", self.state["source"][row]
 
 

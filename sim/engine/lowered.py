@@ -105,14 +105,14 @@ class Lowered:
         self.epochs: Any = state["epoch"]
 
     @cached_property
-    def crowds(self) -> list[tuple[ClientGroup, int]]:
+    def client_groups(self) -> list[tuple[ClientGroup, int]]:
         """Who the rows of the source table are, and the numbers of their sources in the model."""
-        return self.model.crowds
+        return self.model.client_groups
 
     @cached_property
     def place_row(self) -> dict[str, int]:
         """What the kernel calls the places between which messages travel: nodes, and sources as `source:NAME`."""
-        return self.node_row | {crowd.name: NODES + row for row, (crowd, _) in enumerate(self.crowds)}
+        return self.node_row | {crowd.name: NODES + row for row, (crowd, _) in enumerate(self.client_groups)}
 
     @cached_property
     def reserve(self) -> frozenset[str]:
@@ -137,7 +137,7 @@ class Lowered:
                 of.setdefault(edge.client, set()).add(edge.service)
         services = {service.name: service.all_instances for service in self.model.services if service.name in of}
         found = {instance.name: of[name] for name, group in services.items() for instance in group}
-        names = {crowd.name: f"source:{self.model.sources[number].name}" for crowd, number in self.crowds}
+        names = {crowd.name: f"source:{self.model.sources[number].name}" for crowd, number in self.client_groups}
         return found | {name: of[client] for name, client in names.items() if client in of}
 
     def calls_of(self, client: str) -> dict[str, int]:

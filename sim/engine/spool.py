@@ -28,7 +28,7 @@ class Spool:
         self._pending: list[np.ndarray] = []
         self._pending_rows = 0
         self._instances = np.array([*tables.instance_row, None], dtype=object)
-        self._source_of = np.array([source for _, source in tables.crowds])
+        self._source_of = np.array([source for _, source in tables.client_groups])
         self._sources = np.array([source.name for source in tables.model.sources], dtype=object)[self._source_of]
         self._endpoints = np.array([f"{edge.service}.{edge.endpoint}" for edge in tables.edges], dtype=object)
 

@@ -41,7 +41,7 @@ class Tracer:
             end_s,
             np.concatenate(self._notes),
             list(tables.instance_row),
-            [tables.model.sources[number].name for _, number in tables.crowds],
+            [tables.model.sources[number].name for _, number in tables.client_groups],
             [str(edge.to) for edge in tables.edges],
             np.array([edge.slo_s for edge in tables.edges]),
             faults,

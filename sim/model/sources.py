@@ -73,7 +73,7 @@ class Source:
     regions: tuple[tuple[str, float], ...] = ()
 
     @property
-    def crowds(self) -> tuple[ClientGroup, ...]:
+    def client_groups(self) -> tuple[ClientGroup, ...]:
         if not self.regions:
             return (ClientGroup(client_group_names(self.name)[0], self.zone),)
         return tuple(

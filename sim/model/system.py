@@ -116,9 +116,9 @@ class Model:
     """Names of the invariants that are checked during a run, such as `raft` and `linearizable`."""
 
     @property
-    def crowds(self) -> list[tuple[ClientGroup, int]]:
+    def client_groups(self) -> list[tuple[ClientGroup, int]]:
         """All client groups with their source's index: the first group of each source, followed by all others."""
-        found = [(group, number) for number, source in enumerate(self.sources) for group in source.crowds]
+        found = [(group, number) for number, source in enumerate(self.sources) for group in source.client_groups]
         first = {number: group for group, number in reversed(found)}
         return [
             *((first[n], n) for n in range(len(self.sources))),

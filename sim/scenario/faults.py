@@ -42,7 +42,7 @@ def fault_targets(
     calls = dict.fromkeys([*((caller, call.service) for caller, call in made), *added.talks])
     dialled = {call.service for _, call in made if isinstance(call.policy.transport, Tcp)}
     dialled |= {t.service for source in sources for t in source.targets if isinstance(source.policy.transport, Tcp)}
-    client_groups = [group for source in sources for group in source.crowds]
+    client_groups = [group for source in sources for group in source.client_groups]
     clients_in = {
         group.name: _client_location(group.site, group.region, placement.sites) for group in client_groups if group.site
     }

@@ -167,9 +167,9 @@ SOURCE = row(
     ("labels", "i8"),  # a bit for each
     ("issued", "i8"),  # requests so far
     ("done", "i4"),  # stat row that counts its requests once all that they caused is done
-    ("crowds", "i4"),  # number of client groups, which share server lists; each has a row, starting with this
-    ("other_crowds", "i4"),  # row of the second client group
-    ("crowd_start", "i8"),  # offset of the client groups' cumulative shares in the data
+    ("client_groups", "i4"),  # number of client groups, which share server lists; each has a row, starting with this
+    ("other_groups", "i4"),  # row of the second client group
+    ("group_shares_start", "i8"),  # offset of the client groups' cumulative shares in the data
     ("arrival", ARRIVAL),
 )
 

@@ -201,7 +201,9 @@ def _of_pools(model: Model, traffic: Traffic, times: NoContention) -> Iterator[t
             once = 1.0 if bound.is_rate else float(times.attempt(seats, edge.callee, edge.policy).mean.mean())
             spread = np.atleast_2d(times.reach.of(seats, edge.callee, times.seats[edge.service], edge.policy))
             flow = _times(np.nan_to_num(traffic.per_request(number), nan=0.0), once)
-            client, count = (edge.client, len(seats.site)) if source is None else (source.name, len(source.crowds))
+            client, count = (
+                (edge.client, len(seats.site)) if source is None else (source.name, len(source.client_groups))
+            )
             key = f"{client} → {edge.service}", count, bound
             asked[key] = asked.get(key, 0.0) + _times(spread.mean(axis=0)[:, None], flow)
     for (name, clients, bound), by_server in asked.items():

@@ -172,7 +172,7 @@ class System:
         if not self.sources[name].sites:
             text = f"got {name}, whose clients cross no network"
             raise MistakeError(f"{text}; give it from: {{zone: …}} in traffic")
-        return frozenset(crowd.name for crowd in self.sources[name].crowds)
+        return frozenset(crowd.name for crowd in self.sources[name].client_groups)
 
     def _in_area(self, kind: str, name: str) -> frozenset[str]:
         areas = self._areas.get(kind) or self._areas.setdefault(kind, self._divided(kind))
@@ -211,13 +211,15 @@ class System:
 
     def at_site(self, site: str) -> frozenset[str]:
         """Who stands at an end of links."""
-        clients = {crowd.name for source in self.sources.values() for crowd in source.crowds if crowd.site == site}
+        clients = {
+            crowd.name for source in self.sources.values() for crowd in source.client_groups if crowd.site == site
+        }
         return frozenset({node.name for node in self.nodes.values() if node.site == site} | clients)
 
     @property
     def everywhere(self) -> frozenset[str]:
         """All places that messages come from or go to."""
-        clients = {crowd.name for source in self.sources.values() for crowd in source.crowds if crowd.site}
+        clients = {crowd.name for source in self.sources.values() for crowd in source.client_groups if crowd.site}
         return frozenset(self.occupied | clients)
 
     def _flows_of(self, calls: Iterable[tuple[str, str]]) -> Iterable[tuple[frozenset[str], frozenset[str]]]:
@@ -228,7 +230,7 @@ class System:
         for source in self.sources.values():
             if source.sites:
                 for target in source.targets:
-                    yield frozenset(crowd.name for crowd in source.crowds), hosts.get(target.service, nobody)
+                    yield frozenset(crowd.name for crowd in source.client_groups), hosts.get(target.service, nobody)
 
     def exchange(self, senders: frozenset[str], receivers: frozenset[str]) -> bool:
         """Does any message, a request or its answer, go from one of the senders to one of the receivers, and not

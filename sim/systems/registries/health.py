@@ -36,7 +36,9 @@ class HealthChecks(Component):
         checkers = []
         for watch in self.watches:
             clients = services[watch.client].all_instances if watch.client in services else ()
-            crowds = [of for source in sources for of in source.crowds if watch.client == f"source:{source.name}"]
+            crowds = [
+                of for source in sources for of in source.client_groups if watch.client == f"source:{source.name}"
+            ]
             hosts = [*(client.name for client in clients), *(crowd.name for crowd in crowds)]
             checkers += [Checker(cluster, host, watch) for host in hosts]
         cluster.components[self.name] = checkers

@@ -62,7 +62,7 @@ def cells(t: Snapshot, stages: tuple[str, ...]) -> Iterator[tuple[int, Any, Any]
     for row, service in enumerate(t.instance.service):
         if service != NONE:
             hosts.setdefault(t.tables.model.services[service].name, []).append(t.instance.cells[row])
-    for row, (_, number) in enumerate(t.tables.model.crowds):
+    for row, (_, number) in enumerate(t.tables.model.client_groups):
         hosts.setdefault(f"source:{t.tables.model.sources[number].name}", []).append(
             int(t.state["source"]["cells"][row])
         )

@@ -55,7 +55,7 @@ class NetworkGenerator:
         )
         sites = sorted({node.site for node in nodes} | {site for source in sources for site in source.sites})
         places = [node.name for node in nodes] + [
-            crowd.name for source in sources for crowd in source.crowds if crowd.site
+            crowd.name for source in sources for crowd in source.client_groups if crowd.site
         ]
         services = tuple(
             replace(

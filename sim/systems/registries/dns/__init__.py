@@ -109,7 +109,7 @@ class Dns(Registry):
         Operator(cluster, servers[0], regions, monitors)
         by_node = {cluster.node_of(resolver.host): resolver.address for resolver in resolvers}
         shared = [resolver.address for resolver in resolvers]
-        in_regions = {crowd.name for crowd, _ in cluster.env.tables.model.crowds if crowd.region}
+        in_regions = {crowd.name for crowd, _ in cluster.env.tables.model.client_groups if crowd.region}
         for service in self.registered:
             for client in cluster.clients_of(service):
                 cluster.publish(client, service, regions.nearest(client, service, cluster.published(client, service)))
