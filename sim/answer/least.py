@@ -28,7 +28,7 @@ from sim.scenario import Scenario, scenario_of
 from sim.scenario.analysis.outlook import outlook
 from sim.scenario.analysis.ranges import dependence
 from sim.scenario.expectations import parse_claims
-from sim.scenario.ranges import Range, read_ranges
+from sim.scenario.ranges import KeyRange, read_ranges
 from sim.scenario.unknowns import Corner, Unknown
 
 MANY_FAILURES = 0.01
@@ -257,7 +257,7 @@ def _bisect(holds: Callable[[int], bool], start: int, stop: int) -> int:
     return enough
 
 
-def _candidate_values(span: Range) -> Sequence[str]:
+def _candidate_values(span: KeyRange) -> Sequence[str]:
     """Return the values to search. An integer range yields every integer, since bisection tries only a few."""
     whole = [int(number) for number in span.numbers if float(number).is_integer()]
     if (

@@ -24,7 +24,7 @@ from sim.experiment.results import results_of
 from sim.experiment.tables import columns_of, frame
 from sim.model import Model
 from sim.scenario import Scenario, scenario_of
-from sim.scenario.ranges import Range, about_ranges, read_ranges
+from sim.scenario.ranges import KeyRange, attribute_errors_to_ranges, read_ranges
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -63,7 +63,7 @@ class Sweep(NotebookDisplay):
     """The result of `sim.sweep`: the estimates at every point of the swept ranges, for each variant."""
 
     title: str
-    ranges: tuple[Range, ...]
+    ranges: tuple[KeyRange, ...]
     variants: tuple[str, ...]
     objectives: Mapping[str, Objective]
     """The objective of each traffic class that declares an `slo`."""
@@ -183,7 +183,7 @@ def _without_metrics(point: SweepPoint, metrics: Collection[str]) -> SweepPoint:
 
 
 def _resolve_points(
-    scenario: Scenario, ranges: Sequence[Range], variants: Sequence[str], replications: int | None, seed: int | None
+    scenario: Scenario, ranges: Sequence[KeyRange], variants: Sequence[str], replications: int | None, seed: int | None
 ) -> tuple[list[SweepPoint], dict[int, list[Model]]]:
     """Return all points, and the models of the valid ones. Raises: ScenarioErrors if none is valid."""
     points: list[SweepPoint] = []
@@ -196,7 +196,7 @@ def _resolve_points(
             models = models_of(scenario.changed(changes, [variant]), None, replications, seed)
             groups[len(points)] = [replace(model, run=replace(model.run, record="none")) for model in models]
         except ScenarioErrors as error:
-            errors.append(about_ranges(error, ranges))
+            errors.append(attribute_errors_to_ranges(error, ranges))
             invalid = errors[-1].messages[0]
         points.append(SweepPoint(variant, values, {}, invalid))
     if not groups:

@@ -12,7 +12,7 @@ from sim.model.steps.step import calls_in
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
-from sim.scenario.registries import Added
+from sim.scenario.registries import RegistryAdditions
 from sim.scenario.sites import Sites
 from sim.scenario.topologies import Spot
 from sim.scenario.vertices import Vertices
@@ -35,7 +35,7 @@ def fault_targets(
     services: Sequence[Service],
     sources: Sequence[Source],
     network: Network,
-    added: Added,
+    added: RegistryAdditions,
 ) -> System:
     """Return the description of the system from which faults select their targets."""
     made = [(service.name, call) for service in services for call in calls_in(service.steps)]

@@ -20,8 +20,8 @@ from sim.scenario.files import MAX_FILE_BYTES, read_scenario
 from sim.scenario.kinds import scenario_node
 from sim.scenario.notes import Renamed
 from sim.scenario.patch import PatchProblems, canonicalize_keys, merge
-from sim.scenario.reader import MOST_VALUES, read_tree
-from sim.scenario.renames import with_new_names
+from sim.scenario.reader import MAX_VALUES, read_tree
+from sim.scenario.renames import apply_renames
 from sim.scenario.tree import Map, Mark, Seq, copy_tree, size, without
 
 KEY = "include"
@@ -68,7 +68,7 @@ class _Includer:
         own, problems = read_tree(text, here.shown, self._folder(here) if len(chain) > 1 else None)
         self.problems += problems
         canonicalize_keys(own, scenario_node())
-        self.renamed += with_new_names(own, here.shown)
+        self.renamed += apply_renames(own, here.shown)
         self.files[Path(os.path.normpath(here.relative)).as_posix()] = text
         self._count(own, text, here)
         if KEY not in own:
@@ -140,8 +140,8 @@ class _Includer:
         """Enforce the size limits of one file on all included files together."""
         self.characters += len(text)
         self.values += size(tree)
-        if self.characters > MAX_FILE_BYTES or self.values > MOST_VALUES:
-            limit = f"{MAX_FILE_BYTES:,} characters and {MOST_VALUES:,} values, aliases expanded"
+        if self.characters > MAX_FILE_BYTES or self.values > MAX_VALUES:
+            limit = f"{MAX_FILE_BYTES:,} characters and {MAX_VALUES:,} values, aliases expanded"
             raise ScenarioErrors([f"{here.shown}: with this file there are more than {limit}; must be fewer"])
 
 

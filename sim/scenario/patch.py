@@ -14,7 +14,7 @@ from sim.model.forms.fields import read_identifier
 from sim.model.forms.scalar import written
 from sim.scenario.kinds import SchemaNode, scenario_node
 from sim.scenario.reader import Problem, parse
-from sim.scenario.renames import in_new_names
+from sim.scenario.renames import rename_path
 from sim.scenario.tree import Map, Mark, Path, Seq, copy_tree, existing, locate, without
 
 ONLY_VARIANT = "baseline"
@@ -209,7 +209,7 @@ def read_overrides(changes: Iterable[str]) -> list[tuple[str, Any, Mark]]:
     """Parse `key=value` strings into keys, values and their marks. Raises: ScenarioErrors."""
     result, messages = [], []
     for key, _, text in (change.partition("=") for change in changes):
-        path: Path = tuple(in_new_names(key.strip().split(".")))
+        path: Path = tuple(rename_path(key.strip().split(".")))
         name = ".".join(map(str, path))
         if not all(path) or not text.strip():
             messages.append(f"{OPTION} {key}: must be KEY=VALUE; write e.g. {OPTION} services.api.instances=3")

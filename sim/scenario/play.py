@@ -16,7 +16,7 @@ from sim.model.forms import MistakeError, show
 from sim.model.forms.fields import read_label
 from sim.model.forms.scalar import written
 from sim.scenario.patch import apply_override, read_overrides
-from sim.scenario.ranges import Range, read_range
+from sim.scenario.ranges import KeyRange, read_range
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Mark, Seq, copy_tree, path_text
 from sim.scenario.validation import Judgement
@@ -30,7 +30,7 @@ class Knob:
     """A key that can be changed on the page, with its allowed values. `label` is the author's, or empty."""
 
     label: str
-    range: Range
+    range: KeyRange
     mark: Mark
 
     @property

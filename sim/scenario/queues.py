@@ -1,4 +1,4 @@
-"""Who consumes which queue: `consume` of services, and what brokers do with it."""
+"""Resolve the `consume` key of services, and connect brokers to their consumers."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from sim.scenario.services import ServiceForm
 from sim.systems.registries import Registry
 from sim.systems.stores import BrokerStore
 
-CONNECTION = CallPolicy(Balance(DEFAULT_BALANCE))
-"""Of deliveries: the broker picks the consumer, and waits for its acknowledgement as long as it lives."""
+DELIVERY_POLICY = CallPolicy(Balance(DEFAULT_BALANCE))
+"""The call policy of deliveries: the broker picks the consumer, and waits for its acknowledgement while it is alive."""
 
 
 def consumptions(
     name: str, form: ServiceForm, callees: EndpointDirectory, findings: Findings
 ) -> tuple[Consumption, ...]:
-    """What a service consumes."""
+    """Return the queues that a service consumes, each with its endpoint and settings."""
     found = []
     for reference, values in form.consume.items():
         endpoints = callees.endpoints(name)
@@ -40,15 +40,15 @@ def consumptions(
         except (MistakeError, MistakesError) as error:
             findings.add_error(form, error, "consume", reference)
             continue
-        how = _how(form, reference, values, callees.brokers[broker], findings)
+        how = _consumer_settings(form, reference, values, callees.brokers[broker], findings)
         found.append(Consumption(broker, queue, endpoint, how))
     return tuple(found)
 
 
-def _how(
+def _consumer_settings(
     form: ServiceForm, reference: str, values: Mapping[str, Any], broker: Registry, findings: Findings
 ) -> Consuming:
-    """Of the keys that some kind of broker has, those of this one."""
+    """Build a consumer's settings from the keys that this kind of broker supports, and report the other keys."""
     consuming = broker.consuming if isinstance(broker, BrokerStore) else Consume
     keys = consuming.parameters
     for key in values:
@@ -56,21 +56,23 @@ def _how(
         findings.weigh(form, ("consume", reference, key), key in keys, text)
     own = {key: value for key, value in values.items() if key in keys}
     how = consuming.made("", own)
-    if mistakes := list(how.contradictions(own)):
-        findings.add_error(form, MistakesError(mistakes), "consume", reference)
+    if errors := list(how.contradictions(own)):
+        findings.add_error(form, MistakesError(errors), "consume", reference)
     return how
 
 
-def connect(
+def connect_consumers(
     form: ScenarioForm, services: Sequence[Service], added: Iterable[Service], findings: Findings
 ) -> list[Service]:
-    """The services that registries and stores add; brokers among them deliver to those that consume their queues."""
+    """Return the services that registries and stores add, with each broker connected to the consumers of its queues."""
     return [other if other.broker is None else _with_consumers(form, other, services, findings) for other in added]
 
 
 def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Service], findings: Findings) -> Service:
     assert broker.broker is not None
-    published = {call.endpoint for of in services for call in calls_in(of.steps) if call.service == broker.name}
+    published = {
+        call.endpoint for service in services for call in calls_in(service.steps) if call.service == broker.name
+    }
     last_resorts = set(broker.broker.last_resorts())
     endpoints = []
     for endpoint in broker.endpoints:
@@ -79,21 +81,23 @@ def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Serv
         ]
         is_named = any(f"{broker.name}.{endpoint.name}" in service.consume for service in form.services.values())
         if not is_named and endpoint.name not in last_resorts | published:
-            text = "nobody publishes or consumes its messages"
+            text = "no service publishes or consumes its messages"
             findings.weigh(form, ("stores", broker.name), False, text, part=endpoint.name)
         elif not is_named and endpoint.name not in last_resorts:
-            text = "nobody consumes it, so its messages would stay there for ever; write e.g. "
+            text = "it has no consumer, so its messages would stay there forever; write e.g. "
             how = "" if broker.broker.has_library else "prefetch: 20"
-            way = f"consume: {{{broker.name}.{endpoint.name}: {{{how}}}}} in a service"
-            findings.add(form, ("stores", broker.name), f"queue {endpoint.name}: {text}{way}", ("services",))
-        endpoints.append(_delivering(endpoint, consumers, broker.broker))
+            example = f"consume: {{{broker.name}.{endpoint.name}: {{{how}}}}} in a service"
+            findings.add(form, ("stores", broker.name), f"queue {endpoint.name}: {text}{example}", ("services",))
+        endpoints.append(_with_deliveries(endpoint, consumers, broker.broker))
     readers = [(service.name, one) for service in services for one in service.consumes if one.broker == broker.name]
     return replace(broker, endpoints=tuple(endpoints), broker=broker.broker.read_by(readers))
 
 
-def _delivering(endpoint: Endpoint, consumers: Sequence[tuple[Service, Consumption]], broker: BrokerRules) -> Endpoint:
+def _with_deliveries(
+    endpoint: Endpoint, consumers: Sequence[tuple[Service, Consumption]], broker: BrokerRules
+) -> Endpoint:
     shares = broker.deliveries(endpoint.name, [(len(service.instances), one.how) for service, one in consumers])
-    calls = [Call(service.name, one.endpoint, CONNECTION) for service, one in consumers]
+    calls = [Call(service.name, one.endpoint, DELIVERY_POLICY) for service, one in consumers]
     deliveries = tuple((call, *share) for call, share in zip(calls, shares, strict=True))
     steps = (replace(step, deliveries=deliveries) if isinstance(step, Enqueue) else step for step in endpoint.steps)
     return replace(endpoint, steps=tuple(steps))

@@ -1,7 +1,7 @@
-"""YAML to trees: every key with its line, duplicates refused, aliases and nesting bounded, nothing executed.
+"""Parse YAML into trees that know the line of every key. Duplicate keys are errors; aliases and nesting are bounded.
 
-The tree is built from the parser's events, not by a loader: so tags construct nothing, `on` stays a word (YAML 1.2),
-an alias costs what it expands to, and reading stops at the first event too deep.
+The tree is built from the parser's events, not by a loader. So tags construct nothing, `on` remains a string (YAML
+1.2), an alias counts with its expanded size, and reading stops at the first event that is nested too deeply.
 """
 
 from __future__ import annotations
@@ -40,8 +40,8 @@ from sim.scenario.pasted import (
 from sim.scenario.syntax import NOT_YAML, events
 from sim.scenario.tree import Map, Mark, Path, Seq, copy_tree, depth, size
 
-DEEPEST = 40
-MOST_VALUES = 100_000
+MAX_DEPTH = 40
+MAX_VALUES = 100_000
 _UNREADABLE = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 Problem = tuple[Mark, str]
 
@@ -63,31 +63,34 @@ _ADVICE = (
 
 
 def read_tree(text: str, name: str, included_from: Folder | None = None) -> tuple[Map, list[Problem]]:
-    """The mapping that the text is, and what is wrong with its keys. Raises ScenarioErrors where it is none.
+    """Parse a scenario's text. Return its top-level mapping and the errors in its keys.
 
-    Of an included file, `included_from` is the folder, and its name stands in the marks.
+    For an included file, `included_from` is its folder, and its name is recorded in the marks.
+
+    Raises: ScenarioErrors if the text is not a YAML mapping.
     """
-    tree, problems = _tree(text, name, included_from)
+    tree, problems = _cached_tree(text, name, included_from)
     return copy_tree(tree), [*problems]
 
 
 @lru_cache(maxsize=8)
-def _tree(text: str, name: str, included_from: Folder | None) -> tuple[Map, list[Problem]]:
-    """Remembered, since a notebook's slider reads the same file again and again: parsing takes most of a reading."""
-    value, problems = _parsed(text, name, included_from)
+def _cached_tree(text: str, name: str, included_from: Folder | None) -> tuple[Map, list[Problem]]:
+    """Parse a text with caching: parsing dominates loading, and a notebook's slider reloads the same file many
+    times."""
+    value, problems = _parse_leniently(text, name, included_from)
     begin = "begin with `scenario: NAME`" if included_from is None else "begin with a section such as nodes:"
     if value is None:
         then = ", then services: and traffic:" if included_from is None else ""
         raise ScenarioErrors([f"{name}:1: the file is empty; {begin}{then}"])
     if isinstance(value, Map):
-        for key in [key for key in value if key.startswith("x-")]:  # extensions, as in Compose: places for anchors
+        for key in [key for key in value if key.startswith("x-")]:  # extension keys, which hold anchors as in Compose
             value.drop(key)
     else:
         raise ScenarioErrors([f"{name}:1: got {show(value)} at the top; must be a mapping; {begin}"])
     return value, problems
 
 
-def _parsed(text: str, name: str, included_from: Folder | None) -> tuple[Any, list[Problem]]:
+def _parse_leniently(text: str, name: str, included_from: Folder | None) -> tuple[Any, list[Problem]]:
     try:
         return parse(text, name, included_from=included_from)
     except ScenarioErrors:
@@ -100,17 +103,18 @@ def _parsed(text: str, name: str, included_from: Folder | None) -> tuple[Any, li
 def parse(
     text: str, name: str, origin: str = "", path: Path = (), included_from: Folder | None = None
 ) -> tuple[Any, list[Problem]]:
-    """Any YAML value; `origin` and `path` go into its marks. Raises ScenarioErrors."""
+    """Parse any YAML value, and return it with its errors. `origin` and `path` go into its marks. Raises:
+    ScenarioErrors."""
     text = clean_pasted_text(text, name)
     unreadable = _UNREADABLE.search(text)
     if unreadable:
         line = text.count("\n", 0, unreadable.start()) + 1
         code = f"U+{ord(unreadable.group()):04X}"
         raise ScenarioErrors([f"{name}:{line}: has the control character {code}; must be plain text; remove it"])
-    return _Builder(text, name, origin, included_from).document(path)
+    return _TreeBuilder(text, name, origin, included_from).document(path)
 
 
-class _Builder:
+class _TreeBuilder:
     """Turns one document's events into a tree."""
 
     def __init__(self, text: str, name: str, origin: str, included_from: Folder | None) -> None:
@@ -124,7 +128,7 @@ class _Builder:
         self.open_anchors: set[str] = set()
         self.values = 0
         self.depth = 0
-        """Of what is being read; a mapping that stands as a key has no path of its own."""
+        """The current nesting depth. It differs from the path's length, since a mapping used as a key has no path."""
         self.problems: list[Problem] = []
 
     def document(self, path: Path) -> tuple[Any, list[Problem]]:
@@ -134,16 +138,18 @@ class _Builder:
             if isinstance(event, DocumentStartEvent):
                 documents += 1
                 if documents > 1:
-                    raise self._refusal(event, "a second document begins; must be one scenario a file; remove the ---")
+                    raise self._error(
+                        event, "a second document begins; a file must contain one scenario; remove the ---"
+                    )
                 value = self._node(next(self.events), path)
         return value, self.problems
 
     def _events(self, text: str) -> Iterator[Any]:
-        """The parser's events. Whatever it raises becomes a sentence."""
+        """Yield the parser's events, converting its exceptions to ScenarioErrors."""
         try:
             yield from events(text)
         except MarkedYAMLError as error:
-            raise ScenarioErrors([self._syntax(error)]) from None
+            raise ScenarioErrors([self._syntax_message(error)]) from None
         except NOT_YAML as error:
             text = f"not valid YAML: an escape or a directive is wrong ({type(error).__name__})"
             raise ScenarioErrors([f"{self.name}:1: {text}"]) from None
@@ -170,14 +176,14 @@ class _Builder:
         self._check_tag(event, path)
         if unreadable := _UNREADABLE.search(event.value):
             code = f"U+{ord(unreadable.group()):04X}"
-            raise self._refusal(event, f"has an escape of {code}, which is no character of a text; remove it")
-        value = self._plain(event, path) if not event.style else event.value
+            raise self._error(event, f"has an escape of {code}, which is not a valid text character; remove it")
+        value = self._plain_scalar(event, path) if not event.style else event.value
         if isinstance(value, str) and self.included_from is not None:
             return PlacedText(value, self.included_from)
         return value
 
-    def _plain(self, event: ScalarEvent, path: Path) -> Any:
-        """What text without quotes means; typographic quotes count as quotes."""
+    def _plain_scalar(self, event: ScalarEvent, path: Path) -> Any:
+        """Return the value of an unquoted scalar. Typographic quotes count as quotes."""
         inner = unquoted(event.value) if event.value[:1] in TYPOGRAPHIC_QUOTES else None
         if inner is not None:
             return inner
@@ -212,15 +218,15 @@ class _Builder:
                 self._problem(start, (*path, key), f"the key was given before, in line {line}; remove one of the two")
             else:
                 result.put(key, value, self._mark(start, (*path, key)))
-        return _with_merged(result, merged) if merged else result
+        return _apply_merge_keys(result, merged) if merged else result
 
     def _merged(self, event: Any, value: Any, path: Path) -> list[Map]:
-        """The mappings of a merge key, each moved to the place where it is merged."""
+        """Return the mappings of a merge key, with their marks moved to the path where they are merged."""
         given = value if isinstance(value, Seq) else [value]
-        if not all(isinstance(of, Map) for of in given):
+        if not all(isinstance(mapping, Map) for mapping in given):
             self._problem(event, path, f"got {show(value)} after <<; must be a mapping, or a list of them: <<: *base")
             return []
-        return [copy_tree(of, path) for of in given]
+        return [copy_tree(mapping, path) for mapping in given]
 
     def _sequence(self, event: Any, path: Path) -> Seq:
         result = Seq(self._mark(event, path))
@@ -231,12 +237,12 @@ class _Builder:
 
     def _alias(self, event: Any, path: Path) -> Any:
         if event.anchor in self.open_anchors:
-            raise self._refusal(
-                event, f"the alias {show('*' + event.anchor)} stands inside its own anchor; write the value out"
+            raise self._error(
+                event, f"the alias {show('*' + event.anchor)} is inside its own anchor; write the value out"
             )
         if event.anchor not in self.anchors:
             known = f"must be {listed(sorted(self.anchors), 'or')}" if self.anchors else "no anchor was set before it"
-            raise self._refusal(event, f"got the unknown alias {show('*' + event.anchor)}; {known}")
+            raise self._error(event, f"got the unknown alias {show('*' + event.anchor)}; {known}")
         value = self.anchors[event.anchor]
         self._count(event, size(value), depth(value))
         return copy_tree(value, path)
@@ -247,10 +253,10 @@ class _Builder:
 
     def _count(self, event: Any, values: int, depth: int = 0) -> None:
         self.values += values
-        if self.values > MOST_VALUES:
-            raise self._refusal(event, f"more than {MOST_VALUES:,} values, aliases expanded; must be fewer")
-        if self.depth + depth > DEEPEST:
-            raise self._refusal(event, f"nested more than {DEEPEST} deep; must be flatter")
+        if self.values > MAX_VALUES:
+            raise self._error(event, f"more than {MAX_VALUES:,} values, aliases expanded; must be fewer")
+        if self.depth + depth > MAX_DEPTH:
+            raise self._error(event, f"nested more than {MAX_DEPTH} deep; must be flatter")
 
     def _mark(self, event: Any, path: Path) -> Mark:
         return Mark(path, event.start_mark.line + 1, self.origin, "" if self.included_from is None else self.name)
@@ -258,11 +264,11 @@ class _Builder:
     def _problem(self, event: Any, path: Path, text: str) -> None:
         self.problems.append((self._mark(event, path), text))
 
-    def _refusal(self, event: Any, text: str) -> ScenarioErrors:
+    def _error(self, event: Any, text: str) -> ScenarioErrors:
         where = self.name if self.origin else f"{self.name}:{event.start_mark.line + 1}"
         return ScenarioErrors([f"{where}: {text}"])
 
-    def _syntax(self, error: MarkedYAMLError) -> str:
+    def _syntax_message(self, error: MarkedYAMLError) -> str:
         mark = error.problem_mark or error.context_mark
         known = diagnose_syntax_error(self.text, mark.line + 1) if mark and not self.origin else None
         if known:
@@ -277,8 +283,8 @@ class _Builder:
         return f"{where}: not valid YAML at column {column}: {text}{opened}"
 
 
-def _with_merged(own: Map, merged: list[Map]) -> Map:
-    """The merge keys of YAML 1.1, as in Compose files: own keys win, then those of the mapping that comes first."""
+def _apply_merge_keys(own: Map, merged: list[Map]) -> Map:
+    """Apply YAML 1.1 merge keys, as Compose does: a mapping's own keys win, then those of the earliest merged one."""
     result = Map(own.mark)
     for source in (own, *merged):
         for key, value in source.items():

@@ -1,4 +1,4 @@
-"""How clients learn where services are, and clusters that keep keys: `registry`, `stores`, `invariants`, `health`."""
+"""Resolve service discovery and built-in stores: `registry`, `stores`, `invariants` and `health`."""
 
 from __future__ import annotations
 
@@ -27,20 +27,20 @@ from sim.systems.registries.kubernetes.names import KUBELETS
 
 STATIC = "static"
 CHECKED = HealthCheck.made("route53@2024", {}, system="route53@2024")
-ENTRY = Dns.made("go-1.22", {"health": CHECKED}, version="go-1.22")
-"""By which clients from regions find their service, where no registry is declared."""
+DEFAULT_ENTRY_DNS = Dns.made("go-1.22", {"health": CHECKED}, version="go-1.22")
+"""The DNS through which clients in regions find their service if no registry is declared."""
 
 
 @dataclass(frozen=True, slots=True)
-class Scope:
-    """What one registry or store may ask (`sim.systems.registries.RegistryScope`)."""
+class RegistryContext:
+    """The context in which one registry or store creates its services (`sim.systems.registries.RegistryScope`)."""
 
     name: str
     placement: Placement
     occupied: tuple[str, ...]
     uses_disk: bool
     described: Mapping[str, Service]
-    """The services of the file."""
+    """The services that the file declares."""
 
     def health_endpoint(self, service: str) -> str:
         names = [endpoint.name for endpoint in self.described[service].endpoints]
@@ -53,20 +53,20 @@ class Scope:
         return bool(self.described[service].elastic)
 
     def servers(self, count: int, nodes: Sequence[str] | None, *, role: str = "", key: str = "nodes") -> Service:
-        name = self._free(f"{self.name}-{role}" if role else self.name)
-        return self._made(name, self.placement.add_servers(name, count, nodes, key, flushing=self.uses_disk))
+        name = self._check_unused(f"{self.name}-{role}" if role else self.name)
+        return self._new_service(name, self.placement.add_servers(name, count, nodes, key, flushing=self.uses_disk))
 
     def agents(self, role: str) -> Service:
-        name = self._free(f"{self.name}-{role}")
-        return self._made(name, self.placement.add_agents(name, list(self.occupied), flushing=self.uses_disk))
+        name = self._check_unused(f"{self.name}-{role}")
+        return self._new_service(name, self.placement.add_agents(name, list(self.occupied), flushing=self.uses_disk))
 
-    def _free(self, name: str) -> str:
-        """A name that no service of the file has. Raises MistakeError."""
+    def _check_unused(self, name: str) -> str:
+        """Return the name if no service of the file has it. Raises: MistakeError otherwise."""
         if name in self.described:
             raise MistakeError(f"adds a service called {name}, but the scenario has one of that name; rename that one")
         return name
 
-    def _made(self, name: str, instances: tuple[Instance, ...]) -> Service:
+    def _new_service(self, name: str, instances: tuple[Instance, ...]) -> Service:
         others = {i.name for other, group in self.placement.instances.items() if other != name for i in group}
         if twice := next((i.name for i in instances if i.name in others), None):
             raise MistakeError(f"adds an instance called {twice}, but there is one of that name; rename its service")
@@ -74,44 +74,44 @@ class Scope:
 
 
 @dataclass(slots=True)
-class Added:
-    """What registries and stores add to a model."""
+class RegistryAdditions:
+    """The services, components and probes that registries and stores add to a model."""
 
     clusters: dict[str, tuple[str, ...]]
-    """The members that may lead, by the name of the registry (the first; `static` where there is none) or store."""
+    """The instances that may be leader, by store name. The first entry is the registry's, or `static` without one."""
     components: list[Component] = field(default_factory=list)
     probes: list[Probe] = field(default_factory=list)
     services: list[Service] = field(default_factory=list)
     talks: list[tuple[str, str]] = field(default_factory=list)
-    """Pairs of services that exchange messages because of them."""
+    """The pairs of services that exchange messages because of registries and stores."""
     directories: list[Directory] = field(default_factory=list)
     looked_up: set[str] = field(default_factory=set)
-    """Services whose addresses are asked for by name."""
+    """The services whose addresses are resolved by name."""
     wall_clocks: set[str] = field(default_factory=set)
-    """Services that it added and that go by the wall clocks of their nodes."""
+    """The added services that depend on the wall clocks of their nodes."""
 
     def add(self, registry: Registry, own: Sequence[Service], called: set[str]) -> None:
-        """A registry or store with its own services; `called` are services that somebody calls."""
+        """Add a registry or store with its own services. `called` names the services that have callers."""
         self.services += own
         hosts, agents, *_ = *(tuple(i.name for i in service.instances) for service in own), (), ()
         if type(registry).start is not Registry.start:
             self.components.append(replace(registry, hosts=hosts, agents=agents))
         self.clusters[registry.name] = hosts if registry.has_leader else ()
         if own:
-            what = registry.kind, registry.version, registry.registered, hosts, registry.keeps, registry
-            self.directories.append(Directory(registry.name, *what))
+            details = registry.kind, registry.version, registry.registered, hosts, registry.keeps, registry
+            self.directories.append(Directory(registry.name, *details))
         if registry.looks_up_names:
             self.looked_up |= called & set(registry.registered)
         if registry.reads_wall_clocks:
             self.wall_clocks |= {service.name for service in own}
 
 
-def registries(
+def resolve_registries(
     form: ScenarioForm, placement: Placement, services: Sequence[Service], sources: Sequence[Source], findings: Findings
-) -> Added:
-    """The registry, if there is one, and all stores."""
+) -> RegistryAdditions:
+    """Resolve the registry, if there is one, and all stores."""
     called = {callee for _, (callee, _), _ in calls_of(services, sources)}
-    by_name = entered(form) if form.registry is None else set()
+    by_name = regional_entry_services(form) if form.registry is None else set()
     registered = tuple(
         s.name for s in services if form.services[s.name].registry is None and (not by_name or s.name in by_name)
     )
@@ -119,15 +119,15 @@ def registries(
     concerned = dict.fromkeys([*registered, *callers])
     occupied = tuple(dict.fromkeys(i.node for s in services if s.name in concerned for i in s.all_instances))
     described = {service.name: service for service in services}
-    added = Added({_kind(form): ()})
-    for at, name, registry in _declared(form):
+    added = RegistryAdditions({_registry_kind(form): ()})
+    for at, name, registry in _declared_registries(form):
         is_registry = at == ("registry",)
         if not is_registry and name in added.clusters:
             text = f"got {name}, which is the registry, and a store itself under that name; remove it, or rename it"
             findings.add(form, at, text, ("registry",))
             continue
         registry = replace(registry, name=name, registered=registered if is_registry else ())
-        scope = Scope(name, placement, occupied, registry.uses_disk, described)
+        scope = RegistryContext(name, placement, occupied, registry.uses_disk, described)
         try:
             own = registry.services(scope)
             if own and own[0].name in called:
@@ -145,21 +145,21 @@ def registries(
         clients = [*(concerned if is_registry else ()), *users, *(service.name for service in own)]
         added.talks += [(one, other.name) for one in clients for other in own]
         if not is_registry:
-            text = f"nobody uses it; remove it, or write e.g. {registry.use()}"
+            text = f"no service uses it; remove it, or write e.g. {registry.use()}"
             findings.weigh(form, at, bool(users) or name in called, text)
-    _weigh(form, called, registered, findings)
-    _check_checks(form, services, findings)
+    _check_registry_effects(form, called, registered, findings)
+    _check_invariants(form, services, findings)
     return added
 
 
 def add_kubelets(
-    form: ScenarioForm, placement: Placement, services: Sequence[Service], added: Added, findings: Findings
+    form: ScenarioForm, placement: Placement, services: Sequence[Service], added: RegistryAdditions, findings: Findings
 ) -> None:
-    """A process on each node that has instances with liveness or startup probes, whatever the registry."""
+    """Add a kubelet on each node that has instances with liveness or startup probes, whatever the registry."""
     nodes = dict.fromkeys(i.node for service in services for runs, i in service.versioned_instances if runs.probes)
     if not nodes:
         return
-    scope = Scope(KUBELETS, placement, tuple(nodes), False, {service.name: service for service in services})
+    scope = RegistryContext(KUBELETS, placement, tuple(nodes), False, {service.name: service for service in services})
     probed = [service for service in services if any(runs.probes for runs, _ in service.versioned_instances)]
     try:
         agents = scope.agents("prober")
@@ -171,51 +171,51 @@ def add_kubelets(
     added.probes += [probe for service in probed for probe in requests_of(service, agents.name, scope)]
 
 
-def answering(form: ScenarioForm) -> dict[str, tuple[tuple[str, ...], int]]:
-    """Endpoints and number of instances of what registries and stores let the scenario call."""
-    found = {name: (registry.endpoints(), registry.members) for _, name, registry in _declared(form)}
+def store_endpoints(form: ScenarioForm) -> dict[str, tuple[tuple[str, ...], int]]:
+    """Return the endpoint names and the instance count of each registry or store that can be called."""
+    found = {name: (registry.endpoints(), registry.members) for _, name, registry in _declared_registries(form)}
     return {name: (tuple(e.name for e in endpoints), count) for name, (endpoints, count) in found.items() if endpoints}
 
 
 def brokers_of(form: ScenarioForm) -> dict[str, Registry]:
-    """Stores whose endpoints are queues."""
-    return {name: store for _, name, store in _declared(form) if store.has_queues}
+    """Return the stores whose endpoints are queues."""
+    return {name: store for _, name, store in _declared_registries(form) if store.has_queues}
 
 
-def stores_of(form: ScenarioForm) -> list[str]:
-    """Names of what has locks: the stores, and a registry that does."""
-    return [name for _, name, registry in _declared(form) if registry.has_locks]
+def lock_stores(form: ScenarioForm) -> list[str]:
+    """Return the names of the stores that support locks, including the registry if it does."""
+    return [name for _, name, registry in _declared_registries(form) if registry.has_locks]
 
 
 def caches_of(form: ScenarioForm) -> list[str]:
-    """The stores that keep answers for others."""
-    return [name for _, name, registry in _declared(form) if registry.is_cache]
+    """Return the names of the cache stores."""
+    return [name for _, name, registry in _declared_registries(form) if registry.is_cache]
 
 
 def balances_of(form: ScenarioForm) -> dict[str, str]:
-    """The policies that stores demand of their clients."""
-    return {name: registry.balance for _, name, registry in _declared(form) if registry.balance}
+    """Return the balancing policy that each store requires of its clients."""
+    return {name: registry.balance for _, name, registry in _declared_registries(form) if registry.balance}
 
 
-def sessions_of(form: ScenarioForm) -> list[str]:
-    """Those whose locks a living process keeps."""
-    return [name for _, name, registry in _declared(form) if registry.keeps_alive]
+def session_stores(form: ScenarioForm) -> list[str]:
+    """Return the names of the stores in which a live process keeps its locks."""
+    return [name for _, name, registry in _declared_registries(form) if registry.keeps_alive]
 
 
-def entered(form: ScenarioForm) -> set[str]:
-    """Services that clients from regions enter by, but for those whose addresses all clients know."""
+def regional_entry_services(form: ScenarioForm) -> set[str]:
+    """Return the services that clients in regions call, except those with static addresses."""
     sources = [source for source in form.traffic.values() if source.from_ is not None and source.from_.region]
     called = {reference.partition(".")[0] for source in sources for reference in source.to}
     return {name for name in called if name in form.services and form.services[name].registry is None}
 
 
-def _kind(form: ScenarioForm) -> str:
-    """Of the registry."""
-    return next((name for at, name, _ in _declared(form) if at == ("registry",)), STATIC)
+def _registry_kind(form: ScenarioForm) -> str:
+    """Return the kind of the registry, or `static`."""
+    return next((name for at, name, _ in _declared_registries(form) if at == ("registry",)), STATIC)
 
 
-def _declared(form: ScenarioForm) -> Iterator[tuple[Location, str, Registry]]:
-    registry = form.registry or (ENTRY if entered(form) else None)
+def _declared_registries(form: ScenarioForm) -> Iterator[tuple[Location, str, Registry]]:
+    registry = form.registry or (DEFAULT_ENTRY_DNS if regional_entry_services(form) else None)
     if registry is not None:
         yield ("registry",), registry.kind, registry
     for name, store in form.stores.items():
@@ -229,7 +229,7 @@ def health_checks(
     policies: CallPolicyResolver,
     findings: Findings,
 ) -> tuple[HealthChecks, ...]:
-    """One component for all health checks, or none."""
+    """Return one component for all health checks, or none if there are no checks."""
     watches: dict[tuple[str, str], HealthCheck | None] = {}
     for (section, caller), (service, _), policy in calls_of(services, sources):
         client = caller if section == "services" else f"source:{caller}"
@@ -244,47 +244,51 @@ def health_checks(
     return (HealthChecks(found),) if found else ()
 
 
-def _weigh(form: ScenarioForm, called: set[str], registered: Sequence[str], findings: Findings) -> None:
-    kind = _kind(form)
+def _check_registry_effects(
+    form: ScenarioForm, called: set[str], registered: Sequence[str], findings: Findings
+) -> None:
+    kind = _registry_kind(form)
     if kind != STATIC:
         text = "all called services have registry: static"
         findings.weigh(form, ("registry",), bool(called & {*registered, kind}), text)
     for name, service in form.services.items():
         if service.readiness_probe is not None:
-            text = f"only Kubernetes asks it, and does not list {name}; write registry: kubernetes at the top"
+            text = (
+                f"only Kubernetes runs this probe, and it does not list {name}; write registry: kubernetes at the top"
+            )
             is_asked = kind == "kubernetes" and name in registered
             findings.weigh(form, ("services", name, "readiness_probe"), is_asked, text)
         if service.registry is not None:
             text = "there is no registry; remove it, or write e.g. registry: etcd at the top"
             useful = kind != STATIC and name in called
             if kind != STATIC:
-                text = f"nobody calls {name}"
+                text = f"no service or traffic calls {name}"
             findings.weigh(form, ("services", name, "registry"), useful, text)
 
 
-def held(form: ScenarioForm, services: Sequence[Service]) -> tuple[str, ...]:
-    """The checks that something here can be held against: of variants with several kinds, not all can everywhere."""
-    return tuple(check for check in form.invariants if not _missing(check, form, services))
+def applicable_invariants(form: ScenarioForm, services: Sequence[Service]) -> tuple[str, ...]:
+    """Return the declared invariants that apply to this variant. With several kinds of variants, not all do."""
+    return tuple(check for check in form.invariants if not _why_inapplicable(check, form, services))
 
 
-def _missing(check: str, form: ScenarioForm, services: Sequence[Service]) -> str:
-    """Why nothing here can be held against a check, and what to write; empty where something can."""
-    able = [name for _, name, registry in _declared(form) if check in registry.checks]
+def _why_inapplicable(check: str, form: ScenarioForm, services: Sequence[Service]) -> str:
+    """Return why an invariant does not apply to this scenario and what to add, or "" if it applies."""
+    able = [name for _, name, registry in _declared_registries(form) if check in registry.checks]
     if not able:
         kinds = [kind for kind, other in REGISTRIES.items() if check in other.checks and other.is_registry]
-        return f"nothing here can break it; write e.g. registry: {listed(kinds, 'or')}"
+        return f"nothing in this scenario can violate it; write e.g. registry: {listed(kinds, 'or')}"
     steps = [step for service in services for step in walk(service.steps)]
     if check == "linearizable" and not any(isinstance(step, Lock | Leads) and step.store in able for step in steps):
-        way = f"lock: {{store: {able[0]}, key: orders, steps: [{{cpu: 5ms}}]}}"
-        return f"it checks locks, and no step takes a lock in {listed(able, 'or')}; write e.g. {way}"
+        example = f"lock: {{store: {able[0]}, key: orders, steps: [{{cpu: 5ms}}]}}"
+        return f"it checks locks, and no step takes a lock in {listed(able, 'or')}; write e.g. {example}"
     if check == "fencing" and not any(isinstance(step, Guard) for step in steps):
-        way = "guard: {resource: ledger, fencing: true}"
-        return f"it checks writes under a lock, and no step has a guard; write e.g. {way}"
+        example = "guard: {resource: ledger, fencing: true}"
+        return f"it checks writes under a lock, and no step has a guard; write e.g. {example}"
     return ""
 
 
-def _check_checks(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
-    """Something in the scenario keeps, or does, what is to be checked."""
+def _check_invariants(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    """Report the invariants that nothing in the scenario is subject to."""
     for position, check in enumerate(form.invariants):
-        text = _missing(check, form, services)
+        text = _why_inapplicable(check, form, services)
         findings.weigh(form, ("invariants", position), not text, f"{text}, or remove it")

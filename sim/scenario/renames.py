@@ -1,5 +1,8 @@
-"""Keys that had another name in older versions. Old names are read like today's, and a note tells today's; `dsim
-upgrade` writes them into the file. A rename stays here for ever, since files live long."""
+"""Support scenario keys that had another name in older versions.
+
+Old names are read like the current ones, with a note; `dsim upgrade` rewrites the file. Entries are never removed,
+since files live long.
+"""
 
 from __future__ import annotations
 
@@ -17,69 +20,74 @@ ANY = "*"
 RENAMES: dict[tuple[str, ...], str] = {
     ("checks",): "invariants",
 }
-"""Today's name by the path of the old one. ANY stands for a name that people choose, or a place in a list; the keys
-above the last one have today's names. Variants have the keys of the file."""
+"""The current name of each key, by the path of the old one.
+
+ANY matches a user-chosen name or a list index. All but the last key of a path are current names. Paths also apply
+inside variants.
+"""
 
 
-def with_new_names(tree: Map, file: str) -> Iterator[Renamed]:
-    """Rename the keys of a file in place, with one note for a name. Where both names are, the old one stays: it is
-    refused as unknown."""
-    told: set[str] = set()
-    for place, old, new in old_keys(tree):
-        if old not in told:
-            told.add(old)
-            text = place.marks[old].text(file)
+def apply_renames(tree: Map, file: str) -> Iterator[Renamed]:
+    """Rename a file's old keys in place, yielding one note per name. If both names are present, the old one stays
+    invalid."""
+    reported: set[str] = set()
+    for mapping, old, new in old_keys(tree):
+        if old not in reported:
+            reported.add(old)
+            text = mapping.marks[old].text(file)
             yield Renamed(old, f"is called {new} now", f"dsim upgrade {file} writes it", text)
-        place.rename(old, new)
+        mapping.rename(old, new)
 
 
 def old_keys(tree: Map) -> list[tuple[Map, str, str]]:
-    """Each key that has another name by now: the mapping that has it, its name, and today's."""
-    found = [(place, old, new) for (*way, old), new in RENAMES.items() for place in _places(tree, way)]
-    return [(place, old, new) for place, old, new in found if old in place and new not in place]
+    """Return each key with an old name as (its mapping, the old name, the current name)."""
+    found = [(mapping, old, new) for (*pattern, old), new in RENAMES.items() for mapping in _mappings_at(tree, pattern)]
+    return [(mapping, old, new) for mapping, old, new in found if old in mapping and new not in mapping]
 
 
-def in_new_names(path: Sequence[str]) -> list[str]:
-    """A dotted key of `--set`, part by part."""
+def rename_path(path: Sequence[str]) -> list[str]:
+    """Return the parts of a `--set` key with old names replaced by the current ones."""
     new: list[str] = []
     for part in path:
-        names = (name for (*way, old), name in RENAMES.items() if old == part and _leads_to(way, new))
+        names = (name for (*pattern, old), name in RENAMES.items() if old == part and _path_matches(pattern, new))
         new.append(next(names, part))
     return new
 
 
-def _leads_to(way: Sequence[str], path: Sequence[str]) -> bool:
-    return len(way) == len(path) and all(of in (ANY, here) for of, here in zip(way, path, strict=True))
+def _path_matches(pattern: Sequence[str], path: Sequence[str]) -> bool:
+    return len(pattern) == len(path) and all(
+        expected in (ANY, here) for expected, here in zip(pattern, path, strict=True)
+    )
 
 
-def _places(tree: Map, way: Sequence[str]) -> list[Map]:
-    """The mappings at a path, in the file and in its variants."""
+def _mappings_at(tree: Map, pattern: Sequence[str]) -> list[Map]:
+    """Return the mappings that match a path pattern, in the file and in its variants."""
     variants = tree.get("variants")
     patches = variants.values() if isinstance(variants, Map) else ()
     found: list[Map | Seq] = [tree, *(patch for patch in patches if isinstance(patch, Map))]
-    for part in way:
-        below = (of for here in found for key, of in here.entries() if part in (ANY, key))
-        found = [of for of in below if isinstance(of, Map | Seq)]
-    return [place for place in found if isinstance(place, Map)]
+    for part in pattern:
+        below = (value for here in found for key, value in here.entries() if part in (ANY, key))
+        found = [value for value in below if isinstance(value, Map | Seq)]
+    return [mapping for mapping in found if isinstance(mapping, Map)]
 
 
 def upgraded(text: str, file: str) -> tuple[str, list[str]]:
-    """The text with today's names, and a sentence for each line. Comments and layout stay.
+    """Return the text with current key names, and a message for each changed line. Comments and layout are kept.
 
-    Raises: DsimError where it is no scenario, or where a line has other things of that name.
+    Raises: DsimError if it is not a scenario, or if a line has other uses of an old name.
     """
     tree, _ = read_tree(text, file)
-    found = Counter((place.marks[old].line, old, new) for place, old, new in old_keys(tree))
+    found = Counter((mapping.marks[old].line, old, new) for mapping, old, new in old_keys(tree))
     if not found:
         return text, []
     parts = _LINE_ENDS.split(text)  # each line, and then its end
     for (line, old, new), count in found.items():
         key = rf"""(?<![\w.-]){re.escape(old)}(?=["'”’]?\s*:)"""
         parts[2 * line - 2] = re.sub(key, new, parts[2 * line - 2], count=count)
-    told = [f"{file}:{line}: {old} is called {new} now" for line, old, new in sorted(found)]
-    list(with_new_names(tree, file))
+    messages = [f"{file}:{line}: {old} is called {new} now" for line, old, new in sorted(found)]
+    list(apply_renames(tree, file))
     changed = "".join(parts)
     if read_tree(changed, file)[0] != tree:
-        advice = "write it by hand, since its line has other things of that name"
-        raise DsimError("\n".join(f"{sentence}; {advice}" for sentence in told))
-    return changed, told
+        advice = "write it by hand, since the name has other uses on that line"
+        raise DsimError("\n".join(f"{sentence}; {advice}" for sentence in messages))
+    return changed, messages

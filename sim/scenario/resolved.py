@@ -1,8 +1,8 @@
-"""The machine model as plain data: what `dsim explain --resolved` prints and what a reader elsewhere may rely on.
+"""Export the resolved model as plain data, the stable format that `dsim explain --resolved` prints.
 
-Mappings, lists, text, numbers, true, false and None only. Every field of the model is there under its own name, with
-its unit: `_s` seconds, `_per_s` per second; what has none is a count, a number of cores, a factor or a share. A thing
-of one of several kinds is a mapping from its kind to its fields: `{"exponential": {"mean_s": 0.008}}`.
+It has only mappings, lists, strings, numbers, booleans and None. Every field of the model keeps its name, with its
+unit: `_s` is seconds, `_per_s` per second; a field without one is a count, a number of cores, a factor or a share. A
+polymorphic value is a mapping from its kind to its fields: `{"exponential": {"mean_s": 0.008}}`.
 """
 
 from __future__ import annotations
@@ -20,28 +20,28 @@ from sim.model import Component, EventLoop, Fault, Goroutines, Model, Network, O
 from sim.model.steps.step import Step
 
 KINDS: tuple[type, ...] = (Threads, EventLoop, Goroutines, Step, Once, Renewal, Fault, Component)
-"""Classes whose objects stand where others could: they are shown with their kind."""
+"""Polymorphic classes, whose objects are exported with their kind."""
 PLAIN = frozenset({str, bool, int, float, type(None)})
 SECONDS = ("quantity", "duration", "list[quantity]")
-"""Kinds of parameters that are times in a scenario."""
+"""The kinds of parameters that are durations in a scenario."""
 
 
 class _Dumper(yaml.SafeDumper):
-    """Puts quotes around the text `1e3` too, which is a number since YAML 1.2."""
+    """Also quotes strings such as `1e3`, which are numbers in YAML 1.2."""
 
 
 _Dumper.add_implicit_resolver("tag:yaml.org,2002:float", re.compile(r"[-+.0-9_]+[eE][-+]?[0-9]+$"), None)
 
 
 def plain(model: Model) -> dict[str, Any]:
-    """A model as plain data."""
+    """Return a model as plain data."""
     result = _plain(model)
     assert isinstance(result, dict)
     return result
 
 
 def as_yaml(model: Model, width: int, *, unicode: bool = True) -> str:
-    """The same as YAML, in lines of about this `width`."""
+    """Return a model as YAML, in lines of about `width` characters."""
     return yaml.dump(plain(model), Dumper=_Dumper, width=width, allow_unicode=unicode, sort_keys=False)
 
 
@@ -60,21 +60,21 @@ def _plain(value: Any) -> Any:
         case np.ndarray():
             return value.tolist()
         case Parameterized():
-            return _declared(value)
+            return _plain_parameterized(value)
         case Network():  # pairs of sites do not fit a plain key: a list of links
             links = [{"from": sender, "to": to, **_plain(link)} for (sender, to), link in value.links.items()]
             return {"links": links, "same_node": _plain(value.same_node), "routed": value.routed}
     if not is_dataclass(value) or isinstance(value, type):
         assert value is None or isinstance(value, bool | int | float), f"no plain form of {type(value).__name__}"
         return value
-    written = {name: _plain(getattr(value, name)) for name in _names(type(value))}
+    written = {name: _plain(getattr(value, name)) for name in _field_names(type(value))}
     if isinstance(value, Fault):
         written |= {"condition": value.condition, "takes_down": _plain(value.takes_down)}
-    return {_kind(type(value)): written} if isinstance(value, KINDS) else written
+    return {_kind_name(type(value)): written} if isinstance(value, KINDS) else written
 
 
-def _declared(value: Parameterized) -> dict[str, Any]:
-    """A distribution or an arrival process. What was read from a file is told by its origin, number and hash."""
+def _plain_parameterized(value: Parameterized) -> dict[str, Any]:
+    """Export a distribution or an arrival process. Data read from a file appears as its origin, count and hash."""
     names = {p.attribute or name: name + ("_s" if p.kind in SECONDS else "") for name, p in value.parameters.items()}
     from_file = getattr(value, "origin", "values") != "values"
     written: dict[str, Any] = {}
@@ -89,11 +89,11 @@ def _declared(value: Parameterized) -> dict[str, Any]:
 
 
 @cache
-def _names(cls: Any) -> tuple[str, ...]:
+def _field_names(cls: Any) -> tuple[str, ...]:
     return tuple(field.name for field in fields(cls))
 
 
 @cache
-def _kind(cls: type) -> str:
-    """EventLoop is event_loop."""
+def _kind_name(cls: type) -> str:
+    """Return a class name in snake case: `event_loop` for `EventLoop`."""
     return re.sub(r"(?<!^)(?=[A-Z])", "_", cls.__name__).lower()

@@ -1,4 +1,4 @@
-"""From the human form of one variant to the machine model: names checked, defaults applied, instances placed."""
+"""Resolve the validated form of one variant into a `Model`: check names, apply defaults and place instances."""
 
 from __future__ import annotations
 
@@ -25,18 +25,18 @@ from sim.scenario.network import ZoneSites
 from sim.scenario.placement import Placement
 from sim.scenario.plan import check_auto_warmup, check_closed_users, run_plan
 from sim.scenario.processors import is_lockstep, requested_cores, with_default_scheduler
-from sim.scenario.queues import connect, consumptions
+from sim.scenario.queues import connect_consumers, consumptions
 from sim.scenario.registries import (
     add_kubelets,
-    answering,
+    applicable_invariants,
     balances_of,
     brokers_of,
     caches_of,
     health_checks,
-    held,
-    registries,
-    sessions_of,
-    stores_of,
+    lock_stores,
+    resolve_registries,
+    session_stores,
+    store_endpoints,
 )
 from sim.scenario.resources import check_clocks, check_disks, check_memory
 from sim.scenario.services import EVERY_CALLEE, OF_CONNECTIONS, EndpointParts, ServiceForm
@@ -48,17 +48,17 @@ from sim.scenario.vertices import Vertices
 from sim.systems.scaling import SCALERS, Autoscaling
 
 DEFAULT_BYTES = 1000.0
-"""Of a message whose size the scenario does not give."""
+"""The size of a message if the scenario does not give one."""
 
 
 def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | None:
-    """The machine model, or None with what is wrong in `findings`."""
+    """Return the model of a variant, or None after adding its errors to `findings`."""
     run = run_plan(form.run, findings)
     if form.judge_by:
         run = replace(run, judged_by=form.judge_by[0], judged_as=form.judge_by[1])
     sites = ZoneSites(form, findings) if form.network.topology is None else Vertices(form, findings)
     placement = Placement(form, sites, findings)
-    callees = EndpointDirectory(form.services, answering(form), findings, brokers_of(form))
+    callees = EndpointDirectory(form.services, store_endpoints(form), findings, brokers_of(form))
     for name, count in placement.standby.items():
         callees.sets[name].append(count)
     placement.seats.check(placement.standby, findings)
@@ -66,7 +66,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     policies = CallPolicyResolver(
         form.network.transport, form.defaults.calls, callees, caches_of(form), findings, balances_of(form)
     )
-    stores, sessions = stores_of(form), sessions_of(form)
+    stores, sessions = lock_stores(form), session_stores(form)
 
     def scope_of(name: str, service: ServiceForm) -> CallerScope:
         return CallerScope(name, service, callees, policies, stores, findings)
@@ -87,19 +87,19 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     _check_cycles(form, services, findings)
     load = form.run.load
     sources = tuple(_source(name, f, load, callees, policies, sites, findings) for name, f in form.traffic.items())
-    added = registries(form, placement, services, sources, findings)
+    added = resolve_registries(form, placement, services, sources, findings)
     add_kubelets(form, placement, services, added, findings)
-    everything = (*services, *connect(form, services, added.services, findings))
+    everything = (*services, *connect_consumers(form, services, added.services, findings))
     elected = elections(form, services, findings)
     checks = health_checks(form, services, sources, policies, findings)
     network = sites.network()
     system = fault_targets(form, placement, everything, sources, network, added)
-    struck, chaos = resolve_faults(form, run, system, findings)
+    faults, chaos = resolve_faults(form, run, system, findings)
     check_auto_warmup(form, findings)
     check_closed_users(form, sources, findings)
     sites.check(placement.nodes.values(), services, sources)
     policies.weigh()
-    weigh_all(form, placement, services, struck, system, findings)
+    weigh_all(form, placement, services, faults, system, findings)
     registered = {service for directory in added.directories for service in directory.services}
     check_localities(form, placement, policies, everything, sources, registered, findings)
     check_disks(form, services, placement, findings)
@@ -117,12 +117,12 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
         network=network,
         services=everything,
         sources=sources,
-        faults=struck,
+        faults=faults,
         chaos=chaos,
         components=(*added.components, *elected, *checks, *_autoscaling(form, placement), *versions.rollouts),
         directories=tuple(added.directories),
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
-        checks=held(form, services),
+        checks=applicable_invariants(form, services),
     )
 
 
@@ -145,7 +145,11 @@ def _service(name: str, scope: CallerScope, placement: Placement, sessions: Sequ
         stop=form.stop,
         probes=form.probes,
         readiness=form.readiness,
-        buffers={channel: of.buffer for channel, of in form.channels.items() if scope.channels.has_workers(channel)},
+        buffers={
+            channel: channel_form.buffer
+            for channel, channel_form in form.channels.items()
+            if scope.channels.has_workers(channel)
+        },
         workers=scope.channels.workers(parts),
         accepting=Accepting(*(getattr(form, key) for key in OF_CONNECTIONS)),
         standby=standby,
@@ -157,17 +161,19 @@ def _service(name: str, scope: CallerScope, placement: Placement, sessions: Sequ
 def _endpoints(
     name: str, scope: CallerScope, parts: Mapping[str, EndpointParts], sessions: Sequence[str]
 ) -> tuple[Endpoint, ...]:
-    """Of a service; one that elects a leader first asks whether it leads. Sizes that an endpoint does not give are its
-    service's."""
+    """Resolve the endpoints of a service. Each checks leadership first if the service elects a leader.
+
+    Message sizes that an endpoint does not give are inherited from its service.
+    """
     first, service = leadership_steps(name, scope, sessions), scope.caller
     return tuple(
         Endpoint(
             endpoint,
-            (*first, *scope.steps(of.steps)),
-            of.request or service.request or DEFAULT_BYTES,
-            of.response or service.response or DEFAULT_BYTES,
+            (*first, *scope.steps(definition.steps)),
+            definition.request or service.request or DEFAULT_BYTES,
+            definition.response or service.response or DEFAULT_BYTES,
         )
-        for endpoint, of in parts.items()
+        for endpoint, definition in parts.items()
     )
 
 
@@ -219,9 +225,9 @@ def _check_cycles(form: ScenarioForm, services: Iterable[Service], findings: Fin
         if all(name in channels for name in cycle):
             report_deadlock(form, cycle, findings)
             continue
-        way = " → ".join(f"{service}.{endpoint}" for service, endpoint in (*cycle, cycle[0]))
+        chain = " → ".join(f"{service}.{endpoint}" for service, endpoint in (*cycle, cycle[0]))
         text = (
-            f"a request here never ends: it always makes the calls {way}; "
+            f"a request here never ends: it always makes the calls {chain}; "
             "remove one of them, or put it into a choose beside other branches"
         )
         service, endpoint = cycle[0]
@@ -253,11 +259,13 @@ def _source(
             findings.add_error(form, error, "from")
     policy = policies.for_source(name, form, [(target.service, target.endpoint) for target in targets])
     if policy.filters.get("locality") and form.from_ is None:
-        text = "these clients have no place, so no server is near; write from: {zone: a}, or remove it"
+        text = (
+            "these clients have no location, so no server is nearer than another; write from: {zone: a}, or remove it"
+        )
         findings.weigh(form, ("locality",), False, text)
-        policy = replace(policy, filters={stage: of for stage, of in policy.filters.items() if stage != "locality"})
+        policy = replace(policy, filters={stage: uses for stage, uses in policy.filters.items() if stage != "locality"})
     if shared_caches(policy):
-        text = "got shared, which only services can ask; write it under calls: of a service"
+        text = "got shared, which only services can use; write it under calls: of a service"
         findings.add(form, ("cache",), text)
     return Source(
         name=name,
@@ -275,19 +283,19 @@ def _source(
 
 
 def _check_trace(form: TrafficForm, targets: Iterable[Target], findings: Findings) -> None:
-    """A trace that names its endpoints names only targets."""
+    """Check that a trace of arrivals names only endpoints that are targets of its source."""
     if isinstance(form.arrivals, Trace) and form.arrivals.endpoints is not None:
         known = {f"{target.service}.{target.endpoint}" for target in targets}
-        strange = [name for name in form.arrivals.endpoint_names if name not in known]
-        if strange:
+        unlisted = [name for name in form.arrivals.endpoint_names if name not in known]
+        if unlisted:
             text = (
-                f"{form.arrivals.origin} has requests to {strange[0]}; must be among {listed(sorted(known)) or 'to:'}"
+                f"{form.arrivals.origin} has requests to {unlisted[0]}; must be among {listed(sorted(known)) or 'to:'}"
             )
             findings.add(form, ("to",), f"{text}; add it to the mix", ("services",))
 
 
 def _targets(form: TrafficForm, callees: EndpointDirectory, findings: Findings) -> tuple[Target, ...]:
-    """The mix, with shares that sum to 1."""
+    """Return the targets of a source, with shares that sum to 1."""
     try:
         share = dict(zip(form.to, shares(list(form.to.values())), strict=True))
     except MistakeError as error:
@@ -296,11 +304,11 @@ def _targets(form: TrafficForm, callees: EndpointDirectory, findings: Findings) 
     targets: dict[tuple[str, str], Target] = {}
     for reference in form.to:
         try:
-            place = callees.find(reference)
+            endpoint = callees.find(reference)
         except MistakesError as error:
             findings.add_error(form, error, "to", reference)
             continue
-        if place in targets:
-            findings.add(form, ("to", reference), f"got {'.'.join(place)} a second time; remove one of the two")
-        targets[place] = Target(*place, share[reference])
+        if endpoint in targets:
+            findings.add(form, ("to", reference), f"got {'.'.join(endpoint)} a second time; remove one of the two")
+        targets[endpoint] = Target(*endpoint, share[reference])
     return tuple(targets.values())

@@ -1,4 +1,4 @@
-"""What services ask of disks, memory and clocks, held against what their nodes have."""
+"""Validate the use of disks, memory and clocks by services against what their nodes have."""
 
 from __future__ import annotations
 
@@ -17,27 +17,29 @@ EXAMPLE = "disk: {access: 100us, throughput: 500MB/s, fsync: exponential(2ms)}"
 
 
 def check_disks(form: ScenarioForm, services: Sequence[Service], placement: Placement, findings: Findings) -> None:
-    """Every operation has a disk that can do it, and every disk and each of its keys has a use."""
+    """Check that every disk step has a suitable disk, and that every disk and each of its keys is used."""
     nodes = placement.nodes
     asked: dict[str, set[str]] = {group: {"bytes", "sync"} for group in placement.flushed}
     for service in services:
-        wishes = _wishes(service)
-        if wishes:
-            _check_service(form, service, wishes, nodes, findings)
+        needs = _disk_needs(service)
+        if needs:
+            _check_service_disks(form, service, needs, nodes, findings)
         for group in form.services[service.name].nodes or ():
-            asked.setdefault(group, set()).update(wishes)
+            asked.setdefault(group, set()).update(needs)
     for group, pool in form.nodes.items():
         if pool.disk is not None:
-            _weigh(form, group, asked.get(group, set()), findings)
+            _check_disk_is_used(form, group, asked.get(group, set()), findings)
 
 
-def _wishes(service: Service) -> set[str]:
+def _disk_needs(service: Service) -> set[str]:
     operations = [step for step in walk(service.steps) if isinstance(step, DiskOperation)]
-    return {"bytes" for of in operations if of.bytes} | {"sync" for of in operations if of.sync}
+    return {"bytes" for operation in operations if operation.bytes} | {
+        "sync" for operation in operations if operation.sync
+    }
 
 
-def _check_service(
-    form: ScenarioForm, service: Service, wishes: set[str], nodes: Mapping[str, Node], findings: Findings
+def _check_service_disks(
+    form: ScenarioForm, service: Service, needs: set[str], nodes: Mapping[str, Node], findings: Findings
 ) -> None:
     where = ("services", service.name)
     hosts = [nodes.get(instance.node, NOWHERE) for instance in service.instances]
@@ -48,27 +50,27 @@ def _check_service(
     elif bare is not None:
         text = f"has a disk step, but its node {bare.name} has no disk; write {EXAMPLE} there"
         findings.add(form, (*where, "nodes"), text, ("nodes",))
-    elif "sync" in wishes and any(host.disk is not None and host.disk.fsync is None for host in hosts):
+    elif "sync" in needs and any(host.disk is not None and host.disk.fsync is None for host in hosts):
         text = "has a disk step with sync, but the disk of its nodes has no fsync; write fsync: exponential(2ms) there"
         findings.add(form, (*where, "nodes"), text, ("nodes",))
 
 
-def _weigh(form: ScenarioForm, group: str, asked: set[str], findings: Findings) -> None:
+def _check_disk_is_used(form: ScenarioForm, group: str, asked: set[str], findings: Findings) -> None:
     where = ("nodes", group, "disk")
     if not asked:
         text = f"nothing on {group} has a disk step; remove it, or write e.g. steps: [{{disk: 4kB}}]"
         findings.weigh(form, where, False, text)
         return
     for key in form.nodes[group].given["disk"]:
-        wish, what = ("sync", "flushes") if key == "fsync" else ("bytes", "moves bytes")
-        way = "write {disk: sync}" if key == "fsync" else "write e.g. {disk: 4kB}"
-        findings.weigh(form, (*where, key), wish in asked, f"no disk step on {group} {what}; remove it, or {way}")
+        need, action = ("sync", "flushes") if key == "fsync" else ("bytes", "moves bytes")
+        example = "write {disk: sync}" if key == "fsync" else "write e.g. {disk: 4kB}"
+        findings.weigh(form, (*where, key), need in asked, f"no disk step on {group} {action}; remove it, or {example}")
 
 
 def check_memory(
     form: ScenarioForm, services: Sequence[Service], nodes: Mapping[str, Node], findings: Findings
 ) -> None:
-    """What processes hold without any request fits, and every size that is given has a use."""
+    """Check that the base memory of processes fits on their nodes, and that every memory setting has an effect."""
     for service in services:
         if service.memory is not None and service.memory.limit_bytes is None:
             hosts = [nodes.get(instance.node, NOWHERE) for instance in service.instances]
@@ -78,15 +80,17 @@ def check_memory(
     holding = {group for s in services if s.memory for group in form.services[s.name].nodes or ()}
     for group, pool in form.nodes.items():
         if pool.memory is not None:
-            text = f"no service on {group} says what it holds; remove it, or write memory: {{per_request: 2MB}} there"
+            text = (
+                f"no service on {group} declares its memory use; remove it, or write memory: {{per_request: 2MB}} there"
+            )
             findings.weigh(form, ("nodes", group, "memory"), group in holding, text)
-            _check_fit(form, group, pool.memory, services, findings)
+            _check_memory_fits(form, group, pool.memory, services, findings)
 
 
-def _check_fit(
+def _check_memory_fits(
     form: ScenarioForm, group: str, memory_bytes: float, services: Sequence[Service], findings: Findings
 ) -> None:
-    """On each node of a group the processes and one request fit."""
+    """Check that the processes and one request fit on each node of a group."""
     held: dict[str, float] = {}
     most: dict[str, float] = {}
     for service in services:
@@ -103,8 +107,11 @@ def _check_fit(
 
 
 def check_clocks(form: ScenarioForm, services: Sequence[Service], placement: Placement, findings: Findings) -> None:
-    """A drift shows in timeouts and back-offs of calls, and in registries' timers; both keys show to behaviours, which
-    can read clocks."""
+    """Report clock settings without effect.
+
+    Drift affects the timeouts and backoffs of calls, and the timers of registries. Both drift and offset affect
+    behaviours, which can read clocks.
+    """
     timed: set[str] = set(placement.lent)
     reading: set[str] = set()
     for service in services:

@@ -1,4 +1,4 @@
-"""What is changed on purpose, and how: the section `rollouts`."""
+"""The scenario section `rollouts`: new versions of services, and how they are released."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ CHANGEABLE = (
     "liveness_probe",
     "startup_probe",
 )
-"""What a new version may do differently."""
+"""The service keys that a new version may change."""
 
 
 def _read_claims(rule: Parameter, value: Any, folder: Path | None) -> tuple[Claim, ...]:
@@ -49,7 +49,7 @@ def _read_claims(rule: Parameter, value: Any, folder: Path | None) -> tuple[Clai
     claims = parse_claims(value)
     for claim in claims:
         if claim.metric not in MEASURES or claim.source or claim.of:
-            text = f"got {show(claim.text)}, which no monitor of the new version can tell; must be about "
+            text = f"got {show(claim.text)}, which cannot be monitored on the new version; must be about "
             raise MistakeError(f"{text}{listed(MEASURES, 'or')}; write e.g. errors < 1%")
     return claims
 
@@ -62,7 +62,7 @@ _PODS = Parameter("integer", at_least=0, at_most=MAX_NODES)
 
 
 def _read_pods(rule: Parameter, value: Any, folder: Path | None) -> int | float:
-    """As Kubernetes has it: `1` is one pod, `25%` a quarter of them."""
+    """Read a number of pods as Kubernetes does: `1` is one pod, `25%` a quarter of them."""
     if isinstance(value, str) and "%" in value:
         return float(read_value(_SHARE, value))
     try:
@@ -80,28 +80,28 @@ READERS["pods"] = Reader(
 )
 
 
-class Change(NamedTuple):
-    """A merge patch on a service, and what its values are read with."""
+class VersionPatch(NamedTuple):
+    """A merge patch on a service, with the validation context for its values."""
 
     patch: Map
     context: Mapping[str, Any]
 
 
-def _read_change(value: Any, info: ValidationInfo) -> Change:
+def _read_change(value: Any, info: ValidationInfo) -> VersionPatch:
     if not isinstance(value, Mapping):
         text = f"got {show(value)}; must be what the new version does differently, such as {{fail: 2%}}"
         raise MistakeError(f"{text}, or {{}} for nothing")
     for key in value:
         if key not in CHANGEABLE:
-            way = suggestion(key, CHANGEABLE) or "; remove it"
-            raise MistakeError(f"got {key}; a new version may change {listed(CHANGEABLE, 'or')}{way}")
-    return Change(cast(Map, value), info.context or {})
+            advice = suggestion(key, CHANGEABLE) or "; remove it"
+            raise MistakeError(f"got {key}; a new version may change {listed(CHANGEABLE, 'or')}{advice}")
+    return VersionPatch(cast(Map, value), info.context or {})
 
 
-def _read_by(value: Any, info: ValidationInfo) -> Use:
+def _read_strategy(value: Any, info: ValidationInfo) -> Use:
     use = Use(*read_use(STRATEGIES, "strategy", value, info))
-    if mistake := STRATEGIES[use.name].mistake(use.params):
-        raise MistakeError(mistake)
+    if error := STRATEGIES[use.name].mistake(use.params):
+        raise MistakeError(error)
     return use
 
 
@@ -112,13 +112,13 @@ class RolloutForm(Form):
     shape = "a mapping such as {at: 1min, service: api, change: {fail: 2%}}"
 
     at: DurationOrZero = require("when the new version is released; canaries only after the warm-up", "1min")
-    service: Identifier = require("whose", "api")
-    change: Annotated[Change, *read_by(_read_change, _CHANGES)] = declare(
+    service: Identifier = require("the service that gets the new version", "api")
+    change: Annotated[VersionPatch, *read_by(_read_change, _CHANGES)] = declare(
         "what the new version does differently: a merge patch on the service",
         "{fail: 2%}",
-        Change(Map(Mark((), 0)), {}),
+        VersionPatch(Map(Mark((), 0)), {}),
         left_out="nothing",
     )
-    by: Annotated[Use, *read_by(_read_by, part("Strategy", lambda: uses_schema(STRATEGIES)))] = declare(
+    by: Annotated[Use, *read_by(_read_strategy, part("Strategy", lambda: uses_schema(STRATEGIES)))] = declare(
         "how it replaces the old version", "{flagger: {while: errors < 1%, step: 10%}}", "kubernetes"
     )

@@ -1,8 +1,7 @@
-"""The JSON schema of scenario files, for editors: written by the forms and the registries, looser than the reader.
+"""Generate the JSON schema of scenario files, for editors, from the forms and the registries.
 
-It knows keys, types, units, limits, keys that exclude each other, and the names of registered things. It does not know
-what names refer to, nor what several values add up to. It takes any name as a balancing policy, since a plugin may
-bring it.
+The schema is looser than the loader. It covers keys, types, units, limits, keys that exclude each other, and registered
+names. It does not check references or sums of values. It accepts any balancing policy, since a plugin may provide it.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from sim.model.forms.fields import LEFT_OUT
 from sim.model.forms.schemas import ALSO, ONLY_PATCHES, PARTS, any_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.renames import RENAMES
-from sim.scenario.schema_patch import Patches, ref
+from sim.scenario.schema_patch import PatchSchemas, ref
 from sim.systems.failures import FAULT_FORMS
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
@@ -26,52 +25,53 @@ _NO_DELETIONS = {
     "additionalProperties": {"not": {"type": "null"}},
     "properties": {"variants": {"additionalProperties": {"type": "object"}}},
 }
-"""Where nothing is included, there are no sections and no variants to delete."""
+"""A file without includes has no sections and no variants to delete."""
 _NOISE = ("title", "x-schema-of", LEFT_OUT, ALSO)
 
 
 class _WithoutDefaults(GenerateJsonSchema):
-    """Some defaults are held in base units, not as one writes them."""
+    """A schema generator that omits defaults, since some are stored in base units and not as they are written."""
 
     def default_schema(self, schema: WithDefaultSchema) -> JsonSchemaValue:
         return self.generate_inner(schema["schema"])
 
 
 def schema() -> dict[str, Any]:
-    """JSON Schema, draft 2020-12.
+    """Return the JSON Schema (draft 2020-12) of scenario files.
 
-    A file that includes others is a patch on them: nothing is required of it, and null deletes. Nor is a file with
-    variants complete without them.
+    A file with includes is a patch on them: no key is required, and null deletes. A file with variants also need not be
+    complete by itself.
     """
-    parts = {name: _tidy(part) for name, part in _parts().items()}
+    parts = {name: _tidy(part) for name, part in _all_parts().items()}
     scenario = parts["ScenarioForm"]
     keys = scenario["properties"]
     keys |= {old: {**keys[new], "deprecated": True} for (old,), new in RENAMES.items()}
-    patches = Patches(parts)
+    patches = PatchSchemas(parts)
     scenario["properties"]["variants"]["patternProperties"] = dict.fromkeys(
         scenario["properties"]["variants"]["patternProperties"], patches.variant(scenario)
     )
     incomplete = patches.incomplete(scenario)
-    ways = {
+    conditions = {
         "if": {"anyOf": [{"required": ["include"]}, {"required": ["variants"]}]},
         "then": {**incomplete, "if": {"required": ["include"]}, "else": _NO_DELETIONS},
         "else": ref("ScenarioForm"),
     }
-    used = _used(ways, parts | patches.parts)
-    return {"$schema": DIALECT, "title": "dsim scenario", **ways, "$defs": dict(sorted(used.items()))}
+    used = _referenced_parts(conditions, parts | patches.parts)
+    return {"$schema": DIALECT, "title": "dsim scenario", **conditions, "$defs": dict(sorted(used.items()))}
 
 
-def _parts() -> dict[str, Any]:
-    """All by their names. Making one may declare others."""
+def _all_parts() -> dict[str, Any]:
+    """Return all schema parts by name. Creating one may declare others."""
     parts: dict[str, Any] = {}
     while missing := [name for name in PARTS if name not in parts]:
         parts |= {name: PARTS[name]() for name in missing}
-    parts = _of_forms([ScenarioForm, *FORMS.values()]) | parts
-    return parts | {"Fault": _fault([parts[form.__name__] for form in FAULT_FORMS.values()])}
+    parts = _form_schemas([ScenarioForm, *FORMS.values()]) | parts
+    return parts | {"Fault": _fault_schema([parts[form.__name__] for form in FAULT_FORMS.values()])}
 
 
-def _of_forms(roots: list[type[Form]]) -> dict[str, Any]:
-    """Every form by its name, with the rules between its keys; one with a shorthand also as its mapping alone."""
+def _form_schemas(roots: list[type[Form]]) -> dict[str, Any]:
+    """Return the schema of every form by name, with its rules. A form with a shorthand also gets a mapping-only
+    part."""
     _, written = models_json_schema([(form, "validation") for form in roots], schema_generator=_WithoutDefaults)
     parts: dict[str, Any] = written["$defs"]
     for form in dict.fromkeys(_all_forms(Form)):
@@ -87,10 +87,10 @@ def _of_forms(roots: list[type[Form]]) -> dict[str, Any]:
     return parts
 
 
-def _fault(kinds: list[Any]) -> dict[str, Any]:
-    """One part for all kinds of faults, since a patch may turn one into another."""
+def _fault_schema(kinds: list[Any]) -> dict[str, Any]:
+    """Return one schema for all kinds of faults, since a patch may turn one into another."""
     properties = {name: value for part in kinds for name, value in part["properties"].items()}
-    ways = [
+    alternatives = [
         {
             "required": part.get("required", []),
             "properties": {name: False for name in properties if name not in part["properties"]},
@@ -98,12 +98,11 @@ def _fault(kinds: list[Any]) -> dict[str, Any]:
         }
         for part in kinds
     ]
-    return {"type": "object", "properties": properties, "additionalProperties": False, "oneOf": ways}
+    return {"type": "object", "properties": properties, "additionalProperties": False, "oneOf": alternatives}
 
 
 def _tidy(part: Any) -> Any:
-    """With references where the forms left places, without null (a key without a value is a mistake), and with no
-    other keys than those of the right pattern."""
+    """Clean up a generated schema: insert references, forbid null values, and forbid keys that match no pattern."""
     if isinstance(part, list):
         return [_tidy(item) for item in part if item != {"type": "null"}]
     if not isinstance(part, dict):
@@ -119,8 +118,8 @@ def _tidy(part: Any) -> Any:
     return result | ref(name) if name else result
 
 
-def _used(root: Any, parts: dict[str, Any]) -> dict[str, Any]:
-    """The parts that references lead to, from `root` on."""
+def _referenced_parts(root: Any, parts: dict[str, Any]) -> dict[str, Any]:
+    """Return the parts that are reachable by references from `root`."""
     found: dict[str, Any] = {}
     open_ends = [root]
     while open_ends:

@@ -1,7 +1,7 @@
-"""The JSON schema of patches: what a variant may say, and a file that includes others.
+"""Derive the JSON schema of patches, which are variants and files with includes.
 
-A patch has the keys of what it changes, none of them required, and null deletes. Lists are replaced whole, so what
-stands in them is no patch.
+A patch has the keys of what it changes; none is required, and null deletes. Lists are replaced as a whole, so their
+items are not patches.
 """
 
 from __future__ import annotations
@@ -14,25 +14,25 @@ from sim.scenario.patch import FIXED
 
 _NULL = {"type": "null"}
 _RULES = ("required", "minProperties", "maxProperties", "oneOf", "allOf", "not", "if", "then", "else")
-"""What holds between the keys of a finished mapping, and not in a patch."""
+"""Schema keywords that constrain a complete mapping, and do not apply to a patch."""
 
 
 def ref(name: str) -> dict[str, Any]:
     return {"$ref": f"#/$defs/{name}"}
 
 
-class Patches:
-    """Gathers the patches of the parts that others refer to, as parts of their own."""
+class PatchSchemas:
+    """Derives the patch schema of each referenced part, and collects them as parts of their own."""
 
     def __init__(self, parts: dict[str, Any]) -> None:
         self.complete = parts
         self.parts: dict[str, Any] = {}
 
     def variant(self, scenario: dict[str, Any]) -> dict[str, Any]:
-        """A reference to the patch of everything that a variant may change."""
-        patch: dict[str, Any] = self._of(scenario)
+        """Return a reference to the schema of everything that a variant may change."""
+        patch: dict[str, Any] = self._as_patch(scenario)
         for path in FIXED:
-            self._without(patch, path)
+            self._remove_key(patch, path)
         sections = [key for key in patch["properties"] if key not in FILE_ONLY]
         names = choices_schema(*sections)
         patch["properties"]["replace"] = {"anyOf": [names, {"type": "array", "items": names}]}
@@ -40,17 +40,17 @@ class Patches:
         return ref("Variant")
 
     def incomplete(self, scenario: dict[str, Any]) -> dict[str, Any]:
-        """A file that its variants or included files complete."""
-        patch: dict[str, Any] = self._of(scenario)
+        """Return the schema of a file that is completed by its variants or includes."""
+        patch: dict[str, Any] = self._as_patch(scenario)
         patch["properties"]["include"] = scenario["properties"]["include"]
         patch["properties"]["variants"]["anyOf"][0]["minProperties"] = 1
         return patch
 
-    def _of(self, part: Any) -> Any:
+    def _as_patch(self, part: Any) -> Any:
         if not isinstance(part, dict):
             return part
         if "$ref" in part:
-            return {**part, **self._of_ref(part["$ref"].rpartition("/")[2])}
+            return {**part, **self._patch_ref(part["$ref"].rpartition("/")[2])}
         if part.get("type") == "array":
             return part
         result = {key: value for key, value in part.items() if key not in _RULES}
@@ -60,25 +60,25 @@ class Patches:
         if isinstance(result.get("additionalProperties"), dict):
             result["additionalProperties"] = self._or_null(result["additionalProperties"])
         if "anyOf" in result:
-            result["anyOf"] = [self._of(way) for way in result["anyOf"]]
+            result["anyOf"] = [self._as_patch(option) for option in result["anyOf"]]
         return result
 
-    def _of_ref(self, name: str) -> dict[str, Any]:
+    def _patch_ref(self, name: str) -> dict[str, Any]:
         patch = name if name.endswith(".patch") or name == "Variant" else f"{name}.patch"
         if patch not in self.parts and patch != "Variant":
             self.parts[patch] = {}
-            self.parts[patch] = self._of(self.complete[name])
+            self.parts[patch] = self._as_patch(self.complete[name])
         return ref(patch)
 
     def _or_null(self, value: Any) -> Any:
-        patch = self._of(value)
+        patch = self._as_patch(value)
         if not isinstance(patch, dict):
             return patch
         described = {"description": patch.pop("description")} if "description" in patch else {}
         return {**described, "anyOf": [patch, _NULL]}
 
-    def _without(self, patch: dict[str, Any], path: tuple[str | int, ...]) -> None:
-        """Take a key out, along references, which only variants use from then on."""
+    def _remove_key(self, patch: dict[str, Any], path: tuple[str | int, ...]) -> None:
+        """Remove a key from a patch schema, copying the referenced parts on its path for the use of variants only."""
         *above, last = path
         for key in above:
             [section, _] = patch["properties"][key]["anyOf"]

@@ -15,7 +15,7 @@ from sim.model.forms.scalar import written
 from sim.scenario.kinds import scenario_node
 from sim.scenario.patch import NAMED_SECTIONS, UNREACHABLE
 from sim.scenario.reader import Problem
-from sim.scenario.renames import in_new_names
+from sim.scenario.renames import rename_path
 from sim.scenario.services import EVERY_CALLEE
 from sim.scenario.tree import Map, entries_of
 
@@ -120,7 +120,7 @@ def unpinned(unknowns: Sequence[Unknown], patch: Map, overridden: Iterable[str],
 def key_path(key: str) -> KeyPath:
     """Split a dotted key, with aliases such as `replicas` replaced by the usual names."""
     place, parts = scenario_node(), []
-    for part in in_new_names(key.split(".")):
+    for part in rename_path(key.split(".")):
         parts.append(place.usual(str(part)))
         place = place.below(parts[-1])
     return tuple(parts)

@@ -20,7 +20,7 @@ from sim.model.forms.scalar import written
 from sim.scenario import Scenario
 from sim.scenario.document import TEXTS
 from sim.scenario.patch import value_of
-from sim.scenario.ranges import Range, amount, read_range
+from sim.scenario.ranges import KeyRange, amount_in_unit, read_range
 from sim.scenario.tree import Map, Seq
 from sim.ui.page.labels import AS_IT_IS, label_of, plain_value, short_labels, value_label, value_labels
 
@@ -71,7 +71,7 @@ def overlaps_any(key: str, keys: Iterable[str]) -> bool:
 
 
 def _static_knobs(scenario: Scenario, variant: str) -> Iterator[Knob]:
-    wanted: list[tuple[Range, str, Why]] = [(knob.range, knob.label, "declared") for knob in scenario.play]
+    wanted: list[tuple[KeyRange, str, Why]] = [(knob.range, knob.label, "declared") for knob in scenario.play]
     wanted.append((read_range(LOAD, LOADS, fine=True), "", "load"))
     wanted += [(range_, "", "variants") for range_ in _differences(scenario, variant)]
     seen: set[str] = set()
@@ -82,7 +82,7 @@ def _static_knobs(scenario: Scenario, variant: str) -> Iterator[Knob]:
             yield knob
 
 
-def knob_of(scenario: Scenario, variant: str, range_: Range, why: Why, label: str = "") -> Knob | None:
+def knob_of(scenario: Scenario, variant: str, range_: KeyRange, why: Why, label: str = "") -> Knob | None:
     """Return a knob with the positions of a range that are valid, or None if it would change nothing."""
     key, own = range_.key, own_value(scenario, variant, range_.key)
     values, at = _insert_own_value(range_, own)
@@ -168,11 +168,11 @@ def _last_valid(runs: _ValueChecker, values: Sequence[str]) -> int:
     return good
 
 
-def _insert_own_value(range_: Range, own: str) -> tuple[list[str], int]:
+def _insert_own_value(range_: KeyRange, own: str) -> tuple[list[str], int]:
     """Return the range's values including the file's own value in its own spelling, and the index of that value."""
-    values, at_own = list(range_.values), amount(own, range_.unit)
+    values, at_own = list(range_.values), amount_in_unit(own, range_.unit)
     for index, value in enumerate(values):
-        number = amount(value, range_.unit)
+        number = amount_in_unit(value, range_.unit)
         is_close = None not in (number, at_own) and math.isclose(number or 0.0, at_own or 0.0, rel_tol=1e-9)
         if is_close or plain_value(value) == plain_value(own):
             values[index] = own
@@ -187,17 +187,17 @@ def _insert_own_value(range_: Range, own: str) -> tuple[list[str], int]:
 # Differences between variants ---------------------------------------------------------------------------------------
 
 
-def _differences(scenario: Scenario, variant: str) -> Iterator[Range]:
+def _differences(scenario: Scenario, variant: str) -> Iterator[KeyRange]:
     """Yield a range for each key in which the variants differ, with their values."""
     names = list(scenario.forms)
     for path, found in _differing_paths([scenario.forms[name].given for name in names], ()):
         key = ".".join(path)
         missing = _default(key) or (AS_IT_IS if found[names.index(variant)] is None else "null")
         values = list(dict.fromkeys(missing if value is None else written(value) for value in found))
-        if all(amount(value, "") is not None for value in values):
+        if all(amount_in_unit(value, "") is not None for value in values):
             values.sort(key=float)
         if len(values) > 1:
-            yield Range(key, tuple(values))
+            yield KeyRange(key, tuple(values))
 
 
 def _differing_paths(values: Sequence[Any], path: tuple[str, ...]) -> Iterator[tuple[tuple[str, ...], Sequence[Any]]]:
@@ -239,7 +239,7 @@ def _load_label(model: Model) -> str:
 def _load_labels(model: Model, values: Iterable[str]) -> list[str]:
     """Return labels for the load's positions: requests per second or users if one number describes them, else a
     share."""
-    shares = [(amount(value, "%") or 0.0) / 100.0 for value in values]
+    shares = [(amount_in_unit(value, "%") or 0.0) / 100.0 for value in values]
     return [_load_text(model, share) or value_label(LOAD, f"{100.0 * share:g}%") for share in shares]
 
 

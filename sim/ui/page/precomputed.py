@@ -22,7 +22,7 @@ from sim.experiment.outlooks import outlook_if_shown
 from sim.experiment.unfinished import Scratch
 from sim.model import Model
 from sim.scenario import Scenario, load
-from sim.scenario.ranges import Range
+from sim.scenario.ranges import KeyRange
 from sim.ui.page.controls import Knob, knob_of
 from sim.ui.page.injected_faults import scenario_of_state
 from sim.ui.page.patch import patch_text
@@ -75,7 +75,7 @@ def scenario_of(results: Results) -> Scenario:
 class PrecomputedReport:
     """The precomputed data of an HTML report. Its script reads `states` and `structures`."""
 
-    def __init__(self, scenario: Scenario, variants: Sequence[str], ranges: Sequence[Range] = ()) -> None:
+    def __init__(self, scenario: Scenario, variants: Sequence[str], ranges: Sequence[KeyRange] = ()) -> None:
         """Set up the sliders. Raises: DsimError for a range that changes nothing, or for too many positions."""
         self.scenario, self.variants = scenario, variants
         found = {v: [knob_of(scenario, v, range_, "declared") for range_ in ranges] for v in self.variants}

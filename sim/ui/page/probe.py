@@ -20,7 +20,7 @@ from sim.model import Model, Once
 from sim.model.forms.policy import RETRY
 from sim.model.forms.scalar import written
 from sim.scenario import Scenario
-from sim.scenario.ranges import Range, amount, read_range
+from sim.scenario.ranges import KeyRange, amount_in_unit, read_range
 from sim.ui.page.controls import LOAD, MAX_KNOBS, Knob, knob_of, knobs, overlaps_any, own_value
 from sim.ui.page.labels import plain_value
 
@@ -46,7 +46,7 @@ Simulate = Callable[[Model, int], Awaitable[Run]]
 class ProbeCandidate:
     """A key that may matter, with its range and the value to try."""
 
-    range: Range
+    range: KeyRange
     value: str
 
 
@@ -143,34 +143,34 @@ def _candidates(scenario: Scenario, variant: str, usual: Run) -> Iterator[ProbeC
 
 
 def _call_policy_candidates(scenario: Scenario, variant: str, prefix: str) -> Iterator[ProbeCandidate]:
-    timeout = amount(own_value(scenario, variant, f"{prefix}.timeout"), "s")
+    timeout = amount_in_unit(own_value(scenario, variant, f"{prefix}.timeout"), "s")
     if timeout:
         times = tuple(round(timeout * step / 10.0, 9) for step in range(1, 26))
         yield ProbeCandidate(
-            Range(f"{prefix}.timeout", tuple(map(format_duration, times)), times, "s"), format_duration(times[2])
+            KeyRange(f"{prefix}.timeout", tuple(map(format_duration, times)), times, "s"), format_duration(times[2])
         )
     own = plain_value(own_value(scenario, variant, f"{prefix}.retry"))
     details = own if isinstance(own, dict) and RETRY.keys() & own else {}
     tries = ("none", *(written({**details, "attempts": count}) for count in range(2, 7)))
     if timeout or details:
         numbers = tuple(map(float, range(1, 7)))
-        yield ProbeCandidate(Range(f"{prefix}.retry", tries, numbers), "none" if details else tries[2])
+        yield ProbeCandidate(KeyRange(f"{prefix}.retry", tries, numbers), "none" if details else tries[2])
     balance = own_value(scenario, variant, f"{prefix}.balance")
-    yield ProbeCandidate(Range(f"{prefix}.balance", POLICIES), POLICIES[0 if balance == POLICIES[3] else 3])
+    yield ProbeCandidate(KeyRange(f"{prefix}.balance", POLICIES), POLICIES[0 if balance == POLICIES[3] else 3])
 
 
 def _service_size_candidates(scenario: Scenario, variant: str, prefix: str, given: Any) -> Iterator[ProbeCandidate]:
-    instances = amount(own_value(scenario, variant, f"{prefix}.instances"), "")
+    instances = amount_in_unit(own_value(scenario, variant, f"{prefix}.instances"), "")
     if instances:
         most = max(2 * int(instances), 8)
         yield ProbeCandidate(read_range(f"{prefix}.instances", f"1..{most}", fine=True), str(int(instances) + 1))
     pool = given.get("nodes")
     if isinstance(pool, str):
-        cores = amount(own_value(scenario, variant, f"nodes.{pool}.cores"), "") or 1.0
+        cores = amount_in_unit(own_value(scenario, variant, f"nodes.{pool}.cores"), "") or 1.0
         top = max(2 * math.ceil(cores), 8)
         yield ProbeCandidate(read_range(f"nodes.{pool}.cores", f"1..{top}", fine=True), f"{2 * cores:g}")
     threads = f"{prefix}.concurrency.threads"
-    workers = amount(own_value(scenario, variant, f"{threads}.workers"), "")
+    workers = amount_in_unit(own_value(scenario, variant, f"{threads}.workers"), "")
     if workers:
         most = max(2 * int(workers), 8)
         yield ProbeCandidate(read_range(f"{threads}.workers", f"1..{most}", fine=True), str(2 * int(workers)))

@@ -11,7 +11,7 @@ from typing import Any
 from sim.model.forms.scalar import written
 from sim.scenario import Scenario
 from sim.scenario.document import TEXTS
-from sim.scenario.ranges import Range, read_range
+from sim.scenario.ranges import KeyRange, read_range
 from sim.ui.page.controls import Knob, knob_of
 from sim.ui.page.labels import label_of, value_label
 
@@ -68,7 +68,7 @@ def slider(scenario: Scenario, variant: str, key: str, place: int) -> Knob | Non
         return None
     amounts = dict(sorted(({value: f"{value:.12g}" for value in around.numbers} | {float(own): own}).items()))
     values = {number.with_amount(text): value_label("", text + unit) for text in amounts.values()}
-    knob = knob_of(scenario, variant, Range(key, tuple(values), tuple(amounts)), "added", number.label)
+    knob = knob_of(scenario, variant, KeyRange(key, tuple(values), tuple(amounts)), "added", number.label)
     if knob is None:
         return None
     return {

@@ -19,7 +19,7 @@ from sim.engine.measures import MEASURES
 from sim.experiment.groups import OutlierGroup
 from sim.experiment.sweep import Objective, Sweep, SweepPoint
 from sim.scenario.analysis import words
-from sim.scenario.ranges import Range
+from sim.scenario.ranges import KeyRange
 from sim.ui.report.columns import latency_caption, latency_columns, outcome_columns
 
 PRIMARY = ("latency_p99_s", "availability", "throughput_per_s")
@@ -39,7 +39,7 @@ class SweepSeries:
     source: str
     held: tuple[str, ...]
     """The fixed values of the other ranges."""
-    along: Range
+    along: KeyRange
     values: tuple[str, ...]
     estimates: tuple[Mapping[str, Estimate], ...]
 

@@ -11,7 +11,7 @@ from matplotlib.ticker import NullLocator
 
 from sim.engine.measures import MEASURES
 from sim.experiment.sweep import Sweep
-from sim.scenario.ranges import Range
+from sim.scenario.ranges import KeyRange
 from sim.ui.report import style
 from sim.ui.report.sweep import SweepSeries, series_label, sweep_series
 
@@ -42,7 +42,7 @@ def plot_sweep(sweep: Sweep, metric: str = "latency_p99_s") -> style.Picture:
     return figure
 
 
-def _label_x_axis(axes: Axes, range_: Range) -> None:
+def _label_x_axis(axes: Axes, range_: KeyRange) -> None:
     """Label the x axis with the swept values as they were written, as many as fit."""
     if range_.logarithmic:
         axes.set_xscale("log")

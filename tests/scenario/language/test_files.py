@@ -11,7 +11,7 @@ import pytest
 from sim.core.errors import ScenarioErrors
 from sim.scenario import load, load_text
 from sim.scenario.files import MAX_FILE_BYTES
-from sim.scenario.reader import DEEPEST, MOST_VALUES
+from sim.scenario.reader import MAX_DEPTH, MAX_VALUES
 
 PLAIN = """\
 scenario: s
@@ -114,7 +114,7 @@ def test_alias_bomb() -> None:
     levels = "\n".join(f"  a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 10)}]" for n in range(1, 10))
     started = time.perf_counter()
     sentence = refusal_of_text(f"{PLAIN}bomb:\n  a0: &a0 [1, 2, 3]\n{levels}\n")
-    assert f"more than {MOST_VALUES:,} values, aliases expanded" in sentence
+    assert f"more than {MAX_VALUES:,} values, aliases expanded" in sentence
     assert time.perf_counter() - started < 5
 
 
@@ -126,12 +126,12 @@ def test_alias_within_itself() -> None:
 def test_deep_nesting(opening: str) -> None:
     started = time.perf_counter()
     text = "".join(" " * depth + "a:\n" for depth in range(300)) if opening == "a:\n" else opening * 20_000
-    assert f"nested more than {DEEPEST} deep" in refusal_of_text(text)
+    assert f"nested more than {MAX_DEPTH} deep" in refusal_of_text(text)
     assert time.perf_counter() - started < 5
 
 
 def test_aliases_do_not_nest_deeper() -> None:
-    levels = "\n".join(f"a{n}: &a{n} [*a{n - 1}]" for n in range(1, DEEPEST + 2))
+    levels = "\n".join(f"a{n}: &a{n} [*a{n - 1}]" for n in range(1, MAX_DEPTH + 2))
     assert "nested more than" in refusal_of_text(f"a0: &a0 [1]\n{levels}\n")
 
 

@@ -157,7 +157,7 @@ def test_there_are_only_so_many_files(folder: Path) -> None:
 def test_all_files_together_have_one_limit(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Of fewer values than in earnest, which take seconds to read."""
     for module in ("includes", "reader"):
-        monkeypatch.setattr(f"sim.scenario.{module}.MOST_VALUES", 1000)
+        monkeypatch.setattr(f"sim.scenario.{module}.MAX_VALUES", 1000)
     (folder / "long.yaml").write_text("#" * (MAX_FILE_BYTES - 100) + "\nrun: {seed: 3}\n")
     (folder / "wide.yaml").write_text(f"failures: [{', '.join(['1'] * 995)}]\n")
     assert loaded(folder, "include: [parts/shop.yaml]\nrun: {seed: 2}").name == "shop"

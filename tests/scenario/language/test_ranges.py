@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from sim.core.errors import DsimError
-from sim.scenario.ranges import MOST_POINTS, read_range, read_ranges
+from sim.scenario.ranges import MAX_POINTS, read_range, read_ranges
 
 
 def values(text: Any) -> list[str]:
@@ -79,7 +79,7 @@ def test_numbers_can_be_drawn() -> None:
         ("[random]", "at least two values"),
         ("[a, a]", "all different"),
         ("[a", "cannot be read as a list"),
-        (f"0s..1s:{MOST_POINTS + 1}", "at most 1,000"),
+        (f"0s..1s:{MAX_POINTS + 1}", "at most 1,000"),
         ("", "must be KEY=RANGE"),
     ],
 )

@@ -1,4 +1,4 @@
-# expect: 7: traffic.users.cache: got shared, which only services can ask; write it under calls: of a service
+# expect: 7: traffic.users.cache: got shared, which only services can use; write it under calls: of a service
 scenario: s
 stores: {hot: {redis: {memory: 100MB}}}
 services:

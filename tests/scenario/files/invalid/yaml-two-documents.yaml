@@ -1,4 +1,4 @@
-# expect: 7: a second document begins; must be one scenario a file; remove the ---
+# expect: 7: a second document begins; a file must contain one scenario; remove the ---
 scenario: s
 services:
   api: {cpu: exponential(5ms)}
