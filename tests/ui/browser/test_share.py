@@ -186,7 +186,7 @@ def test_a_link_opens_in_a_dsim_with_another_file_and_in_a_report(tab: Page, fil
         wait_for_runs(tab, 1)
         press(tab, "Share")
         for given in ("no link", link.replace("127.0.0.1", "somebody.example")):
-            assert ("This is no link of dsim" in tab.inner_text("dialog[open]")) == (given != "no link")
+            assert ("This is not a dsim link" in tab.inner_text("dialog[open]")) == (given != "no link")
             tab.get_by_label("Or open a link that somebody sent you:").fill(given)
             tab.keyboard.press("Enter")
         tab.locator("#notices", has_text="This is the scenario of a link").wait_for()

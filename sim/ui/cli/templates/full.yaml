@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=schema.json
-# Most of what a scenario can say. Every quantity has its unit; unknown keys are mistakes. docs/reference/scenario/ has the rest.
+# Most of what a scenario can say. Every quantity has its unit; unknown keys are errors. docs/reference/scenario/ has the rest.
 scenario: full
 title: A shop in two zones
 question: A node dies for ten seconds. What does a second try at the edge buy?
@@ -8,7 +8,7 @@ look_at: available % and p99 of both variants.
 
 run: {duration: 1min, warmup: 10s, replications: 5, seed: 1}
 
-nodes:                                     # app-1 … app-4, dealt over the zones in turn
+nodes:                                     # app-1 … app-4, spread over the zones round-robin
   app: {count: 4, zones: [a, b], cores: 4}
   db: {cores: 8, zones: [a]}               # one node: db-1
 
@@ -19,7 +19,7 @@ network:                                   # one-way latencies
 defaults:
   calls:                                   # how services call each other, unless they say otherwise
     balance: power_of_two                  # dsim list policies
-    timeout: 250ms                         # of one attempt
+    timeout: 250ms                         # per attempt
     retry: {attempts: 2, backoff: {initial: 10ms, factor: 2, max: 1s, jitter: full}}
 
 services:
@@ -33,7 +33,7 @@ services:
         - parallel: [{call: cart.read}, {call: price}]
         - choose:
             - {weight: 80%, steps: [{call: orders.place}]}
-            - {weight: 20%, steps: []}     # the rest only looks
+            - {weight: 20%, steps: []}     # the rest only browse
         - call: mail
           optional: true                   # its failure does not fail the checkout
     calls:
@@ -67,7 +67,7 @@ traffic:
   clerks:
     to: {gateway.checkout: 90%, orders.place: 10%}
     arrivals: {closed: {users: 20, think: exponential(1s)}}   # wait for the answer, then think
-    timeout: 1s                            # without one, whom a dead node owes an answer waits for ever
+    timeout: 1s                            # without one, a user of a dead node waits forever
 
 failures:
   app-2 dies: {at: 30s, crash: app-2, for: 10s}

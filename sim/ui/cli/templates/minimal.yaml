@@ -2,12 +2,12 @@
 scenario: minimal
 title: One server and its queue
 
-run: {duration: 2min, warmup: 20s, replications: 5}   # simulated time; each replication draws anew
+run: {duration: 2min, warmup: 20s, replications: 5}   # simulated time; each replication has its own random numbers
 
 services:
   api:
     concurrency: {threads: {workers: 1}}   # or goroutines, or event_loop; more instances: 2
-    cpu: exponential(8ms)                  # core time of a request; beside it io: for waiting, fail: for errors
+    cpu: exponential(8ms)                  # CPU time per request; also io: for waiting, fail: for errors
 
 traffic:
   users:

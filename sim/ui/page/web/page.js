@@ -92,7 +92,7 @@ export class Page {
   answered({ until_sure }) {
     if (!until_sure || !this.insisting) return;
     [this.insisting, this.#runs] = [false, this.last.runs];
-    const advice = "Any difference is small beside the luck of a run; longer runs tell more.";
+    const advice = "Any difference is small compared with the noise of a run; longer runs would show more.";
     if (this.last.unsure && !this.notices.has("gone")) this.notice(`Still not sure after ${this.last.runs} runs. ${advice}`);
     this.tell("insisting");
   }

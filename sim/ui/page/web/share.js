@@ -5,7 +5,7 @@ import { make, say } from "./make.js";
 import { asPng, asSvg, poster } from "./poster.js";
 
 const OPENS = "It holds the scenario, your changes and the time on the clock. Others open it with dsim play 'LINK', or paste it here.";
-const STAYS = "The scenario is too large for a link, or needs a plugin or a file of numbers. The link opens only where it is open already.";
+const STAYS = "The scenario is too large for a link, or needs a plugin or a data file. The link opens only where it is open already.";
 
 export function shareButton(page) {
   const said = make("p", { role: "status" });
@@ -54,7 +54,7 @@ function openForm(said) {
   const form = make("form", {}, label, given, make("button", {}, "Open"));
   form.onsubmit = (event) => {
     event.preventDefault();
-    if (!isLink(given.value)) return say(said, "This is no link of dsim: it has no #link= in it.");
+    if (!isLink(given.value)) return say(said, "This is not a dsim link: it does not contain #link=.");
     history.pushState(null, "", fragmentOf(given.value));
     location.reload();
   };
