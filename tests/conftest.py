@@ -29,7 +29,7 @@ settings.register_profile("dsim", deadline=None)  # how long an example takes sa
 settings.load_profile("dsim")
 
 if "PYTEST_XDIST_WORKER" in os.environ:
-    sim.experiment.jobs.cores = lambda: 1  # the others are busy with other tests
+    sim.experiment.jobs.available_cores = lambda: 1  # the others are busy with other tests
 
 gc.set_threshold(100_000, 50, 100)
 

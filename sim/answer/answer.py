@@ -10,13 +10,13 @@ from typing import TYPE_CHECKING
 
 from sim.answer.bimodal import bimodal_sentence
 from sim.answer.cause import Cause, cause_of
-from sim.answer.claims import spaced
+from sim.answer.claims import space_before_unit
 from sim.answer.connections import connection_hazards
 from sim.answer.effects import Effect, effects
 from sim.answer.failures import Failures, failures_of
 from sim.answer.idle_faults import idle_faults
 from sim.answer.outlier_groups import WORST_HIT, minorities_sentence
-from sim.answer.queues import Queue, queues
+from sim.answer.queues import QueueSummary, queues
 from sim.answer.releases import ReleaseSummary, releases
 from sim.answer.saturation import bottleneck_sentence, corrected_outlook
 from sim.answer.simplifications import simplifications
@@ -90,7 +90,7 @@ class ChannelWorkers:
 
 
 @dataclass(frozen=True, slots=True)
-class Extra:
+class OptionalMeasure:
     """An optional measure that gets its own line in the summary. The sentence is empty if the variant has no value."""
 
     estimate: Estimate
@@ -114,8 +114,8 @@ class Answer:
     done: Mapping[str, Estimate]
     """Estimates over all traffic, measured until a request's asynchronous work is done; empty if no variant has
     queues."""
-    queues: tuple[Queue, ...]
-    extras: Mapping[str, Extra]
+    queues: tuple[QueueSummary, ...]
+    extras: Mapping[str, OptionalMeasure]
     """Optional measures by name, included only if they are relevant in some variant."""
     instances_mean: float
     releases: tuple[ReleaseSummary, ...]
@@ -267,13 +267,13 @@ def primary_measure_text(results: Results, variant: str, *, spread: bool = True)
     return f"{judged.label} {judged.measure.text(results.measured(variant)[judged.measure.name], spread=spread)}"
 
 
-def _extra_measures(results: Results, variant: str) -> Iterator[tuple[str, Extra]]:
+def _extra_measures(results: Results, variant: str) -> Iterator[tuple[str, OptionalMeasure]]:
     found = results.measured(variant)
     for measure in results.extra_measures():
         estimate = found[measure.name]
         yield (
             measure.name,
-            Extra(estimate, "" if math.isnan(estimate.value) else measure.sentence(estimate, found.seen)),
+            OptionalMeasure(estimate, "" if math.isnan(estimate.value) else measure.sentence(estimate, found.seen)),
         )
 
 
@@ -281,7 +281,7 @@ def runs_sentence(results: Results) -> str:
     """Return the number and length of the runs: `12 runs of 4 min`."""
     runs = len(results.of(results.variants[0]))
     lengths = {model.run.duration_s for model in results.models.values()}
-    length = f" of {spaced(format_duration(lengths.pop(), 3))}" if len(lengths) == 1 else ""
+    length = f" of {space_before_unit(format_duration(lengths.pop(), 3))}" if len(lengths) == 1 else ""
     return f"{runs} run{'s' if runs != 1 else ''}{length}"
 
 

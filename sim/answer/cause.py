@@ -12,7 +12,7 @@ import numpy as np
 from sim.answer.cause_text import cause_sentence, problem_sentence
 from sim.answer.culprits import FULL, Culprit
 from sim.answer.overload_text import SHORT_S
-from sim.answer.queues import BACKLOG, Queue, backlog_by_window
+from sim.answer.queues import BACKLOG, QueueSummary, backlog_by_window
 from sim.answer.window_counts import TracedRequests
 from sim.core.names import Backlog, Endpoint
 from sim.core.numbers import declared_time, write
@@ -51,7 +51,7 @@ class Cause:
 
 
 def cause_of(
-    outline: Outline, runs: Sequence[Run], queues: Sequence[Queue] = (), stations: Sequence[Station] = ()
+    outline: Outline, runs: Sequence[Run], queues: Sequence[QueueSummary] = (), stations: Sequence[Station] = ()
 ) -> Cause | None:
     """Return the root cause, or None if nothing stands out or the results are from an older version."""
     bad = [TracedRequests(run, blame) for run in runs for blame in run.blame if blame.is_bad]
@@ -105,7 +105,9 @@ def _cause_of_failures(culprits: list[tuple[float, Culprit]]) -> Cause:
     return Cause(f"There is no single cause: {detail}", services, (), share, True)
 
 
-def _cause_of_backlog(outline: Outline, runs: Sequence[Run], queue: Queue, stations: Sequence[Station]) -> Cause | None:
+def _cause_of_backlog(
+    outline: Outline, runs: Sequence[Run], queue: QueueSummary, stations: Sequence[Station]
+) -> Cause | None:
     source, group = Backlog.read(queue.name)
     calls = [scope for scope in runs[0].scopes if scope.kind == "call" and str(scope.call.caller) == str(source)]
     taken = Counter({scope.call.to.service: scope.total.offered for scope in calls})

@@ -12,7 +12,7 @@ from sim.core.units import format_duration, format_share
 from sim.engine.measures import CLAIMED
 from sim.engine.measures.measure import MOST_DIGITS
 from sim.experiment import Results
-from sim.experiment.checking import Checked
+from sim.experiment.checking import CheckResult
 from sim.experiment.judging import ClaimJudgement, Status, judge_all
 from sim.model.claims import Claim, Op
 
@@ -33,7 +33,7 @@ class ClaimLine(NamedTuple):
         return f"{MARKS[self.status]} {self.text}"
 
 
-def checked_lines(checked: Checked) -> list[ClaimLine]:
+def checked_lines(checked: CheckResult) -> list[ClaimLine]:
     """Return one line for each claim and each variant that it applies to."""
     several = len(checked.scenario.variants) > 1
     lines = []
@@ -75,7 +75,9 @@ def claim_sentence(judged: ClaimJudgement) -> str:
 
 def _time_range_text(claim: Claim) -> str:
     """Return the claim's time range, such as `after 70 s`, or "" if it covers the whole run."""
-    after, before = ("" if t is None else spaced(format_duration(t)) for t in (claim.after_s, claim.before_s))
+    after, before = (
+        "" if t is None else space_before_unit(format_duration(t)) for t in (claim.after_s, claim.before_s)
+    )
     if after and before:
         return f"{after} to {before}"
     return f"after {after}" if after else f"before {before}" if before else ""
@@ -90,15 +92,15 @@ def _measured_text(judged: ClaimJudgement) -> str:
     number = _format_value(judged.claim, value)
     if base is None or not _has_ratio(judged):
         return number
-    share = spaced(format_share(value / base.value, 3))
+    share = space_before_unit(format_share(value / base.value, 3))
     return f"{number}, {share} of the {_format_value(judged.claim, base.value)} of {judged.claim.of}"
 
 
 def _limit_text(judged: ClaimJudgement) -> str:
     claim = judged.claim
     if claim.of is None:
-        return spaced(CLAIMED[claim.metric].exact(claim.limit, None))
-    return spaced(format_share(claim.limit)) + ("" if _has_ratio(judged) else f" of {claim.of}")
+        return space_before_unit(CLAIMED[claim.metric].exact(claim.limit, None))
+    return space_before_unit(format_share(claim.limit)) + ("" if _has_ratio(judged) else f" of {claim.of}")
 
 
 def _has_ratio(judged: ClaimJudgement) -> bool:
@@ -111,16 +113,16 @@ def _format_value(claim: Claim, value: float) -> str:
     for digits in range(3, MOST_DIGITS):
         text = CLAIMED[claim.metric].exact(value, digits)
         if claim.of is not None or text != CLAIMED[claim.metric].exact(claim.limit, None) or value == claim.limit:
-            return spaced(text)
-    return spaced(text)
+            return space_before_unit(text)
+    return space_before_unit(text)
 
 
-def spaced(quantity: str) -> str:
+def space_before_unit(quantity: str) -> str:
     """Insert a space between number and unit: `400ms` becomes `400 ms`."""
     return _BEFORE_UNIT.sub(" ", quantity, count=1)
 
 
-def junit_xml(checked: Mapping[str, Checked]) -> str:
+def junit_xml(checked: Mapping[str, CheckResult]) -> str:
     """Return JUnit XML with a test suite per path and a test case per claim. An undecided claim counts as a failure."""
     root = ElementTree.Element("testsuites")
     for path, result in checked.items():

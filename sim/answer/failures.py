@@ -47,7 +47,7 @@ MAX_ACTIVE_FRACTION = 0.5
 
 
 @dataclass(frozen=True, slots=True)
-class Reason:
+class FailureReason:
     """The requests that failed with one outcome (`ended`), counted by the service that did not respond (`at`)."""
 
     ended: str
@@ -75,7 +75,7 @@ class Failures:
 
     offered: int
     late: int
-    reasons: tuple[Reason, ...]
+    reasons: tuple[FailureReason, ...]
     during: Mapping[str, float]
 
     @property
@@ -115,7 +115,7 @@ def failures_of(results: Results, variant: str) -> Failures:
     by_end: dict[str, dict[str, int]] = {}
     for (ended, at), count in reasons.most_common():
         by_end.setdefault(ended, {})[at] = count
-    found = sorted((Reason(ended, at) for ended, at in by_end.items()), key=lambda reason: -reason.count)
+    found = sorted((FailureReason(ended, at) for ended, at in by_end.items()), key=lambda reason: -reason.count)
     return Failures(offered, late, tuple(found), _failure_share_by_fault(results, variant))
 
 

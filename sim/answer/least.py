@@ -38,7 +38,7 @@ HOLDS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.g
 
 
 @dataclass(frozen=True, slots=True)
-class Tried:
+class TriedValue:
     """The outcome of the runs with one value of the range."""
 
     value: str
@@ -63,8 +63,8 @@ class Least:
     scenario: str
     key: str
     claim: str
-    enough: Tried | None
-    tried: tuple[Tried, ...]
+    enough: TriedValue | None
+    tried: tuple[TriedValue, ...]
     """The values that were simulated, in the order of the range."""
     corners: Mapping[Corner, str | None] = field(default_factory=dict)
     """The first value that is enough in each corner of the unknowns, or None if none is; empty without unknowns."""
@@ -73,7 +73,7 @@ class Least:
     """How far the load lies beyond the recorded one, if it clearly does."""
 
     @property
-    def too_little(self) -> Tried | None:
+    def too_little(self) -> TriedValue | None:
         """Return the last value for which the claim fails, or None."""
         below = self.tried if self.enough is None else self.tried[: self.tried.index(self.enough)]
         return next((one for one in reversed(below) if not one.holds), None)
@@ -103,7 +103,7 @@ class Least:
         """Return `services.api.instances: 14 is enough for p99 < 400ms`, followed by why the previous value is not."""
         little = self.too_little
         short = "" if little is None else f"With {little.value}: {claim_sentence(little.worst)}. {little.why}"
-        rejected = [] if little is None else _rejection(little)
+        rejected = [] if little is None else _rejection_sentences(little)
         if self.enough is None:
             assert little is not None
             verdict = "is not proven to be enough" if _holds(little.worst) else "is not enough"
@@ -115,7 +115,7 @@ class Least:
         return [f"{self.key}: {self.enough.value} is enough for {self.claim}", short, *rejected, *confirmed]
 
 
-def _rejection(tried: Tried) -> list[str]:
+def _rejection_sentences(tried: TriedValue) -> list[str]:
     """Return a sentence if the value passed the search but not its confirmation."""
     if (fresh := tried.confirmation) is None:
         return []
@@ -188,7 +188,7 @@ class _Search:
     """Options of `run_scenario`."""
     progress: Callable[[str], None]
     corner: Corner | None = None
-    tried: dict[int, Tried] = field(default_factory=dict)
+    tried: dict[int, TriedValue] = field(default_factory=dict)
     """The latest outcome, by position in `values`."""
     fresh_runs: int = 0
     """Number of runs that confirm a value, derived from the cost of the last runs in which the claim held."""
@@ -229,7 +229,7 @@ class _Search:
             self.tried[index] = replace(tried, holds=holds, confirmation=confirmation_of(results, self.variant))
         return self.tried[index].holds
 
-    def _run(self, index: int, *, is_fresh: bool) -> tuple[Results, Tried]:
+    def _run(self, index: int, *, is_fresh: bool) -> tuple[Results, TriedValue]:
         stage = ", ".join(filter(None, (self.corner, "confirming" if is_fresh else "")))
         self.progress(f"{self.key}: {self.values[index]}{f' ({stage})' if stage else ''}")
         changed, name, plan = self.with_value(index), self.variant, dict(self.plan)
@@ -243,7 +243,7 @@ class _Search:
         results = run_scenario(replace(self.scenario, variants=(name,), models={name: model}), **plan)
         judged = tuple(judge(results, one, name) for one in self.claims)
         why = "" if self.corner else _limiting_factor(results, name, has_unknowns=bool(changed.unknowns_in(name)))
-        return results, Tried(self.values[index], all(map(_holds, judged)), judged, why)
+        return results, TriedValue(self.values[index], all(map(_holds, judged)), judged, why)
 
 
 def _bisect(holds: Callable[[int], bool], start: int, stop: int) -> int:

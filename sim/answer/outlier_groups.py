@@ -14,19 +14,20 @@ MOST_NAMED = 2
 def minorities_sentence(minorities: Sequence[OutlierGroup]) -> str:
     """Return a sentence for each of the worst groups, and count the others; empty if there is none."""
     sentences = [
-        f"{subject(minority)}: {outcome(minority)}, {_others(minority)}" for minority in minorities[:MOST_NAMED]
+        f"{group_label(minority)}: {group_outcome_text(minority)}, {_comparison_text(minority)}"
+        for minority in minorities[:MOST_NAMED]
     ]
     if more := len(minorities) - len(sentences):
         sentences.append(f"Likewise {minorities[-1].name}" if more == 1 else f"Likewise {more} more")
     return ". ".join(sentences)
 
 
-def subject(minority: OutlierGroup) -> str:
+def group_label(minority: OutlierGroup) -> str:
     """Return `fans → web.buy (0.50 % of requests)`."""
     return f"{minority.name} ({write(minority.traffic_share, 'share', 2)} of requests)"
 
 
-def outcome(minority: OutlierGroup) -> str:
+def group_outcome_text(minority: OutlierGroup) -> str:
     """Return `3.1 % failed and 69 % were late`, or `p50 12.0 s` for a group that is only slow."""
     if minority.slow_p50_s is not None:
         return f"p50 {write(minority.slow_p50_s, 'time')}"
@@ -34,7 +35,7 @@ def outcome(minority: OutlierGroup) -> str:
     return " and ".join(f"{write(share, 'share', 2)} {verb}" for verb, share in shares.items() if share)
 
 
-def _others(minority: OutlierGroup) -> str:
+def _comparison_text(minority: OutlierGroup) -> str:
     if minority.other_p99_s is not None:
         return f"against a p99 of {write(minority.other_p99_s, 'time')} for the other requests"
     if not minority.other_bad_share:

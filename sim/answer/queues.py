@@ -19,7 +19,7 @@ BACKLOG = 20.0
 
 
 @dataclass(frozen=True, slots=True)
-class Queue:
+class QueueSummary:
     """The backlog and message outcomes of one queue. `longest` and `oldest_s` are maxima; the rest are means over
     runs."""
 
@@ -80,7 +80,7 @@ def _format_count(count: float) -> str:
     return f"{math.ceil(count):,}"
 
 
-def queues(results: Results, variant: str) -> tuple[Queue, ...]:
+def queues(results: Results, variant: str) -> tuple[QueueSummary, ...]:
     runs = results.of(variant)
     names = [scope.name for scope in runs[0].scopes if scope.kind == "queue"]
     return tuple(_summarize_queue(runs, results.models[variant], name) for name in names)
@@ -100,7 +100,7 @@ def _prefetched(run: Run, outline: Outline, name: str) -> np.ndarray:
     return np.asarray(np.clip(for_workers, 0.0, np.maximum(columns["in_system"] - columns["queue"], 0.0)))
 
 
-def _summarize_queue(runs: Sequence[Run], outline: Outline, name: str) -> Queue:
+def _summarize_queue(runs: Sequence[Run], outline: Outline, name: str) -> QueueSummary:
     scopes = [run.scope("queue", name) for run in runs]
     backlogs = [backlog_by_window(run, outline, name) for run in runs]
     worst = max(range(len(runs)), key=lambda number: backlogs[number].max(initial=0.0))
@@ -109,7 +109,7 @@ def _summarize_queue(runs: Sequence[Run], outline: Outline, name: str) -> Queue:
     def mean(counter: str) -> float:
         return float(np.mean([scope.attempts.get(counter, 0) for scope in scopes]))
 
-    return Queue(
+    return QueueSummary(
         name,
         longest,
         max(float(dict(run.windows.of("queue"))[name]["oldest_s"].max(initial=0.0)) for run in runs),

@@ -166,7 +166,7 @@ def find_backlog_growth(results: Results, variant: str) -> BacklogGrowth | None:
     growing = {
         service: np.mean(sizes, axis=0)
         for service, sizes in found.items()
-        if len(sizes) == len(runs) and all(map(_grows, sizes))
+        if len(sizes) == len(runs) and all(map(_grows_steadily, sizes))
     }
     if not growing:
         return None
@@ -175,7 +175,7 @@ def find_backlog_growth(results: Results, variant: str) -> BacklogGrowth | None:
     return BacklogGrowth(service, float(most[0]), float(most[-1]), "messages" if is_queue else "requests in flight")
 
 
-def _grows(present: np.ndarray) -> bool:
+def _grows_steadily(present: np.ndarray) -> bool:
     enough = present[-1] >= GROWTH * present[0] and present[-1] - present[0] >= MIN_GROWTH
     return bool(enough and (np.diff(present) > 0.0).all())
 

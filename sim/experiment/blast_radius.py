@@ -71,7 +71,7 @@ class Impact:
 
 
 @dataclass(frozen=True, slots=True)
-class Blast:
+class BlastRadius:
     """The blast radius of one entry of `failures` on one class, over all its episodes and targets."""
 
     variant: str
@@ -103,7 +103,7 @@ def impacts(results: Replications, calm: Replications | None = None, kind: Kind 
         levels = None if calm is None else _fault_free_runs(results, calm, variant)
         for run in results.of(variant):
             if run.faults:
-                found += _impacts(run, model, kind, None if levels is None else levels[run.replication])
+                found += _run_impacts(run, model, kind, None if levels is None else levels[run.replication])
     return found
 
 
@@ -112,20 +112,20 @@ def impact_table(found: Sequence[Impact]) -> pd.DataFrame:
     return frame([[getattr(impact, name) for name in columns] for impact in found], columns)
 
 
-def blasts(found: Sequence[Impact], replications: Mapping[str, int]) -> list[Blast]:
+def blast_radii(found: Sequence[Impact], replications: Mapping[str, int]) -> list[BlastRadius]:
     """Aggregate impacts by variant, cause and class. `replications` maps each variant to its number of runs."""
     groups: dict[tuple[str, str, str], list[Impact]] = {}
     for impact in found:
         groups.setdefault((impact.variant, impact.cause, impact.name), []).append(impact)
-    return [_blast(key, group, replications[key[0]]) for key, group in groups.items()]
+    return [_aggregate_impacts(key, group, replications[key[0]]) for key, group in groups.items()]
 
 
-def blast_table(found: Sequence[Blast]) -> pd.DataFrame:
+def blast_table(found: Sequence[BlastRadius]) -> pd.DataFrame:
     """Return one row per variant, fault and class. Each estimate has value, `_low` and `_high` columns."""
     return frame(map(row_of, found)).rename(columns={"cause": "fault"})
 
 
-def _blast(key: tuple[str, str, str], episodes: Sequence[Impact], replications: int) -> Blast:
+def _aggregate_impacts(key: tuple[str, str, str], episodes: Sequence[Impact], replications: int) -> BlastRadius:
     alone = [impact for impact in episodes if not impact.overlaps]
     chosen = alone or list(episodes)
     recovered = [impact for impact in chosen if math.isfinite(impact.recovered_s)]
@@ -140,7 +140,7 @@ def _blast(key: tuple[str, str, str], episodes: Sequence[Impact], replications: 
         estimate = ratio_estimate(sums[0], sums[1], "none was recovered from")
         return estimate if alone else with_caveats(estimate, OVERLAPPED, "")
 
-    return Blast(
+    return BlastRadius(
         *key,
         len(episodes),
         mean(chosen, "failed"),
@@ -169,7 +169,7 @@ def _fault_free_runs(results: Replications, calm: Replications, variant: str) ->
     return runs
 
 
-def _impacts(run: Run, model: Outline, kind: Kind, fault_free: Run | None) -> Iterator[Impact]:
+def _run_impacts(run: Run, model: Outline, kind: Kind, fault_free: Run | None) -> Iterator[Impact]:
     lag_s, cause_of = failure_lag_s(model), causes_of(model.faults)
     until_s = run.end_s
     episodes = [(name, start_s, min(end_s, until_s)) for name, start_s, end_s in run.faults]

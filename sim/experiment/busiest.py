@@ -32,10 +32,12 @@ class BusiestStations:
         return bool(self.measured.nonlinear) or abs(ratio - 1.0) > DISAGREEMENT
 
 
-def busiest(results: Results, variant: str, loads: Sequence[StationLoad]) -> BusiestStations | None:
+def busiest_stations(results: Results, variant: str, loads: Sequence[StationLoad]) -> BusiestStations | None:
     """Return those of the `loads` that are the bottleneck; None if none was used, as in runs that stop in warm-up."""
     by_place: dict[tuple[str, str], StationLoad] = {(load.kind, load.name): load for load in loads}
-    matches = [(station, _loads(station, results.models[variant], by_place)) for station in stations(results, variant)]
+    matches = [
+        (station, _matching_loads(station, results.models[variant], by_place)) for station in stations(results, variant)
+    ]
     known = [(station, found) for station, found in matches if found]
     if not known:
         return None
@@ -45,7 +47,9 @@ def busiest(results: Results, variant: str, loads: Sequence[StationLoad]) -> Bus
     return BusiestStations(tuple(load for load in loads if (load.kind, load.name) in places), first.busy, first)
 
 
-def _loads(station: Station, outline: Outline, by_place: dict[tuple[str, str], StationLoad]) -> list[StationLoad]:
+def _matching_loads(
+    station: Station, outline: Outline, by_place: dict[tuple[str, str], StationLoad]
+) -> list[StationLoad]:
     if station.kind != "cpu":
         return [by_place[station.kind, name] for name in station.members if (station.kind, name) in by_place]
     places = (place for name in station.services for place in outline.service(name).places)

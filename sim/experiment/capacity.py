@@ -14,7 +14,7 @@ import numpy as np
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.statistics import Estimate
 from sim.core.statistics.crossing import Excess, crossing
-from sim.experiment.busiest import busiest
+from sim.experiment.busiest import busiest_stations
 from sim.experiment.capacity_range import CORNER_EXECUTIONS, POINT_EXECUTIONS, CapacityRange, within_budget
 from sim.experiment.capacity_results import Capacities, Capacity, LoadPoint, SearchProgress, _load_factor
 from sim.experiment.confirmation import confirmation_of, fresh_seed, runs_to_confirm
@@ -264,7 +264,7 @@ class _CapacitySearch:
             tuple(judge(results, goal.claim, self.model.variant).value for goal in self.goals),
             trial.height < 0.0,
             len(runs),
-            busiest(results, self.model.variant, self.explained.stations),
+            busiest_stations(results, self.model.variant, self.explained.stations),
             results.fates(),
         )
 

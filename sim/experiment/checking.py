@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from sim.core.statistics.means import CONFIDENCE
 from sim.experiment.comparison import compare
-from sim.experiment.execution import unrecorded
+from sim.experiment.execution import without_recording
 from sim.experiment.judging import ClaimJudgement, claim_variant_pairs, judge
 from sim.experiment.results import Results
 from sim.model.claims import Claim
@@ -28,7 +28,7 @@ Run = Callable[[Scenario, Sequence[str], int], Results]
 
 
 @dataclass(frozen=True, slots=True)
-class Budget:
+class ReplicationBudget:
     """The limits of a check: at most `replications` per variant, and no new look that would end after `seconds`."""
 
     replications: int = MOST_REPLICATIONS
@@ -47,7 +47,7 @@ class Budget:
 
 
 @dataclass(frozen=True, slots=True)
-class Checked:
+class CheckResult:
     """The judgements of a scenario's claims, and the wall time that they took."""
 
     scenario: Scenario
@@ -55,7 +55,7 @@ class Checked:
     wall_s: float
 
 
-def check_scenario(scenario: Scenario, run: Run, budget: Budget) -> Checked:
+def check_scenario(scenario: Scenario, run: Run, budget: ReplicationBudget) -> CheckResult:
     """Judge each claim for each variant that it applies to. A decided claim is not simulated again."""
     lines = claim_variant_pairs(scenario.expectations, scenario.variants)
     judged: dict[tuple[Claim, str], ClaimJudgement] = {}
@@ -65,12 +65,12 @@ def check_scenario(scenario: Scenario, run: Run, budget: Budget) -> Checked:
         if not left:
             break
         needed = {name for claim, variant in left for name in (variant, claim.of)}
-        results = run(unrecorded(scenario), [name for name in scenario.variants if name in needed], replications)
+        results = run(without_recording(scenario), [name for name in scenario.variants if name in needed], replications)
         judged |= {line: judge(results, *line, confidence=confidence) for line in left}
-    return Checked(scenario, [judged[line] for line in lines], time.perf_counter() - started_s)
+    return CheckResult(scenario, [judged[line] for line in lines], time.perf_counter() - started_s)
 
 
-def enough_replications(run: Callable[..., Results], margin: float, budget: Budget) -> tuple[int, float]:
+def enough_replications(run: Callable[..., Results], margin: float, budget: ReplicationBudget) -> tuple[int, float]:
     """Return the number of replications that decides every decidable primary verdict, and that look's confidence level.
 
     `run(replications=…)` must run all variants, the baseline first.

@@ -21,7 +21,7 @@ from sim.experiment.bimodal import BimodalOutcome
 from sim.experiment.differences import (
     Difference,
     Meaning,
-    Pair,
+    VariantPair,
     class_pair,
     differences,
     endpoint_differences,
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from sim.scenario.analysis.outlook import Outlook
 
 
-__all__ = ["Comparison", "Difference", "Meaning", "Pair", "compare", "differences"]
+__all__ = ["Comparison", "Difference", "Meaning", "VariantPair", "compare", "differences"]
 
 KEYS = ("variant", "source", "metric")
 
@@ -128,7 +128,7 @@ def compare(
     notes, extra = tuple(_notes(results, baseline)), results.extra_measures()
     measured = {variant: results.measured(variant) for variant in results.variants}
     extras = {measure.name: {variant: own[measure.name] for variant, own in measured.items()} for measure in extra}
-    changes = tuple(change for measure in extra for change in _changes(measure, measured, baseline))
+    changes = tuple(change for measure in extra for change in _extra_measure_changes(measure, measured, baseline))
     outlooks = _outlooks(results)
     offered = {variant: measured[variant]["offered_per_s"].value for variant in outlooks}
     bimodal = results.fates()
@@ -148,7 +148,9 @@ def _outlooks(results: Replications) -> dict[str, Outlook]:
     return outlooks if any(found.unknowns or found.recorded_per_s for found in outlooks.values()) else {}
 
 
-def _changes(measure: Measure, measured: Mapping[str, Estimates], baseline: str) -> Iterator[tuple[Meaning, str, str]]:
+def _extra_measure_changes(
+    measure: Measure, measured: Mapping[str, Estimates], baseline: str
+) -> Iterator[tuple[Meaning, str, str]]:
     name, base = measure.name, measured[baseline]
     for variant, own in measured.items():
         if variant != baseline and (text := measure.verdict(base.samples(name), own.samples(name))):
@@ -190,7 +192,7 @@ def _baseline(results: Replications, baseline: str | None) -> str:
     return baseline
 
 
-def _pairs(results: Replications, baseline: str) -> Iterator[Pair]:
+def _pairs(results: Replications, baseline: str) -> Iterator[VariantPair]:
     """Yield a pair for each variant other than the baseline and each traffic class that both have."""
     for variant in results.variants:
         for source in results.sources:
@@ -198,7 +200,7 @@ def _pairs(results: Replications, baseline: str) -> Iterator[Pair]:
                 yield _pair(results, variant, baseline, source)
 
 
-def _pair(results: Replications, variant: str, baseline: str, source: str) -> Pair:
+def _pair(results: Replications, variant: str, baseline: str, source: str) -> VariantPair:
     numbers = [sorted(run.replication for run in results.of(name)) for name in (baseline, variant)]
     if numbers[0] != numbers[1]:
         raise DsimError(

@@ -92,7 +92,7 @@ def outages(journal: Journal) -> list[WriteOutage]:
     return sorted(found, key=lambda outage: (outage.component, outage.start_s))
 
 
-def counts(journal: Journal) -> CoordinationCounts:
+def coordination_counts(journal: Journal) -> CoordinationCounts:
     events = [line.event for line in journal.of_registries()]
     elected = [line for line in journal.of_registries() if line.event == "elected"]
     words = ("acquired", "accepted", "stale", "fenced")

@@ -79,7 +79,7 @@ class Difference:
 
 
 @dataclass(frozen=True, slots=True)
-class Pair:
+class VariantPair:
     """The estimates of one variant and the baseline, for one traffic class or several together."""
 
     variant: str
@@ -102,7 +102,7 @@ class Pair:
 
 
 def differences(
-    pairs: Sequence[Pair], replications: int, margin: float = MARGIN, confidence: float = CONFIDENCE
+    pairs: Sequence[VariantPair], replications: int, margin: float = MARGIN, confidence: float = CONFIDENCE
 ) -> tuple[Difference, ...]:
     """Return a verdict for each contrast. Verdicts on primary measures hold jointly at the given confidence."""
     tests = [(pair, metric) for pair in pairs for metric in pair.contrasts]
@@ -153,13 +153,13 @@ def endpoint_differences(
     return tuple(entry for entry in hidden.values() if math.isfinite(entry.difference.value))
 
 
-def _endpoint_pair(base: Side, other: Side, before: RequestGroup, after: RequestGroup) -> Pair:
+def _endpoint_pair(base: Side, other: Side, before: RequestGroup, after: RequestGroup) -> VariantPair:
     """Failures are compared apart from availability, which cannot see late requests turn into failed ones."""
     ends = before.estimates(*base), after.estimates(*other)
     metrics = () if ends[0].stopped or ends[1].stopped else ENDPOINT_METRICS
     stand_ins = _stand_ins(*ends, metrics)
     contrasts = {metric: ends[1].samples(metric).minus(ends[0].samples(metric)) for metric in (*metrics, *stand_ins)}
-    return Pair(other[1], after.name, *ends, contrasts, None, {**stand_ins, "answered_share": "availability"})
+    return VariantPair(other[1], after.name, *ends, contrasts, None, {**stand_ins, "answered_share": "availability"})
 
 
 def _stand_ins(base: Estimates, other: Estimates, metrics: Iterable[str]) -> dict[str, str]:
@@ -175,7 +175,7 @@ def _stand_ins(base: Estimates, other: Estimates, metrics: Iterable[str]) -> dic
     return found
 
 
-def class_pair(base_side: Side, other_side: Side, source: str) -> Pair:
+def class_pair(base_side: Side, other_side: Side, source: str) -> VariantPair:
     """Return the contrasts of one traffic class between two variants that have the same replications."""
     (before, baseline), (after, variant) = base_side, other_side
     base, other = before.measured(baseline, source), after.measured(variant, source)
@@ -193,7 +193,7 @@ def class_pair(base_side: Side, other_side: Side, source: str) -> Pair:
         contrasts[metric] = (
             Contrast(math.nan, reason=reason) if reason else other.samples(metric).minus(base.samples(metric))
         )
-    return Pair(variant, source, base, other, contrasts, judged, stand_ins)
+    return VariantPair(variant, source, base, other, contrasts, judged, stand_ins)
 
 
 def _stopped_reason(*sides: Side) -> str:
@@ -210,7 +210,7 @@ def _missing_reason(estimates: Mapping[str, Estimate]) -> str:
 
 
 def _difference(
-    pair: Pair, metric: str, adjusted_p: float, levels: tuple[float, float], margin: float, replications: int
+    pair: VariantPair, metric: str, adjusted_p: float, levels: tuple[float, float], margin: float, replications: int
 ) -> Difference:
     """Return the verdict on one metric. `levels` holds the joint confidence level and that of each primary interval."""
     contrast, base, measure = pair.contrasts[metric], pair.base[metric], MEASURES[metric]

@@ -132,7 +132,7 @@ def terminations(journal: Journal) -> list[Termination]:
             asked = [start_s for start_s, end_s in history.stopping if end_s == down_s]
             at_s = asked[0] if asked else down_s
             detect_s = _detect_s(decided.get(instance, ()), at_s, up_s)
-            converge_s = dict(_convergence(journal, service, instance, at_s, up_s))
+            converge_s = dict(_convergence_times(journal, service, instance, at_s, up_s))
             kind = "stop" if asked else "death"
             found.append(Termination(service, instance, kind, at_s, up_s, detect_s, converge_s))
     return sorted(found, key=lambda end: (end.at_s, end.instance))
@@ -155,7 +155,7 @@ def restarts(journal: Journal) -> list[Restart]:
             until_s = down[index + 1][0] if index + 1 < len(down) else journal.end_s
             if at_s >= journal.end_s:
                 continue
-            back_s = dict(_recovery(journal, service, instance, at_s, until_s))
+            back_s = dict(_relisting_times(journal, service, instance, at_s, until_s))
             found.append(Restart(service, instance, at_s, until_s, _registered_s(lines, at_s, until_s), back_s))
     return sorted(found, key=lambda restart: (restart.at_s, restart.instance))
 
@@ -222,7 +222,7 @@ def _readmitted_at_s(lines: Iterable[Line], was_unhealthy: bool) -> float:
     return max(said.values())
 
 
-def _convergence(
+def _convergence_times(
     journal: Journal, service: str, instance: str, at_s: float, until_s: float
 ) -> Iterator[tuple[str, float]]:
     for view in journal.views:
@@ -236,7 +236,7 @@ def _convergence(
             yield view.client, last_s - at_s if last_s < until_s else NOT_NOTICED
 
 
-def _recovery(
+def _relisting_times(
     journal: Journal, service: str, instance: str, at_s: float, until_s: float
 ) -> Iterator[tuple[str, float]]:
     for view in journal.views:

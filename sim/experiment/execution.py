@@ -142,7 +142,7 @@ def _progress_callback(models: Sequence[Model], progress: Callable[[Progress], N
     return lambda done, simulated_s, events: progress(Progress(done, jobs, simulated_s, to_simulate_s, events))
 
 
-def unrecorded(scenario: Scenario) -> Scenario:
+def without_recording(scenario: Scenario) -> Scenario:
     """Return the scenario with request recording turned off, for runs that are not saved."""
     plans = {name: replace(model.run, record="none") for name, model in scenario.models.items()}
     return replace(scenario, models={name: replace(m, run=plans[name]) for name, m in scenario.models.items()})

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from sim.core.errors import DsimError
-from sim.experiment.unfinished import new_partial, release
+from sim.experiment.unfinished import new_partial, unlock_folder
 
 TAKEN = (errno.ENOTEMPTY, errno.EEXIST, errno.ENOTDIR)
 
@@ -74,12 +74,12 @@ def new_folder(target: Path) -> Iterator[Path]:
         raise DsimError(f"{target}: cannot write results there: {error.strerror}; choose another folder") from error
     try:
         yield partial
-        release(partial)
+        unlock_folder(partial)
         partial.chmod(0o755)
         path.parent.mkdir(parents=True, exist_ok=True)
         _move(partial, path)
     except BaseException:
-        release(partial)
+        unlock_folder(partial)
         shutil.rmtree(partial, ignore_errors=True)
         raise
 

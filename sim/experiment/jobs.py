@@ -128,7 +128,7 @@ def _simulate(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers,
         remote = [RemoteJob(job, engine_digest(), loaded_plugins()) for job in jobs]
         run_jobs(simulate_remote, remote, take, workers, watch)
     elif not loaded_plugins() and not any(job.model.components for job in jobs):
-        run_jobs(simulate_job, jobs, take, workers or cores(), watch, "threads")
+        run_jobs(simulate_job, jobs, take, workers or available_cores(), watch, "threads")
     elif workers is not None:
         run_jobs(simulate_job, jobs, take, workers, watch)
     else:
@@ -138,10 +138,12 @@ def _simulate(jobs: Sequence[ReplicationJob], take: Take[Run], workers: Workers,
         pays = run.wall_s * (len(jobs) - 1) > WORTH_PROCESSES_S
         watch = with_offset(watch, 1, run.stopped_at_s, run.events)
         take(0, run)
-        run_jobs(simulate_job, jobs[1:], lambda number, run: take(number + 1, run), cores() if pays else 1, watch)
+        run_jobs(
+            simulate_job, jobs[1:], lambda number, run: take(number + 1, run), available_cores() if pays else 1, watch
+        )
 
 
-def cores() -> int:
+def available_cores() -> int:
     """Return the number of CPU cores that this process may use."""
     return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
 

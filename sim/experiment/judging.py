@@ -65,7 +65,7 @@ def judge(results: Replications, claim: Claim, variant: str, *, confidence: floa
 
     Every claim fails if a run of the variant stopped at a limit because of overload, or violated one of `invariants`.
     """
-    runs, measure, own = results.of(variant), CLAIMED[claim.metric], _measured(results, claim, variant)
+    runs, measure, own = results.of(variant), CLAIMED[claim.metric], _claim_estimates(results, claim, variant)
     samples, value = own.samples(measure.name), _estimate(measure, own, confidence)
     judged = ClaimJudgement(claim, variant, "undecided", len(runs), value, reason=value.reason)
     for problem, sentences in _run_problems(runs).items():
@@ -79,7 +79,7 @@ def judge(results: Replications, claim: Claim, variant: str, *, confidence: floa
         problem = "stopped at a limit" if claim.of in results.variants else "was not run"
         return replace(judged, reason=f"{claim.of} {problem}, so nothing can be compared with it")
     else:
-        other = _measured(results, claim, claim.of)
+        other = _claim_estimates(results, claim, claim.of)
         base = other.samples(measure.name)
         if math.isinf(value.value) and all(_is_infinite(side, confidence) for side in (samples, base)):
             return replace(judged, status="fails", reason=f"and so it is in {claim.of}")
@@ -162,7 +162,7 @@ def _extended_to_limit(value: Estimate, limit: float) -> Estimate:
     return replace(value, low=min(value.low, limit), high=max(value.high, limit))
 
 
-def _measured(results: Replications, claim: Claim, variant: str) -> Estimates:
+def _claim_estimates(results: Replications, claim: Claim, variant: str) -> Estimates:
     """Return the estimates for the traffic class and the time range that the claim applies to."""
     span = results.models[variant].run.span(claim.after_s, claim.before_s)
     return results.measured(variant, *filter(None, [claim.source]), span=span)

@@ -51,7 +51,7 @@ STEPS: dict[int, Callable[[Facts], Facts]] = {4: from_4}
 OLDEST = min(STEPS)
 
 
-def migrated(facts: Facts, to: int) -> Facts:
+def upgrade_manifest(facts: Facts, to: int) -> Facts:
     """Upgrade a manifest of any format from `OLDEST` on to format `to`. Raises: KeyError, TypeError if it is
     damaged."""
     for written in range(int(facts["format"]), to):

@@ -22,7 +22,7 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.plugins import Plugin, load_plugin, loaded_plugins
 from sim.core.startup import tune_collector
-from sim.experiment.unfinished import Scratch
+from sim.experiment.unfinished import ScratchFolder
 
 Job = TypeVar("Job")
 Result = TypeVar("Result")
@@ -80,7 +80,7 @@ def run_jobs(
             with ThreadPoolExecutor(min(workers, len(jobs))) as threads:
                 _gather(_submit(threads, work, jobs, board), take, board, look)
         else:
-            with Scratch() as folder:
+            with ScratchFolder() as folder:
                 path = Path(folder) / "board"
                 board.tofile(path)
                 board = np.memmap(path, float, "r+")

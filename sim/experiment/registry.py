@@ -149,7 +149,7 @@ def _variant_metrics(results: Replications, variant: str) -> DiscoveryMetrics:
         "back_all": [[back.back_all_s for back in items] for items in returns],
         "handoff": [[handoff.takes_s for handoff in coordination.handoffs(journal)] for journal in journals],
     }
-    sums = [_sums(run, journal) for run, journal in zip(runs, journals, strict=True)]
+    sums = [_run_totals(run, journal) for run, journal in zip(runs, journals, strict=True)]
     model = results.models[variant]
     causes = [[termination_cause(run, model, end) for end in items] for run, items in zip(runs, deaths, strict=True)]
     by_fault = {
@@ -171,14 +171,14 @@ def _variant_metrics(results: Replications, variant: str) -> DiscoveryMetrics:
     )
 
 
-def _sums(run: Run, journal: Journal) -> dict[str, float]:
+def _run_totals(run: Run, journal: Journal) -> dict[str, float]:
     outages = coordination.outages(journal)
     return {
         **asdict(discovery.staleness(journal)),
         "requests_to_dead": sum(_requests_to_dead(run, instances) for instances in journal.instances.items()),
         "unwritable_s": sum(outage.end_s - outage.start_s for outage in outages),
         "unwritable": len(outages),
-        **asdict(coordination.counts(journal)),
+        **asdict(coordination.coordination_counts(journal)),
     }
 
 

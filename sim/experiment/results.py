@@ -14,7 +14,7 @@ from sim.engine.observed.outline import outline
 from sim.engine.observed.run import Run
 from sim.experiment import tables
 from sim.experiment.availability import availability_reports, availability_table, burn_table, downtime_table
-from sim.experiment.blast_radius import blast_table, blasts, impact_table, impacts
+from sim.experiment.blast_radius import blast_radii, blast_table, impact_table, impacts
 from sim.experiment.comparison import Comparison, compare
 from sim.experiment.display import NotebookDisplay
 from sim.experiment.downtime import DOWN_BELOW
@@ -24,7 +24,7 @@ from sim.experiment.execution import (
     check_plan,
     models_of,
     run_experiments,
-    unrecorded,
+    without_recording,
 )
 from sim.experiment.jobs import run_groups
 from sim.experiment.origin import Origin
@@ -94,11 +94,11 @@ class Results(Replications, NotebookDisplay):
     def gauges(self) -> pd.DataFrame:
         """Return time averages, such as utilization and queue length: one row per run and instance, node, disk or
         link."""
-        return tables.stacked(self.runs, lambda run: tables.frame(run.gauges))
+        return tables.concat_runs(self.runs, lambda run: tables.frame(run.gauges))
 
     def timeseries(self) -> pd.DataFrame:
         """Return the time series of all runs, one row per run, time window and measured object."""
-        return tables.stacked(self.runs, lambda run: run.series)
+        return tables.concat_runs(self.runs, lambda run: run.series)
 
     def control(self) -> pd.DataFrame:
         """Return the control plane's journal, one row per event.
@@ -106,7 +106,7 @@ class Results(Replications, NotebookDisplay):
         It holds the true state changes of instances (component `truth`), the decisions of registries, and the changes
         in each client's view.
         """
-        return tables.stacked(self.runs, lambda run: run.control)
+        return tables.concat_runs(self.runs, lambda run: run.control)
 
     def registry(self, each: Literal["death", "view", "return", "outage", "handoff"] | None = None) -> pd.DataFrame:
         """Return service-discovery metrics, one row per variant and measure, with 95 % intervals. Times are in seconds.
@@ -143,7 +143,7 @@ class Results(Replications, NotebookDisplay):
         recorded = [run for run in self.runs if run.requests is not None]
         if not recorded:
             raise DsimError("run.record: none, so no request was recorded; set it to sample or all")
-        return tables.stacked(recorded, tables.requests_of)
+        return tables.concat_runs(recorded, tables.requests_of)
 
     def availability(self, *, down_below: float = DOWN_BELOW) -> pd.DataFrame:
         """Return availability, one row per variant and traffic class (kind `source`) or service (as its callers see
@@ -191,7 +191,7 @@ class Results(Replications, NotebookDisplay):
         found = impacts(self, calm, kind)
         if each:
             return impact_table(found)
-        return blast_table(blasts(found, {variant: len(self.of(variant)) for variant in self.variants}))
+        return blast_table(blast_radii(found, {variant: len(self.of(variant)) for variant in self.variants}))
 
     def compare(
         self,
@@ -217,9 +217,9 @@ class Results(Replications, NotebookDisplay):
 
         def again(scenario: Scenario, replications: int) -> Comparison:
             if callable(corners):
-                results = corners(unrecorded(scenario), replications)
+                results = corners(without_recording(scenario), replications)
             else:
-                results = _run_corner(unrecorded(scenario), replications, self.runs[0].seed)
+                results = _run_corner(without_recording(scenario), replications, self.runs[0].seed)
             return compare(results, comparison.baseline, margin=margin, confidence=confidence)
 
         return replace(comparison, robustness=robustness(self, comparison, again))

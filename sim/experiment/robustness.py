@@ -33,7 +33,7 @@ def robustness(results: Replications, comparison: Comparison, again: CompareAgai
     corners = {corner: again(scenario.corner(corner, results.variants), replications) for corner in CORNERS}
 
     def culprits(variant: str, corner: Corner) -> tuple[Unknown, ...]:
-        suspects, verdict = _suspects(results, (variant, baseline)), verdict_on(comparison, variant)
+        suspects, verdict = _candidate_unknowns(results, (variant, baseline)), verdict_on(comparison, variant)
         if len(suspects) == 1:
             return suspects
         tried = suspects[:MOST_SUSPECTS]
@@ -63,7 +63,7 @@ def verdict_on(comparison: Comparison, variant: str) -> str:
     return "equal" if primary and is_equal else "undecided"
 
 
-def _suspects(results: Replications, variants: Sequence[str]) -> tuple[Unknown, ...]:
+def _candidate_unknowns(results: Replications, variants: Sequence[str]) -> tuple[Unknown, ...]:
     """Return the unknowns of these variants, first those that their saturation loads depend on."""
     assert results.scenario is not None
     outlooks = filter(None, map(results.outlook, variants))

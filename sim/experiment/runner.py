@@ -23,7 +23,7 @@ from sim.experiment.execution import (  # noqa: F401 (re-exported)
 from sim.experiment.folder import new_folder
 from sim.experiment.results import Results, results_of, run_more  # noqa: F401 (re-exported)
 from sim.experiment.store import save
-from sim.experiment.unfinished import Scratch
+from sim.experiment.unfinished import ScratchFolder
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario
@@ -84,7 +84,7 @@ def _folder(
         with new_folder(Path(directory)) as folder:
             yield folder, None
     elif records:
-        scratch = Scratch()
+        scratch = ScratchFolder()
         try:
             yield Path(scratch.name), scratch
         except BaseException:

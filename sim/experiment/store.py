@@ -21,7 +21,7 @@ from sim.core.errors import DsimError
 from sim.engine.observed.outline import outline
 from sim.engine.observed.run import Blame, Run
 from sim.experiment import tidy
-from sim.experiment.migrations import OLDEST, migrated
+from sim.experiment.migrations import OLDEST, upgrade_manifest
 from sim.experiment.origin import Origin
 from sim.experiment.results import Results
 from sim.experiment.tables import read_table
@@ -82,7 +82,7 @@ def load_results(directory: str | Path) -> Results:
     facts = _read_manifest(folder)
     tables = {name: read_table(folder / f"{name}.parquet", columns) for name, columns in TABLES.items()}
     try:
-        facts = migrated(facts, FORMAT)
+        facts = upgrade_manifest(facts, FORMAT)
         keys = [(entry["variant"], entry["replication"]) for entry in facts["runs"]]
         measured = tidy.run_fields(tables, keys)
         runs = [_run(folder, facts, entry, measured[key]) for entry, key in zip(facts["runs"], keys, strict=True)]

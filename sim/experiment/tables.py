@@ -24,7 +24,7 @@ def frame(rows: Iterable[Any], columns: Sequence[str] | None = None) -> pd.DataF
     return pd.DataFrame(list(rows), columns=None if columns is None else list(columns))
 
 
-def stacked(runs: Iterable[Run], table_of: Callable[[Run], pd.DataFrame]) -> pd.DataFrame:
+def concat_runs(runs: Iterable[Run], table_of: Callable[[Run], pd.DataFrame]) -> pd.DataFrame:
     """Concatenate one table per run, with `variant` and `replication` as the first columns."""
     import pandas as pd
 
@@ -63,7 +63,7 @@ def scopes_table(runs: Sequence[Run]) -> pd.DataFrame:
         quantiles = {f"latency_{label}_ok_s": scope.latency.quantile_s(q) for label, q in QUANTILES.items()}
         return {"kind": scope.kind, "name": scope.name, **scope_numbers(scope), **quantiles}
 
-    table = stacked(runs, lambda run: frame(map(row, run.scopes)))
+    table = concat_runs(runs, lambda run: frame(map(row, run.scopes)))
     counts = table.filter(regex="attempts_|outcome_|cache_").columns
     table[counts] = table[counts].fillna(0).astype("int64")
     return table.rename(columns=lambda name: str(name).replace("outcome_", ""))

@@ -15,7 +15,7 @@ import numpy as np
 from sim.engine.observed.journal import Line
 from sim.engine.observed.run import Counts, Gauge, Latency, Run, Scope
 from sim.engine.observed.series import series_of
-from sim.experiment.tables import COUNTS, LATENCIES, RATES, frame, scope_numbers, stacked
+from sim.experiment.tables import COUNTS, LATENCIES, RATES, concat_runs, frame, scope_numbers
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -39,8 +39,8 @@ def tables_of(runs: Sequence[Run]) -> dict[str, pd.DataFrame]:
     return {
         "metrics": _metrics(runs),
         "histograms": _histograms(runs),
-        "timeseries": stacked(runs, lambda run: run.series),
-        "control": _with_categories(stacked(runs, lambda run: run.control)),
+        "timeseries": concat_runs(runs, lambda run: run.series),
+        "control": _with_categories(concat_runs(runs, lambda run: run.control)),
     }
 
 

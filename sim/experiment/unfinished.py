@@ -31,7 +31,7 @@ _held: dict[Path, int] = {}
 """The descriptor of the lock file of each folder that this process is writing."""
 
 
-def claim(folder: Path) -> None:
+def lock_folder(folder: Path) -> None:
     """Mark a folder as being written. On a file system without locks, other processes go by the folder's age."""
     marker = folder / WRITER
     descriptor = os.open(marker, os.O_CREAT | os.O_RDWR)
@@ -43,7 +43,7 @@ def claim(folder: Path) -> None:
             marker.unlink()
 
 
-def release(folder: Path) -> None:
+def unlock_folder(folder: Path) -> None:
     """Release the lock of a folder that is finished or about to be removed."""
     if folder in _held:
         os.close(_held.pop(folder))
@@ -86,15 +86,15 @@ def _is_abandoned(folder: Path, start: str, now_s: float) -> bool:
     return True
 
 
-class Scratch(TemporaryDirectory[str]):
+class ScratchFolder(TemporaryDirectory[str]):
     """A temporary folder that a later process removes if this one is killed."""
 
     def __init__(self) -> None:
         super().__init__(prefix=SCRATCH, ignore_cleanup_errors=True)
         folder = Path(self.name)
-        claim(folder)
+        lock_folder(folder)
         remove_abandoned(folder)
-        self._release = finalize(self, release, folder)
+        self._release = finalize(self, unlock_folder, folder)
 
     def cleanup(self) -> None:
         self._release()
@@ -104,6 +104,6 @@ class Scratch(TemporaryDirectory[str]):
 def new_partial(target: Path, beside: Path) -> Path:
     """Create and lock a hidden folder in `beside` that will be renamed to `target`."""
     partial = Path(tempfile.mkdtemp(prefix=f".{target.name}{PARTIAL}", dir=beside))
-    claim(partial)
+    lock_folder(partial)
     remove_abandoned(partial, target.name)
     return partial

@@ -44,7 +44,7 @@ class Warmup:
 
 
 @dataclass(frozen=True, slots=True)
-class _Cut:
+class _TruncationPoint:
     """The time at which one series settles (`at_s`), and the length of that series (`of_s`)."""
 
     at_s: float
@@ -67,7 +67,7 @@ def find_warmup(runs: Mapping[str, Sequence[Run]]) -> Warmup:
     cuts = [
         cut
         for variant, variant_runs in runs.items()
-        for cut in _cuts(f" of {variant}" if len(runs) > 1 else "", variant_runs)
+        for cut in _truncation_points(f" of {variant}" if len(runs) > 1 else "", variant_runs)
     ]
     half_s = _as_written(min((cut.of_s for cut in cuts), default=0.0) / 2)
     for variant, variant_runs in runs.items():
@@ -88,7 +88,7 @@ def _not_found(half_s: float, why: str) -> Warmup:
     return Warmup(half_s, False, f"{NO_STEADY_STATE}: {why}; {measured}; make run.duration longer or the load lower")
 
 
-def _cuts(suffix: str, runs: Sequence[Run]) -> list[_Cut]:
+def _truncation_points(suffix: str, runs: Sequence[Run]) -> list[_TruncationPoint]:
     """Return the truncation points of a variant's two series, omitting a series without data."""
     import pandas as pd
 
@@ -101,7 +101,9 @@ def _cuts(suffix: str, runs: Sequence[Run]) -> list[_Cut]:
     found = []
     for series, means in ((IN_SYSTEM, _in_system(table)), (LATENCY, _latency(table))):
         if len(means):
-            found.append(_Cut(_as_written(mser_cut(means) * batch_s), batches * batch_s, f"{series}{suffix}"))
+            found.append(
+                _TruncationPoint(_as_written(mser_cut(means) * batch_s), batches * batch_s, f"{series}{suffix}")
+            )
     return found
 
 

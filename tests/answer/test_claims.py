@@ -9,7 +9,7 @@ import pytest
 
 from sim.answer.claims import MARKS, claim_text, junit_xml
 from sim.core.statistics import Estimate
-from sim.experiment.checking import Checked
+from sim.experiment.checking import CheckResult
 from sim.experiment.judging import ClaimJudgement, Status
 from sim.scenario import load_text
 from sim.scenario.expectations import parse_claims
@@ -67,7 +67,7 @@ def test_parts_of_a_run_and_titles_stand_in_front() -> None:
 def test_junit_counts_what_was_not_shown_as_a_failure() -> None:
     statuses: list[Status] = ["holds", "fails", "undecided"]
     lines = [judged("p99 < 1s", status, Estimate(1.1, 0.9, 1.2)) for status in statuses]
-    xml = junit_xml({"a/b.yaml": Checked(load_text(TEXT, "b.yaml"), lines, 3.0)})
+    xml = junit_xml({"a/b.yaml": CheckResult(load_text(TEXT, "b.yaml"), lines, 3.0)})
     suite = ElementTree.fromstring(xml.encode())[0]
     assert {key: suite.get(key) for key in ("name", "tests", "failures", "time")} == {
         "name": "a/b.yaml", "tests": "3", "failures": "2", "time": "3.000",

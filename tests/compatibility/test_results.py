@@ -20,7 +20,7 @@ from typer.testing import CliRunner
 
 from sim.answer import answers
 from sim.experiment import Results, load_results
-from sim.experiment.migrations import OLDEST, STEPS, migrated
+from sim.experiment.migrations import OLDEST, STEPS, upgrade_manifest
 from sim.experiment.store import FORMAT
 
 FOLDER = Path(__file__).parent / "results"
@@ -87,7 +87,7 @@ def test_commands(folder: Path, tmp_path: Path) -> None:
 def test_models_get_all_that_later_ones_have() -> None:
     """What is new in a later format is there, as it was before there was a choice."""
     old, new = (json.loads((FOLDER / f"format{n}" / "manifest.json").read_text()) for n in (4, 5))
-    brought = migrated(old, 5)
+    brought = upgrade_manifest(old, 5)
     assert brought.keys() == new.keys()
     for variant, model in new["models"].items():
         for part in ("run", "sources", "services"):

@@ -14,7 +14,7 @@ from sim.engine import Run
 from sim.engine.observed.outline import FaultOutline
 from sim.engine.observed.series import series_of
 from sim.experiment import Results, run_scenario
-from sim.experiment.blast_radius import blasts, impacts
+from sim.experiment.blast_radius import blast_radii, impacts
 from sim.scenario import load_text
 from tests.experiment import fakes
 
@@ -86,7 +86,7 @@ def test_episodes_of_one_entry_are_averaged_and_those_that_overlap_left_out() ->
     first = run({20: 20}, [("f (a)", 20.0, 21.0)])
     second = run({30: 50}, [("f (b)", 10.0, 11.0), ("f (a)", 30.0, 31.0), ("g", 30.5, 30.9)], 1)
     of = results(first, second)
-    table = {blast.cause: blast for blast in blasts(impacts(of), {"base": 2})}
+    table = {blast.cause: blast for blast in blast_radii(impacts(of), {"base": 2})}
     f, g = table["f"], table["g"]
     assert (f.episodes, f.overlapping, f.not_recovered) == (3, 1, 0)
     assert f.failed.value == 10.0
@@ -117,7 +117,7 @@ def test_the_difference_from_the_same_runs_without_the_fault() -> None:
     each window what it would have lost; the level before knows only the average."""
     struck = run_scenario(load_text(CRASH, "crash.yaml"))
     calm = run_scenario(load_text(CRASH, "crash.yaml", {"failures": None}))
-    [paired], [level] = (blasts(impacts(struck, of), {"baseline": 4}) for of in (calm, None))
+    [paired], [level] = (blast_radii(impacts(struck, of), {"baseline": 4}) for of in (calm, None))
     assert paired.failed.value == pytest.approx(475.0, rel=0.1)
     assert level.failed.value == pytest.approx(paired.failed.value, rel=0.05)
     assert paired.beyond_s_max <= 1.0

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sim
-from sim.experiment.busiest import busiest
+from sim.experiment.busiest import busiest_stations
 from sim.scenario import load_text
 
 OVERLOADED = """
@@ -16,4 +16,4 @@ traffic: {users: {to: api, arrivals: poisson(500/s)}}
 
 def test_a_run_that_stops_in_its_warm_up_measures_nothing() -> None:
     scenario = load_text(OVERLOADED, "flood.yaml")
-    assert busiest(sim.run(scenario), "baseline", sim.explain(scenario).stations) is None
+    assert busiest_stations(sim.run(scenario), "baseline", sim.explain(scenario).stations) is None

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import pytest
 
 from sim.experiment import Results
-from sim.experiment.checking import Budget, check_scenario, enough_replications
+from sim.experiment.checking import ReplicationBudget, check_scenario, enough_replications
 from sim.scenario import Scenario, load_text
 from tests.experiment import fakes
 
@@ -35,19 +35,19 @@ class Runner:
 
 
 def test_looks_double_and_share_the_errors() -> None:
-    looks = list(Budget().looks())
+    looks = list(ReplicationBudget().looks())
     assert [size for size, _ in looks] == [5, 10, 20, 40, 80, 160]
     assert sum(1.0 - confidence for _, confidence in looks) == pytest.approx(0.05)
-    assert [size for size, _ in Budget(3).looks()] == [3]
+    assert [size for size, _ in ReplicationBudget(3).looks()] == [3]
 
 
 def test_a_look_that_would_take_too_long_is_not_begun() -> None:
-    assert len(list(Budget(seconds=1e-9).looks())) == 1
+    assert len(list(ReplicationBudget(seconds=1e-9).looks())) == 1
 
 
 def test_only_what_is_undecided_is_run_again() -> None:
     run = Runner()
-    checked = check_scenario(load_text(TEXT, "fake.yaml"), run, Budget(20))
+    checked = check_scenario(load_text(TEXT, "fake.yaml"), run, ReplicationBudget(20))
     assert [judged.status for judged in checked.judged] == ["holds", "undecided"]
     assert run.asked == [(["base", "other"], 5), (["other"], 10), (["other"], 20)]
     assert [judged.runs for judged in checked.judged] == [5, 20]
@@ -58,7 +58,7 @@ def test_a_comparison_ends_when_it_is_known() -> None:
 
     def enough(margin: float, most: int) -> int:
         return enough_replications(
-            lambda replications: run(None, ["base", "other"], replications), margin, Budget(most)
+            lambda replications: run(None, ["base", "other"], replications), margin, ReplicationBudget(most)
         )[0]
 
     assert (enough(0.9, 160), enough(1e-4, 10)) == (10, 10)

@@ -31,7 +31,7 @@ def test_elections_at_the_start_are_none() -> None:
 4 etcd elected etcd-2 term 3
 5 other elected other-1 term 9
 """
-    counts = coordination.counts(journal(text))
+    counts = coordination.coordination_counts(journal(text))
     assert (counts.elections, counts.leader_changes) == (3, 1)
 
 
@@ -73,5 +73,5 @@ def test_keys_are_locks_of_their_own() -> None:
 
 
 def test_stale_writes() -> None:
-    counts = coordination.counts(journal(LOCK))
+    counts = coordination.coordination_counts(journal(LOCK))
     assert (counts.acquired, counts.accepted, counts.stale, counts.fenced) == (4, 1, 1, 1)

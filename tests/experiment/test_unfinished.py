@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from sim.experiment.folder import new_folder
-from sim.experiment.unfinished import ABANDONED_S, Scratch
+from sim.experiment.unfinished import ABANDONED_S, ScratchFolder
 from tests.ui.cli.command import Command
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -41,7 +41,7 @@ def entries(folder: Path) -> list[str]:
 
 
 def write() -> None:
-    with new_folder(Path("another")) as another, Scratch():
+    with new_folder(Path("another")) as another, ScratchFolder():
         (another / "whole").write_text("whole")
 
 

@@ -10,9 +10,9 @@ from functools import partial
 from pathlib import Path
 
 from sim.answer.linting.budget import LintBudget
-from sim.answer.linting.proof import Dropped, LintFinding, Prover
+from sim.answer.linting.proof import DroppedSuspicion, LintFinding, TrialRunner
 from sim.answer.linting.rule import RULES
-from sim.answer.linting.suspects import command, suspicions
+from sim.answer.linting.suspects import suspicions, trial_command
 from sim.answer.linting.system import LintedSystem
 from sim.core.errors import DsimError
 from sim.core.plugins import PLUGIN_OPTION, loaded_plugins
@@ -34,7 +34,7 @@ class Lint(NotebookDisplay):
 
     system: LintedSystem
     findings: tuple[LintFinding, ...]
-    dropped: tuple[Dropped, ...]
+    dropped: tuple[DroppedSuspicion, ...]
     budget: LintBudget
     availability: float
     """Availability of the unmodified scenario, from 0 to 1; nan if the budget did not allow running it."""
@@ -50,12 +50,12 @@ class Lint(NotebookDisplay):
         return self.budget.seconds
 
     @property
-    def not_tried(self) -> list[Dropped]:
+    def not_tried(self) -> list[DroppedSuspicion]:
         return [entry for entry in self.dropped if entry.outcome == "not_tried"]
 
     def command(self, finding: LintFinding) -> str:
         """Return the `dsim run` command that reproduces a finding's trial."""
-        return command(self.system, finding.trial, self.options)
+        return trial_command(self.system, finding.trial, self.options)
 
 
 def lint_scenario(
@@ -97,13 +97,13 @@ def lint_scenario(
     suspected.sort(key=lambda suspicion: suspicion.rule == OBVIOUS_RULE)
     prepare()  # compile time does not count against the budget
     budget = LintBudget(work=work) if budget_s is None else LintBudget(budget_s, math.inf)
-    prover = Prover(system, budget, {"seed": seed, "workers": workers, "executor": executor})
+    prover = TrialRunner(system, budget, {"seed": seed, "workers": workers, "executor": executor})
     judged = [
         prover.judge(suspicion, partial(progress, f"{number} of {len(suspected)}: {suspicion.title}"))
         for number, suspicion in enumerate(suspected, 1)
     ]
     findings = sorted((result for result in judged if isinstance(result, LintFinding)), key=_rank)
-    dropped = tuple(result for result in judged if isinstance(result, Dropped))
+    dropped = tuple(result for result in judged if isinstance(result, DroppedSuspicion))
     return Lint(system, tuple(findings), dropped, budget, prover.availability(), _options(seed))
 
 

@@ -62,7 +62,7 @@ class LintFinding:
 
 
 @dataclass(frozen=True)
-class Dropped:
+class DroppedSuspicion:
     """A suspicion that was not confirmed, with the reason."""
 
     suspicion: LintSuspicion
@@ -89,7 +89,7 @@ class _TrialRuns:
 
 
 @dataclass
-class Prover:
+class TrialRunner:
     """Runs trials until the budget is spent. `plan` holds options of `run_scenario`."""
 
     system: LintedSystem
@@ -98,17 +98,19 @@ class Prover:
     _tick: Callable[[], None] = field(default=lambda: None)
     _done: dict[object, _TrialRuns | None] = field(default_factory=dict)
 
-    def judge(self, suspicion: LintSuspicion, tick: Callable[[], None]) -> LintFinding | Dropped:
+    def judge(self, suspicion: LintSuspicion, tick: Callable[[], None]) -> LintFinding | DroppedSuspicion:
         """Try a suspicion's trials until one confirms it. `tick` is called repeatedly to report progress."""
         self._tick, dropped = tick, []
         for trial in suspicion.trials:
             try:
                 found = self._try(suspicion, trial)
             except _OverBudgetError:
-                found = Dropped(suspicion, "not_tried", OUT_OF_WORK if math.isinf(self.budget.seconds) else OUT_OF_TIME)
+                found = DroppedSuspicion(
+                    suspicion, "not_tried", OUT_OF_WORK if math.isinf(self.budget.seconds) else OUT_OF_TIME
+                )
             except DsimError as error:
                 first = error.messages[0] if isinstance(error, ScenarioErrors) else str(error)
-                found = Dropped(suspicion, "not_tried", f"the trial does not fit this file ({first})")
+                found = DroppedSuspicion(suspicion, "not_tried", f"the trial does not fit this file ({first})")
             if isinstance(found, LintFinding):
                 return found
             dropped.append(found)
@@ -122,16 +124,18 @@ class Prover:
         except _OverBudgetError:
             return math.nan
 
-    def _try(self, suspicion: LintSuspicion, trial: LintTrial) -> LintFinding | Dropped:
+    def _try(self, suspicion: LintSuspicion, trial: LintTrial) -> LintFinding | DroppedSuspicion:
         figure, tried = trial.figure, self._run(trial.runs, trial.changes)
         before = self._run(BASELINE_RUNS, baseline_changes(self.system)) if trial.text else None
         assumed = assumptions_of(self.system, suspicion)
         phrase = partial(figure.phrase, is_rough=assumed.is_guess)
         description = f"{phrase(figure.compute(tried.runs))} {f'when {trial.text}' if before else 'as it is'}"
-        if not _hurts(trial, tried, before):
+        if not _causes_harm(trial, tried, before):
             if before and _has_collapsed(before):
-                return Dropped(suspicion, "not_tried", "the system fails even without the trial")
-            return Dropped(suspicion, "harmless", f"{description}, and it recovers" if trial.lasting else description)
+                return DroppedSuspicion(suspicion, "not_tried", "the system fails even without the trial")
+            return DroppedSuspicion(
+                suspicion, "harmless", f"{description}, and it recovers" if trial.lasting else description
+            )
         under_trial, baseline = tried.result(trial), before.result(trial) if before else None
         harm = figure.harm(under_trial.value, baseline.value if baseline else float(figure.kind == "share"))
         if not suspicion.cures:
@@ -139,10 +143,10 @@ class Prover:
         for cure in suspicion.cures:
             cured = self._run(trial.runs, trial.changes, cure.changes)
             gain = figure.harm(under_trial.value, figure.compute(cured.runs))
-            if gain >= MIN_FIXED_SHARE * harm and _helps(trial, tried, cured):
+            if gain >= MIN_FIXED_SHARE * harm and _fix_helps(trial, tried, cured):
                 return LintFinding(suspicion, trial, cure, baseline, under_trial, cured.result(trial), gain, assumed)
         after = f"{description}, and {phrase(figure.compute(cured.runs))} with {cure.text}"
-        return Dropped(suspicion, "not_cured" if before else "harmless", after)
+        return DroppedSuspicion(suspicion, "not_cured" if before else "harmless", after)
 
     def _run(self, count: int, *parts: Changes) -> _TrialRuns:
         """Return `count` runs with the changes applied in order. Raises: _OverBudgetError, DsimError."""
@@ -184,7 +188,7 @@ class Prover:
         return _TrialRuns(results.of(variant), never.runs if never else 0)
 
 
-def _hurts(trial: LintTrial, tried: _TrialRuns, before: _TrialRuns | None) -> bool:
+def _causes_harm(trial: LintTrial, tried: _TrialRuns, before: _TrialRuns | None) -> bool:
     figure = trial.figure
     if trial.lasting:
         return _has_collapsed(tried) and not (before and _has_collapsed(before))
@@ -193,7 +197,7 @@ def _hurts(trial: LintTrial, tried: _TrialRuns, before: _TrialRuns | None) -> bo
     return figure.kind != "share" or 1.0 - figure.compute(tried.runs) >= figure.least
 
 
-def _helps(trial: LintTrial, tried: _TrialRuns, cured: _TrialRuns) -> bool:
+def _fix_helps(trial: LintTrial, tried: _TrialRuns, cured: _TrialRuns) -> bool:
     """Return whether the fix helped. A collapse is random, so not every run has to show it."""
     return not _has_collapsed(cured) if trial.lasting else trial.figure.is_worse(tried.runs, cured.runs)
 

@@ -24,7 +24,7 @@ def suspicions(system: LintedSystem) -> list[LintSuspicion]:
     return [suspicion for _, suspicion in sorted(zip(ranks, found, strict=True), key=lambda pair: pair[0])]
 
 
-def likeliest(system: LintedSystem, most: int) -> list[tuple[LintSuspicion, list[str]]]:
+def likeliest_suspicions(system: LintedSystem, most: int) -> list[tuple[LintSuspicion, list[str]]]:
     """Return the first suspicion of up to `most` rules, each with the subjects of that rule's other suspicions."""
     rules: dict[str, list[LintSuspicion]] = {}
     for suspicion in suspicions(system):
@@ -32,13 +32,13 @@ def likeliest(system: LintedSystem, most: int) -> list[tuple[LintSuspicion, list
     return [(first, [suspicion.subject for suspicion in others]) for first, *others in rules.values()][:most]
 
 
-def command(system: LintedSystem, trial: LintTrial, more: Sequence[str] = ()) -> str:
+def trial_command(system: LintedSystem, trial: LintTrial, more: Sequence[str] = ()) -> str:
     """Return the `dsim run` shell command for a trial, with the extra options in `more`."""
     variant = ["--variant", system.variant] if len(system.scenario.variants) > 1 else []
     given = [part for change in system.scenario.overrides for part in ("--set", change)]
     start = shlex.join(["dsim", "run", system.file, *variant, *more, "--replications", str(trial.runs), *given])
-    return f"{start} {options(trial.changes)}".rstrip()
+    return f"{start} {set_options(trial.changes)}".rstrip()
 
 
-def options(changes: Changes) -> str:
+def set_options(changes: Changes) -> str:
     return shlex.join(part for key, value in changes.items() for part in ("--set", f"{key}={value}"))

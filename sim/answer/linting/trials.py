@@ -74,14 +74,14 @@ def at_load(system: LintedSystem, factor: float) -> dict[str, str]:
     return {"run.load": f"{plain_number(100.0 * factor * system.form.run.load)}%"} | scaled_up(system, factor)
 
 
-def fault(system: LintedSystem, spec: str, for_s: float, length_s: float = LENGTH_S) -> Changes:
+def fault_changes(system: LintedSystem, spec: str, for_s: float, length_s: float = LENGTH_S) -> Changes:
     """Return overrides that inject a fault for `for_s` seconds. `spec` is the fault without its timing: `crash:
     api-1`."""
     entry = f"{{trial: {{at: {ascii_duration(FAULT_AT_S)}, {spec}, for: {ascii_duration(for_s)}}}}}"
     return baseline_changes(system, length_s) | {"failures": entry}
 
 
-def instances(names: Iterable[str]) -> str:
+def instance_targets(names: Iterable[str]) -> str:
     """Return instance names as a fault target, qualified because a node may have the same name."""
     targets = [f"{{instance: {name}}}" for name in names]
     return targets[0] if len(targets) == 1 else f"[{', '.join(targets)}]"

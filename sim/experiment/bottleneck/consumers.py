@@ -30,7 +30,7 @@ def consumer_station(runs: Sequence[Run], outline: Outline, queue: str, done_per
     if not busy > 0.0 or not readers:
         return station
     if all(run.scope("queue", queue).attempts.get("partition_messages") for run in runs):
-        return _partitioned(runs, station, readers, in_handlers)
+        return _partitioned_station(runs, station, readers, in_handlers)
     running = sum(service.consumes[queue] * running_instances(runs, service) for service in readers)
     if not running or not any(service.changes for service in readers):
         return station
@@ -40,7 +40,9 @@ def consumer_station(runs: Sequence[Run], outline: Outline, queue: str, done_per
     return replace(station, busy=min(in_handlers / running, 1.0), reserve=min(most, slots) / running)
 
 
-def _partitioned(runs: Sequence[Run], even: Station, readers: Sequence[ServiceOutline], in_handlers: float) -> Station:
+def _partitioned_station(
+    runs: Sequence[Run], even: Station, readers: Sequence[ServiceOutline], in_handlers: float
+) -> Station:
     (queue,) = even.members
     scopes = [run.scope("queue", queue) for run in runs]
     finished = fmean(

@@ -31,14 +31,14 @@ def nonlinearity(runs: Sequence[Run], outline: Outline, ranked: Sequence[Station
     if not ranked[0].full_at_per_s > 0.0 or not all(run.measured_s > 0.0 for run in runs):
         return ""
     reasons = (
-        *_slowdowns(outline, ranked),
-        *(reason for cache in outline.caches for reason in _cache(runs, outline, cache, ranked)),
-        *_retries(runs, outline.retries, ranked[0]),
+        *_slowdown_reasons(outline, ranked),
+        *(reason for cache in outline.caches for reason in _cache_reasons(runs, outline, cache, ranked)),
+        *_retry_reasons(runs, outline.retries, ranked[0]),
     )
     return next(iter(reasons), "")
 
 
-def _slowdowns(outline: Outline, ranked: Sequence[Station]) -> Iterator[str]:
+def _slowdown_reasons(outline: Outline, ranked: Sequence[Station]) -> Iterator[str]:
     for service in outline.services:
         if service.slowdown_ratio > 1.0 + TOLERANCE:
             for station in (station for station in ranked if service.name in station.services):
@@ -46,7 +46,7 @@ def _slowdowns(outline: Outline, ranked: Sequence[Station]) -> Iterator[str]:
                     yield f"{service.name} slows down as its load grows"
 
 
-def _cache(runs: Sequence[Run], outline: Outline, cache: Cache, ranked: Sequence[Station]) -> Iterator[str]:
+def _cache_reasons(runs: Sequence[Run], outline: Outline, cache: Cache, ranked: Sequence[Station]) -> Iterator[str]:
     lookups, misses = (fmean(rates) for rates in zip(*map(cache.lookups, runs), strict=True))
     behind = downstream(runs[0], cache.service)
     backend = next((station for station in ranked if not behind.isdisjoint(station.services)), None)
@@ -64,7 +64,7 @@ def _cache(runs: Sequence[Run], outline: Outline, cache: Cache, ranked: Sequence
         yield f"the hit ratio of the cache in front of {cache.service} changes with the load"
 
 
-def _retries(runs: Sequence[Run], retries: Sequence[Retry], bottleneck: Station) -> Iterator[str]:
+def _retry_reasons(runs: Sequence[Run], retries: Sequence[Retry], bottleneck: Station) -> Iterator[str]:
     if bottleneck.in_calls or bottleneck.kind in ("queue", "rate limit"):
         return  # a limit in attempts a second holds with retries too; a queue absorbs what a timeout would repeat
     for retry in (retry for retry in retries if math.isfinite(retry.timeout_s)):

@@ -33,7 +33,12 @@ def measure_stations(runs: Sequence[Run], outline: Outline) -> list[Station]:
     """Return all stations except locks, in no particular order."""
     queues = [gauge.name for gauge in runs[0].gauges if gauge.kind == "queue"]
     consumers = [consumer_station(runs, outline, queue, _succeeded_per_s(runs, "done")) for queue in queues]
-    return [*_services(runs, outline), *_machines(runs, outline), *consumers, *_pools(runs, outline)]
+    return [
+        *_service_stations(runs, outline),
+        *_machine_stations(runs, outline),
+        *consumers,
+        *_pool_stations(runs, outline),
+    ]
 
 
 def finished_per_s(runs: Sequence[Run], service: str) -> float:
@@ -65,7 +70,7 @@ def behind_queues(run: Run) -> set[str]:
     return found
 
 
-def _services(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
+def _service_stations(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
     """Yield pools of workers, workers of channels, the cores that instances may use, and rate limits."""
     behind = behind_queues(runs[0])
     rates = {kind: _succeeded_per_s(runs, kind) for kind in (("done", "source") if behind else ("source",))}
@@ -114,7 +119,7 @@ def _changing_size_stations(runs: Sequence[Run], service: ServiceOutline, templa
     for label, use in uses.items():
         total, kind = sum(map(fmean, use.values())), "cpu" if label == "CPU" else "workers"
         even = replace(template, what=f"{label} of {name_text}", busy=total / running, kind=kind, members=tuple(use))
-        hot = None if service.is_elastic or service.is_steered else _hottest(runs, service, use)
+        hot = None if service.is_elastic or service.is_steered else _hottest_instance(runs, service, use)
         if hot and hot[1] > HOT * total / min(most, running):
             group = ResourceGroup(runs, even, lambda _: "", "instance")
             found = group.hot(f"{label} of the busiest instance of {name_text}", *hot, names, 0.0)
@@ -123,7 +128,7 @@ def _changing_size_stations(runs: Sequence[Run], service: ServiceOutline, templa
             yield replace(even, reserve=most / running)
 
 
-def _hottest(runs: Sequence[Run], service: ServiceOutline, uses: Uses) -> tuple[list[str], float] | None:
+def _hottest_instance(runs: Sequence[Run], service: ServiceOutline, uses: Uses) -> tuple[list[str], float] | None:
     """Return the busiest long-lived instance of each run, and their mean utilization while they ran."""
     leaders = []
     for number, run in enumerate(runs):
@@ -149,7 +154,7 @@ def _time_alive(run: Run, service: ServiceOutline) -> dict[str, float]:
     return {name: time_s / run.measured_s for name, time_s in alive_s.items() if time_s > 0.0}
 
 
-def _machines(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
+def _machine_stations(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
     """Yield the stations of shared nodes, disks and links. Nodes that host the same services are grouped."""
     on: dict[str, list[str]] = {node.name: [] for node in outline.nodes}
     for service in outline.services:
@@ -210,7 +215,7 @@ def _core_shift_after_scaling(runs: Sequence[Run], services: Sequence[ServiceOut
     return found
 
 
-def _pools(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
+def _pool_stations(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
     """Yield the stations of client-side limits: bulkheads, connection pools and rate limiters."""
     changing = {service.name: service for service in outline.services if service.changes}
     for pool in outline.pools:
@@ -226,7 +231,7 @@ def _pools(runs: Sequence[Run], outline: Outline) -> Iterator[Station]:
         yield replace(found, kind=pool.kind, members=(pool.name,), services=(pool.service,))
 
 
-def locks(results: Results, variant: str) -> Iterator[Station]:
+def lock_stations(results: Results, variant: str) -> Iterator[Station]:
     """Yield each lock with the share of the time in which it was held."""
     if not any(run.logged("acquired") for run in results.of(variant)):
         return

@@ -13,7 +13,7 @@ from sim.engine.observed.outline import Outline
 from sim.engine.observed.peaks import Peak, arrivals, as_declared, during, find_peak
 from sim.engine.observed.run import Run
 from sim.experiment.bottleneck.extrapolation import nonlinearity
-from sim.experiment.bottleneck.measure import behind_queues, locks, measure_stations
+from sim.experiment.bottleneck.measure import behind_queues, lock_stations, measure_stations
 from sim.experiment.bottleneck.station import FULL, Station, is_cpu_bound
 from sim.experiment.results import Results
 
@@ -28,7 +28,11 @@ WINDOWED = ("cpu", "workers", "node", "disk")
 def stations(results: Results, variant: str) -> list[Station]:
     """Return the stations that were used. The first is the bottleneck: it saturates first as the load grows."""
     runs, outline = results.of(variant), results.models[variant]
-    found = [station for station in (*measure_stations(runs, outline), *locks(results, variant)) if station.busy > 0.0]
+    found = [
+        station
+        for station in (*measure_stations(runs, outline), *lock_stations(results, variant))
+        if station.busy > 0.0
+    ]
     if not found:
         return []
     if peak := _peak(runs, outline):

@@ -18,7 +18,7 @@ from sim.ui.cli.simulate import simulate
 
 if TYPE_CHECKING:
     from sim.experiment import Results
-    from sim.experiment.checking import Checked
+    from sim.experiment.checking import CheckResult
     from sim.scenario import Scenario
 
 
@@ -63,7 +63,7 @@ def check(
         def run(scenario: Scenario, variants: Sequence[str], number: int) -> Results:
             return simulate(scenario, variants, stage, replace(given, replications=number))
 
-        checked: dict[str, Checked] = {}
+        checked: dict[str, CheckResult] = {}
         for path, scenario in scenarios.items():
             checked[path] = check_scenario(scenario, run, allowed)
             if not given.quiet:
@@ -76,7 +76,7 @@ def check(
             raise typer.Exit(ExitStatus.VIOLATED if "fails" in statuses else ExitStatus.UNDECIDED)
 
 
-def _write(file: Path, checked: dict[str, Checked]) -> None:
+def _write(file: Path, checked: dict[str, CheckResult]) -> None:
     from sim.answer.claims import junit_xml
 
     file.write_text(junit_xml(checked), encoding="utf-8")

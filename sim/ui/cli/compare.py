@@ -84,7 +84,7 @@ def compare(
             results = results.only(_select_variants(file, results.variants, variant or [], baseline))
         else:
             from sim.experiment.checking import enough_replications
-            from sim.experiment.execution import unrecorded
+            from sim.experiment.execution import without_recording
 
             scenario = given.read(file)
             if change:
@@ -97,7 +97,9 @@ def compare(
             if until_known:
 
                 def look(replications: int) -> Results:
-                    return simulate(unrecorded(scenario), variants, stage, replace(given, replications=replications))
+                    return simulate(
+                        without_recording(scenario), variants, stage, replace(given, replications=replications)
+                    )
 
                 enough, confidence = enough_replications(look, share, read_budget(given.replications, budget))
                 given = replace(given, replications=enough)

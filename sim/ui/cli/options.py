@@ -14,7 +14,7 @@ import typer
 from sim.core.errors import DsimError
 
 if TYPE_CHECKING:
-    from sim.experiment.checking import Budget
+    from sim.experiment.checking import ReplicationBudget
     from sim.scenario import Scenario
 
 ScenarioFile = Annotated[
@@ -135,10 +135,10 @@ def reject_ineffective(scenarios: Iterable[Scenario]) -> None:
     raise_notes_as_errors(note for scenario in scenarios for note in notes(scenario))
 
 
-def read_budget(replications: int | None, time: str | None) -> Budget:
+def read_budget(replications: int | None, time: str | None) -> ReplicationBudget:
     """Return the limits on adding runs, from `--replications` and `--budget`. Raises: DsimError."""
     from sim.core.units import UnitError, parse_duration
-    from sim.experiment.checking import BUDGET_S, MOST_REPLICATIONS, Budget
+    from sim.experiment.checking import BUDGET_S, MOST_REPLICATIONS, ReplicationBudget
     from sim.experiment.execution import check_plan
 
     check_plan(replications, None)
@@ -150,4 +150,4 @@ def read_budget(replications: int | None, time: str | None) -> Budget:
         raise DsimError(f"--budget: {error}; write e.g. --budget 60s") from error
     if seconds <= 0.0:
         raise DsimError(f"--budget: got {time}; must be above 0s, e.g. --budget 60s")
-    return Budget(replications or MOST_REPLICATIONS, seconds)
+    return ReplicationBudget(replications or MOST_REPLICATIONS, seconds)

@@ -147,10 +147,10 @@ class _ValueChecker:
     def matters(self, value: str) -> bool:
         """Return whether the value changes the simulated model."""
         found, own = self.found[value] if self(value) else None, self.found[AS_IT_IS]
-        return found is not None and own is not None and _simulated(found) != _simulated(own)
+        return found is not None and own is not None and _without_spans(found) != _without_spans(own)
 
 
-def _simulated(model: Model) -> Model:
+def _without_spans(model: Model) -> Model:
     """Return the model without the measurement spans, which only claims need."""
     return replace(model, run=replace(model.run, spans=()))
 

@@ -20,7 +20,7 @@ from sim.engine.measures.measure import MARGIN
 from sim.experiment.differences import (
     Difference,
     Meaning,
-    Pair,
+    VariantPair,
     class_pair,
     differences,
     endpoint_differences,
@@ -200,7 +200,9 @@ def _metric_differences(
     metrics = [asked.measure.name] if asked else metrics
     contrasts = {metric: now.samples(metric).minus(before.samples(metric)) for metric in metrics}
     known = {metric: contrast for metric, contrast in contrasts.items() if math.isfinite(contrast.value)}
-    for entry in differences([Pair("now", "", before, now, known, asked)], len(now.seen.runs), confidence=confidence):
+    for entry in differences(
+        [VariantPair("now", "", before, now, known, asked)], len(now.seen.runs), confidence=confidence
+    ):
         alone = Estimate(entry.difference.value, entry.difference.value, entry.difference.value)
         yield replace(entry, verdict=decide(alone, entry.margin, rejected=True)) if math.isnan(entry.p_value) else entry
 

@@ -9,7 +9,7 @@ from functools import cached_property
 from typing import Any, Literal
 
 from sim.answer.answer import NOT_RECOVERED, Answer, brief_answer, primary_measure_text
-from sim.answer.outlier_groups import outcome
+from sim.answer.outlier_groups import group_outcome_text
 from sim.answer.traffic import total_traffic
 from sim.core.names import EarlyStop
 from sim.core.numbers import fits_plus_minus, format_half_width, in_percent, interval_ends, measured, write
@@ -100,7 +100,7 @@ def headline(look: StateResults) -> dict[str, Any]:
         return _headline_json(f"{answer.growth.service} cannot keep up", aside=in_time, tone="bad")
     if answer.minorities:
         worst = answer.minorities[0]
-        figure = outcome(worst) if worst.slow_p50_s else write(1.0 - worst.bad_share, "share")
+        figure = group_outcome_text(worst) if worst.slow_p50_s else write(1.0 - worst.bad_share, "share")
         return _headline_json(in_time, spread, f"{worst.name}: {figure}", tone_of(share.value, look))
     return _headline_json(in_time, spread, _p99_text(answer), tone_of(share.value, look))
 

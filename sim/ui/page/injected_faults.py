@@ -180,7 +180,7 @@ def _call_fault(model: Model, do: str, target: str) -> tuple[str, FaultEntry]:
     if source is not None and not call.caller.handler:
         groups, is_alone = _from_source(source, callee, hosts), {t.service for t in source.targets} == {callee}
     else:
-        groups = _between(hosts[caller], hosts[callee], target)
+        groups = _groups_to_separate(hosts[caller], hosts[callee], target)
         others = {node for name, nodes in hosts.items() if name not in (caller, callee) for node in nodes}
         is_alone = len(groups) == 2 and not others & {*hosts[caller], *hosts[callee]}
     name = f"{caller} → {callee} {CALL[do]}"
@@ -198,7 +198,7 @@ def _from_source(source: Source, callee: str, hosts: Mapping[str, Sequence[str]]
     return [{"source": source.name}, {"node": list(dict.fromkeys(hosts[callee]))}]
 
 
-def _between(callers: Sequence[str], callees: Sequence[str], target: str) -> list[dict[str, Any]]:
+def _groups_to_separate(callers: Sequence[str], callees: Sequence[str], target: str) -> list[dict[str, Any]]:
     """Return the two groups of machines to separate, or one group per machine if both services share machines."""
     ends = [list(dict.fromkeys(names)) for names in (callers, callees)]
     if not set(ends[0]) & set(ends[1]):

@@ -54,7 +54,7 @@ def save(scenario: Scenario, state: State, name: str) -> str:
     the others what they were. Raises: DsimError, and the file is unchanged.
     """
     _check_name(scenario, name)
-    path, mark, text = _unchanged(scenario)
+    path, mark, text = _read_unchanged_file(scenario)
     patch = _patch(scenario, state["variant"], _effective_changes(scenario, state))
     longer = _append_entries(text, VARIANTS, _entries(scenario, name, patch))
     _verify_saved_text(scenario, state, name, longer)
@@ -68,7 +68,7 @@ def save_faults(scenario: Scenario, state: State) -> list[str]:
     Raises: DsimError, and the file is unchanged.
     """
     assert scenario.file is not None
-    path, mark, text = _unchanged(scenario)
+    path, mark, text = _read_unchanged_file(scenario)
     alone, variant = {**state, "set": {}}, state["variant"]
     faults = {key.partition(".")[2]: plain_value(value) for key, value in overrides(scenario, alone).items()}
     if not faults:
@@ -87,7 +87,7 @@ def save_faults(scenario: Scenario, state: State) -> list[str]:
     return list(faults)
 
 
-def _unchanged(scenario: Scenario) -> tuple[Path, bytes, str]:
+def _read_unchanged_file(scenario: Scenario) -> tuple[Path, bytes, str]:
     """Return the file's path, byte order mark and text. Raises: DsimError if it has changed since it was loaded."""
     assert scenario.file is not None
     path = Path(scenario.file.name)

@@ -19,7 +19,7 @@ from sim.engine.observed.traces import Traced, Tracing
 from sim.experiment import Results
 from sim.experiment.execution import Experiment
 from sim.experiment.outlooks import outlook_if_shown
-from sim.experiment.unfinished import Scratch
+from sim.experiment.unfinished import ScratchFolder
 from sim.model import Model
 from sim.scenario import Scenario, load
 from sim.scenario.ranges import KeyRange
@@ -55,7 +55,7 @@ def scenario_of(results: Results) -> Scenario:
     """Rebuild the scenario of results that were loaded from a folder. Raises: DsimError if it needs further files."""
     files, given = results.origin.files, results.origin.overrides
     depth = max(Path(name).parts.count("..") for name in files)  # it may include files beside its own folder
-    with Scratch() as root:
+    with ScratchFolder() as root:
         folder = Path(root, *["below"] * depth)
         for name, text in files.items():
             path = Path(os.path.normpath(folder / name))

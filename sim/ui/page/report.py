@@ -22,7 +22,7 @@ from sim.scenario.resolved import as_yaml
 from sim.ui.page import bundle
 from sim.ui.page.link import LinkContent
 from sim.ui.page.precomputed import PrecomputedReport
-from sim.ui.page.simplified import simplified
+from sim.ui.page.simplified import simplifications_used
 from sim.ui.report.comparison import comparison_html
 from sim.ui.report.summary import MOST_SERVICES, services_grid, variants_grid
 
@@ -40,7 +40,7 @@ _EMPTY_HEADS = re.compile(rf"<tr>(?:{_EMPTY_HEAD.pattern})+</tr>")
 def report(precomputed: PrecomputedReport, results: Results, command: str, *, ask: bool = False) -> str:
     """Return the report's HTML. `command` reproduces it; with `ask`, it opens with the scenario's question."""
     document = {
-        "opening": _opening(precomputed, ask),
+        "opening": _initial_metadata(precomputed, ask),
         "structures": precomputed.structures,
         "states": precomputed.states,
     }
@@ -71,7 +71,7 @@ def report(precomputed: PrecomputedReport, results: Results, command: str, *, as
 """
 
 
-def _opening(precomputed: PrecomputedReport, ask: bool) -> dict[str, Any]:
+def _initial_metadata(precomputed: PrecomputedReport, ask: bool) -> dict[str, Any]:
     scenario = precomputed.scenario
     hidden = () if ask else ("question", "predict")
     return {
@@ -106,7 +106,7 @@ def _detail_sections(precomputed: PrecomputedReport, results: Results, command: 
         yield _section("Notes on the file", *(paragraph([str(note)]) for note in results.notes))
     yield _section("Run it again", *_reproduction_section(precomputed.scenario, results, command))
     yield _section("The scenario", *_scenario(precomputed.scenario, precomputed.variants))
-    simplifications = simplified(form.given for form in precomputed.scenario.forms.values())
+    simplifications = simplifications_used(form.given for form in precomputed.scenario.forms.values())
     texts = (f"<p><b>{escape(entry.feature)}</b>: {escape(entry.text)}</p>" for entry in simplifications)
     yield _section("What is simplified", *texts)
 

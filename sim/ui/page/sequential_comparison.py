@@ -10,15 +10,15 @@ import math
 from collections.abc import Sequence
 
 from sim.core.statistics.means import CONFIDENCE
-from sim.experiment.checking import BUDGET_S, MOST_REPLICATIONS, Budget
+from sim.experiment.checking import BUDGET_S, MOST_REPLICATIONS, ReplicationBudget
 
 GROWTH = 4
 """The maximum number of runs is at least this multiple of the file's own number."""
 
 
-def looks(replications: int) -> dict[int, float]:
+def confidence_by_runs(replications: int) -> dict[int, float]:
     """Return the confidence level for each number of runs at which a comparison is evaluated, the file's own first."""
-    budget = Budget(max(MOST_REPLICATIONS, GROWTH * replications), math.inf)
+    budget = ReplicationBudget(max(MOST_REPLICATIONS, GROWTH * replications), math.inf)
     return {replications: CONFIDENCE} | {runs: level for runs, level in budget.looks() if runs > replications}
 
 

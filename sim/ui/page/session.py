@@ -27,7 +27,7 @@ from sim.ui.page.injected_faults import available_faults
 from sim.ui.page.link import LinkContent, LinkedSource
 from sim.ui.page.patch import patch_text, save, save_faults
 from sim.ui.page.request_path import request_trace, tracing_for_window
-from sim.ui.page.sequential_comparison import looks, next_look
+from sim.ui.page.sequential_comparison import confidence_by_runs, next_look
 from sim.ui.page.source_file import WatchedFile
 from sim.ui.page.spawn import AHEAD
 from sim.ui.page.state_cache import CachedState, State, StateCache
@@ -267,7 +267,7 @@ class PageSession:
     ) -> None:
         """Run the file's number of replications; on request add more until the comparisons are decided or time is
         up."""
-        levels = looks(now.model.run.replications)
+        levels = confidence_by_runs(now.model.run.replications)
         wanted: int | None = max(runs for runs in levels if runs <= max(wish.runs, min(levels)))
         began_s = time.perf_counter()
         while wanted:

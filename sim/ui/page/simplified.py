@@ -63,7 +63,7 @@ def all_simplifications() -> tuple[Simplification, ...]:
     )
 
 
-def simplified(documents: Iterable[Any]) -> list[Simplification]:
+def simplifications_used(documents: Iterable[Any]) -> list[Simplification]:
     """Return the simplifications of the features that these scenarios use; each is given as a plain mapping."""
     used: dict[str, set[Keys]] = {}
     for path in (path for document in documents for path in _paths(document, ())):

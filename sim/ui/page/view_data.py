@@ -108,12 +108,12 @@ def state_json(
         "answer": answer,
         "outlook": _outlook(found.answer.first_lines),
         "cause": found.answer.cause and asdict(found.answer.cause),
-        "unfolded": _unfolded(now.system, found.answer.cause),
+        "unfolded": _expanded_groups(now.system, found.answer.cause),
         "changed": change,
         "against_file": against_file,
         "unsure": any(is_undecided(verdict) for verdict in (change, against_file) if verdict),
         "squares": run_markers(found),
-        "lines": _single_run_lines(found, runs[view]) if is_bimodal else _labelled(found.answer),
+        "lines": _single_run_lines(found, runs[view]) if is_bimodal else _summary_lines(found.answer),
         "alerts": list(alerts(found, answer)),
         "others": [good_series(other) for other in runs if other is not runs[view]] if is_bimodal else [],
         **run_timeline(now, now.runs[view]),
@@ -126,7 +126,7 @@ def _outlook(lines: dict[str, str]) -> str:
     return " ".join(f"{starts.get(label, '')}{text}." for label, text in lines.items())
 
 
-def _unfolded(system: Structure, cause: Cause | None) -> list[int]:
+def _expanded_groups(system: Structure, cause: Cause | None) -> list[int]:
     """Return the diagram's groups that are initially expanded: those on the path to the culprit."""
     return sorted(system.folding().opened((*cause.chain, *cause.culprits) if cause else ()))
 
@@ -134,10 +134,10 @@ def _unfolded(system: Structure, cause: Cause | None) -> list[int]:
 def _single_run_lines(found: StateResults, run: Run) -> list[tuple[str, str]]:
     """Return the summary lines of a single run, for bimodal outcomes in which a mean would describe no run."""
     alone = StateResults(replace(found.results, runs=[run]))
-    return [("Shown", f"run {run.replication + 1} alone"), *_labelled(alone.answer)]
+    return [("Shown", f"run {run.replication + 1} alone"), *_summary_lines(alone.answer)]
 
 
-def _labelled(answer: Answer) -> list[tuple[str, str]]:
+def _summary_lines(answer: Answer) -> list[tuple[str, str]]:
     """Return the lines of the answer, followed by the simplifications that matter."""
     simplified = [(SIMPLIFIED, " ".join(answer.simplifications))] if answer.simplifications else []
     return [*answer.lines.items(), *simplified]

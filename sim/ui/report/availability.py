@@ -11,7 +11,7 @@ from sim.core.units import format_duration
 from sim.core.words import listed
 from sim.experiment import Results
 from sim.experiment.availability import AvailabilityReport, availability_reports
-from sim.experiment.blast_radius import OVERLAPPED, Blast, blasts, impacts
+from sim.experiment.blast_radius import OVERLAPPED, BlastRadius, blast_radii, impacts
 from sim.experiment.downtime import DOWN_BELOW
 
 SERVICES_SHOWN = 8
@@ -39,7 +39,7 @@ def availability_grids(results: Results) -> tuple[list[Grid], list[str]]:
     episodes = sum(len(run.faults) for run in results.runs) * len(results.sources)
     if episodes > MAX_EPISODES:
         sentences.append(f"Blast radius: {episodes:,} episodes and classes; results.blast_radius() has them.")
-    elif radii := blasts(impacts(results), replications):
+    elif radii := blast_radii(impacts(results), replications):
         grids.append(_blasts_grid(results, radii))
         sentences += _overlap_sentences(radii)
     return grids, sentences
@@ -86,7 +86,7 @@ def _availability_grid(results: Results, found: Sequence[AvailabilityReport]) ->
     return replace(grid, caption=f"and {hidden} more services that were down") if hidden > 0 else grid
 
 
-def _blasts_grid(results: Results, found: Sequence[Blast]) -> Grid:
+def _blasts_grid(results: Results, found: Sequence[BlastRadius]) -> Grid:
     several = len(results.variants) > 1
     columns = {
         "variant": (lambda blast: blast.variant) if several else None,
@@ -103,7 +103,7 @@ def _blasts_grid(results: Results, found: Sequence[Blast]) -> Grid:
     return Grid.of(title, ranked, columns, names=2 + several, most=BLASTS_SHOWN, more="more: results.blast_radius()")
 
 
-def _overlap_sentences(found: Sequence[Blast]) -> list[str]:
+def _overlap_sentences(found: Sequence[BlastRadius]) -> list[str]:
     """Return a sentence about faults whose failures cannot be separated from those of other faults."""
     from sim.scenario.analysis import words
 

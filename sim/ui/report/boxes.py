@@ -78,7 +78,9 @@ def call_graph(model: Model, found: Explanation) -> nx.DiGraph:
     return graph
 
 
-def folded(boxes: Mapping[str, Box], graph: nx.DiGraph, wanted: Iterable[str]) -> tuple[dict[str, Box], nx.DiGraph]:
+def collapse_groups(
+    boxes: Mapping[str, Box], graph: nx.DiGraph, wanted: Iterable[str]
+) -> tuple[dict[str, Box], nx.DiGraph]:
     """Collapse each group of a large system into one box, as on the page. The boxes with the `wanted` keys stay."""
     sources = [key for key, box in boxes.items() if key == source_key(box.name)]
     if len(boxes) - len(sources) <= SERVICES_APART:

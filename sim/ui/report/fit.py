@@ -12,7 +12,7 @@ from typing import Any
 from rich.console import Console
 
 from sim.answer.linting.rule import RULES
-from sim.answer.linting.suspects import command, likeliest
+from sim.answer.linting.suspects import likeliest_suspicions, trial_command
 from sim.answer.linting.system import LintedSystem
 from sim.core.grid import Grid, paragraph, to_html
 from sim.core.numbers import write
@@ -131,13 +131,13 @@ def _relevance_text(assumption: Assumption) -> str:
     return f"It may matter from {write(assumption.from_load, digits=2)} times the load."
 
 
-def suspected(found: Fit, file: str, most: int = MAX_LISTED) -> list[dict[str, Any]]:
+def top_suspicions(found: Fit, file: str, most: int = MAX_LISTED) -> list[dict[str, Any]]:
     """Return the likeliest suspicions of `dsim lint`, each with the command that reproduces it."""
     system = LintedSystem(found.scenario, found.scenario.baseline, file)
     return [
         suspicion_document(suspicion)
-        | {"likewise": others, "trial": suspicion.likely.text, "command": command(system, suspicion.likely)}
-        for suspicion, others in likeliest(system, most)
+        | {"likewise": others, "trial": suspicion.likely.text, "command": trial_command(system, suspicion.likely)}
+        for suspicion, others in likeliest_suspicions(system, most)
     ]
 
 
@@ -148,7 +148,7 @@ def _suspicion_text(suspicion: dict[str, Any]) -> str:
 
 
 def _print_suspicions(found: Fit, file: str, console: Console, full: bool) -> None:
-    if suspicions := suspected(found, file, len(RULES) if full else MAX_LISTED):
+    if suspicions := top_suspicions(found, file, len(RULES) if full else MAX_LISTED):
         print_parts(console, [SUSPECTED])
     for suspicion in suspicions:
         print_paragraph(console, _suspicion_text(suspicion), "  - ", indent=4)
@@ -213,7 +213,7 @@ def fit_document(found: Fit, file: str) -> dict[str, Any]:
         "origins": {key: origin.basis for key, origin in found.scenario.origins.items()},
         "warnings": found.warnings,
         "notes": found.notes,
-        "suspicions": suspected(found, file, len(RULES)),
+        "suspicions": top_suspicions(found, file, len(RULES)),
     }
     return head | {key: [asdict(item) for item in items] for key, items in lists.items()}
 
@@ -228,7 +228,7 @@ def fit_html(found: Fit) -> str:
     head = f"<h4>{escape(found.recorded)}</h4>{paragraph([*found.warnings, *forecast(found), *verdict(found)])}"
     suspicions = "".join(
         f"<li>{escape(_suspicion_text(suspicion))}<br><code>{escape(suspicion['command'])}</code></li>"
-        for suspicion in suspected(found, f"{found.scenario.name}.yaml")
+        for suspicion in top_suspicions(found, f"{found.scenario.name}.yaml")
     )
     end = f"{paragraph([SUSPECTED])}<ul>{suspicions}</ul>{paragraph(['sim.lint(fit.scenario) proves them.'])}"
     return f"{head}{grids}<ol>{asked}</ol>{paragraph(found.notes)}{end if suspicions else ''}"

@@ -34,7 +34,9 @@ class LayeredLayout:
     back: frozenset[tuple[Any, Any]]
 
 
-def layered(graph: nx.DiGraph, heights: Mapping[Hashable, float], gap: float, roots: frozenset[Any]) -> LayeredLayout:
+def layered_layout(
+    graph: nx.DiGraph, heights: Mapping[Hashable, float], gap: float, roots: frozenset[Any]
+) -> LayeredLayout:
     """Lay out a graph whose nodes have the given heights, at least `gap` apart. Only `roots` are in layer 0."""
     back = _back_edges(graph, roots)
     forward = nx.DiGraph(graph)
@@ -44,8 +46,8 @@ def layered(graph: nx.DiGraph, heights: Mapping[Hashable, float], gap: float, ro
         before = [layer[other] + 1 for other in forward.predecessors(node)]
         layer[node] = 0 if node in roots else max([1, *before])
     chains, height = _with_lanes(forward, layer, heights)
-    order = _ordered(chains, layer)
-    y = _placed(chains, order, height, gap)
+    order = _order_layers(chains, layer)
+    y = _assign_heights(chains, order, height, gap)
     lanes = {(a, b): [y[_lane(a, b, i)] for i in range(layer[a] + 1, layer[b])] for a, b in forward.edges}
     return LayeredLayout({n: layer[n] for n in graph}, {n: y[n] for n in graph}, lanes, back)
 
@@ -80,7 +82,7 @@ def _with_lanes(
     return chains, height
 
 
-def _ordered(chains: nx.DiGraph, layer: Mapping[Any, int]) -> list[list[Any]]:
+def _order_layers(chains: nx.DiGraph, layer: Mapping[Any, int]) -> list[list[Any]]:
     """Order each layer from top to bottom by the barycentre heuristic, sweeping right and left alternately."""
     order: list[list[Any]] = [[] for _ in range(max(layer.values(), default=0) + 1)]
     for node in chains:
@@ -110,7 +112,9 @@ def _crossings(chains: nx.DiGraph, order: list[list[Any]]) -> int:
     return total
 
 
-def _placed(chains: nx.DiGraph, order: list[list[Any]], height: Mapping[Any, float], gap: float) -> dict[Any, float]:
+def _assign_heights(
+    chains: nx.DiGraph, order: list[list[Any]], height: Mapping[Any, float], gap: float
+) -> dict[Any, float]:
     """Return heights that keep each layer's order and spacing, and are close to those of the neighbours."""
     y: dict[Any, float] = {}
     for nodes in order:

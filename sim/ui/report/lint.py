@@ -13,9 +13,9 @@ from rich.console import Console
 from sim.answer.linting.assumptions import assumptions_of
 from sim.answer.linting.figures import AVAILABILITY
 from sim.answer.linting.lint import OBVIOUS_RULE, Lint
-from sim.answer.linting.proof import Dropped, LintFinding, TrialResult
+from sim.answer.linting.proof import DroppedSuspicion, LintFinding, TrialResult
 from sim.answer.linting.rule import LintSuspicion, Urgency
-from sim.answer.linting.suspects import options
+from sim.answer.linting.suspects import set_options
 from sim.core.grid import paragraph
 from sim.core.numbers import write
 from sim.core.words import first_few, listed
@@ -55,7 +55,7 @@ def first_sentences(found: Lint) -> list[str]:
     return system.outlook.sentences(sum(system.loads.rates_per_s.values())) if system.outlook else []
 
 
-def proof(finding: LintFinding) -> list[tuple[str, str]]:
+def evidence_rows(finding: LintFinding) -> list[tuple[str, str]]:
     """Return the evidence for a finding, as (condition, measured value) rows."""
 
     def describe(result: TrialResult) -> str:
@@ -94,7 +94,7 @@ def _groups(found: Lint, full: bool) -> Iterator[tuple[LintFinding, list[LintFin
     return ((first, others) for first, *others in kinds.values())
 
 
-def _likewise(others: Sequence[LintFinding]) -> str:
+def _similar_findings_text(others: Sequence[LintFinding]) -> str:
     named = [
         other.suspicion.subject
         if other.assumptions.is_guess
@@ -155,7 +155,7 @@ def print_lint(found: Lint, console: Console, full: bool) -> None:
         console.print()
         _print_finding(found, entry, number, console)
         if others:
-            print_paragraph(console, _likewise(others), indent=4)
+            print_paragraph(console, _similar_findings_text(others), indent=4)
     for outcome, label in OUTCOMES.items() if full else ():
         if dropped := [entry for entry in found.dropped if entry.outcome == outcome]:
             console.print(f"\n{label}:", highlight=False)
@@ -177,7 +177,7 @@ def _print_finding(found: Lint, finding: LintFinding, number: int, console: Cons
     print_paragraph(console, f"{finding.suspicion.place}: {finding.suspicion.why}", indent=4)
     if finding.assumptions.sentence:
         print_paragraph(console, finding.assumptions.sentence, indent=4)
-    rows = proof(finding)
+    rows = evidence_rows(finding)
     width = max(len(when) for when, _ in rows) + 9
     for when, figure in rows:
         if width + max(len(text) for _, text in rows) <= min(console.width, 110):
@@ -186,7 +186,7 @@ def _print_finding(found: Lint, finding: LintFinding, number: int, console: Cons
             print_paragraph(console, f"{when}: {figure}", indent=6)
     print_command(console, "See it:  ", found.command(finding))
     if finding.cure is not None:
-        print_command(console, "Fix it:  add ", options(finding.cure.changes))
+        print_command(console, "Fix it:  add ", set_options(finding.cure.changes))
 
 
 def suspicion_document(suspicion: LintSuspicion) -> dict[str, Any]:
@@ -205,7 +205,7 @@ def _finding_document(found: Lint, finding: LintFinding) -> dict[str, Any]:
     cure = finding.cure and {
         "text": finding.cure.text,
         "changes": dict(finding.cure.changes),
-        "command": f"{command} {options(finding.cure.changes)}",
+        "command": f"{command} {set_options(finding.cure.changes)}",
     }
     return suspicion_document(finding.suspicion) | {
         "when": finding.trial.when.name.lower(),
@@ -218,7 +218,7 @@ def _finding_document(found: Lint, finding: LintFinding) -> dict[str, Any]:
     }
 
 
-def _dropped_document(dropped: Dropped) -> dict[str, Any]:
+def _dropped_document(dropped: DroppedSuspicion) -> dict[str, Any]:
     return suspicion_document(dropped.suspicion) | {"outcome": dropped.outcome, "seen": dropped.why}
 
 
@@ -242,13 +242,15 @@ def lint_html(found: Lint) -> str:
     """Return the result of `sim.lint` as HTML, for a notebook."""
     items = []
     for finding, others in _groups(found, False):
-        rows = "".join(f"<tr><td>{escape(when)}</td><td>{escape(figure)}</td></tr>" for when, figure in proof(finding))
-        cure = f"<br>Fix it: add <code>{escape(options(finding.cure.changes))}</code>" if finding.cure else ""
+        rows = "".join(
+            f"<tr><td>{escape(when)}</td><td>{escape(figure)}</td></tr>" for when, figure in evidence_rows(finding)
+        )
+        cure = f"<br>Fix it: add <code>{escape(set_options(finding.cure.changes))}</code>" if finding.cure else ""
         reasons = [f"{finding.suspicion.place}: {finding.suspicion.why}", *filter(None, [finding.assumptions.sentence])]
         items.append(
             f"<li><b>{escape(finding.suspicion.title)}</b>{paragraph(reasons)}"
             f"<table>{rows}</table>See it: <code>{escape(found.command(finding))}</code>{cure}"
-            f"{paragraph([_likewise(others)]) if others else ''}</li>"
+            f"{paragraph([_similar_findings_text(others)]) if others else ''}</li>"
         )
     first = paragraph(sentences) if (sentences := first_sentences(found)) else ""
     last = paragraph([*_single_instances(found), *remarks(found)])

@@ -62,7 +62,7 @@ def zones(model: Model) -> dict[str, NetworkLocation]:
         racks = sorted({node.rack for node in model.nodes if node.zone == zone and node.rack})
         for rack in racks:
             held = [node.name for node in model.nodes if node.rack == rack]
-            place.lines.append(f"{rack.removeprefix(zone + '-')}: {_several(held)}")
+            place.lines.append(f"{rack.removeprefix(zone + '-')}: {_truncated_names(held)}")
         place.lines += _internal_links(model, zone, zone_of)
     _add_occupants(places, ((node.zone, node.name) for node in model.nodes if not node.rack), clients)
     return places
@@ -83,10 +83,10 @@ def drawn_links(model: Model, found: Explanation) -> list[DrawnLink]:
         if known is not None:
             busy, full = max(busy, known.busy), full or known.is_full
         looks[ends] = DrawnLink(ends, link_label(link), True, busy, full)
-    return list(_merged(looks))
+    return list(_merge_directions(looks))
 
 
-def _merged(looks: dict[tuple[str, str], DrawnLink]) -> Iterator[DrawnLink]:
+def _merge_directions(looks: dict[tuple[str, str], DrawnLink]) -> Iterator[DrawnLink]:
     for (a, b), wire in looks.items():
         back = looks.get((b, a))
         if back is None or back.look != wire.look:
@@ -107,7 +107,7 @@ def _add_occupants(
     for place, name in nodes:
         here.setdefault(place, []).append(name)
     for place, names in here.items():
-        places[place].lines.insert(0, _several(names))
+        places[place].lines.insert(0, _truncated_names(names))
     for place, name in clients:
         places.setdefault(place, NetworkLocation(place)).lines.append(f"({name})")
 
@@ -122,6 +122,6 @@ def _internal_links(model: Model, zone: str, zone_of: dict[str, str]) -> Iterato
         yield from (f"{label} {look}" for look in looks)
 
 
-def _several(names: list[str]) -> str:
+def _truncated_names(names: list[str]) -> str:
     more = len(names) - NAMES_SHOWN
     return ", ".join([*names[: NAMES_SHOWN - 1], f"{more + 1} more"] if more > 0 else names)

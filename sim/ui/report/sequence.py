@@ -77,7 +77,7 @@ def sequence(
     if not sent:
         raise DsimError("trace: has no message there; draw other times, or run Simulation(model, trace_messages=True)")
     shown = sent[:MESSAGES_SHOWN]
-    lanes = sorted({host(end) for record in shown for end in (record.sender, record.receiver)}, key=_natural)
+    lanes = sorted({host(end) for record in shown for end in (record.sender, record.receiver)}, key=_natural_sort_key)
     x = {lane: float(number) for number, lane in enumerate(lanes)}
     first_s, last_s = (
         shown[0].sent_s,
@@ -246,6 +246,6 @@ def _format_axes(axes: Axes, lanes: Sequence[str], scale: _Scale) -> None:
     axes.set_yticks(scale.y[written], [f"{scale.at_s[place]:.{decimals}f}" for place in written])
 
 
-def _natural(name: str) -> tuple[object, ...]:
+def _natural_sort_key(name: str) -> tuple[object, ...]:
     """Return a sort key that puts etcd-2 before etcd-10."""
     return tuple(int(part) if part.isdigit() else part for part in re.split(r"(\d+)", name))

@@ -9,7 +9,7 @@ from functools import partial
 from html import escape
 from itertools import groupby
 
-from sim.answer.outlier_groups import MOST_NAMED, WORST_HIT, outcome, subject
+from sim.answer.outlier_groups import MOST_NAMED, WORST_HIT, group_label, group_outcome_text
 from sim.answer.traffic import failed_share, late_share
 from sim.core.grid import Grid, paragraph, to_html
 from sim.core.numbers import Kind, write
@@ -121,7 +121,7 @@ def _worst_hit(sweep: Sweep, minority: OutlierGroup) -> str:
             low, high = (write(value, kind, 2) for value, _ in (known[0], known[-1]))
             extent = f"{high} at every point" if low == high else f"{high} at {known[-1][1]}, {low} at {known[0][1]}"
             parts.append(f"{label} {extent}")
-    return f"{WORST_HIT}: {subject(minority)}: {'; '.join(parts) or outcome(minority)}."
+    return f"{WORST_HIT}: {group_label(minority)}: {'; '.join(parts) or group_outcome_text(minority)}."
 
 
 def _hidden_misses(sweep: Sweep, line: SweepSeries) -> str:
@@ -193,7 +193,7 @@ def _best_points(points: list[SweepPoint], source: str) -> list[SweepPoint]:
             points = [
                 p
                 for p in points
-                if (estimate := p.estimates[source][metric]).value == best.value or _alike(estimate, best)
+                if (estimate := p.estimates[source][metric]).value == best.value or _indistinguishable(estimate, best)
             ]
     return points
 
@@ -213,7 +213,7 @@ def _trend_text(line: SweepSeries, metric: str) -> str:
     lowest, highest = (choose(found, key=lambda value: found[value].value) for choose in (min, max))
     if math.isinf(found[lowest].value):
         return f"{name} is infinite, because too many requests failed"
-    if _alike(found[lowest], found[highest]):
+    if _indistinguishable(found[lowest], found[highest]):
         level = show(lowest)
         return f"{name} stays {'' if level[0] in '<>' else 'near '}{level}"
     if not line.along.numbers:
@@ -224,15 +224,17 @@ def _trend_text(line: SweepSeries, metric: str) -> str:
     between = [
         f"{extreme} {show(value)} at {value}"
         for extreme, value in (("lowest", lowest), ("highest", highest))
-        if value not in (first, last) and not _alike(found[value], start) and not _alike(found[value], end)
+        if value not in (first, last)
+        and not _indistinguishable(found[value], start)
+        and not _indistinguishable(found[value], end)
     ]
     text = f"{name} {direction} from {show(first)} to {show(last)}"
-    if _alike(start, end):
+    if _indistinguishable(start, end):
         text = f"{name} is near {show(first)} at both ends"
     return f"{text} ({', '.join(between)})" if between else text
 
 
-def _alike(one: Estimate, other: Estimate) -> bool:
+def _indistinguishable(one: Estimate, other: Estimate) -> bool:
     if one.has_interval and other.has_interval:
         return one.low <= other.high and other.low <= one.high
     return math.isclose(one.value, other.value, rel_tol=ALIKE)

@@ -17,7 +17,7 @@ from sim.engine.observed.run import Run
 from sim.experiment import Results
 from sim.model.forms import unknown
 from sim.ui.report import style
-from sim.ui.report.boxes import Box, add_call, folded, service_key, source_key
+from sim.ui.report.boxes import Box, add_call, collapse_groups, service_key, source_key
 from sim.ui.report.topology import Drawing
 
 
@@ -35,10 +35,10 @@ def system(results: Results, variant: str | None = None, unfold: Sequence[str] =
     outline, cause = results.models[variant], cause_of(results.models[variant], runs, queues(results, variant))
     boxes = _boxes(outline, cause)
     chain = _keys(cause.chain if cause else (), boxes)
-    wanted = [*chain, *(key for key, box in boxes.items() if box.blame), *_unfolded(unfold, outline)]
+    wanted = [*chain, *(key for key, box in boxes.items() if box.blame), *_expanded_keys(unfold, outline)]
     graph = _calls(runs, boxes)
     graph.remove_nodes_from([key for key in nx.isolates(graph) if key not in wanted and boxes[key].lines])
-    boxes, graph = folded({key: boxes[key] for key in graph}, graph, wanted)
+    boxes, graph = collapse_groups({key: boxes[key] for key in graph}, graph, wanted)
     nx.set_edge_attributes(graph, dict.fromkeys(pairwise(chain), True), "is_chain")
     drawing = Drawing(boxes, graph)
     drawing.draw()
@@ -54,7 +54,7 @@ def _keys(chain: Sequence[str], boxes: dict[str, Box]) -> list[str]:
     return first + [service_key(name) for name in chain[len(first) :]]
 
 
-def _unfolded(names: Sequence[str], outline: Outline) -> Iterator[str]:
+def _expanded_keys(names: Sequence[str], outline: Outline) -> Iterator[str]:
     known = [service.name for service in outline.services]
     for name in [names] if isinstance(names, str) else names:
         if name not in known:

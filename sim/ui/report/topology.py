@@ -20,8 +20,8 @@ from matplotlib.textpath import text_to_path
 from sim.model import Model
 from sim.scenario.analysis import explain, words
 from sim.ui.report import style
-from sim.ui.report.boxes import Box, boxes_of, call_graph, folded, node_cells, rows_of, source_key
-from sim.ui.report.layers import layered
+from sim.ui.report.boxes import Box, boxes_of, call_graph, collapse_groups, node_cells, rows_of, source_key
+from sim.ui.report.layers import layered_layout
 from sim.ui.report.sheet import LABELS, LARGE, LINES, NORMAL, SMALL, Sheet
 
 Point = tuple[float, float]
@@ -55,7 +55,7 @@ def topology(model: Model) -> style.Picture:
     found = explain(model)
     boxes = boxes_of(model, found)
     full = [key for key, box in boxes.items() if box.is_full][:MOST_UNFOLDED]
-    drawing = Drawing(*folded(boxes, call_graph(model, found), full), node_cells(model, found))
+    drawing = Drawing(*collapse_groups(boxes, call_graph(model, found), full), node_cells(model, found))
     drawing.draw()
     below = f"{model.scenario}, variant {model.variant}; attempts a second and utilizations at the declared load"
     drawing.title(model.title or model.scenario, below)
@@ -71,7 +71,7 @@ class Drawing:
 
     def __init__(self, boxes: Mapping[str, Box], graph: nx.DiGraph, cells: Sequence[Box] = ()) -> None:
         roots = frozenset(key for key, box in boxes.items() if key == source_key(box.name))
-        layout = layered(graph, {key: box_height_in(box) for key, box in boxes.items()}, ROW_GAP_IN, roots)
+        layout = layered_layout(graph, {key: box_height_in(box) for key, box in boxes.items()}, ROW_GAP_IN, roots)
         self.boxes, self.graph, self.layout, self.cells = boxes, graph, layout, cells
         columns = max(layout.layer.values(), default=0)
         self.width = max(LEAST_WIDTH_IN, self._left(columns + 1) - COLUMN_GAP_IN + MARGIN_IN)

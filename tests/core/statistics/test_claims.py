@@ -9,7 +9,7 @@ import pytest
 
 from sim.engine import Run
 from sim.experiment import Results
-from sim.experiment.checking import Budget, check_scenario
+from sim.experiment.checking import ReplicationBudget, check_scenario
 from sim.scenario import Scenario, load_text
 from tests.core.statistics import mm1
 
@@ -32,7 +32,7 @@ def statuses(seed: int, most: int) -> dict[str, str]:
         runs.extend(mm1.replicate(of, range(len(runs), replications)))
         return mm1.results([of], runs)
 
-    checked = check_scenario(scenario, run, Budget(most, seconds=1e9))
+    checked = check_scenario(scenario, run, ReplicationBudget(most, seconds=1e9))
     return {name: judged.status for name, judged in zip(LIMITS, checked.judged, strict=True)}
 
 

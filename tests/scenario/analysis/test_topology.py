@@ -10,7 +10,7 @@ import pytest
 from matplotlib.figure import Figure
 from matplotlib.text import Text
 
-from sim.ui.report.layers import layered
+from sim.ui.report.layers import layered_layout
 from sim.ui.report.topology import topology
 from tests.scenario.analysis.simulate import model_from, model_of
 from tests.scenario.analysis.test_sentences import SHOP
@@ -79,7 +79,7 @@ def heights(graph: nx.DiGraph) -> dict[str, float]:
 
 def test_layers_follow_the_longest_way() -> None:
     graph = nx.DiGraph([("s", "a"), ("a", "b"), ("b", "c"), ("a", "c"), ("s", "c")])
-    layout = layered(graph, heights(graph), 0.5, frozenset({"s"}))
+    layout = layered_layout(graph, heights(graph), 0.5, frozenset({"s"}))
     assert layout.layer == {"s": 0, "a": 1, "b": 2, "c": 3}
     assert [len(layout.lanes[edge]) for edge in (("s", "c"), ("a", "c"), ("a", "b"))] == [2, 1, 0]
     assert layout.back == frozenset()
@@ -87,7 +87,7 @@ def test_layers_follow_the_longest_way() -> None:
 
 def test_nothing_shares_a_place() -> None:
     graph = nx.DiGraph([("s", f"a{i}") for i in range(5)] + [(f"a{i}", f"b{i % 2}") for i in range(5)])
-    layout = layered(graph, heights(graph), 0.5, frozenset({"s"}))
+    layout = layered_layout(graph, heights(graph), 0.5, frozenset({"s"}))
     for layer in (1, 2):
         ys = sorted(layout.y[node] for node in graph if layout.layer[node] == layer)
         assert all(above - below >= 1.5 - 1e-9 for below, above in itertools.pairwise(ys))
@@ -97,13 +97,13 @@ def test_an_order_without_crossings_is_found() -> None:
     """A ladder whose rungs are given upside down."""
     graph = nx.DiGraph([("s", "a"), ("s", "b"), ("s", "c")])
     graph.add_edges_from([("c", "x"), ("b", "y"), ("a", "z")])
-    layout = layered(graph, heights(graph), 0.5, frozenset({"s"}))
+    layout = layered_layout(graph, heights(graph), 0.5, frozenset({"s"}))
     order = [sorted("abc", key=layout.y.__getitem__), sorted("xyz", key=layout.y.__getitem__)]
     assert dict(zip(*order, strict=True)) == {"c": "x", "b": "y", "a": "z"}
 
 
 def test_circles_are_cut_where_they_lead_back() -> None:
     graph = nx.DiGraph([("s", "a"), ("a", "b"), ("b", "c"), ("c", "a"), ("c", "c")])
-    layout = layered(graph, heights(graph), 0.5, frozenset({"s"}))
+    layout = layered_layout(graph, heights(graph), 0.5, frozenset({"s"}))
     assert layout.back == {("c", "a"), ("c", "c")}
     assert layout.layer == {"s": 0, "a": 1, "b": 2, "c": 3}

@@ -25,7 +25,7 @@ from sim.scenario.ranges import read_ranges
 from sim.ui.page import bundle
 from sim.ui.page.precomputed import PrecomputedReport, scenario_of
 from sim.ui.page.report import report
-from sim.ui.page.simplified import all_simplifications, simplified
+from sim.ui.page.simplified import all_simplifications, simplifications_used
 from sim.ui.page.state_cache import for_page
 from sim.ui.page.view_data import SimulatedState, state_json
 
@@ -137,7 +137,9 @@ def test_kept_results_write_nowhere_else(tmp_path: Path) -> None:
 
 
 def test_what_is_simplified_belongs_to_the_scenario() -> None:
-    found = [of.feature for of in simplified([{"failures": {"x": {"crash": "api-1"}}, "registry": "etcd@3.5"}])]
+    found = [
+        of.feature for of in simplifications_used([{"failures": {"x": {"crash": "api-1"}}, "registry": "etcd@3.5"}])
+    ]
     assert "Crash of a host" in found
     assert any("etcd" in feature for feature in found)
     assert not any("Redis" in feature for feature in found)
@@ -165,7 +167,7 @@ def test_names_prose_and_keys_of_other_features_list_no_simplification() -> None
         "stores": {"redis": {"postgres@17": {"replicas": 1}}},
         "services": {"consul": {"calls": {"kafka": {"hedge": "none"}}, "steps": [{"call": "memcached"}]}},
     }
-    features = " / ".join(entry.feature for entry in simplified([document]))
+    features = " / ".join(entry.feature for entry in simplifications_used([document]))
     assert "Kubernetes 1.31" in features and "PostgreSQL" in features
     for unused in ("Crash", "Redis", "Consul", "Kafka", "memcached", "Hedged", "Autoscaler", "Rolling", "Raft"):
         assert unused not in features

@@ -17,7 +17,7 @@ from sim.ui.cli.report import Forecast
 from sim.ui.page import link, token
 from sim.ui.page.link import LinkContent, LinkedSource, read_link
 from sim.ui.page.patch import save_faults
-from sim.ui.page.sequential_comparison import looks, next_look
+from sim.ui.page.sequential_comparison import confidence_by_runs, next_look
 from sim.ui.page.values import editable_numbers, edits, slider
 from tests.ui.page.test_server import MORE, ONE, TINY, visit
 
@@ -126,7 +126,7 @@ def test_runs_are_added_until_a_comparison_is_sure_and_no_longer(file: Path) -> 
 
 
 def test_more_runs_have_an_end_and_share_their_errors() -> None:
-    levels = looks(10)
+    levels = confidence_by_runs(10)
     assert list(levels) == [10, 20, 40, 80, 160] and sum(1 - levels[runs] for runs in list(levels)[1:]) <= 0.05
     assert [next_look(list(levels), *at) for at in ((20, 9, 5), (20, 40, 20), (160, 1, 1))] == [40, None, None]
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from sim.answer.linting.figures import RARE_FAILURES
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
 from sim.answer.linting.system import CallEdge, LintedSystem
-from sim.answer.linting.trials import LENGTH_S, as_written, baseline_changes, fault, own_events_trial
+from sim.answer.linting.trials import LENGTH_S, as_written, baseline_changes, fault_changes, own_events_trial
 from sim.core.units import ascii_duration
 from sim.engine.observed.hazards import Hazard
 from sim.model import Tcp
@@ -29,7 +29,7 @@ def connections(system: LintedSystem) -> Iterator[LintSuspicion]:
             yield LintSuspicion(hazard.service, title, why, place, trials, (cure,), system.share(hazard.service))
 
 
-def _transport(system: LintedSystem, edge: CallEdge, **values: object) -> dict[str, str]:
+def _transport_changes(system: LintedSystem, edge: CallEdge, **values: object) -> dict[str, str]:
     """Return overrides that change a call's transport settings at the key that defines them."""
     keys = [key for key in system.defining_keys(edge, "transport") if system.written(key) is not None]
     return {
@@ -37,15 +37,15 @@ def _transport(system: LintedSystem, edge: CallEdge, **values: object) -> dict[s
     }
 
 
-def _too_many(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
+def _connection_limit_plan(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
     rules = system.services[hazard.service].accepting
     part = min(filter(None, (rules.max_connections, rules.sessions))) / hazard.connections
     full, smaller = dict(baseline_changes(system)), dict[str, str]()
     for edge, tcp in pools:
         most = tcp.max_connections or 1
         fits = max(int(most * part), 1)
-        full |= _transport(system, edge, min_connections=most)
-        smaller |= _transport(system, edge, min_connections=fits, max_connections=fits)
+        full |= _transport_changes(system, edge, min_connections=most)
+        smaller |= _transport_changes(system, edge, min_connections=fits, max_connections=fits)
         if not edge.is_source and system.form.services[edge.caller].autoscale is not None:
             full[f"services.{edge.caller}.instances"] = str(system.services[edge.caller].most)
     trial = LintTrial("all clients run and have filled their pools, as after a peak", full, Urgency.BUSY)
@@ -53,24 +53,31 @@ def _too_many(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
     return why, (as_written(system), trial), Fix(f"pools of {fits}", smaller)
 
 
-def _closed_idle(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
+def _idle_close_plan(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
     longer = ascii_duration(max(tcp.idle_timeout_s for _, tcp in pools) + 5.0)
     cure = Fix(f"a keep_alive of {longer}", {f"services.{hazard.service}.keep_alive": longer})
     return "The client should be the one that closes.", (as_written(system, RARE_FAILURES),), cure
 
 
-def _few(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
+def _few_connections_plan(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
     cure = Fix("a server for each request", system.setting([edge for edge, _ in pools], "balance_by", "request"))
     return f"More instances of {hazard.service} do not help.", (as_written(system),), cure
 
 
-def _dead_end(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
+def _dead_host_plan(system: LintedSystem, hazard: Hazard, pools: Pools) -> Plan:
     host = system.services[hazard.service].instances[0].node
     trial = LintTrial(
-        f"{host} dies", fault(system, f"crash: {{node: {host}}}", 4.0 * LENGTH_S, 2.0 * LENGTH_S), Urgency.TROUBLE
+        f"{host} dies",
+        fault_changes(system, f"crash: {{node: {host}}}", 4.0 * LENGTH_S, 2.0 * LENGTH_S),
+        Urgency.TROUBLE,
     )
-    pings = {key: value for edge, _ in pools for key, value in _transport(system, edge, ping="15s").items()}
+    pings = {key: value for edge, _ in pools for key, value in _transport_changes(system, edge, ping="15s").items()}
     return "That takes a quarter of an hour.", (*own_events_trial(system), trial), Fix("a ping every 15 s", pings)
 
 
-PLANS = {"too_many": _too_many, "closed_idle": _closed_idle, "few": _few, "dead_end": _dead_end}
+PLANS = {
+    "too_many": _connection_limit_plan,
+    "closed_idle": _idle_close_plan,
+    "few": _few_connections_plan,
+    "dead_end": _dead_host_plan,
+}

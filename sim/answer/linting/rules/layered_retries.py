@@ -11,7 +11,14 @@ from collections.abc import Iterator
 from sim.answer.linting.figures import AMPLIFICATION
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
 from sim.answer.linting.system import CallEdge, LintedSystem
-from sim.answer.linting.trials import WARMUP_S, at_load, baseline_changes, fault, instances, slowdown_fault
+from sim.answer.linting.trials import (
+    WARMUP_S,
+    at_load,
+    baseline_changes,
+    fault_changes,
+    instance_targets,
+    slowdown_fault,
+)
 from sim.core.units import ascii_duration
 from sim.core.words import listed
 
@@ -27,11 +34,11 @@ def layered_retries(system: LintedSystem) -> Iterator[LintSuspicion]:
     inner = {chain[:end] for chain in chains.values() for end in range(len(chain))}
     for service, chain in chains.items():
         is_last = bool(chain) and chain[-1].callee == service and chain not in inner
-        if is_last and len(chain) > 1 and _product(chain) > HARMLESS and system.share(service) > 0.0:
+        if is_last and len(chain) > 1 and _total_attempts(chain) > HARMLESS and system.share(service) > 0.0:
             yield _suspicion(system, service, chain)
 
 
-def _product(chain: Chain) -> int:
+def _total_attempts(chain: Chain) -> int:
     return math.prod(edge.attempts for edge in chain)
 
 
@@ -41,7 +48,9 @@ def _worst_chains(system: LintedSystem) -> dict[str, Chain]:
     routes: list[tuple[CallEdge, Chain, tuple[str, ...]]] = [(edge, (), ()) for edge in system.edges if edge.is_source]
     for edge, before, passed in routes:
         chain = (*before, edge) if edge.policy.retry else before
-        if edge.callee not in passed and (edge.callee not in chains or _product(chain) > _product(chains[edge.callee])):
+        if edge.callee not in passed and (
+            edge.callee not in chains or _total_attempts(chain) > _total_attempts(chains[edge.callee])
+        ):
             chains[edge.callee] = chain
             routes += [(out, chain, (*passed, edge.callee)) for out in system.calls_from[edge.callee]]
     return chains
@@ -59,7 +68,7 @@ def _suspicion(system: LintedSystem, service: str, chain: Chain) -> LintSuspicio
     times = listed([f"{edge.caller} {edge.attempts} times" for edge in chain])
     return LintSuspicion(
         service,
-        f"Retries in {len(chain)} layers multiply to {_product(chain):,} attempts at {service}",
+        f"Retries in {len(chain)} layers multiply to {_total_attempts(chain):,} attempts at {service}",
         f"Each layer repeats all that the next one does: {times}.",
         system.line_of(chain[0], "retry"),
         tuple(_trials(system, service)),
@@ -71,10 +80,10 @@ def _suspicion(system: LintedSystem, service: str, chain: Chain) -> LintSuspicio
 def _trials(system: LintedSystem, service: str) -> Iterator[LintTrial]:
     """Yield a trial that measures the effect on users, then trials that measure the amplification itself."""
     if 0.0 < system.utilization(service) < 1.0:
-        slow = fault(system, slowdown_fault(system, service, 1.5), SLOW_S)
+        slow = fault_changes(system, slowdown_fault(system, service, 1.5), SLOW_S)
         yield LintTrial(f"{service} can serve only two thirds of its load for {SLOW_S:g} s", slow, Urgency.TROUBLE)
     few = at_load(system, FEW_PER_S / system.rate_per_s) if system.rate_per_s > 10.0 * FEW_PER_S else {}
-    everyone = instances(instance.name for instance in system.services[service].instances)
+    everyone = instance_targets(instance.name for instance in system.services[service].instances)
     for kind, state in (("crash", "is down"), ("pause", "hangs")):
         broken = {"failures": f"{{trial: {{at: {ascii_duration(1.0)}, {kind}: {everyone}}}}}"}
         changes = baseline_changes(system, WARMUP_S + DOWN_S) | few | broken

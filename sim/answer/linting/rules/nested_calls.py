@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
 from sim.answer.linting.system import LintedSystem
-from sim.answer.linting.trials import as_written, fault, instances
+from sim.answer.linting.trials import as_written, fault_changes, instance_targets
 from sim.model import Threads
 
 WORKER_FACTOR = 100
@@ -22,7 +22,9 @@ def nested_calls(system: LintedSystem) -> Iterator[LintSuspicion]:
         ):
             continue
         key = f"services.{name}.concurrency"
-        stall = fault(system, f"pause: {instances(instance.name for instance in service.instances)}", 2.0)
+        stall = fault_changes(
+            system, f"pause: {instance_targets(instance.name for instance in service.instances)}", 2.0
+        )
         yield LintSuspicion(
             name,
             f"Requests hold a worker of {name} while they wait for another one",

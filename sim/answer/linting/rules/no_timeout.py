@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
 from sim.answer.linting.system import CallEdge, LintedSystem
-from sim.answer.linting.trials import LENGTH_S, fault, has_events, instances, own_events_trial
+from sim.answer.linting.trials import LENGTH_S, fault_changes, has_events, instance_targets, own_events_trial
 from sim.core.names import Endpoint
 from sim.core.numbers import declared_time
 from sim.core.units import ascii_duration
@@ -57,7 +57,9 @@ def _suspicion(
     name, callers = edges[0].callee, list(dict.fromkeys(edge.caller for edge in edges))
     subject = f"{callers[0]} waits" if len(callers) == 1 else f"{callers[0]} and other callers wait"
     first = system.services[name].instances[0].name
-    hangs = LintTrial(f"{first} hangs", fault(system, f"pause: {instances([first])}", 2.0 * LENGTH_S), Urgency.TROUBLE)
+    hangs = LintTrial(
+        f"{first} hangs", fault_changes(system, f"pause: {instance_targets([first])}", 2.0 * LENGTH_S), Urgency.TROUBLE
+    )
     timeout, text = (
         system.setting(edges, "timeout", ascii_duration(timeout_s)),
         f"a timeout of {declared_time(timeout_s)}",

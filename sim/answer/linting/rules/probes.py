@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
 from sim.answer.linting.system import LintedSystem
-from sim.answer.linting.trials import FAULT_AT_S, fault, own_events_trial, slowdown_fault
+from sim.answer.linting.trials import FAULT_AT_S, fault_changes, own_events_trial, slowdown_fault
 from sim.core.numbers import declared_time
 from sim.core.units import ascii_duration
 from sim.model import Goroutines, Service
@@ -52,7 +52,9 @@ def _suspicion(
     if ready_s:
         own = {f"{ready}.{name}": value for name, value in patient.items()}
         changes |= own if service.readiness else system.within(ready, **patient)
-    slow = fault(system, slowdown_fault(system, name, OVERLOAD), OVERLOAD_S, FAULT_AT_S + OVERLOAD_S + AFTERWARDS_S)
+    slow = fault_changes(
+        system, slowdown_fault(system, name, OVERLOAD), OVERLOAD_S, FAULT_AT_S + OVERLOAD_S + AFTERWARDS_S
+    )
     waits = declared_time(liveness.timeout_s if liveness else ready_s or 0.0)
     return LintSuspicion(
         name,

@@ -12,7 +12,14 @@ from collections.abc import Iterator
 
 from sim.answer.linting.rule import Changes, Fix, LintSuspicion, LintTrial, Urgency, rule
 from sim.answer.linting.system import CallEdge, LintedSystem
-from sim.answer.linting.trials import BUSY_DAY_FACTOR, at_load, baseline_changes, fault, instances, own_events_trial
+from sim.answer.linting.trials import (
+    BUSY_DAY_FACTOR,
+    at_load,
+    baseline_changes,
+    fault_changes,
+    instance_targets,
+    own_events_trial,
+)
 from sim.core.numbers import declared_time, write
 from sim.core.words import listed
 
@@ -88,6 +95,6 @@ def _stall_trial(
     system: LintedSystem, service: str, edges: list[CallEdge], users: str, load: Changes, when: Urgency
 ) -> LintTrial:
     for_s = min(max(5.0, 3.0 * min(edge.policy.timeout_s or 0.0 for edge in edges)), 45.0)
-    pause = f"pause: {instances(instance.name for instance in system.services[service].all_instances)}"
+    pause = f"pause: {instance_targets(instance.name for instance in system.services[service].all_instances)}"
     text = f"{users}{service} stalls for {declared_time(for_s)}"
-    return LintTrial(text, {**fault(system, pause, for_s), **load}, when, lasting=True)
+    return LintTrial(text, {**fault_changes(system, pause, for_s), **load}, when, lasting=True)

@@ -7,7 +7,7 @@ from dataclasses import fields
 
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
 from sim.answer.linting.system import LintedSystem
-from sim.answer.linting.trials import fault, instances, scaled_up
+from sim.answer.linting.trials import fault_changes, instance_targets, scaled_up
 from sim.core.numbers import declared_time
 from sim.model import Directory, Service
 
@@ -34,13 +34,17 @@ def single_replica(system: LintedSystem) -> Iterator[LintSuspicion]:
 def _suspicion(
     system: LintedSystem, service: Service, key: str, down_s: float, cures: tuple[Fix, ...]
 ) -> LintSuspicion:
-    name, crash = service.name, f"crash: {instances([service.instances[0].name])}"
+    name, crash = service.name, f"crash: {instance_targets([service.instances[0].name])}"
     return LintSuspicion(
         name,
         f"{name} has only one instance",
         "While it restarts, nothing takes its place.",
         system.line(key),
-        (LintTrial(f"{name} is down for {declared_time(down_s)}", fault(system, crash, down_s), Urgency.ROUTINE),),
+        (
+            LintTrial(
+                f"{name} is down for {declared_time(down_s)}", fault_changes(system, crash, down_s), Urgency.ROUTINE
+            ),
+        ),
         cures,
         system.share(name),
     )

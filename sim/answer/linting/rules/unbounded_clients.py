@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from sim.answer.linting.rule import Fix, LintSuspicion, LintTrial, Urgency, rule
 from sim.answer.linting.system import CallEdge, LintedSystem
-from sim.answer.linting.trials import fault, instances
+from sim.answer.linting.trials import fault_changes, instance_targets
 from sim.core.numbers import declared_time
 from sim.model import Service, Tcp, Threads
 
@@ -40,7 +40,7 @@ def _suspicion(
 ) -> LintSuspicion:
     name, served, wanted = server.name, server.accepting.max_connections or 0, sum(map(_may_open, callers))
     each = max(served // sum(caller.most for caller in callers), 1)
-    stall = fault(system, f"pause: {instances(instance.name for instance in server.instances)}", stall_s)
+    stall = fault_changes(system, f"pause: {instance_targets(instance.name for instance in server.instances)}", stall_s)
     pools = system.setting(edges, "limit", f"{{fixed: {{concurrent: {each}, queue: {WAITING}}}}}")
     return LintSuspicion(
         name,
