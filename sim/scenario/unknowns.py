@@ -121,7 +121,7 @@ def key_path(key: str) -> KeyPath:
     """Split a dotted key, with aliases such as `replicas` replaced by the usual names."""
     place, parts = scenario_node(), []
     for part in rename_path(key.split(".")):
-        parts.append(place.usual(str(part)))
+        parts.append(place.canonical_key(str(part)))
         place = place.below(parts[-1])
     return tuple(parts)
 
