@@ -15,7 +15,7 @@ from sim.scenario.document import EVIDENCE, FILE_ONLY, ScenarioForm
 from sim.scenario.loader import Scenario
 from sim.scenario.patch import apply_variant, read_variants
 from sim.scenario.tree import Path, path_text, without
-from sim.scenario.validation import judge
+from sim.scenario.validation import validate_variant
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ class ComparedVariant:
         assert self.scenario.file is not None
         whole = self.scenario.file.document.tree
         patched, _ = apply_variant(without(whole, *FILE_ONLY), read_variants(whole)[0][self.model.variant])
-        judge(patched, self.variant, self.scenario.file.folder)
+        validate_variant(patched, self.variant, self.scenario.file.folder)
         found = {key: value for key, value in patched.items() if key != "scenario"}
         sections = ("variants", "expect", "play", *EVIDENCE)
         return found | {key: whole[key] for key in sections if self.is_whole and key in whole}

@@ -11,7 +11,7 @@ from sim.scenario.findings import Finding
 from sim.scenario.patch import PatchProblems, apply_override
 from sim.scenario.tree import Map, copy_tree, value_at
 from sim.scenario.unknowns import KEY, Corner, Unknown
-from sim.scenario.validation import Judgement, judge
+from sim.scenario.validation import ValidationResult, validate_variant
 
 PLAIN_KEYS = frozenset({"concurrency", "cores", "cpu_scale", "cpu_share", "io_scale", "scheduler"})
 """Keys of a service that exclude no other key. They are set directly: `apply_override` takes 2 ms a key."""
@@ -27,7 +27,9 @@ class VariantDocument:
     unknowns: tuple[Unknown, ...]
 
 
-def judge_with(tree: Map, values: Assignment, variant: str, folder: Path | None, like: ScenarioForm) -> Judgement:
+def judge_with(
+    tree: Map, values: Assignment, variant: str, folder: Path | None, like: ScenarioForm
+) -> ValidationResult:
     """Resolve a document with these values. Services that they leave unchanged are taken from `like`."""
     tree, problems = copy_tree(tree), PatchProblems()
     for unknown, corner in values.items():
@@ -37,7 +39,7 @@ def judge_with(tree: Map, values: Assignment, variant: str, folder: Path | None,
                 service.put(unknown.key.rpartition(".")[2], value, mark)
             else:
                 problems.add(apply_override(tree, unknown.key, value, mark))
-    return judge(tree, variant, folder, like).with_problems(problems)
+    return validate_variant(tree, variant, folder, like).with_problems(problems)
 
 
 def _service_with_plain_key(tree: Map, key: str) -> Map | None:

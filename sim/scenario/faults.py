@@ -14,7 +14,7 @@ from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
 from sim.scenario.registries import RegistryAdditions
 from sim.scenario.sites import Sites
-from sim.scenario.topologies import Spot
+from sim.scenario.topologies import VertexLocation
 from sim.scenario.vertices import Vertices
 from sim.systems.failures import FaultForm
 from sim.systems.failures.chaos import NO_TARGET, ChaosForm, Drawn
@@ -62,7 +62,7 @@ def _client_location(site: str, region_of_clients: str, sites: Sites) -> dict[st
         return {"region": region_of_clients}
     if not isinstance(sites, Vertices):
         return {"zone": site, "region": sites.region_of.get(site)}
-    spot = sites.topology.vertices.get(site, Spot())
+    spot = sites.topology.vertices.get(site, VertexLocation())
     region = None if spot.zone is None else sites.region_of.get(spot.zone)
     return {"zone": spot.zone, "rack": spot.rack, "region": region, "vertex": site}
 

@@ -31,7 +31,13 @@ from sim.scenario.play import Knob, read_play, validate_knobs
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Mark, copy_tree, entries_of, without
 from sim.scenario.unknowns import CORNERS, Corner, Unknown, read_unknowns, unpinned
-from sim.scenario.validation import Judgement, gather, judge, mixed_warmups, notes_of
+from sim.scenario.validation import (
+    ValidationResult,
+    ineffective_line_notes,
+    merge_findings,
+    mixed_warmup_problems,
+    validate_variant,
+)
 
 Overrides = Iterable[str] | Mapping[str, Any]
 
@@ -210,7 +216,7 @@ class Scenario:
         rest = self.assigned(variant, {entry: corner for entry, corner in values.items() if entry not in culprits})
         return rest._replace(skipped=(*culprits, *rest.skipped))
 
-    def _judge(self, tree: Map, values: Assignment, variant: str) -> Judgement:
+    def _judge(self, tree: Map, values: Assignment, variant: str) -> ValidationResult:
         assert self.file is not None
         with only_files(frozenset()) if self.file.is_foreign else nullcontext():
             return judge_with(tree, values, variant, self.file.folder, self.forms[variant])
@@ -285,7 +291,7 @@ def _build_scenario(
     are_all = only is None or set(patches) <= set(only)
     patches = {variant: patch for variant, patch in patches.items() if are_all or variant in (only or ())}
     base = without(document.tree, *FILE_ONLY)
-    judged: dict[str, Judgement] = {}
+    judged: dict[str, ValidationResult] = {}
     known: dict[str, ClaimContext] = {}
     documents: dict[str, Map] = {}
     named_files, like = set[str](), None
@@ -296,7 +302,7 @@ def _build_scenario(
         for key, value, mark in changes:
             patch_problems.add(apply_override(tree, key, value, mark))
         with noting_files(named_files):
-            judgement = judge(tree, variant, folder, (read or {}).get(variant, like))
+            judgement = validate_variant(tree, variant, folder, (read or {}).get(variant, like))
         judged[variant] = judgement.with_problems(patch_problems)
         model, like = judgement.model, like or judgement.form
         known[variant] = ClaimContext(entries_of(tree, "traffic"), model.run if model else None)
@@ -305,14 +311,16 @@ def _build_scenario(
     play, wrong_knobs = read_play(document.tree)
     unknowns, wrong_unknowns = read_unknowns(evidence, [base, *all_patches, *documents.values()])
     origins, wrong_origins = read_origins(evidence)
-    problems = [*document.problems, *problems, *wrong_claims, *wrong_knobs, *mixed_warmups(judged)]
+    problems = [*document.problems, *problems, *wrong_claims, *wrong_knobs, *mixed_warmup_problems(judged)]
     problems += [*wrong_evidence, *wrong_unknowns, *wrong_origins]
     without_plugin = {v: as_messages(judgement.findings) for v, judgement in judged.items() if judgement.lacks_plugin}
     if len(without_plugin) == len(judged):
         without_plugin = {}
-    found = gather(problems, {v: () if v in without_plugin else j.findings for v, j in judged.items()})
+    found = merge_findings(problems, {v: () if v in without_plugin else j.findings for v, j in judged.items()})
     if tries_play and not found and not changes and only is None:
-        found = gather(validate_knobs(play, documents, lambda tree: judge(tree, "", folder, like)), {"": ()})
+        found = merge_findings(
+            validate_knobs(play, documents, lambda tree: validate_variant(tree, "", folder, like)), {"": ()}
+        )
     if found:
         raise ScenarioErrors(as_messages(found))
     forms = {variant: judgement.form for variant, judgement in judged.items() if judgement.form}
@@ -330,7 +338,7 @@ def _build_scenario(
         expectations=expectations,
         overrides=given,
         play=play,
-        notes=(*document.renamed, *(() if without_plugin else notes_of(judged, name, are_all=are_all))),
+        notes=(*document.renamed, *(() if without_plugin else ineffective_line_notes(judged, name, are_all=are_all))),
         without_plugin=without_plugin,
         file=file,
         named_files=frozenset(named_files),

@@ -11,7 +11,7 @@ from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.links import BetweenForm, link_of
 from sim.scenario.machines import DEFAULT_ZONE, PoolForm
-from sim.scenario.sites import Seat, Sites, dealt
+from sim.scenario.sites import NodePosition, Sites, node_zones
 from sim.scenario.traffic import FromForm
 
 ZONES_COME_FROM = {"nodes": "zones", "services": "zone", "traffic": "from", "network": "between"}
@@ -40,23 +40,23 @@ class ZoneSites(Sites):
         self.region_of |= {clients_site(region): region for region in self.clients_in_regions}
         self.linked = {zone for between in form.network.between for pair in between.pairs() for zone in pair}
 
-    def of_pool(self, name: str, pool: PoolForm) -> list[Seat]:
+    def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
         if pool.at is not None:
             text = "the network has no topology; add network: {topology: …}, or remove it"
             self.findings.weigh(self.form, ("nodes", name, "at"), False, text)
-        turns = ((i // len(pool.zones), zone) for i, zone in enumerate(dealt(pool)))
+        turns = ((i // len(pool.zones), zone) for i, zone in enumerate(node_zones(pool)))
         racks = [f"{zone}-rack-{turn % pool.racks + 1}" if pool.racks else None for turn, zone in turns]
-        return [self._position(zone, rack) for zone, rack in zip(dealt(pool), racks, strict=True)]
+        return [self._position(zone, rack) for zone, rack in zip(node_zones(pool), racks, strict=True)]
 
-    def of_host(self, zone: str) -> Seat:
+    def host_position(self, zone: str) -> NodePosition:
         return self._position(zone, None)
 
-    def _position(self, zone: str, rack: str | None) -> Seat:
+    def _position(self, zone: str, rack: str | None) -> NodePosition:
         site = rack or zone
         if self.zone_of.setdefault(site, zone) != zone:
             text = f"there is a zone {site} and a rack {site}; must be different names; rename the zone"
             self.findings.add(self.form, ("nodes",), text)
-        return Seat(zone, site, rack, self.region_of.get(zone))
+        return NodePosition(zone, site, rack, self.region_of.get(zone))
 
     @property
     def of_nodes(self) -> set[str]:
@@ -66,7 +66,7 @@ class ZoneSites(Sites):
     def all(self) -> list[str]:
         return sorted(self.of_nodes | (self.clients_in & self.linked))
 
-    def of_clients(self, where: FromForm) -> str:
+    def client_site(self, where: FromForm) -> str:
         """Return the site of clients. Raises: MistakesError for a vertex, or a zone with neither nodes nor its own
         link."""
         if where.zone is None:

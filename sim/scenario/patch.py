@@ -15,7 +15,7 @@ from sim.model.forms.scalar import written
 from sim.scenario.kinds import SchemaNode, scenario_node
 from sim.scenario.reader import Problem, parse
 from sim.scenario.renames import rename_path
-from sim.scenario.tree import Map, Mark, Path, Seq, copy_tree, existing, locate, without
+from sim.scenario.tree import Map, Mark, Path, Seq, copy_tree, existing_prefix, locate, without
 
 ONLY_VARIANT = "baseline"
 """The name of the one variant of a scenario without `variants:`."""
@@ -110,7 +110,7 @@ def apply_variant(base: Map, patch: Map) -> tuple[Map, PatchProblems]:
     if "replace" in changes:
         changes.drop("replace")
     for path, why in FIXED.items():
-        if existing(changes, path) == path:
+        if existing_prefix(changes, path) == path:
             problems.append((locate(changes, path), f"cannot be changed by a variant: {why}; remove it"))
     merge(result, changes, scenario_node(), problems)
     return result, problems

@@ -18,7 +18,7 @@ from sim.scenario.machines import DEFAULT_ZONE, PoolForm
 from sim.scenario.processors import cgroup_of, core_limit
 from sim.scenario.services import ServiceForm
 from sim.scenario.sites import Sites
-from sim.scenario.start_slots import Seats
+from sim.scenario.start_slots import StartSlots
 
 NOWHERE = Node("nowhere", DEFAULT_ZONE, 1e9)
 """A placeholder for nodes that do not exist, so that validation can continue."""
@@ -47,21 +47,26 @@ class Placement:
         """The node groups that host registries and stores."""
         self.flushed: set[str] = set()
         """The node groups whose disks a registry or a store flushes to."""
-        self.seats = Seats(form, self.pools)
+        self.start_slots = StartSlots(form, self.pools)
         self.instances = {
-            name: self._instances(name, service, service.running if self.seats.may_grow(service) else service.bounds[1])
+            name: self._instances(
+                name, service, service.running if self.start_slots.may_grow(service) else service.bounds[1]
+            )
             for name, service in form.services.items()
         }
         self.standby = {
             name: self._add_standby_instances(name, service)
             for name, service in form.services.items()
-            if self.seats.is_scheduled(service)
+            if self.start_slots.is_scheduled(service)
         }
         """For services whose nodes are drained or added, the number of instances beyond those that may run at once."""
 
     def _add_standby_instances(self, name: str, form: ServiceForm) -> int:
         """Add standby instances on every node where one may have to start, and return their number."""
-        more = enumerate(self.seats.more(form, [i.node for i in self.instances[name]]), len(self.instances[name]) + 1)
+        more = enumerate(
+            self.start_slots.additional_slots(form, [i.node for i in self.instances[name]]),
+            len(self.instances[name]) + 1,
+        )
         self.instances[name] += tuple(self._instance(f"{name}-{i}", form, host) for i, host in more)
         return len(self.instances[name]) - form.bounds[1]
 
@@ -113,7 +118,7 @@ class Placement:
         of its service; then to the node with the fewest instances of any service; then to the first in order.
         """
         zones: dict[str, list[tuple[int, int, int]]] = {}
-        nodes = [node for node in nodes if node.name not in self.seats.later]
+        nodes = [node for node in nodes if node.name not in self.start_slots.later]
         for order, node in enumerate(nodes):
             zones.setdefault(node.zone, []).append((0, self.load[node.name], order))
         for queue in zones.values():
@@ -138,7 +143,7 @@ class Placement:
 
     def _own_hosts(self, name: str, zones: Sequence[str], cores: float) -> list[Node]:
         """Create one host per instance: name-host-1, name-host-2 … Raises: MistakeError if a node has such a name."""
-        positions = [self.sites.of_host(zone) for zone in zones]
+        positions = [self.sites.host_position(zone) for zone in zones]
         hosts = [
             Node(
                 f"{name}-host-{i}", position.zone, cores, site=position.site, rack=position.rack, region=position.region
@@ -197,7 +202,7 @@ def pool_nodes(name: str, pool: PoolForm, sites: Sites) -> tuple[Node, ...]:
             *own,
             pool.reserve,
         )
-        for i, position in enumerate(sites.of_pool(name, pool), 1)
+        for i, position in enumerate(sites.pool_positions(name, pool), 1)
     )
 
 

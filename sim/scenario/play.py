@@ -19,7 +19,7 @@ from sim.scenario.patch import apply_override, read_overrides
 from sim.scenario.ranges import KeyRange, read_range
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Mark, Seq, copy_tree, path_text
-from sim.scenario.validation import Judgement
+from sim.scenario.validation import ValidationResult
 
 KEY = "play"
 EXAMPLE = "{run.load: 50%..300%}"
@@ -47,7 +47,7 @@ class KnobError(NamedTuple):
     text: str
 
 
-Judge = Callable[[Map], Judgement]
+Judge = Callable[[Map], ValidationResult]
 KnobValue = tuple[Knob, str]
 """A knob, and one of its values."""
 

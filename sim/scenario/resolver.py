@@ -39,11 +39,11 @@ from sim.scenario.registries import (
     store_endpoints,
 )
 from sim.scenario.resources import check_clocks, check_disks, check_memory
-from sim.scenario.services import EVERY_CALLEE, OF_CONNECTIONS, EndpointParts, ServiceForm
+from sim.scenario.services import CONNECTION_KEYS, EVERY_CALLEE, EndpointParts, ServiceForm
 from sim.scenario.sites import Sites
 from sim.scenario.traffic import TrafficForm
-from sim.scenario.unused import weigh_all
-from sim.scenario.versions import Versions
+from sim.scenario.unused import check_unused_settings
+from sim.scenario.versions import RolloutResolver
 from sim.scenario.vertices import Vertices
 from sim.systems.scaling import SCALERS, Autoscaling
 
@@ -61,8 +61,8 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     callees = EndpointDirectory(form.services, store_endpoints(form), findings, brokers_of(form))
     for name, count in placement.standby.items():
         callees.sets[name].append(count)
-    placement.seats.check(placement.standby, findings)
-    versions = Versions(form, run, callees, findings)
+    placement.start_slots.check(placement.standby, findings)
+    versions = RolloutResolver(form, run, callees, findings)
     policies = CallPolicyResolver(
         form.network.transport, form.defaults.calls, callees, caches_of(form), findings, balances_of(form)
     )
@@ -77,7 +77,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
         s if form.services[s.name].scheduler else with_default_scheduler(s, placement.nodes, has_lockstep=lockstep)
         for s in services
     ]
-    services = versions.added(
+    services = versions.with_new_versions(
         services, placement, lambda name, new, parts: _endpoints(name, scope_of(name, new), parts, sessions)
     )
     _check_names(form, findings)
@@ -99,7 +99,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     check_closed_users(form, sources, findings)
     sites.check(placement.nodes.values(), services, sources)
     policies.weigh()
-    weigh_all(form, placement, services, faults, system, findings)
+    check_unused_settings(form, placement, services, faults, system, findings)
     registered = {service for directory in added.directories for service in directory.services}
     check_localities(form, placement, policies, everything, sources, registered, findings)
     check_disks(form, services, placement, findings)
@@ -151,7 +151,7 @@ def _service(name: str, scope: CallerScope, placement: Placement, sessions: Sequ
             if scope.channels.has_workers(channel)
         },
         workers=scope.channels.workers(parts),
-        accepting=Accepting(*(getattr(form, key) for key in OF_CONNECTIONS)),
+        accepting=Accepting(*(getattr(form, key) for key in CONNECTION_KEYS)),
         standby=standby,
         request_cores=requested_cores(form.cores),
         budget=form.disruption_budget,
@@ -178,7 +178,7 @@ def _endpoints(
 
 
 def _autoscaling(form: ScenarioForm, placement: Placement) -> Iterator[Component]:
-    yield from placement.seats.scaling()
+    yield from placement.start_slots.scaling()
     for name, service in form.services.items():
         if service.autoscale is not None and service.is_elastic:
             yield Autoscaling(f"autoscaler of {name}", name, service.autoscale)
@@ -252,7 +252,7 @@ def _source(
     if form.from_:
         try:
             if form.from_.region is None:
-                site = sites.of_clients(form.from_)
+                site = sites.client_site(form.from_)
             else:
                 regions = sites.regions_of_clients(form.from_)
         except (MistakeError, MistakesError) as error:

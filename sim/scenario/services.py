@@ -1,4 +1,4 @@
-"""The programs that run: the section `services`."""
+"""The scenario section `services`."""
 
 from __future__ import annotations
 
@@ -96,7 +96,8 @@ ConcurrencyField = Annotated[Concurrency, *read_by(_read_concurrency, _CONCURREN
 
 
 def _read_consume(value: Any) -> dict[str, Any]:
-    """The keys of all kinds of brokers: which kind it is, is known later (`sim.scenario.queues`)."""
+    """Read a `consume` entry with the keys of all kinds of brokers; `sim.scenario.queues` checks them for the actual
+    kind."""
     if not isinstance(value, Mapping):
         raise MistakeError(f"got {show(value)}; must be a mapping such as {{prefetch: 20, failed: requeue}}")
     adopt(consuming_kinds(), value)
@@ -107,17 +108,17 @@ ConsumeField = Annotated[dict[str, Any], *read_by(_read_consume, parameters_sche
 
 
 class EndpointForm(Form):
-    """An endpoint that says more than its steps."""
+    """An endpoint in mapping form, with message sizes as well as steps."""
 
     shape = "a list of steps"
 
     steps: Steps = require("what its handler does", "[{cpu: 2ms}, {io: 5ms}]")
     request: Size | None = declare("the size of its requests", "2kB")
-    response: Size | None = declare("the size of its answers", "10kB")
+    response: Size | None = declare("the size of its responses", "10kB")
 
 
 class EndpointParts(NamedTuple):
-    """An endpoint, in whichever way it was written."""
+    """The steps and message sizes of an endpoint, in whichever form it was written."""
 
     steps: tuple[StepForm, ...]
     request: float | None = None
@@ -125,7 +126,7 @@ class EndpointParts(NamedTuple):
 
 
 def _read_endpoint(value: Any, info: ValidationInfo) -> EndpointParts:
-    """A list of steps, a mapping with such a list, or the mapping of a kind that is a whole handler."""
+    """Read an endpoint: a list of steps, a mapping with `steps`, or a step kind that is a whole handler."""
     if not isinstance(value, Mapping):
         return EndpointParts(read_steps(value, info))
     handlers = [kind for kind, form in STEP_FORMS.items() if form.is_handler and kind in value]
@@ -143,18 +144,18 @@ EndpointField = Annotated[EndpointParts, *read_by(_read_endpoint, _ENDPOINT)]
 ProbeField = Annotated[ContainerProbe | None, *field_of(Parameter("settings", of=ContainerProbe, words=NEVER))]
 ReadinessField = Annotated[ReadinessProbe | None, *field_of(Parameter("settings", of=ReadinessProbe, words=NEVER))]
 EVERY_CALLEE = "default"
-"""The key of `calls` that means all of them; so no service may be called that."""
+"""The key of `calls` that applies to all callees, so no service may have this name."""
 INLINE = ("cpu", "io", "fail")
-"""Step keys that may stand in the service itself, in the order in which they run."""
+"""The step keys that may be written directly in a service, in the order in which they run."""
 
 
-MOST_REQUESTS = 100_000
+MAX_SLOWDOWN_REQUESTS = 100_000
 _SLOWDOWN = Parameter(
     "list[record]",
     "how much longer work takes with more requests at the instance",
     item={
         "requests": Parameter(
-            "integer", "requests at the instance, waiting or in service", at_least=1, at_most=MOST_REQUESTS
+            "integer", "requests at the instance, waiting or in service", at_least=1, at_most=MAX_SLOWDOWN_REQUESTS
         ),
         "times": Parameter("number", "how many times as long work then takes", at_least=1, example="3"),
     },
@@ -175,15 +176,15 @@ def _read_slowdown(value: Any) -> tuple[tuple[int, float], ...]:
 class ChannelForm(Form):
     shape = "a mapping such as {buffer: 100}"
 
-    buffer: Whole = declare("how much work fits into it", "100", 0)
+    buffer: Whole = declare("the number of items that it can buffer", "100", 0)
 
 
 class WorkersForm(Form):
     shape = "a mapping such as {count: 4, range: jobs, steps: [{cpu: 5ms}]}"
 
-    count: Count = declare("in each instance", 4, 1)
+    count: Count = declare("the number of workers in each instance", 4, 1)
     range: Names = require("the channels that they take work from", "jobs")
-    steps: Steps = require("what they do with it", "[{cpu: 5ms}]")
+    steps: Steps = require("the steps that process each item", "[{cpu: 5ms}]")
 
 
 class ElectedForm(Form):
@@ -191,14 +192,14 @@ class ElectedForm(Form):
     alone = "store"
     shorthand = IDENTIFIER_SCHEMA
 
-    store: Identifier = require("which keeps the lock", "locks")
-    lease: Duration = declare("how long the lock outlives a silent leader", "10s", LEASE_S)
+    store: Identifier = require("the store that holds the lock", "locks")
+    lease: Duration = declare("how long the lock outlives an unresponsive leader", "10s", LEASE_S)
 
 
 Scale = Annotated[float, *field_of(Parameter("percentage", at_least=0.0, at_most=MOST_LOAD))]
 Counted = Annotated[int, *count_field(1, MAX_COUNT)]
-OF_CONNECTIONS = "max_connections", "keep_alive", "max_connection_age", "max_requests_per_connection"
-"""Keys of a service, in the order of `Accepting`."""
+CONNECTION_KEYS = "max_connections", "keep_alive", "max_connection_age", "max_requests_per_connection"
+"""The connection settings of a service, in the order of the fields of `Accepting`."""
 
 
 class ServiceForm(Form):
@@ -232,28 +233,34 @@ class ServiceForm(Form):
     @classmethod
     def expand(cls, value: Any) -> Any:
         calls = value.get("calls") if isinstance(value, Mapping) else None
-        for key, of in calls.items() if isinstance(calls, Mapping) else ():
-            if key in CallPolicyForm.model_fields and not isinstance(of, Mapping):
-                text = f"got {show(of)}; must be the name of a service that is called, or default for all of them"
-                raise MistakesError([InputProblem(("calls", key), f"{text}; write default: {{{key}: {show(of)}}}")])
+        for key, policy in calls.items() if isinstance(calls, Mapping) else ():
+            if key in CallPolicyForm.model_fields and not isinstance(policy, Mapping):
+                text = f"got {show(policy)}; must be the name of a service that is called, or default for all of them"
+                raise MistakesError([InputProblem(("calls", key), f"{text}; write default: {{{key}: {show(policy)}}}")])
         return value
 
-    nodes: Names | None = declare("a group, or a list of groups", "app", left_out="hosts of its own")
-    zone: Identifier | None = declare("of its own hosts; not together with `nodes`", "a", left_out="`default`")
-    instances: Annotated[int, *count_field(1, MAX_NODES)] = declare("called `api-1`, `api-2` …", 3, 1)
+    nodes: Names | None = declare(
+        "the node group that it runs on, or a list of groups", "app", left_out="hosts of its own"
+    )
+    zone: Identifier | None = declare(
+        "the zone of its dedicated hosts; not together with `nodes`", "a", left_out="`default`"
+    )
+    instances: Annotated[int, *count_field(1, MAX_NODES)] = declare(
+        "the number of instances, named `api-1`, `api-2` …", 3, 1
+    )
     spare: Annotated[int, *count_field(0, MAX_NODES)] = declare(
         "additional instances that are off until an autoscaler starts them, if it has no `max`", 4, 0
     )
     autoscale: Annotated[Use | None, *use_field(SCALERS, "scaler")] = declare(
-        "who starts and stops instances", "{kubernetes: {min: 2, max: 8, cpu: 60%}}"
+        "the autoscaler that starts and stops instances", "{kubernetes: {min: 2, max: 8, cpu: 60%}}"
     )
     cores: CoresField | None = declare(
-        "what one instance may use of its node: whole cores, or a container's `{request: 100m, limit: 500m}`",
+        "the CPU that one instance may use: whole cores, or a container's `{request: 100m, limit: 500m}`",
         2,
         left_out="those of the node; 1 for `event_loop`",
     )
     scheduler: SchedulerField | None = declare(
-        "bursts of CPU work take turns, as in `go`, `linux` or `cpython`; `none`: they share the cores evenly",
+        "time slicing of CPU bursts, as in `go`, `linux` or `cpython`; `none`: they share the cores evenly",
         "go",
         left_out="`linux` if all bursts are short or regular, else `none`",
     )
@@ -262,8 +269,8 @@ class ServiceForm(Form):
         "mapping of names to lists of steps", "{read: [{cpu: 2ms}, {io: 5ms}]}"
     )
     steps: Steps | None = declare("one endpoint, `main`, as a list of steps", "[{cpu: 2ms}, {io: 5ms}]")
-    cpu: DistributionField | None = declare("core time", "exponential(8ms)")
-    io: DistributionField | None = declare("a wait", "exponential(20ms)")
+    cpu: DistributionField | None = declare("CPU time per request", "exponential(8ms)")
+    io: DistributionField | None = declare("I/O wait per request", "exponential(20ms)")
     fail: Probability | None = declare("the share of requests that fail", "0.1%")
     cpu_scale: Scale = declare("a factor on all its `cpu` steps", "150%", "100%")
     io_scale: Scale = declare("a factor on all its `io` steps", "150%", "100%")
@@ -272,20 +279,20 @@ class ServiceForm(Form):
         "60%",
         left_out="steps are as written",
     )
-    calls: dict[Reference, CallPolicyForm] = declare("how it calls others", "{orders: {timeout: 500ms}}", {})
+    calls: dict[Reference, CallPolicyForm] = declare("its call policies, by callee", "{orders: {timeout: 500ms}}", {})
     consume: dict[Reference, ConsumeField] = declare(
         "queues whose messages it handles", "{jobs.mail: {prefetch: 20}}", {}
     )
     request: Size | None = declare("size of requests", "2kB", left_out="`1kB`")
-    response: Size | None = declare("size of answers", "10kB", left_out="`1kB`")
+    response: Size | None = declare("size of responses", "10kB", left_out="`1kB`")
     memory: Annotated[Memory | None, *settings_field(Memory)] = declare(
-        "what an instance uses and may use", "{per_request: 2MB}"
+        "the memory use and limit of an instance", "{per_request: 2MB}"
     )
     start: Annotated[Start | None, *settings_field(Start)] = declare(
         "how an instance starts after a crash, or as a spare", "{boot: 5s}", left_out="at once, warm"
     )
     stop: Annotated[Stop | None, *settings_field(Stop)] = declare(
-        "how an instance ends that is told to stop", "{pre_stop: 5s, grace: 30s}", left_out="with its `drain`"
+        "how an instance shuts down when it is told to stop", "{pre_stop: 5s, grace: 30s}", left_out="with its `drain`"
     )
     disruption_budget: Annotated[DisruptionBudget | None, *settings_field(DisruptionBudget)] = declare(
         "how many instances a `drain` of nodes has to leave ready", "{max_unavailable: 1}"
@@ -295,8 +302,8 @@ class ServiceForm(Form):
         "{period: 5s, failures: 2}",
         left_out="the registry's",
     )
-    liveness_probe: ProbeField = declare("restarts an instance that does not answer", "{period: 10s, failures: 3}")
-    startup_probe: ProbeField = declare("holds other probes back until a new instance answers", "{failures: 30}")
+    liveness_probe: ProbeField = declare("restarts an instance that does not respond", "{period: 10s, failures: 3}")
+    startup_probe: ProbeField = declare("delays the other probes until a new instance responds", "{failures: 30}")
     limit: Annotated[tuple[Use, ...], *uses_field(LIMITS, "limit")] = declare(
         "which requests an instance accepts, and which waiting request it serves next", "codel", ()
     )
@@ -307,18 +314,22 @@ class ServiceForm(Form):
     )
     drain: Duration | None = declare("how long an instance keeps serving after it is told to stop", "10s")
     max_connections: Counted | None = declare(
-        "open connections of an instance, idle ones too; it refuses more", 100, left_out="unlimited"
+        "the maximum open connections of an instance, including idle ones; it refuses more", 100, left_out="unlimited"
     )
-    keep_alive: TimeoutField = declare("it closes a connection that is idle for this time", "5s")
-    max_connection_age: TimeoutField = declare("it ends a connection in order after this time, ±10 %", "1min")
-    max_requests_per_connection: Counted | None = declare("and after so many requests", 1000, left_out="unlimited")
+    keep_alive: TimeoutField = declare("the idle timeout after which it closes a connection", "5s")
+    max_connection_age: TimeoutField = declare("it closes a connection gracefully after this time, ±10 %", "1min")
+    max_requests_per_connection: Counted | None = declare(
+        "it closes a connection after this many requests", 1000, left_out="unlimited"
+    )
     registry: OwnRegistry | None = declare(
         "`static`: its clients know all its instances, whatever the registry says", "static", left_out="the scenario's"
     )
-    leader_elected: ElectedForm | None = declare("the instances elect one that works", "{store: locks, lease: 10s}")
+    leader_elected: ElectedForm | None = declare(
+        "the instances elect a leader, which does the work", "{store: locks, lease: 10s}"
+    )
     channels: dict[Identifier, ChannelForm] = declare("Go's channels in each instance", "{jobs: {buffer: 100}}", {})
     workers: dict[Identifier, WorkersForm] = declare(
-        "what takes work out of channels", "{resizers: {count: 4, range: jobs, steps: [{cpu: 5ms}]}}", {}
+        "the workers that receive from channels", "{resizers: {count: 4, range: jobs, steps: [{cpu: 5ms}]}}", {}
     )
 
     rules = (
@@ -329,23 +340,23 @@ class ServiceForm(Form):
 
     @property
     def bounds(self) -> tuple[int, int]:
-        """How many instances may run at one time: at least, and at most."""
+        """The minimum and maximum number of instances that may run at once."""
         scaler = self.autoscale.params if self.autoscale else {}
         return scaler.get("min", self.instances), scaler.get("max", self.instances + self.spare)
 
     @property
     def running(self) -> int:
-        """How many instances run at first: at least one."""
+        """The initial number of instances, at least one."""
         return self.instances if "instances" in self.given else max(self.bounds[0], 1)
 
     @property
     def is_elastic(self) -> bool:
-        """May the number of its instances change?"""
+        """Whether the number of instances may change."""
         return self.bounds[0] < self.bounds[1]
 
     @property
     def probes(self) -> dict[str, ContainerProbe]:
-        """Those that it has, by their kind."""
+        """The service's liveness and startup probes, by kind."""
         both = {"liveness": self.liveness_probe, "startup": self.startup_probe}
         return {kind: probe for kind, probe in both.items() if probe is not None}
 
@@ -354,17 +365,17 @@ class ServiceForm(Form):
         return self.readiness_probe or (UNPROBED if "readiness_probe" in self.given else None)
 
     def problems(self) -> Iterator[InputProblem]:
-        yield from self._wrong_bounds()
+        yield from self._autoscale_problems()
         for kind, probe in (*self.probes.items(), ("readiness", self.readiness_probe)):
             if probe and probe.endpoint and probe.endpoint not in (names := self.endpoints or ["main"]):
                 yield InputProblem((f"{kind}_probe", "endpoint"), unknown("endpoint", probe.endpoint, names))
         inline = [key for key in INLINE if key in self.given]
-        ways = [key for key in ("endpoints", "steps") if key in self.given] + ([listed(inline)] if inline else [])
-        if not ways:
+        styles = [key for key in ("endpoints", "steps") if key in self.given] + ([listed(inline)] if inline else [])
+        if not styles:
             text = "has nothing to do; must have endpoints:, steps:, or some of cpu:, io: and fail:"
             yield InputProblem((), f"{text}; write e.g. cpu: exponential(5ms)")
-        if len(ways) > 1:
-            text = f"got {listed(ways)}; must be only one of endpoints:, steps:, or cpu:, io: and fail:"
+        if len(styles) > 1:
+            text = f"got {listed(styles)}; must be only one of endpoints:, steps:, or cpu:, io: and fail:"
             yield InputProblem((), f"{text}; put all of it into one list of steps")
         if self.endpoints is not None and not self.endpoints:
             text = "got an empty mapping; must have at least one endpoint; write e.g. {read: [{cpu: 2ms}]}"
@@ -373,17 +384,15 @@ class ServiceForm(Form):
             yield InputProblem(
                 ("zone",), f"got a zone beside nodes: {', '.join(self.nodes)}, which have their own; remove it"
             )
-        yield from self._wrong_limits()
+        yield from self._limit_problems()
         if isinstance(self.concurrency, EventLoop) and isinstance(self.cores, float) and self.cores > 1:
             yield InputProblem(
                 ("cores",), "an event loop uses one core; run more instances, or remove it", is_idle=True
             )
         if isinstance(self.concurrency, EventLoop) and self.scheduler is not None:
-            yield InputProblem(
-                ("scheduler",), "an event loop interrupts nothing that it has begun; remove it", is_idle=True
-            )
+            yield InputProblem(("scheduler",), "an event loop never preempts running work; remove it", is_idle=True)
 
-    def _wrong_limits(self) -> Iterator[InputProblem]:
+    def _limit_problems(self) -> Iterator[InputProblem]:
         kinds = [LIMITS[use.name] for use in self.limit]
         concurrency = bounded(self.concurrency, self.limit)
         idle = [kind.needs_queue() and not isinstance(concurrency, Threads) for kind in kinds]
@@ -391,19 +400,19 @@ class ServiceForm(Form):
             place = ("limit", number) if isinstance(self.given["limit"], list) else ("limit",)
             if idle[number]:
                 fixed = f"limit: [{{fixed: {{concurrent: 64, queue: 100}}}}, {kind.name}]"
-                text = f"{kind.name} decides about requests that wait, and here none does"
+                text = f"{kind.name} manages queued requests, and this service has no queue"
                 text = f"{text}; write concurrency: {{threads: {{workers: 64}}}}, or {fixed}"
                 yield InputProblem(("limit",) if all(idle) else place, text, is_idle=True)
             elif isinstance(self.concurrency, EventLoop) and self.limit[number].params.get("preempt"):
-                text = "an event loop interrupts nothing that it has begun; remove it, or write another concurrency"
+                text = "an event loop never preempts running work; remove it, or write another concurrency"
                 yield InputProblem((*place, kind.name, "preempt"), text, is_idle=True)
         ordering = [kind.name for kind in kinds if kind.orders()]
         if len(ordering) > 1:
             text = f"got {listed(ordering)}, which each choose the next request; must be only one of them"
             yield InputProblem(("limit",), f"{text}; remove the others")
 
-    def _wrong_bounds(self) -> Iterator[InputProblem]:
-        """An autoscaler with `min` and `max` says itself how many instances there are."""
+    def _autoscale_problems(self) -> Iterator[InputProblem]:
+        """Yield the conflicts between an autoscaler's `min` and `max`, and `instances` or `spare`."""
         if self.autoscale is None or "max" not in self.autoscale.params:
             return
         least, most = self.bounds
@@ -416,5 +425,5 @@ class ServiceForm(Form):
         elif self.running > most:
             yield InputProblem(("instances",), f"got {self.running}; must be at most {most}, the max of its autoscaler")
         if self.spare:
-            text = f"its autoscaler has max: {most}, which says how many there may be"
+            text = f"its autoscaler has max: {most}, which sets the number of instances"
             yield InputProblem(("spare",), text, is_idle=True)

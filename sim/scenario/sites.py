@@ -1,4 +1,4 @@
-"""Where nodes and clients stand, and what is between: zones and racks, or the vertices of a graph."""
+"""The locations of nodes and clients, and the network between them: zones and racks, or the vertices of a graph."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from sim.scenario.machines import PoolForm
 from sim.scenario.traffic import FromForm
 
 
-class Seat(NamedTuple):
-    """Of a node: the zone, and what `sim.model.Node` says of `site`, `rack` and `region`."""
+class NodePosition(NamedTuple):
+    """The position of a node in the network. The fields are as in `sim.model.Node`."""
 
     zone: str
     site: str
@@ -24,48 +24,49 @@ class Seat(NamedTuple):
 
 
 class Sites(ABC):
-    """One variant's places. Nodes take their seats first, in the order of the file; then the rest can be asked."""
+    """The network sites of one variant. Position all nodes first, in the order of the file, before calling other
+    methods."""
 
     def __init__(self, form: ScenarioForm, findings: Findings) -> None:
         self.form = form
         self.findings = findings
         self.region_of = form.network.region_of
-        """By zone."""
+        """The region of each zone."""
         self.clients_in_regions = {
             region for source in form.traffic.values() if source.from_ for region in source.from_.region or ()
         }
 
     @abstractmethod
-    def of_pool(self, name: str, pool: PoolForm) -> list[Seat]:
-        """The seats of a group's nodes."""
+    def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
+        """Return the position of each node of a group."""
 
     @abstractmethod
-    def of_host(self, zone: str) -> Seat:
-        """The seat of a host of its own."""
+    def host_position(self, zone: str) -> NodePosition:
+        """Return the position of a dedicated host."""
 
     @abstractmethod
-    def of_clients(self, where: FromForm) -> str:
-        """The site of clients who stand in one place. Raises MistakeError or MistakesError."""
+    def client_site(self, where: FromForm) -> str:
+        """Return the site of clients in a single location. Raises: MistakeError or MistakesError."""
 
     def regions_of_clients(self, where: FromForm) -> tuple[tuple[str, float], ...]:
-        """The regions that clients come from, with their shares. Raises MistakeError or MistakesError."""
+        """Return the regions of clients with their shares. Raises: MistakeError or MistakesError."""
         regions = self.form.network.regions
         with inside("region"):
             for region in where.region or ():
                 if region not in regions:
-                    way = "write regions: {eu: [a, b], us: [c]} in network"
-                    raise MistakeError(unknown("region", region, regions, way if not regions else ""))
+                    advice = "write regions: {eu: [a, b], us: [c]} in network"
+                    raise MistakeError(unknown("region", region, regions, advice if not regions else ""))
         return tuple((where.region or {}).items())
 
     @abstractmethod
     def network(self) -> Network:
-        """The links; what is wrong with them goes to the findings."""
+        """Return the links between the sites, and add any errors to the findings."""
 
     @abstractmethod
     def check(self, nodes: Iterable[Node], services: Iterable[Service], sources: Iterable[Source]) -> None:
-        """Hold what is written of the network against who stands where and calls whom."""
+        """Validate the declared network against the placement of instances and their calls."""
 
 
-def dealt(pool: PoolForm) -> list[str]:
-    """The zone of each node of a group."""
+def node_zones(pool: PoolForm) -> list[str]:
+    """Return the zone of each node of a group, assigned round robin."""
     return [pool.zones[i % len(pool.zones)] for i in range(pool.most)]

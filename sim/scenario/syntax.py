@@ -1,7 +1,7 @@
-"""The syntax of YAML 1.2, as PyYAML's events. What a scalar means is not its business (`sim.model.forms.scalar`).
+"""Parse YAML 1.2 syntax into PyYAML events. `sim.model.forms.scalar` interprets the scalars.
 
-libyaml reads thirty times as fast as PyYAML's own parser, which explains mistakes better. The two differ in few
-places. Text that has any of them, or a mistake, is left to the thorough parser.
+libyaml is thirty times as fast as PyYAML's own parser, which has better error messages. The two differ in a few
+constructs. Text with any of those, or with an error, goes to the slower parser.
 """
 
 from __future__ import annotations
@@ -13,16 +13,20 @@ from typing import Any
 import yaml
 
 NOT_YAML = (yaml.YAMLError, ValueError, ArithmeticError)
-"""What the parser raises; the last two for escapes of impossible characters."""
+"""The exceptions that the parser raises; the last two for escapes of invalid characters."""
 _DIFFERENT = re.compile("[|>][-+0-9]*#|[\t\r\x85\u2028\u2029\ufeff&*!]|[\"']:\\S|^(?:%|---|\\.\\.\\.)", re.MULTILINE)
-"""Tabs, other ends of lines, anchors, aliases, tags, `"a":1`, directives and ends of documents."""
+"""Constructs on which the parsers differ: tabs, unusual line ends, anchors, aliases, tags, `"a":1`, directives,
+`...`."""
 _QUICK: Any = getattr(yaml, "CBaseLoader", None)
 _ANCHOR = re.compile(r"[^\s\0,\[\]{}]+")
 
 
-class _Thorough(yaml.BaseLoader):
-    """PyYAML reads YAML 1.1. In 1.2, `{title: Does it pay?}` needs no quotes, tabs may stand between brackets, as in
-    JSON, `&käufe.v2` is an anchor, and lines end where editors show it."""
+class _Yaml12Loader(yaml.BaseLoader):
+    """Adapts PyYAML, which reads YAML 1.1, to YAML 1.2.
+
+    In 1.2, `{title: Does it pay?}` needs no quotes, tabs are allowed between brackets as in JSON, `&käufe.v2` is an
+    anchor, and lines end where editors show it.
+    """
 
     _in_plain = False
 
@@ -51,12 +55,12 @@ class _Thorough(yaml.BaseLoader):
 
 
 def events(text: str) -> Iterator[Any]:
-    """The events of a text, with their places in it. Raises one of NOT_YAML where it arrives at a mistake."""
-    return iter(quick_events(text) or yaml.parse(text, Loader=_Thorough))
+    """Return the parser events of a text, with their positions. Iterating raises one of NOT_YAML at a syntax error."""
+    return iter(fast_events(text) or yaml.parse(text, Loader=_Yaml12Loader))
 
 
-def quick_events(text: str) -> list[Any] | None:
-    """What the thorough parser would find; None where that is not certain."""
+def fast_events(text: str) -> list[Any] | None:
+    """Return the events from libyaml, or None unless they are certain to equal those of the slower parser."""
     if _QUICK is None or _DIFFERENT.search(text):
         return None
     try:
@@ -68,9 +72,9 @@ def quick_events(text: str) -> list[Any] | None:
 
 
 def node_of(text: str) -> yaml.Node | None:
-    """The text's value with the places of its parts; None where it has none, or is no YAML."""
+    """Return a text's YAML node with the positions of its parts, or None if it is empty or not valid YAML."""
     try:
-        node: yaml.Node | None = yaml.compose(text, Loader=_Thorough)
+        node: yaml.Node | None = yaml.compose(text, Loader=_Yaml12Loader)
     except (*NOT_YAML, RecursionError):
         return None
     return node

@@ -1,4 +1,4 @@
-"""Networks that are graphs: what is written under `network.topology`."""
+"""The scenario key `network.topology`: networks that are graphs."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ from sim.scenario.reader import parse
 if TYPE_CHECKING:
     import networkx as nx
 
-MOST_VERTICES = 2000
-MOST_LINKS = 250_000
-"""Each direction is one."""
-MOST_PORTS = 16
-"""Of the switches of a fat tree: 1,344 vertices."""
+MAX_VERTICES = 2000
+MAX_LINKS = 250_000
+"""Maximum number of links, counting each direction."""
+MAX_PORTS = 16
+"""Maximum number of switch ports in a fat tree, which gives 1,344 vertices."""
 
 
-class Spot(NamedTuple):
-    """Where a vertex is, as far as the graph says."""
+class VertexLocation(NamedTuple):
+    """The zone and rack of a vertex, if the graph gives them."""
 
     zone: str | None = None
     rack: str | None = None
@@ -41,34 +41,34 @@ class Spot(NamedTuple):
 
 @dataclass(frozen=True)
 class Topology:
-    """A graph of sites: zones and racks of the vertices that have them, those at which machines stand where nothing
-    else is said, and the links by (sender, receiver)."""
+    """A graph of sites: the location of each vertex, the default vertices for machines, and the links by (sender,
+    receiver)."""
 
-    vertices: dict[str, Spot] = field(default_factory=dict)
+    vertices: dict[str, VertexLocation] = field(default_factory=dict)
     hosts: tuple[str, ...] = ()
     links: dict[tuple[str, str], Link] = field(default_factory=dict)
 
 
 class VertexForm(Form):
-    """Where a vertex is."""
+    """The zone and rack of a vertex."""
 
     shape = "a mapping such as {zone: a, rack: r1}"
 
-    zone: Identifier | None = declare("of the nodes there", "a")
-    rack: Identifier | None = declare("of the nodes there", "r1")
+    zone: Identifier | None = declare("the zone of the nodes at this vertex", "a")
+    rack: Identifier | None = declare("the rack of the nodes at this vertex", "r1")
 
 
 class GeneratedForm(LinkForm):
-    """A topology by name; all of its links are alike."""
+    """A generated topology, in which all links are alike."""
 
     generator: ClassVar[Callable[..., nx.Graph]]
-    """Of `sim.model.network.generators`; its parameters are the keys of the form."""
+    """A function from `sim.model.network.generators`, whose parameters are the keys of the form."""
 
     def topology(self) -> Topology:
         own = type(self).model_fields.keys() - LinkForm.model_fields.keys()
         graph, link = type(self).generator(**{key: getattr(self, key) for key in own}), link_of(self)
         pairs = ((s, t) for a, b in graph.edges for s, t in ((a, b), (b, a)))
-        vertices = {name: Spot(rack=rack) for name, rack in graph.nodes(data="rack")}
+        vertices = {name: VertexLocation(rack=rack) for name, rack in graph.nodes(data="rack")}
         return Topology(
             vertices, tuple(name for name, host in graph.nodes(data="host") if host), dict.fromkeys(pairs, link)
         )
@@ -79,7 +79,7 @@ class StarForm(GeneratedForm):
 
     generator = star
 
-    leaves: Annotated[int, *count_field(1, MOST_VERTICES - 1)] = require("around the hub", 6)
+    leaves: Annotated[int, *count_field(1, MAX_VERTICES - 1)] = require("the number of vertices around the hub", 6)
 
 
 class RingForm(GeneratedForm):
@@ -87,7 +87,7 @@ class RingForm(GeneratedForm):
 
     generator = ring
 
-    vertices: Annotated[int, *count_field(3, MOST_VERTICES)] = require("how many", 6)
+    vertices: Annotated[int, *count_field(3, MAX_VERTICES)] = require("the number of vertices", 6)
 
 
 class FatTreeForm(GeneratedForm):
@@ -96,7 +96,7 @@ class FatTreeForm(GeneratedForm):
 
     generator = fat_tree
 
-    k: Annotated[int, *count_field(2, MOST_PORTS)] = require("the ports of a switch", 4)
+    k: Annotated[int, *count_field(2, MAX_PORTS)] = require("the ports of a switch", 4)
 
     def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
@@ -109,19 +109,19 @@ class LeafSpineForm(GeneratedForm):
 
     generator = leaf_spine
 
-    spines: Annotated[int, *count_field(1, MOST_VERTICES)] = require("upper switches", 2)
-    leaves: Annotated[int, *count_field(1, MOST_VERTICES)] = require("lower switches", 4)
-    hosts: Annotated[int, *count_field(1, MOST_VERTICES)] = require("below each leaf", 4)
+    spines: Annotated[int, *count_field(1, MAX_VERTICES)] = require("the number of spine switches", 2)
+    leaves: Annotated[int, *count_field(1, MAX_VERTICES)] = require("the number of leaf switches", 4)
+    hosts: Annotated[int, *count_field(1, MAX_VERTICES)] = require("the number of hosts below each leaf", 4)
 
     def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
         size = self.spines + self.leaves * (1 + self.hosts)
-        if size > MOST_VERTICES:
-            yield InputProblem((), f"has {size:,} vertices; must have at most {MOST_VERTICES:,}")
+        if size > MAX_VERTICES:
+            yield InputProblem((), f"has {size:,} vertices; must have at most {MAX_VERTICES:,}")
 
 
 def _read_file(value: Any, info: ValidationInfo) -> nx.Graph:
-    """A graph file, relative to the file that names it."""
+    """Read a graph file, whose path is relative to the file that names it."""
     if not isinstance(value, str) or not value.strip() or not value.isprintable():
         raise MistakeError(f"got {show(value)}; must be the path of a graph file, relative to the scenario file")
     path = named_file(value, folder_in(info))
@@ -151,7 +151,7 @@ VerticesField = Annotated[dict[str, VertexForm], *read_by(_read_vertices, _VERTI
 
 
 class GraphForm(LinkKeys):
-    """Any graph, from a file or link by link. Keys of a link beside it hold where the graph itself says nothing."""
+    """An arbitrary graph, from a file or a list of links. Link keys beside it are the defaults for its edges."""
 
     shape = "the path of a graph file, or a mapping such as {links: [{between: [a, b], latency: 1ms}]}"
     alone = "file"
@@ -159,14 +159,14 @@ class GraphForm(LinkKeys):
     rules = (only_one_of("file", "links"), {"properties": {"links": {"minItems": 1}}})
 
     file: GraphFile | None = declare("GraphML, GML or an edge list", "network.graphml")
-    links: list[EdgeForm] | None = declare("instead of a file", "[{between: [a, b], latency: 1ms}]")
-    vertices: VerticesField = declare("their zones and racks", "{a: {zone: x}}", {})
+    links: list[EdgeForm] | None = declare("the links, instead of a file", "[{between: [a, b], latency: 1ms}]")
+    vertices: VerticesField = declare("the zones and racks of the vertices", "{a: {zone: x}}", {})
 
     def problems(self) -> Iterator[InputProblem]:
         if (self.file is None) == (self.links is None):
-            ways = "file: for a graph in a file, or links: for one that is written here"
+            choices = "file: for a graph in a file, or links: for one that is written here"
             yield InputProblem(
-                (), f"got {'both file and links' if self.file else 'neither file nor links'}; must have {ways}"
+                (), f"got {'both file and links' if self.file else 'neither file nor links'}; must have {choices}"
             )
         if self.links == []:
             yield InputProblem(
@@ -174,18 +174,18 @@ class GraphForm(LinkKeys):
             )
 
     def topology(self) -> Topology:
-        """Raises MistakesError."""
+        """Return the topology. Raises: MistakesError."""
         vertices, links = self._from_file() if self.file is not None else self._from_links()
         for name, form in self.vertices.items():
             if name not in vertices:
                 with inside("vertices", name):
                     raise MistakeError(unknown("vertex", name, vertices))
-            vertices[name] = Spot(form.zone, form.rack)
-        if len(links) > MOST_LINKS:
-            raise MistakeError(f"has {len(links):,} links, each direction counted; must have at most {MOST_LINKS:,}")
+            vertices[name] = VertexLocation(form.zone, form.rack)
+        if len(links) > MAX_LINKS:
+            raise MistakeError(f"has {len(links):,} links, each direction counted; must have at most {MAX_LINKS:,}")
         return Topology(vertices, tuple(vertices), links)
 
-    def _from_links(self) -> tuple[dict[str, Spot], dict[tuple[str, str], Link]]:
+    def _from_links(self) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
         links: dict[tuple[str, str], Link] = {}
         for i, edge in enumerate(self.links or ()):
             with inside("links", i):
@@ -198,17 +198,17 @@ class GraphForm(LinkKeys):
                             f"the link from {sender} to {receiver} was given before; remove one of the two"
                         )
                     links[sender, receiver] = link
-        vertices = {name: Spot() for pair in links for name in pair}
+        vertices = {name: VertexLocation() for pair in links for name in pair}
         _check_count(len(vertices))
         return vertices, links
 
-    def _from_file(self) -> tuple[dict[str, Spot], dict[tuple[str, str], Link]]:
+    def _from_file(self) -> tuple[dict[str, VertexLocation], dict[tuple[str, str], Link]]:
         graph = self.file
         links: dict[tuple[str, str], Link] = {}
         assert graph is not None
         with inside("file"):
             _check_count(len(graph))
-            vertices = {name: _spot(name, data) for name, data in graph.nodes(data=True)}
+            vertices = {name: _vertex_location(name, data) for name, data in graph.nodes(data=True)}
             lacking = [f"{a} – {b}" for a, b, found in edges_of(graph) if "latency" not in found]
             if lacking and self.latency is None:
                 more = f" and of {len(lacking) - 1} more" if len(lacking) > 1 else ""
@@ -222,12 +222,12 @@ class GraphForm(LinkKeys):
         return vertices, links
 
     def _edge(self, name: str, known: Mapping[str, Any], attributes: Iterable[str]) -> Link:
-        """Raises MistakeError."""
+        """Return the link for an edge of a graph file. Raises: MistakeError."""
         for key in attributes:
             if key not in EDGE_KEYS and (meant := suggestion(key, EDGE_KEYS)):
                 raise MistakeError(f"the edge {name} has the unknown attribute {key}{meant}")
         try:
-            return link_of(self, read_as(LinkKeys, {key: _value(given) for key, given in known.items()}))
+            return link_of(self, read_as(LinkKeys, {key: _attribute_value(given) for key, given in known.items()}))
         except MistakesError as error:
             where = ".".join(map(str, error.found[0].location))
             raise MistakeError(f"the edge {name}: {where}: {error.found[0].text}") from None
@@ -235,8 +235,8 @@ class GraphForm(LinkKeys):
             raise MistakeError(f"the edge {name} {error.text}") from None
 
 
-def _value(given: Any) -> Any:
-    """An attribute of a graph file; a mapping is written as text there."""
+def _attribute_value(given: Any) -> Any:
+    """Parse an attribute of a graph file, where a mapping is written as text."""
     if not isinstance(given, str) or not given.startswith("{"):
         return given
     try:
@@ -245,19 +245,19 @@ def _value(given: Any) -> Any:
         return given
 
 
-def _spot(name: str, data: Mapping[str, Any]) -> Spot:
+def _vertex_location(name: str, data: Mapping[str, Any]) -> VertexLocation:
     try:
         read_vertex(name)
         form = read_as(VertexForm, {key: data[key] for key in VERTEX_KEYS if key in data})
     except MistakesError as error:
         where = ".".join(map(str, error.found[0].location))
         raise MistakeError(f"the vertex {show(name)}: {where}: {error.found[0].text}") from None
-    return Spot(form.zone, form.rack)
+    return VertexLocation(form.zone, form.rack)
 
 
 def _check_count(vertices: int) -> None:
-    if vertices > MOST_VERTICES:
-        raise MistakeError(f"has {vertices:,} vertices; must have at most {MOST_VERTICES:,}")
+    if vertices > MAX_VERTICES:
+        raise MistakeError(f"has {vertices:,} vertices; must have at most {MAX_VERTICES:,}")
 
 
 TOPOLOGIES: dict[str, type[GeneratedForm] | type[GraphForm]] = {
@@ -270,13 +270,13 @@ TOPOLOGIES: dict[str, type[GeneratedForm] | type[GraphForm]] = {
 
 
 def _read_topology(value: Any, info: ValidationInfo) -> GeneratedForm | GraphForm:
-    what = f"one of {listed(TOPOLOGIES, 'or')}, such as {{star: {{leaves: 6, latency: 0.1ms}}}}"
+    expected = f"one of {listed(TOPOLOGIES, 'or')}, such as {{star: {{leaves: 6, latency: 0.1ms}}}}"
     if isinstance(value, str) and value in TOPOLOGIES:
         raise MistakeError(f"got {value}, without what it needs; write {{{value}: …}}, {TOPOLOGIES[value].shape}")
     if not isinstance(value, Mapping) or len(value) != 1 or not set(value) <= set(TOPOLOGIES):
         names = [value] if isinstance(value, str) else list(value) if isinstance(value, Mapping) else []
         hints = [hint for name in names if (hint := suggestion(str(name), TOPOLOGIES))]
-        raise MistakeError(not_one(value, what) + (hints[0] if hints and len(names) == 1 else ""))
+        raise MistakeError(not_one(value, expected) + (hints[0] if hints and len(names) == 1 else ""))
     [(name, given)] = value.items()
     with inside(name):
         form = read_as(TOPOLOGIES[name], given, info.context)

@@ -1,4 +1,4 @@
-"""Who calls the services from outside: the section `traffic`."""
+"""The scenario section `traffic`: the external clients of the services."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from sim.model.forms.weights import Priorities, Weight, read_weight, shares_sche
 
 
 def _read_regions(value: Any) -> dict[str, float]:
-    """One region, or several with their shares of the clients, which sum to 1."""
+    """Read one region, or several with their shares of the clients, which sum to 1."""
     if not isinstance(value, Mapping):
         return {read_identifier(value): 1.0}
     if not value:
@@ -40,15 +40,15 @@ class FromForm(Form):
     later = frozenset({"node"})
     rules = (only_one_of("zone", "region", "vertex"),)
 
-    zone: Identifier | None = declare("in which the clients stand", "a")
+    zone: Identifier | None = declare("the zone of the clients", "a")
     region: Annotated[dict[str, float] | None, *read_by(_read_regions, shares_schema(IDENTIFIER_SCHEMA))] = declare(
-        "where users live, with their shares", "{eu: 70%, us: 30%}"
+        "the regions of the users, with their shares", "{eu: 70%, us: 30%}"
     )
-    vertex: Vertex | None = declare("of a graph", "host-1")
+    vertex: Vertex | None = declare("the clients' vertex in the topology", "host-1")
 
     def problems(self) -> Iterator[InputProblem]:
         if len(self.given) != 1:
-            given = listed(self.given) or "no place"
+            given = listed(self.given) or "no location"
             text = f"got {given}; must have one of zone: a, region: eu, or in a network that is a graph vertex: host-1"
             yield InputProblem((), text, "{zone: a}")
 
@@ -62,7 +62,7 @@ class SloForm(Form):
 
     known_as: ClassVar = {f"p{share}": f"latency: 300ms and availability: {share}%" for share in (50, 90, 95, 99)}
 
-    latency: Duration | None = declare("a later answer counts as bad", "300ms")
+    latency: Duration | None = declare("a slower response counts as bad", "300ms")
     availability: Probability | None = declare("the share of requests that must be good", "99.9%")
 
     def problems(self) -> Iterator[InputProblem]:
@@ -74,7 +74,7 @@ class SloForm(Form):
 
 
 def _read_mix(value: Any) -> dict[str, Weight]:
-    """One endpoint, or several with weights."""
+    """Read one endpoint, or several with weights."""
     if isinstance(value, str):
         return {read_reference(value): Weight(1.0, False)}
     if not isinstance(value, Mapping) or not value:
@@ -84,7 +84,7 @@ def _read_mix(value: Any) -> dict[str, Weight]:
     return dict(read_each(value, lambda pair: (read_reference(pair[0]), read_weight(pair[1]))))
 
 
-_OF_A_CLIENT = {"maxProperties": 1, "additionalProperties": {"type": "object"}}
+_CLIENT_PRESET_SCHEMA = {"maxProperties": 1, "additionalProperties": {"type": "object"}}
 
 
 class TrafficForm(CallPolicyForm):
@@ -95,15 +95,21 @@ class TrafficForm(CallPolicyForm):
     def place_of(cls, key: str) -> str:
         return "put its keys here, beside to: and arrivals:" if key == "calls" else super().place_of(key)
 
-    rules = ({"properties": {"retry": {"anyOf": [{"type": "string"}, {"required": ["attempts"]}, _OF_A_CLIENT]}}},)
+    rules = (
+        {"properties": {"retry": {"anyOf": [{"type": "string"}, {"required": ["attempts"]}, _CLIENT_PRESET_SCHEMA]}}},
+    )
     known_as: ClassVar = {"rate": "arrivals: poisson(400/s)"}
 
     to: Annotated[dict[str, Weight], *read_by(_read_mix, shares_schema(REFERENCE_SCHEMA))] = require(
         "an endpoint, or a mix", "gateway.checkout"
     )
     arrivals: ArrivalsField = require("when requests are sent", "poisson(400/s)")
-    key: KeysField | None = declare("what a request is about", "zipf(100000)", left_out="each request its own")
+    key: KeysField | None = declare(
+        "the distribution of request keys, for caches and hashing",
+        "zipf(100000)",
+        left_out="a unique key for each request",
+    )
     priority: Priorities = declare("an integer, higher is more important", "{0: 90%, 2: 10%}", "0")
     labels: Names = declare("names for its requests", "[mobile, beta]", ())
     from_: FromForm | None = declare("where the clients are", "{zone: a}", left_out="no network", alias="from")
-    slo: SloForm | None = declare("the objective", "{latency: 300ms}")
+    slo: SloForm | None = declare("the service-level objective", "{latency: 300ms}")

@@ -1,4 +1,4 @@
-"""What a file says, with the place of every key: mappings and lists that carry marks."""
+"""The parsed form of a scenario file: mappings and lists that record where each key was written."""
 
 from __future__ import annotations
 
@@ -16,19 +16,20 @@ class Mark:
     path: Path
     line: int
     origin: str = ""
-    """Instead of a line: the command-line option that gave the value."""
+    """The command-line option that gave the value, if it did not come from a file."""
     file: str = ""
-    """The included file that it stands in; empty for the scenario file itself."""
+    """The included file that contains the value; empty for the scenario file itself."""
 
     def text(self, file: str) -> str:
-        """`knee.yaml:12: services.cart.instances: `, to begin a sentence with; `file` is the scenario file."""
+        """Return the prefix of a message, such as `knee.yaml:12: services.cart.instances: `. `file` is the scenario
+        file."""
         if self.origin:
             return f"{self.origin} {path_text(self.path)}: "
         return f"{self.file or file}:{self.line}: " + (f"{path_text(self.path)}: " if self.path else "")
 
 
 class Map(dict[str, Any]):
-    """A mapping. `marks` has the place of each key."""
+    """A YAML mapping. `marks` has the location of each key."""
 
     def __init__(self, mark: Mark) -> None:
         super().__init__()
@@ -44,7 +45,7 @@ class Map(dict[str, Any]):
         del self.marks[key]
 
     def rename(self, old: str, new: str) -> None:
-        """The entry stays between its neighbours, and keeps its line."""
+        """Rename a key, keeping its position and its line."""
         for key, value in list(self.items()):
             mark = self.marks[key]
             self.drop(key)
@@ -58,20 +59,20 @@ class Map(dict[str, Any]):
 
 
 class Seq(list[Any]):
-    """A list. `marks` has the place of each item."""
+    """A YAML list. `marks` has the location of each item."""
 
     def __init__(self, mark: Mark) -> None:
         super().__init__()
         self.mark = mark
         self.marks: list[Mark] = []
 
-    def put(self, place: int, value: Any, mark: Mark) -> None:
-        self.insert(place, value)
-        self.marks.insert(place, mark)
+    def put(self, index: int, value: Any, mark: Mark) -> None:
+        self.insert(index, value)
+        self.marks.insert(index, mark)
 
-    def drop(self, place: int) -> None:
-        del self[place]
-        del self.marks[place]
+    def drop(self, index: int) -> None:
+        del self[index]
+        del self.marks[index]
 
     def entries(self) -> Iterable[tuple[int, Any]]:
         return enumerate(self)
@@ -80,10 +81,10 @@ class Seq(list[Any]):
 _TREES = Map, Seq
 
 
-def _along(tree: Any, path: Sequence[str | int]) -> Iterator[tuple[str | int, Mark, Any]]:
-    """Each part of a path that leads to something, with the mark and the value that are there.
+def _walk_path(tree: Any, path: Sequence[str | int]) -> Iterator[tuple[str | int, Mark, Any]]:
+    """Yield each existing part of a path, with its mark and its value.
 
-    A name at a list is passed over: shorthands leave out keys that the canonical form has.
+    A name at a list is skipped, because shorthands omit keys that the canonical form has.
     """
     for part in path:
         if (isinstance(tree, Map) and part in tree) or (isinstance(tree, Seq) and part in range(len(tree))):
@@ -94,13 +95,13 @@ def _along(tree: Any, path: Sequence[str | int]) -> Iterator[tuple[str | int, Ma
 
 
 def locate(tree: Any, path: Sequence[str | int]) -> Mark:
-    """The mark of the value at `path`, or of what stands nearest above it."""
-    marks: list[Mark] = [tree.mark, *(mark for _, mark, _ in _along(tree, path))]
+    """Return the mark of the value at `path`, or of its nearest existing ancestor."""
+    marks: list[Mark] = [tree.mark, *(mark for _, mark, _ in _walk_path(tree, path))]
     return marks[-1]
 
 
 def copy_tree(value: Any, path: Path | None = None) -> Any:
-    """A copy; with `path`, moved to that place of the file."""
+    """Return a deep copy of a tree. With `path`, its marks are moved to that path."""
     if not isinstance(value, _TREES):
         return value
     copy: Any = type(value)(_moved(value.mark, path))
@@ -114,7 +115,7 @@ def copy_tree(value: Any, path: Path | None = None) -> Any:
 
 
 def is_copy(one: Any, other: Any) -> bool:
-    """Are both what was written at one place? Equal values of two places are not."""
+    """Return whether two values are copies of the same source text. Equal values from two locations are not."""
     if type(one) is not type(other) or not isinstance(one, _TREES):
         return one is other
     return (
@@ -125,7 +126,7 @@ def is_copy(one: Any, other: Any) -> bool:
 
 
 def without(tree: Map, *keys: str) -> Map:
-    """A mapping that lacks some keys, and shares the values of the others."""
+    """Return a shallow copy of a mapping without some keys."""
     result = Map(tree.mark)
     for key, value in tree.items():
         if key not in keys:
@@ -133,25 +134,25 @@ def without(tree: Map, *keys: str) -> Map:
     return result
 
 
-def existing(tree: Any, path: Sequence[str | int]) -> Path:
-    """The longest part of `path` that leads to something, read as `locate` reads it."""
-    return tuple(part for part, _, _ in _along(tree, path))
+def existing_prefix(tree: Any, path: Sequence[str | int]) -> Path:
+    """Return the longest prefix of `path` that exists, following it as `locate` does."""
+    return tuple(part for part, _, _ in _walk_path(tree, path))
 
 
 def value_at(tree: Any, path: Sequence[str | int]) -> Any:
-    """What stands at a path, None where nothing does."""
-    found = [tree, *(value for _, _, value in _along(tree, path))]
+    """Return the value at a path, or None if there is none."""
+    found = [tree, *(value for _, _, value in _walk_path(tree, path))]
     return found[-1] if len(found) == len(path) + 1 else None
 
 
 def entries_of(tree: Map, section: str) -> frozenset[str] | None:
-    """The names in a section, None where there is no such mapping."""
+    """Return the names in a section, or None if it is not a mapping."""
     entries = tree.get(section)
     return frozenset(entries) if isinstance(entries, Map) else None
 
 
-def edit(tree: Map, changes: Mapping[Path, Any]) -> None:
-    """Set the values at some paths, in place; None takes what is there out, and what follows in a list moves up."""
+def edit_tree(tree: Map, changes: Mapping[Path, Any]) -> None:
+    """Set the values at some paths in place. None removes an entry, and later list items move up."""
     order = sorted(changes, key=lambda path: [(isinstance(part, int), part) for part in path], reverse=True)
     for path in order:
         here: Any = tree
@@ -165,17 +166,17 @@ def edit(tree: Map, changes: Mapping[Path, Any]) -> None:
 
 
 def size(value: Any) -> int:
-    """Number of values in a tree, itself included."""
+    """Return the number of values in a tree, including the root."""
     return 1 + sum(size(item) for _, item in value.entries()) if isinstance(value, Map | Seq) else 1
 
 
 def depth(value: Any) -> int:
-    """How deep mappings and lists stand inside each other."""
+    """Return the nesting depth of mappings and lists."""
     return 1 + max((depth(item) for _, item in value.entries()), default=0) if isinstance(value, Map | Seq) else 0
 
 
 def path_text(path: Path) -> str:
-    """`services.api.steps[0].cpu`."""
+    """Format a path for messages, as in `services.api.steps[0].cpu`."""
     text = ""
     for part in path:
         if isinstance(part, int):

@@ -36,7 +36,7 @@ class Unknown:
     key: str
     """The dotted key, as `--set` takes it."""
     pessimistic: str | None = None
-    """The value as `--set` takes it; None stands for the file's own value."""
+    """The pessimistic value in `--set` syntax; None means the file's own value."""
     optimistic: str | None = None
     about: str = ""
     """A noun phrase for what is not known: "whether web is CPU-bound"."""
@@ -118,11 +118,11 @@ def unpinned(unknowns: Sequence[Unknown], patch: Map, overridden: Iterable[str],
 
 
 def key_path(key: str) -> KeyPath:
-    """Split a dotted key, with aliases such as `replicas` replaced by the usual names."""
-    place, parts = scenario_node(), []
+    """Split a dotted key, with aliases such as `replicas` replaced by the canonical names."""
+    node, parts = scenario_node(), []
     for part in rename_path(key.split(".")):
-        parts.append(place.canonical_key(str(part)))
-        place = place.below(parts[-1])
+        parts.append(node.canonical_key(str(part)))
+        node = node.below(parts[-1])
     return tuple(parts)
 
 

@@ -1,5 +1,7 @@
-"""What a scenario says and nothing comes of: a policy towards a service that is never called, nodes on which nothing
-stands. The sentences complete "No effect, since …"; what follows the semicolon is advice."""
+"""Find the settings that have no effect, such as a policy for a service that is never called, or unused nodes.
+
+Each message completes "No effect, since …"; what follows the semicolon is advice.
+"""
 
 from __future__ import annotations
 
@@ -21,14 +23,14 @@ from sim.scenario.calls import calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import Placement
-from sim.scenario.services import EVERY_CALLEE, OF_CONNECTIONS
+from sim.scenario.services import CONNECTION_KEYS, EVERY_CALLEE
 from sim.systems.failures import Restart
 from sim.systems.failures.system import System
 
 AUTOSCALED = "autoscale: {kubernetes: {min: 2, max: 8, cpu: 60%}}"
 
 
-def weigh_all(
+def check_unused_settings(
     form: ScenarioForm,
     placement: Placement,
     services: Sequence[Service],
@@ -36,43 +38,43 @@ def weigh_all(
     system: System,
     findings: Findings,
 ) -> None:
-    """Ask of everything that may be idle whether it is, in this variant."""
+    """Record, for every setting that may be ineffective, whether it has an effect in this variant."""
     sources = tuple(system.sources.values())
     called = {service.name: frozenset(call.callee for call in calls_in(service.steps)) for service in services}
-    _weigh_calls(form, called, findings)
-    _weigh_defaults(form, called, findings)
-    _weigh_nodes(form, placement, findings)
-    _weigh_zones(form, findings)
-    _weigh_network(form, called, placement, findings)
-    _weigh_between(form, placement, findings)
-    _weigh_arrivals(form, sources, findings)
-    _weigh_caches(form, services, sources, findings)
-    _weigh_slowdowns(form, services, findings)
-    _weigh_scales(form, services, findings)
-    _weigh_spares(form, findings)
-    _weigh_starts(form, faults, placement, findings)
-    _weigh_drains(form, faults, system, placement, findings)
-    _weigh_sizes(form, system.network, services, sources, findings)
-    _weigh_timeouts(form, services, sources, findings)
-    _weigh_connections(form, services, sources, findings)
+    _check_calls(form, called, findings)
+    _check_defaults(form, called, findings)
+    _check_nodes(form, placement, findings)
+    _check_zones(form, findings)
+    _check_network(form, called, placement, findings)
+    _check_zone_links(form, placement, findings)
+    _check_arrivals(form, sources, findings)
+    _check_caches(form, services, sources, findings)
+    _check_slowdowns(form, services, findings)
+    _check_scales(form, services, findings)
+    _check_spares(form, findings)
+    _check_starts(form, faults, placement, findings)
+    _check_drains(form, faults, system, placement, findings)
+    _check_message_sizes(form, system.network, services, sources, findings)
+    _check_timeouts(form, services, sources, findings)
+    _check_connections(form, services, sources, findings)
 
 
-def _weigh_connections(
+def _check_connections(
     form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
 ) -> None:
-    """Only tcp has connections."""
+    """Note connection settings of a service that no client reaches over TCP."""
     calls = [(call.service, call.policy) for service in services for call in calls_in(service.steps)]
     calls += [(target.service, source.policy) for source in sources for target in source.targets]
     calls += [(policy.mirror.service, policy) for _, policy in calls if policy.mirror is not None]
     dialled = {service for service, policy in calls if isinstance(policy.transport, Tcp)}
     for name, service in form.services.items():
-        for key in OF_CONNECTIONS:
+        for key in CONNECTION_KEYS:
             if getattr(service, key) is not None:
                 text = f"no client opens connections to {name}; remove it, or write transport: tcp in its callers"
                 findings.weigh(form, ("services", name, key), name in dialled, text)
 
 
-def _weigh_scales(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+def _check_scales(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
     """Note `cpu_scale`, `io_scale` and `cpu_share` in a service that has no step to apply them to."""
     for service in services:
         written = form.services[service.name]
@@ -84,8 +86,8 @@ def _weigh_scales(form: ScenarioForm, services: Sequence[Service], findings: Fin
                 findings.weigh(form, ("services", service.name, key), applies, text)
 
 
-def _weigh_slowdowns(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
-    """Only CPU work takes longer."""
+def _check_slowdowns(form: ScenarioForm, services: Sequence[Service], findings: Findings) -> None:
+    """Note `slowdown` in a service without CPU work, which is all that it slows."""
     for service in services:
         if service.slowdown:
             computes = any(isinstance(step, Cpu) for step in walk(service.steps))
@@ -93,8 +95,8 @@ def _weigh_slowdowns(form: ScenarioForm, services: Sequence[Service], findings: 
             findings.weigh(form, ("services", service.name, "slowdown"), computes, text)
 
 
-def _weigh_spares(form: ScenarioForm, findings: Findings) -> None:
-    """Spare instances and an autoscaler need each other."""
+def _check_spares(form: ScenarioForm, findings: Findings) -> None:
+    """Note spare instances without an autoscaler, and an autoscaler without spare instances."""
     for name, service in form.services.items():
         if service.spare:
             text = f"nothing starts them; write e.g. {AUTOSCALED} instead"
@@ -104,64 +106,68 @@ def _weigh_spares(form: ScenarioForm, findings: Findings) -> None:
             findings.weigh(form, ("services", name, "autoscale"), service.is_elastic, text)
 
 
-def _weigh_starts(form: ScenarioForm, faults: Sequence[Fault], placement: Placement, findings: Findings) -> None:
-    """Something has to end for anything to start again: by a fault, or by a limit of memory."""
+def _check_starts(form: ScenarioForm, faults: Sequence[Fault], placement: Placement, findings: Findings) -> None:
+    """Note `start` and `startup_probe` in a service whose instances never start during the run."""
     crashes = any(fault.kills for fault in faults)
     for name, service in form.services.items():
         begins = crashes or service.memory is not None or service.is_elastic or service.liveness_probe is not None
-        begins = begins or placement.seats.is_drained(service)
+        begins = begins or placement.start_slots.is_drained(service)
         for key in ("start", "startup_probe"):
             if getattr(service, key) is not None:
                 text = "nothing stops or crashes; remove it, or add failures"
                 findings.weigh(form, ("services", name, key), begins, text)
 
 
-def _weigh_drains(
+def _check_drains(
     form: ScenarioForm, faults: Sequence[Fault], system: System, placement: Placement, findings: Findings
 ) -> None:
-    """Somebody has to tell a process to stop for it to serve on."""
-    told = {system.service_of[f.target] for f in faults if isinstance(f, Restart) and f.drain_s is not None}
+    """Note `drain` and `stop` in a service whose instances are never told to stop."""
+    stopped = {system.service_of[f.target] for f in faults if isinstance(f, Restart) and f.drain_s is not None}
     for name, service in form.services.items():
-        stops = name in told or service.is_elastic or bool(service.probes) or placement.seats.is_drained(service)
+        stops = (
+            name in stopped or service.is_elastic or bool(service.probes) or placement.start_slots.is_drained(service)
+        )
         for key in ("drain", "stop"):
             if getattr(service, key) is not None:
                 text = f"nothing tells {name} to stop; remove it, or write e.g. restart: {name}-1 with graceful: true"
                 findings.weigh(form, ("services", name, key), stops, text)
 
 
-def _weigh_sizes(
+def _check_message_sizes(
     form: ScenarioForm, network: Network, services: Sequence[Service], sources: Sequence[Source], findings: Findings
 ) -> None:
-    """Sizes of messages tell where links are narrow or lose packets, where transports cut messages up, and where a
-    cache has room for so many bytes."""
+    """Note message sizes without effect. They matter for limited or lossy links, real transports, and caches sized in
+    bytes."""
     policies = [policy for _, _, policy in calls_of(services, sources)]
-    tells = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
-    tells = tells or bool(form.failures or form.chaos) or not all(isinstance(p.transport, Ideal) for p in policies)
+    sizes_matter = any(link.bandwidth_bps is not None or link.loss > 0.0 for link in network.links.values())
+    sizes_matter = (
+        sizes_matter or bool(form.failures or form.chaos) or not all(isinstance(p.transport, Ideal) for p in policies)
+    )
     text = "no link has a bandwidth or loses packets, and no transport is tcp or udp; give a link a bandwidth"
-    door = "only traffic without from calls it, which crosses no network; write from: {zone: …} in traffic"
+    external_only = "only traffic without from calls it, which crosses no network; write from: {zone: …} in traffic"
     reached = {call.service for service in services for call in calls_in(service.steps)}
     reached |= {target.service for source in sources if source.sites for target in source.targets}
     kept = {step.call.service for service in services for step in walk(service.steps) if isinstance(step, Cached)}
-    kept |= {callee for _, (callee, _), policy in calls_of(services, sources) if _keeps_bytes(policy)}
+    kept |= {callee for _, (callee, _), policy in calls_of(services, sources) if _has_sized_cache(policy)}
     for name, service in form.services.items():
-        places: list[tuple[str, ...]] = [(key,) for key in ("request", "response") if key in service.given]
+        paths: list[tuple[str, ...]] = [(key,) for key in ("request", "response") if key in service.given]
         for endpoint, given in service.given.get("endpoints", {}).items():
             keys = [key for key in ("request", "response") if isinstance(given, Mapping) and key in given]
-            places += [("endpoints", endpoint, key) for key in keys]
-        for place in places:
-            why = text if not tells else door
-            useful = (tells and name in reached) or (place[-1] == "response" and name in kept)
-            findings.weigh(form, ("services", name, *place), useful, f"{why}, or remove it")
+            paths += [("endpoints", endpoint, key) for key in keys]
+        for path in paths:
+            why = text if not sizes_matter else external_only
+            useful = (sizes_matter and name in reached) or (path[-1] == "response" and name in kept)
+            findings.weigh(form, ("services", name, *path), useful, f"{why}, or remove it")
 
 
-def _keeps_bytes(policy: CallPolicy) -> bool:
+def _has_sized_cache(policy: CallPolicy) -> bool:
     return any(use.name == "local" and use.params["memory"] for use in policy.filters.get("cache", ()))
 
 
-def _weigh_caches(
+def _check_caches(
     form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
 ) -> None:
-    """A cache answers only where several requests are about the same thing."""
+    """Note caches that cannot hit, because no traffic with keys reaches them."""
     work = {service.name: tuple(step for workers in service.workers for step in workers.steps) for service in services}
     handlers = {(s.name, endpoint.name): (*endpoint.steps, *work[s.name]) for s in services for endpoint in s.endpoints}
     keyed = {
@@ -178,7 +184,7 @@ def _weigh_caches(
         if handler not in reached:
             reached[handler] = frozenset(call.callee for call in calls_in(handlers.get(handler, ())))
             pending += reached[handler]
-    text = "every request is about something of its own; write e.g. key: zipf(10000) in traffic, or remove it"
+    text = "every request has a unique key; write e.g. key: zipf(10000) in traffic, or remove it"
     for name, service in form.services.items():
         callees = {callee for (caller, _), callees in reached.items() if caller == name for callee in callees}
         names = _keys_for(callees)
@@ -192,72 +198,74 @@ def _weigh_caches(
         findings.weigh(form, ("defaults", "calls", "cache"), any(reached.values()), text)
 
 
-def _weigh_timeouts(
+def _check_timeouts(
     form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
 ) -> None:
-    """Somebody has to stop waiting for `on_timeout` to matter; a deadline travels with the request. Without
-    connections, nobody waits for one."""
+    """Note `on_timeout` where no call has a timeout or deadline, and retries of connect timeouts without
+    connections."""
     policies = [policy for _, _, policy in calls_of(services, sources)]
     ends = any(policy.timeout_s is not None or policy.deadline_s is not None for policy in policies)
     dials = any(isinstance(policy.transport, Tcp) for policy in policies)
     places: list[tuple[tuple[str, ...], CallPolicyForm]] = [(("defaults", "calls"), form.defaults.calls)]
     places += [(("traffic", name), traffic) for name, traffic in form.traffic.items()]
     places += [
-        (("services", s, "calls", to), of) for s, service in form.services.items() for to, of in service.calls.items()
+        (("services", s, "calls", to), policy)
+        for s, service in form.services.items()
+        for to, policy in service.calls.items()
     ]
     for place, policy in places:
         if policy.on_timeout is not None:
-            text = "every call waits for ever; remove it, or add timeout: 250ms"
+            text = "every call waits forever; remove it, or add timeout: 250ms"
             findings.weigh(form, (*place, "on_timeout"), ends, text)
-        for below in _places_of(policy.given, CONNECT_TIMEOUT):
+        for below in _retry_condition_paths(policy.given, CONNECT_TIMEOUT):
             text = "no call waits for a connection; remove it, or write transport: tcp"
             findings.weigh(form, (*place, *below), dials, text)
 
 
-def _places_of(given: Any, word: str) -> Iterator[tuple[str | int, ...]]:
-    """Where a word stands in the lists of `retry` and `hedge`."""
+def _retry_condition_paths(given: Any, word: str) -> Iterator[tuple[str | int, ...]]:
+    """Yield the paths at which a condition occurs in the `on` lists of `retry` and `hedge`."""
     if isinstance(given, Mapping):
         for key, value in given.items():
             if key == "on" and isinstance(value, list) and word in value:
                 yield key, value.index(word)
             elif key in ("retry", "hedge", *CLIENTS):
-                yield from ((key, *below) for below in _places_of(value, word))
+                yield from ((key, *below) for below in _retry_condition_paths(value, word))
 
 
-def _weigh_calls(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
+def _check_calls(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
     for name, service in form.services.items():
         callees = called[name]
         names = _keys_for(callees)
-        whom = listed(sorted({s for s, _ in callees})) or "nobody"
+        callee_names = listed(sorted({s for s, _ in callees})) or "no service"
         for reference in service.calls:
-            what = f"never calls {reference}; it calls {whom}" if callees else "calls nobody"
+            problem = f"never calls {reference}; it calls {callee_names}" if callees else "calls no service"
             callee = "NAME" if reference == EVERY_CALLEE else reference
-            way = f"add {{call: {callee}}} to its steps" if service.steps or service.endpoints else ""
-            way = way or f"write e.g. steps: [{{cpu: 1ms}}, {{call: {callee}}}]"
-            text = f"{name} {what}; {way}, or remove this"
+            advice = f"add {{call: {callee}}} to its steps" if service.steps or service.endpoints else ""
+            advice = advice or f"write e.g. steps: [{{cpu: 1ms}}, {{call: {callee}}}]"
+            text = f"{name} {problem}; {advice}, or remove this"
             findings.weigh(form, ("services", name, "calls", reference), reference in names, text)
 
 
 def _keys_for(callees: Collection[tuple[str, str]]) -> set[str]:
-    """The keys of `calls` that hold for some of these endpoints."""
+    """Return the keys of `calls` that apply to any of these endpoints."""
     return {key for service, endpoint in callees for key in (EVERY_CALLEE, service, f"{service}.{endpoint}")}
 
 
-def _weigh_defaults(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
+def _check_defaults(form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], findings: Findings) -> None:
     if form.defaults.calls.model_fields_set:
         text = "no service calls another, and traffic does not use them; put them beside traffic's to:, or remove it"
         findings.weigh(form, ("defaults", "calls"), any(called.values()), text)
 
 
-def _weigh_nodes(form: ScenarioForm, placement: Placement, findings: Findings) -> None:
+def _check_nodes(form: ScenarioForm, placement: Placement, findings: Findings) -> None:
     used = placement.lent | {pool for service in form.services.values() for pool in service.nodes or ()}
     clients = {source.from_.zone for source in form.traffic.values() if source.from_}
     for name, pool in form.nodes.items():
-        text = f"nothing stands on these nodes; write nodes: {name} in a service, or remove them"
+        text = f"nothing runs on these nodes; write nodes: {name} in a service, or remove them"
         findings.weigh(form, ("nodes", name), name in used or bool(clients & set(pool.zones)), text)
 
 
-def _weigh_zones(form: ScenarioForm, findings: Findings) -> None:
+def _check_zones(form: ScenarioForm, findings: Findings) -> None:
     for name, pool in form.nodes.items():
         for i in range(len(pool.zones) if "zones" in pool.given else 0):
             nodes = f"{pool.most} node{'s' if pool.most > 1 else ''}"
@@ -265,10 +273,10 @@ def _weigh_zones(form: ScenarioForm, findings: Findings) -> None:
             findings.weigh(form, ("nodes", name, "zones", i), i < pool.most, text)
 
 
-def _weigh_network(
+def _check_network(
     form: ScenarioForm, called: Mapping[str, frozenset[tuple[str, str]]], placement: Placement, findings: Findings
 ) -> None:
-    """Messages have a way to go between services and registries, and from clients that stand somewhere."""
+    """Note a `network` that no message crosses: there are no calls, no registries, and no clients with a location."""
     if form.network.model_fields_set:
         crossed = (
             any(called.values())
@@ -279,7 +287,7 @@ def _weigh_network(
         findings.weigh(form, ("network",), crossed, text)
 
 
-def _weigh_between(form: ScenarioForm, placement: Placement, findings: Findings) -> None:
+def _check_zone_links(form: ScenarioForm, placement: Placement, findings: Findings) -> None:
     zone_of = {node.name: node.zone for node in placement.nodes.values()}
     inhabited = {zone_of.get(i.node, "") for group in placement.instances.values() for i in group}
     inhabited |= {source.from_.zone for source in form.traffic.values() if source.from_ and source.from_.zone}
@@ -289,20 +297,20 @@ def _weigh_between(form: ScenarioForm, placement: Placement, findings: Findings)
             findings.weigh(form, ("network", "between", i, *between.location_of(zone)), zone in inhabited, text)
 
 
-def _weigh_arrivals(form: ScenarioForm, sources: Sequence[Source], findings: Findings) -> None:
+def _check_arrivals(form: ScenarioForm, sources: Sequence[Source], findings: Findings) -> None:
     end_s = form.run.duration
     for source in sources:
         place = ("traffic", source.name, "arrivals")
         if isinstance(source.arrivals, Piecewise | Trace | Every | Cron):
             text = f"no request is sent before the run ends at {format_duration(end_s)}; remove it, or give it a rate"
             findings.weigh(form, place, source.arrivals.mean_rate(end_s) > 0, text)
-        for below, at_s in _changes(source):
+        for below, at_s in _rate_changes(source):
             text = f"the run ends at {format_duration(end_s)}; write an earlier time, or a longer run"
             findings.weigh(form, (*place, *below), at_s < end_s, text)
 
 
-def _changes(source: Source) -> Iterator[tuple[tuple[str | int, ...], float]]:
-    """Where a source says when its rate changes, and when."""
+def _rate_changes(source: Source) -> Iterator[tuple[tuple[str | int, ...], float]]:
+    """Yield the path and the time of each rate change that a source declares."""
     match source.arrivals:
         case Steps():
             for i, at_s in enumerate(source.arrivals.starts_s):

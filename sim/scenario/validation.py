@@ -1,7 +1,7 @@
-"""One variant's document held against the language: its forms, its model, and all of its mistakes.
+"""Validate the document of one variant, and return its form, its model and all its errors.
 
-What cannot be read is replaced by an example, or taken out where there is none, and the rest is judged. So a misspelt
-key in one service does not hide an unknown endpoint in another, and what was taken out is not told as missing.
+Unreadable parts are replaced by an example, or removed if there is none, and the rest is validated. So a misspelt key
+in one service does not hide an unknown endpoint in another, and removed parts are not reported as missing.
 """
 
 from __future__ import annotations
@@ -27,13 +27,13 @@ from sim.scenario.reader import Problem, parse
 from sim.scenario.resolver import resolve
 from sim.scenario.services import ServiceForm
 from sim.scenario.traffic import TrafficForm
-from sim.scenario.tree import Map, Mark, copy_tree, edit, existing, is_copy, locate, value_at
+from sim.scenario.tree import Map, Mark, copy_tree, edit_tree, existing_prefix, is_copy, locate, value_at
 
-MOST_ROUNDS = 20
+MAX_REPAIR_ROUNDS = 20
 
 
 class RemainderForm(ScenarioForm):
-    """What is left of a scenario when the unreadable is gone; nothing is required."""
+    """A scenario with its unreadable parts removed, in which nothing is required."""
 
     scenario: str = "unnamed"
     services: dict[str, ServiceForm] = Field(default_factory=dict)
@@ -44,25 +44,27 @@ class RemainderForm(ScenarioForm):
 
 
 @dataclass(frozen=True)
-class Judgement:
+class ValidationResult:
+    """The form and the model of a variant (None if it is invalid), with its errors and its ineffective lines."""
+
     form: ScenarioForm | None
     model: Model | None
     findings: tuple[Finding, ...]
     idle: Mapping[Mark, str] = field(default_factory=dict)
-    """Places that change nothing here, with a sentence each."""
+    """The locations that have no effect in this variant, each with the reason."""
 
     @property
     def lacks_plugin(self) -> bool:
-        """Is nothing else wrong but that names of a plugin are unknown?"""
+        """Whether the only errors are unknown names that a plugin may provide."""
         return bool(self.findings) and all(PLUGIN_OPTION in finding.text for finding in self.findings)
 
-    def with_problems(self, problems: PatchProblems) -> Judgement:
-        """Those of the patches that made the document."""
+    def with_problems(self, problems: PatchProblems) -> ValidationResult:
+        """Return the result with the problems of the patches that produced the document added."""
         found = tuple(Finding(*problem) for problem in problems)
         return replace(self, findings=(*found, *self.findings), idle={**problems.idle, **self.idle})
 
     def uses(self, mark: Mark) -> bool:
-        """Does what was written there change something in this variant?"""
+        """Return whether the setting at a mark has an effect in this variant."""
         if mark in self.idle or self.form is None:
             return False
         return bool(mark.origin) or locate(self.form.given, in_document(mark)) == mark
@@ -73,41 +75,45 @@ class Judgement:
         return describe_location(path, value_at(self.form.given, path))
 
 
-def judge(document: Map, variant: str, folder: Path | None, like: ScenarioForm | None = None) -> Judgement:
-    """Read and resolve one document; files that it names are relative to `folder`. Services that it has in common with
-    `like` are not read again."""
-    context = {"folder": folder, "labels": _bits_of_labels(document), READ: _in_common(document, like)}
+def validate_variant(
+    document: Map, variant: str, folder: Path | None, like: ScenarioForm | None = None
+) -> ValidationResult:
+    """Validate and resolve one document. Files that it names are relative to `folder`.
+
+    Services that are unchanged from `like` are not read again.
+    """
+    context = {"folder": folder, "labels": _bits_of_labels(document), READ: _reusable_forms(document, like)}
     left_out: dict[Mark, str] = {}
     while True:
         try:
             form = ScenarioForm.model_validate(document, context=context)
             break
         except ValidationError as error:
-            mistakes = tuple(mistakes_in(error))
-        if not all(mistake.is_idle for mistake in mistakes):
-            mistakes = tuple(mistake for mistake in mistakes if not mistake.is_idle)
-            unreadable = [Finding(locate(document, mistake.location), mistake.text) for mistake in mistakes]
-            return Judgement(None, None, (*unreadable, *_judge_remainder(document, mistakes, context)))
-        left_out |= {locate(document, mistake.location): mistake.text for mistake in mistakes}
+            errors = tuple(mistakes_in(error))
+        if not all(problem.is_idle for problem in errors):
+            errors = tuple(problem for problem in errors if not problem.is_idle)
+            unreadable = [Finding(locate(document, problem.location), problem.text) for problem in errors]
+            return ValidationResult(None, None, (*unreadable, *_validate_remainder(document, errors, context)))
+        left_out |= {locate(document, problem.location): problem.text for problem in errors}
         document = copy_tree(document)
-        edit(document, {existing(document, mistake.location): None for mistake in mistakes})
+        edit_tree(document, {existing_prefix(document, problem.location): None for problem in errors})
     findings = Findings()
     model = resolve(form, variant, findings)
-    return Judgement(form, model, tuple(findings), left_out | findings.idle)
+    return ValidationResult(form, model, tuple(findings), left_out | findings.idle)
 
 
-def _in_common(document: Map, like: ScenarioForm | None) -> dict[int, Form]:
+def _reusable_forms(document: Map, like: ScenarioForm | None) -> dict[int, Form]:
     services = document.get("services")
     if like is None or not isinstance(services, Map) or _bits_of_labels(like.given) != _bits_of_labels(document):
         return {}
     common: dict[int, Form] = {}
     for name, form in like.services.items():
         if isinstance(given := services.get(name), Map):
-            common |= {id(given): form} if is_copy(given, form.given) else _steps_in_common(given, form)
+            common |= {id(given): form} if is_copy(given, form.given) else _reusable_steps(given, form)
     return common
 
 
-def _steps_in_common(service: Map, like: ServiceForm) -> dict[int, Form]:
+def _reusable_steps(service: Map, like: ServiceForm) -> dict[int, Form]:
     """Return the forms of the unchanged steps of a changed service, by the id of their mapping."""
     lists = [(service.get("steps"), like.steps or ())]
     for name, parts in (like.endpoints or {}).items():
@@ -123,18 +129,18 @@ def _steps_in_common(service: Map, like: ServiceForm) -> dict[int, Form]:
 
 
 def _bits_of_labels(document: Mapping[str, Any]) -> dict[str, int]:
-    """Of all labels of requests, which parameters of hooks may name anywhere in the document."""
+    """Return the bit of each request label. Parameters of hooks may name labels anywhere in the document."""
     traffic = document.get("traffic")
     classes = traffic.values() if isinstance(traffic, Map) else ()
-    given = [of.get("labels") for of in classes if isinstance(of, Map)]
+    given = [source.get("labels") for source in classes if isinstance(source, Map)]
     names = [name for labels in given for name in (labels if isinstance(labels, list) else [labels])]
     return bits_of_labels(name for name in names if isinstance(name, str))
 
 
-def notes_of(judgements: Mapping[str, Judgement], file: str, *, are_all: bool) -> tuple[Note, ...]:
-    """What changes nothing in any variant that has it. To be asked where nothing is wrong.
+def ineffective_line_notes(judgements: Mapping[str, ValidationResult], file: str, *, are_all: bool) -> tuple[Note, ...]:
+    """Return a note for each line that has no effect in any variant that contains it. The variants must be valid.
 
-    `are_all`: these are all variants of the file. Otherwise its lines may matter in the others.
+    `are_all` is whether these are all variants of the file. If not, its lines may matter in the others.
     """
     reasons: dict[Mark, str] = {}
     for judgement in judgements.values():
@@ -153,8 +159,8 @@ def notes_of(judgements: Mapping[str, Judgement], file: str, *, are_all: bool) -
     return tuple(notes)
 
 
-def mixed_warmups(judgements: Mapping[str, Judgement]) -> list[Problem]:
-    """`warmup: auto` in some variants only: there is one cut for all of them."""
+def mixed_warmup_problems(judgements: Mapping[str, ValidationResult]) -> list[Problem]:
+    """Return an error if only some variants have `warmup: auto`, since all share one warm-up."""
     runs = {variant: judgement.form.run for variant, judgement in judgements.items() if judgement.form}
     auto = [variant for variant, run in runs.items() if run.warmup == AUTO]
     if not auto or len(auto) == len(runs):
@@ -164,8 +170,8 @@ def mixed_warmups(judgements: Mapping[str, Judgement]) -> list[Problem]:
     return [(mark, f"{text}, since all variants share one warm-up")]
 
 
-def gather(problems: Iterable[Problem], by_variant: Mapping[str, Iterable[Finding]]) -> list[Finding]:
-    """Each mistake once, in the order of the lines, with the variants that have it where not all do."""
+def merge_findings(problems: Iterable[Problem], by_variant: Mapping[str, Iterable[Finding]]) -> list[Finding]:
+    """Return each error once, in line order, naming the variants that have it unless all do."""
     variants_of: dict[Finding, list[str]] = {Finding(*problem): list(by_variant) for problem in problems}
     for variant, findings in by_variant.items():
         for finding in dict.fromkeys(findings):
@@ -178,20 +184,20 @@ def gather(problems: Iterable[Problem], by_variant: Mapping[str, Iterable[Findin
     return sorted(result, key=lambda finding: (finding.mark.origin, finding.mark.file, finding.mark.line))
 
 
-def _judge_remainder(
-    document: Map, mistakes: Iterable[InputProblem], context: Mapping[str, Any]
+def _validate_remainder(
+    document: Map, errors: Iterable[InputProblem], context: Mapping[str, Any]
 ) -> tuple[Finding, ...]:
-    """What is wrong besides: references and combinations in what can be read."""
+    """Return the further errors, of references and combinations, in the readable part of a document."""
     rest = copy_tree(document)
     removed: list[Location] = []
-    for _ in range(MOST_ROUNDS):
-        changes = _repairs(rest, mistakes)
-        edit(rest, changes)
+    for _ in range(MAX_REPAIR_ROUNDS):
+        changes = _repairs(rest, errors)
+        edit_tree(rest, changes)
         removed += changes
         try:
             form = RemainderForm.model_validate(rest, context=context)
         except ValidationError as error:
-            mistakes = tuple(mistakes_in(error))
+            errors = tuple(mistakes_in(error))
             continue
         findings = Findings(removed)
         resolve(form, "", findings)
@@ -199,15 +205,16 @@ def _judge_remainder(
     return ()
 
 
-def _repairs(tree: Map, mistakes: Iterable[InputProblem]) -> dict[Location, Any]:
-    """What to put where: an example instead of a wrong value, or nothing; the outermost places only."""
+def _repairs(tree: Map, errors: Iterable[InputProblem]) -> dict[Location, Any]:
+    """Return the edits that make a tree readable: an example for a wrong value, or its removal. Only outermost paths
+    count."""
     changes: dict[Location, Any] = {}
-    for mistake in mistakes:
-        place = existing(tree, mistake.location)
-        if mistake.remedy:
-            inside_mapping = isinstance(value_at(tree, mistake.location[:-1]), Map)
-            place = mistake.location if inside_mapping else place
-            changes[place] = parse(mistake.remedy, "remedy", path=place)[0]
-        elif place:
-            changes[place] = None
+    for problem in errors:
+        path = existing_prefix(tree, problem.location)
+        if problem.remedy:
+            inside_mapping = isinstance(value_at(tree, problem.location[:-1]), Map)
+            path = problem.location if inside_mapping else path
+            changes[path] = parse(problem.remedy, "remedy", path=path)[0]
+        elif path:
+            changes[path] = None
     return {path: value for path, value in changes.items() if not any(path[:n] in changes for n in range(1, len(path)))}

@@ -1,4 +1,4 @@
-"""The new versions of services that roll-outs bring: what they do, and where their instances stand."""
+"""Resolve the new versions of services that rollouts release: their behaviour, and the placement of their instances."""
 
 from __future__ import annotations
 
@@ -22,19 +22,19 @@ from sim.scenario.placement import Placement
 from sim.scenario.processors import is_lockstep, with_default_scheduler
 from sim.scenario.rollouts import RolloutForm
 from sim.scenario.services import INLINE, EndpointParts, ServiceForm
-from sim.scenario.tree import Map, Seq, copy_tree, edit, existing
+from sim.scenario.tree import Map, Seq, copy_tree, edit_tree, existing_prefix
 from sim.systems.rollouts import STRATEGIES, Rollout
 
 Resolve = Callable[[str, ServiceForm, Mapping[str, EndpointParts]], tuple[Endpoint, ...]]
 
 
-class Versions:
-    """The new versions of services that a scenario rolls out."""
+class RolloutResolver:
+    """Resolves the rollouts of a scenario into new versions of its services."""
 
     def __init__(self, form: ScenarioForm, run: RunPlan, callees: EndpointDirectory, findings: Findings) -> None:
         self._form, self._run, self._findings = form, run, findings
         self._new: dict[str, tuple[RolloutForm, ServiceForm]] = {}
-        """By service."""
+        """The rollout and the new version's form, by service."""
         self.rollouts: list[Rollout] = []
         for name, rollout in form.rollouts.items():
             if (version := self._version(name, rollout)) is not None:
@@ -42,18 +42,21 @@ class Versions:
                 self.rollouts.append(Rollout(name, rollout.service, rollout.at, rollout.by))
                 callees.sets[rollout.service] += self._roles(rollout).values()
 
-    def added(self, services: Sequence[Service], placement: Placement, endpoints: Resolve) -> list[Service]:
-        """The services, with what is rolled out."""
+    def with_new_versions(self, services: Sequence[Service], placement: Placement, endpoints: Resolve) -> list[Service]:
+        """Return the services, each with its new version if it has a rollout."""
         new = self._new
-        return [self._rolled(of, placement, endpoints) if of.name in new else of for of in services]
+        return [
+            self._with_version(service, placement, endpoints) if service.name in new else service
+            for service in services
+        ]
 
     def _roles(self, rollout: RolloutForm) -> dict[str, int]:
-        """Instances of the new version by what they are for."""
+        """Return the number of instances of the new version by role: `canary` and `new`."""
         old = self._form.services[rollout.service]
         return {"canary": old.running if STRATEGIES[rollout.by.name].has_canaries else 0, "new": old.bounds[1]}
 
     def _version(self, label: str, rollout: RolloutForm) -> ServiceForm | None:
-        """The service as the new version would stand in the file."""
+        """Return the form of the service with the rollout's change applied, or None if that is invalid or too late."""
         findings, name, end_s = self._findings, rollout.service, self._form.run.duration
         if rollout.at >= end_s:
             text = f"the run ends at {format_duration(end_s)}; write an earlier time, or a longer run"
@@ -77,7 +80,7 @@ class Versions:
         tree = copy_tree(old.given)
         problems = PatchProblems()
         merge(tree, rollout.change.patch, service_node(), problems)
-        _into_steps(tree)
+        _move_inline_keys_into_steps(tree)
         try:
             if problems:
                 raise MistakeError(problems[0][1])
@@ -87,33 +90,36 @@ class Versions:
             return None
 
     def _read(self, rollout: RolloutForm, tree: Map) -> ServiceForm:
-        """A new version without what has no effect in it. Raises MistakeError or MistakesError."""
+        """Read a new version, dropping the settings that have no effect in it. Raises: MistakeError or
+        MistakesError."""
         try:
             return read_as(ServiceForm, tree, rollout.change.context)
         except MistakesError as error:
-            if not error.found or not all(mistake.is_idle for mistake in error.found):
+            if not error.found or not all(problem.is_idle for problem in error.found):
                 raise
-            for mistake in error.found:
-                if mistake.location[0] in rollout.change.patch:
-                    self._findings.weigh(rollout, ("change", *mistake.location), False, mistake.text)
-            edit(tree, {existing(tree, mistake.location): None for mistake in error.found})
+            for problem in error.found:
+                if problem.location[0] in rollout.change.patch:
+                    self._findings.weigh(rollout, ("change", *problem.location), False, problem.text)
+            edit_tree(tree, {existing_prefix(tree, problem.location): None for problem in error.found})
             return self._read(rollout, tree)
 
-    def _rolled(self, old: Service, placement: Placement, endpoints: Resolve) -> Service:
+    def _with_version(self, old: Service, placement: Placement, endpoints: Resolve) -> Service:
         rollout, form = self._new[old.name]
         for key in ("start", "drain", "stop", "startup_probe"):
             if key in self._form.services[old.name].given:
                 self._findings.weigh(self._form, ("services", old.name, key), True, "")
         roles = self._roles(rollout)
-        seats = placement.add_version(old.name, form, roles)
-        what = (
+        instances = placement.add_version(old.name, form, roles)
+        settings = (
             bounded(form.concurrency, old.limits),
             (),
             endpoints(old.name, form, endpoints_of(form)),
             form.start,
             form.memory,
         )
-        new = Service(old.name, *what, form.drain or 0.0, limits=old.limits, spare=seats, slowdown=form.slowdown)
+        new = Service(
+            old.name, *settings, form.drain or 0.0, limits=old.limits, spare=instances, slowdown=form.slowdown
+        )
         new = replace(new, stop=form.stop, probes=form.probes)
         lockstep = any(is_lockstep(source.arrivals) for source in self._form.traffic.values())
         new = new if form.scheduler else with_default_scheduler(new, placement.nodes, has_lockstep=lockstep)
@@ -122,9 +128,9 @@ class Versions:
         return replace(old, spare=old.spare + new.spare, stoppable=all_stop, version=new, canaries=roles["canary"])
 
     def _check(self, rollout: RolloutForm, old: Service, new: Service, placement: Placement) -> None:
-        """The new version has the same endpoints and callees. If all is the same, the roll-out only costs capacity."""
-        names, others = ([endpoint.name for endpoint in of.endpoints] for of in (old, new))
-        called, calls = ({call.service for call in calls_in(of.steps)} for of in (old, new))
+        """Check that the new version has the same endpoints, no new callees, and a change that has an effect."""
+        names, others = ([endpoint.name for endpoint in version.endpoints] for version in (old, new))
+        called, calls = ({call.service for call in calls_in(version.steps)} for version in (old, new))
         text = ""
         if names != others:
             text = f"got a version with the endpoints {listed(others)}; must have those of the old one, {listed(names)}"
@@ -132,34 +138,37 @@ class Versions:
             text = f"got a version that calls {listed(more)}, which the old one does not; that is not supported yet"
             text += "; add the call to both, or remove it"
         elif rollout.change.patch:
-            differs = _behaviour(old, old.instances[0]) != _behaviour(new, new.spare[0])
+            differs = _behaviour_signature(old, old.instances[0]) != _behaviour_signature(new, new.spare[0])
             self._findings.weigh(rollout, ("change",), differs, f"{old.name} already does so; remove it")
         if text:
             self._findings.add(rollout, ("change",), text, ("services",))
 
 
-def _into_steps(version: Map) -> None:
-    """Where a service has lists of steps, `cpu`, `io` and `fail` of a change replace the first such step of each list.
-    A list without one gets it: work at its start, a failure at its end. In place."""
+def _move_inline_keys_into_steps(version: Map) -> None:
+    """Apply the `cpu`, `io` and `fail` of a change to a service with lists of steps, in place.
+
+    Each replaces the first such step of every list. A list without one gets it added: work at the start, a failure at
+    the end.
+    """
     endpoints = version.get("endpoints")
     handlers = endpoints.values() if isinstance(endpoints, Map) else [version]
-    lists = [of for handler in handlers if isinstance(of := _steps_of(handler), Seq)]
+    lists = [handler_steps for handler in handlers if isinstance(handler_steps := _steps_of(handler), Seq)]
     for key in [key for key in reversed(INLINE) if key in version and lists]:
         mark, step = version.marks[key], Map(version.marks[key])
         step.put(key, version[key], mark)
         version.drop(key)
         for steps in lists:
-            place = next((n for n, old in enumerate(steps) if isinstance(old, Map) and key in old), None)
-            if place is None:
+            index = next((n for n, old in enumerate(steps) if isinstance(old, Map) and key in old), None)
+            if index is None:
                 steps.put(len(steps) if key == "fail" else 0, step, mark)
             else:
-                steps[place].put(key, step[key], mark)
+                steps[index].put(key, step[key], mark)
 
 
 def _steps_of(handler: Any) -> Any:
     return handler.get("steps") if isinstance(handler, Map) else handler
 
 
-def _behaviour(service: Service, instance: Instance) -> str:
-    what = service.endpoints, service.concurrency, service.start, service.memory, service.drain_s, service.slowdown
-    return repr((*what, service.stop, service.probes, instance.cores, instance.cgroup, instance.scheduler))
+def _behaviour_signature(service: Service, instance: Instance) -> str:
+    settings = service.endpoints, service.concurrency, service.start, service.memory, service.drain_s, service.slowdown
+    return repr((*settings, service.stop, service.probes, instance.cores, instance.cgroup, instance.scheduler))

@@ -14,7 +14,7 @@ from sim.model.steps.step import calls_in
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.machines import PoolForm
-from sim.scenario.sites import Seat, Sites, dealt
+from sim.scenario.sites import NodePosition, Sites, node_zones
 from sim.scenario.topologies import Topology
 from sim.scenario.traffic import FromForm
 
@@ -37,26 +37,26 @@ class Vertices(Sites):
         free = [host for host in self.topology.hosts if host not in named]
         self.hosts: Iterator[str] = cycle(free or self.topology.hosts or ("nowhere",))
 
-    def of_pool(self, name: str, pool: PoolForm) -> list[Seat]:
+    def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
         if pool.racks is not None:
             text = "the vertices of the topology say in which rack they are; remove it"
             self.findings.weigh(self.form, ("nodes", name, "racks"), False, text)
         known = [vertex for vertex in pool.at or () if self._check(name, pool, vertex)]
         sites = islice(cycle(known) if known else self.hosts, pool.most)
-        return [self._seat(name, pool, zone, site) for zone, site in zip(dealt(pool), sites, strict=True)]
+        return [self._seat(name, pool, zone, site) for zone, site in zip(node_zones(pool), sites, strict=True)]
 
-    def of_host(self, zone: str) -> Seat:
+    def host_position(self, zone: str) -> NodePosition:
         return self._seat(None, None, zone, next(self.hosts))
 
-    def _seat(self, name: str | None, pool: PoolForm | None, zone: str, site: str) -> Seat:
+    def _seat(self, name: str | None, pool: PoolForm | None, zone: str, site: str) -> NodePosition:
         vertex = self.topology.vertices.get(site)
         if vertex is None:
-            return Seat(zone, site)
+            return NodePosition(zone, site)
         if pool is not None and vertex.zone not in (None, zone) and "zones" in pool.given:
             text = f"got zone {zone} for a node at {site}, which is in zone {vertex.zone} by the graph; remove zones"
             self.findings.add(self.form, ("nodes", str(name), "zones"), text, ("network",))
         zone = vertex.zone or zone
-        return Seat(zone, site, vertex.rack, self.region_of.get(zone))
+        return NodePosition(zone, site, vertex.rack, self.region_of.get(zone))
 
     def _check(self, pool: str, form: PoolForm, vertex: str) -> bool:
         if vertex in self.topology.vertices:
@@ -67,7 +67,7 @@ class Vertices(Sites):
             self.findings.add(self.form, location, unknown("vertex", vertex, self.topology.vertices), PLACE)
         return False
 
-    def of_clients(self, where: FromForm) -> str:
+    def client_site(self, where: FromForm) -> str:
         if where.vertex is None:
             with inside("zone"):
                 host = next(iter(self.topology.hosts), "host-1")

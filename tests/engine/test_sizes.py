@@ -63,9 +63,9 @@ def test_the_annex_keeps_its_last_rows(has_large_pages: bool, monkeypatch: pytes
 
 
 def test_the_largest_networks_fit() -> None:
-    most = topologies.MOST_VERTICES
+    most = topologies.MAX_VERTICES
     assert most**2 <= min(CAPACITY["latency"], CAPACITY["route"])
-    assert max(MAX_SITES**2, topologies.MOST_LINKS) <= CAPACITY["link"]
+    assert max(MAX_SITES**2, topologies.MAX_LINKS) <= CAPACITY["link"]
 
 
 def test_a_graph_with_more_than_256_vertices_runs() -> None:

@@ -48,15 +48,15 @@ def test_both_parsers_read_the_same(texts: int, monkeypatch: pytest.MonkeyPatch)
     chance, quick = random.Random(5), 0
     for _ in range(texts):
         text = edited(chance)
-        quick += syntax.quick_events(text) is not None
+        quick += syntax.fast_events(text) is not None
         found = seen(text)
         with monkeypatch.context() as patch:
-            patch.setattr(syntax, "quick_events", lambda text: None)
+            patch.setattr(syntax, "fast_events", lambda text: None)
             assert seen(text) == found, text
     assert quick > texts / 5
 
 
-@pytest.mark.parametrize("quick", [syntax.quick_events, lambda text: None], ids=["quick", "thorough"])
+@pytest.mark.parametrize("quick", [syntax.fast_events, lambda text: None], ids=["quick", "thorough"])
 @pytest.mark.parametrize(
     "text, meant",
     [
@@ -72,7 +72,7 @@ def test_both_parsers_read_the_same(texts: int, monkeypatch: pytest.MonkeyPatch)
     ],
 )
 def test_files_are_yaml_1_2(text: str, meant: Any, quick: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(syntax, "quick_events", quick)
+    monkeypatch.setattr(syntax, "fast_events", quick)
     assert reader.parse(text, "f.yaml") == (meant, [])
 
 
