@@ -15,7 +15,7 @@ from sim.scenario.placement import Placement
 from sim.scenario.registries import RegistryAdditions
 from sim.scenario.sites import Sites
 from sim.scenario.topologies import VertexLocation
-from sim.scenario.vertices import Vertices
+from sim.scenario.vertices import GraphSites
 from sim.systems.failures import FaultForm
 from sim.systems.failures.chaos import NO_TARGET, ChaosForm, Drawn
 from sim.systems.failures.form import Strike
@@ -60,7 +60,7 @@ def _client_location(site: str, region_of_clients: str, sites: Sites) -> dict[st
     """Return the zone, rack, region and vertex of a client group."""
     if region_of_clients:
         return {"region": region_of_clients}
-    if not isinstance(sites, Vertices):
+    if not isinstance(sites, GraphSites):
         return {"zone": site, "region": sites.region_of.get(site)}
     spot = sites.topology.vertices.get(site, VertexLocation())
     region = None if spot.zone is None else sites.region_of.get(spot.zone)

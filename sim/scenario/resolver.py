@@ -44,7 +44,7 @@ from sim.scenario.sites import Sites
 from sim.scenario.traffic import TrafficForm
 from sim.scenario.unused import check_unused_settings
 from sim.scenario.versions import RolloutResolver
-from sim.scenario.vertices import Vertices
+from sim.scenario.vertices import GraphSites
 from sim.systems.scaling import SCALERS, Autoscaling
 
 DEFAULT_BYTES = 1000.0
@@ -56,7 +56,7 @@ def resolve(form: ScenarioForm, variant: str, findings: Findings) -> Model | Non
     run = run_plan(form.run, findings)
     if form.judge_by:
         run = replace(run, judged_by=form.judge_by[0], judged_as=form.judge_by[1])
-    sites = ZoneSites(form, findings) if form.network.topology is None else Vertices(form, findings)
+    sites = ZoneSites(form, findings) if form.network.topology is None else GraphSites(form, findings)
     placement = Placement(form, sites, findings)
     callees = EndpointDirectory(form.services, store_endpoints(form), findings, brokers_of(form))
     for name, count in placement.standby.items():

@@ -1,4 +1,4 @@
-"""Networks that are graphs: which vertex is whose, and whether everybody reaches whom they call."""
+"""Resolve a network that is a graph: assign vertices to nodes, and check that every caller can reach its callees."""
 
 from __future__ import annotations
 
@@ -18,11 +18,15 @@ from sim.scenario.sites import NodePosition, Sites, node_zones
 from sim.scenario.topologies import Topology
 from sim.scenario.traffic import FromForm
 
-PLACE = ("network", "topology")
+TOPOLOGY_PATH = ("network", "topology")
 
 
-class Vertices(Sites):
-    """Nodes without `at` take the graph's hosts in turn, those first that no group names; a vertex may have several."""
+class GraphSites(Sites):
+    """The sites of a topology graph.
+
+    Nodes without `at` are assigned round robin to the graph's hosts, preferring those that no group names. A vertex may
+    have several nodes.
+    """
 
     def __init__(self, form: ScenarioForm, findings: Findings) -> None:
         super().__init__(form, findings)
@@ -39,16 +43,16 @@ class Vertices(Sites):
 
     def pool_positions(self, name: str, pool: PoolForm) -> list[NodePosition]:
         if pool.racks is not None:
-            text = "the vertices of the topology say in which rack they are; remove it"
+            text = "the topology defines the racks of its vertices; remove it"
             self.findings.weigh(self.form, ("nodes", name, "racks"), False, text)
-        known = [vertex for vertex in pool.at or () if self._check(name, pool, vertex)]
+        known = [vertex for vertex in pool.at or () if self._check_vertex(name, pool, vertex)]
         sites = islice(cycle(known) if known else self.hosts, pool.most)
-        return [self._seat(name, pool, zone, site) for zone, site in zip(node_zones(pool), sites, strict=True)]
+        return [self._position(name, pool, zone, site) for zone, site in zip(node_zones(pool), sites, strict=True)]
 
     def host_position(self, zone: str) -> NodePosition:
-        return self._seat(None, None, zone, next(self.hosts))
+        return self._position(None, None, zone, next(self.hosts))
 
-    def _seat(self, name: str | None, pool: PoolForm | None, zone: str, site: str) -> NodePosition:
+    def _position(self, name: str | None, pool: PoolForm | None, zone: str, site: str) -> NodePosition:
         vertex = self.topology.vertices.get(site)
         if vertex is None:
             return NodePosition(zone, site)
@@ -58,13 +62,13 @@ class Vertices(Sites):
         zone = vertex.zone or zone
         return NodePosition(zone, site, vertex.rack, self.region_of.get(zone))
 
-    def _check(self, pool: str, form: PoolForm, vertex: str) -> bool:
+    def _check_vertex(self, pool: str, form: PoolForm, vertex: str) -> bool:
         if vertex in self.topology.vertices:
             return True
         assert form.at is not None
         location = ("nodes", pool, "at", form.at.index(vertex))
         if self.topology.vertices:
-            self.findings.add(self.form, location, unknown("vertex", vertex, self.topology.vertices), PLACE)
+            self.findings.add(self.form, location, unknown("vertex", vertex, self.topology.vertices), TOPOLOGY_PATH)
         return False
 
     def client_site(self, where: FromForm) -> str:
@@ -72,7 +76,7 @@ class Vertices(Sites):
             with inside("zone"):
                 host = next(iter(self.topology.hosts), "host-1")
                 raise MistakeError(f"got a zone, but the network is a graph; write e.g. vertex: {host}")
-        can_judge = bool(self.topology.vertices) and self.findings.can_judge(PLACE)
+        can_judge = bool(self.topology.vertices) and self.findings.can_judge(TOPOLOGY_PATH)
         if can_judge and where.vertex not in self.topology.vertices:
             with inside("vertex"):
                 raise MistakeError(unknown("vertex", where.vertex, self.topology.vertices))
@@ -91,17 +95,19 @@ class Vertices(Sites):
         for sender, receiver in self.topology.links:
             if not np.isfinite(self.topology.links[sender, receiver].latency.mean()):
                 text = f"the latency from {sender} to {receiver} has an infinite mean, so no shortest path can be found"
-                self.findings.add(self.form, PLACE, f"{text}; give it a law with a mean")
+                self.findings.add(self.form, TOPOLOGY_PATH, f"{text}; give it a distribution with a finite mean")
                 break
-        self._check_ways(nodes, services, sources)
+        self._check_reachability(nodes, services, sources)
         for name, pool in self.form.nodes.items():
             for i in range(len(pool.at or ())):
                 number = f"{pool.most} node{'s' if pool.count > 1 else ''}"
                 text = f"{name} has only {number}; write count: {len(pool.at or ())}"
                 self.findings.weigh(self.form, ("nodes", name, "at", i), i < pool.most, f"{text}, or remove it")
 
-    def _check_ways(self, nodes: Iterable[Node], services: Iterable[Service], sources: Iterable[Source]) -> None:
-        """Whoever calls reaches whom it calls, and is reached by the answer."""
+    def _check_reachability(
+        self, nodes: Iterable[Node], services: Iterable[Service], sources: Iterable[Source]
+    ) -> None:
+        """Check that there is a path in both directions between every caller and its callees."""
         import networkx as nx
 
         graph = nx.DiGraph(list(self.topology.links))
@@ -114,24 +120,24 @@ class Vertices(Sites):
         }
         reached: dict[str, set[str]] = {}
         apart = []
-        for caller, places, callees in _talks(services, sources, sites):
-            for a, b in ((x, y) for callee in callees for x in places for y in sites[callee]):
+        for caller, caller_sites, callees in _callers(services, sources, sites):
+            for a, b in ((x, y) for callee in callees for x in caller_sites for y in sites[callee]):
                 for sender, receiver in ((a, b), (b, a)):
                     if sender in graph and sender not in reached:
                         reached[sender] = {sender, *nx.descendants(graph, sender)}
                     if sender != receiver and receiver not in reached.get(sender, {receiver}):
                         apart.append(f"{sender} to {receiver}, but {caller} calls {listed(callees)}")
-        ways = list(dict.fromkeys(apart))
-        if ways:
-            more = f" ({len(ways) - 1} more ways are missing)" if len(ways) > 1 else ""
-            text = f"the graph has no path from {ways[0]}{more}; add a link, or put them elsewhere with at:"
-            self.findings.add(self.form, PLACE, text, ("nodes",), ("services",), ("traffic",))
+        missing = list(dict.fromkeys(apart))
+        if missing:
+            more = f" ({len(missing) - 1} more paths are missing)" if len(missing) > 1 else ""
+            text = f"the graph has no path from {missing[0]}{more}; add a link, or put them elsewhere with at:"
+            self.findings.add(self.form, TOPOLOGY_PATH, text, ("nodes",), ("services",), ("traffic",))
 
 
-def _talks(
+def _callers(
     services: Iterable[Service], sources: Iterable[Source], sites: dict[str, dict[str, str]]
 ) -> Iterator[tuple[str, Iterable[str], list[str]]]:
-    """Who calls, from which sites, which services."""
+    """Yield each caller's name, its sites, and the services that it calls."""
     for source in sources:
         if source.zone is not None:
             yield source.name, [source.zone], sorted({target.service for target in source.targets})

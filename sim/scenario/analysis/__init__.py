@@ -1,4 +1,4 @@
-"""What can be known without simulating: demands, utilizations, the bottleneck and the load at which it is full."""
+"""Operational analysis without simulation: demands, utilizations, the bottleneck and the saturation load."""
 
 from sim.scenario.analysis.explain import explain_scenario
 from sim.scenario.analysis.explanation import Explanation

@@ -1,4 +1,4 @@
-"""How many calls the caches of their callers answer, once these are full."""
+"""Estimate the steady-state hit ratio of the caches in front of calls."""
 
 from __future__ import annotations
 
@@ -15,51 +15,58 @@ from sim.scenario.analysis.traffic import Traffic
 from sim.systems.stores import CacheStore
 
 ROUNDS = 100
-FOR_EVER = 1e18
-"""Requests."""
+FOREVER = 1e18
+"""An unlimited lifetime, in requests."""
 
 
-class Cache(NamedTuple):
-    """What stands before the calls along an edge: room for so many answers, which live for `ttl_s` (0: for ever);
-    `owners` processes have one each."""
+class CacheSize(NamedTuple):
+    """A cache in front of an edge's calls: its entries, their TTL (0 means no expiry), and how many processes have one
+    each."""
 
     entries: float
     ttl_s: float
     owners: int
 
 
-def hits_of(model: Model, traffic: Traffic, rates_per_s: np.ndarray) -> Hits:
-    """Of every cache of a known size whose requests have keys of one law; `rates_per_s` are those of the sources."""
+def cache_hit_ratios(model: Model, traffic: Traffic, rates_per_s: np.ndarray) -> Hits:
+    """Return the hit ratio of each cache of known size whose keys follow one distribution. `rates_per_s` are the
+    sources'."""
     instances = {service.name: len(service.instances) for service in model.services}
-    shared = _shared(model)
+    shared = _shared_caches(model)
     found = {}
     for number, edge in enumerate(traffic.edges):
         cache = shared.get((edge.caller, edge.callee))
         for use in edge.policy.filters.get("cache", ()):
             if use.params.get("entries"):
-                cache = Cache(use.params["entries"], use.params["ttl"], instances.get(edge.client, 1))
+                cache = CacheSize(use.params["entries"], use.params["ttl"], instances.get(edge.client, 1))
         asked = np.nan_to_num(traffic.calls_per_request(number) * rates_per_s, posinf=0.0)
-        laws = {of.keys for of, rate in zip(model.sources, asked, strict=True) if of.keys and rate > 0.0}
-        if cache is not None and len(laws) == 1:
-            (keys,) = laws
-            per_s = sum(rate for of, rate in zip(model.sources, asked, strict=True) if of.keys)
-            share = hit_share(keys, cache.entries, cache.ttl_s * per_s / cache.owners or FOR_EVER)
+        key_distributions = {
+            source.keys for source, rate in zip(model.sources, asked, strict=True) if source.keys and rate > 0.0
+        }
+        if cache is not None and len(key_distributions) == 1:
+            (keys,) = key_distributions
+            per_s = sum(rate for source, rate in zip(model.sources, asked, strict=True) if source.keys)
+            share = hit_share(keys, cache.entries, cache.ttl_s * per_s / cache.owners or FOREVER)
             found[edge.caller, edge.callee] = share * per_s / asked.sum()
     return found
 
 
-def _shared(model: Model) -> dict[tuple[str, EndpointName], Cache]:
-    """Shared caches by who asks them about which endpoint. One that serves several has room for each alone."""
+def _shared_caches(model: Model) -> dict[tuple[str, EndpointName], CacheSize]:
+    """Return the shared caches by caller and called endpoint. A cache with several users counts in full for each."""
     room = {service.name: service.cache_bytes for service in model.services if service.cache_bytes is not None}
-    stores = {of.name: of.settings for of in model.directories if isinstance(of.settings, CacheStore)}
+    stores = {
+        directory.name: directory.settings
+        for directory in model.directories
+        if isinstance(directory.settings, CacheStore)
+    }
     sizes = {(s.name, e.name): e.response_bytes for s in model.services for e in s.endpoints}
 
-    def answers(store: str, size_bytes: float) -> float:
+    def entries(store: str, size_bytes: float) -> float:
         return stores[store].answers(size_bytes) if store in stores else room[store] / size_bytes
 
     return {
-        (f"{service.name}.{endpoint.name}", step.call.callee): Cache(
-            answers(step.ask.service, sizes[step.call.callee]), 0.0 if step.ttl_s is None else step.ttl_s, 1
+        (f"{service.name}.{endpoint.name}", step.call.callee): CacheSize(
+            entries(step.ask.service, sizes[step.call.callee]), 0.0 if step.ttl_s is None else step.ttl_s, 1
         )
         for service in model.services
         for endpoint in service.endpoints
@@ -69,16 +76,17 @@ def _shared(model: Model) -> dict[tuple[str, EndpointName], Cache]:
 
 
 def hit_share(keys: Keys, entries: float, life: float) -> float:
-    """Of a cache that evicts what was used least recently (Che, Tung & Wang, IEEE JSAC 20(7), 2002): an answer is there
-    if its key was asked for within the time in which so many others are.
+    """Return the hit ratio of an LRU cache by Che's approximation (Che, Tung & Wang, IEEE JSAC 20(7), 2002).
+
+    A key is cached if it was requested within the time in which `entries` other keys are.
 
     Args:
-        life: how many requests come until an answer is too old to be used.
+        life: the TTL of an entry, measured in requests.
     """
     probability, _, count = keys.ranges().T
     each = probability / count
     low, high = 0.0, 1.0
-    while (held := count @ -np.expm1(-each * high)) < entries and high < FOR_EVER:
+    while (held := count @ -np.expm1(-each * high)) < entries and high < FOREVER:
         low, high = high, 2.0 * high
     for _ in range(ROUNDS if held >= entries else 0):
         middle = (low + high) / 2.0

@@ -1,4 +1,4 @@
-"""What connections do to a system: they tie clients to servers, are counted, are closed, and wait for lookups."""
+"""Analyse the effects of connections: pinning to servers, connection limits, idle timeouts and DNS lookups."""
 
 from __future__ import annotations
 
@@ -12,23 +12,23 @@ from sim.model.steps.step import calls_in
 from sim.scenario.resolved import plain
 
 
-def most_servers(policy: CallPolicy, clients: int) -> float:
-    """How many servers so many clients reach at one time."""
+def max_reachable_servers(policy: CallPolicy, clients: int) -> float:
+    """Return the maximum number of servers that this many clients are connected to at once."""
     tcp = policy.transport
     is_bound = policy.by_connection and isinstance(tcp, Tcp) and tcp.max_connections is not None
     return clients * tcp.max_connections if is_bound else math.inf  # type: ignore[union-attr, operator]
 
 
 def hazards(model: Model) -> tuple[Hazard, ...]:
-    """What may go wrong with its connections, each with its cure; nothing is simulated."""
-    if not _over_tcp(model):
+    """Return the potential connection problems of a model, each with its remedy, without simulating."""
+    if not _services_over_tcp(model):
         return ()
     data = plain(model)
     return hazards_of(data, calls_of(data))
 
 
 def warnings(model: Model) -> Iterator[str]:
-    """Those that need neither a fault nor bad luck."""
+    """Yield warnings about the connection problems that occur without any fault or bad luck."""
     for hazard in hazards(model):
         if hazard.kind == "few":
             yield f"{hazard.fact}; {hazard.cure}."
@@ -39,8 +39,8 @@ def warnings(model: Model) -> Iterator[str]:
 
 
 def caveats(model: Model) -> Iterator[str]:
-    """Sentences about what a run may show, and the calculation does not."""
-    called = _over_tcp(model)
+    """Yield a sentence for each effect of connections that a run may show and the analysis ignores."""
+    called = _services_over_tcp(model)
     looked_up = {service for found in model.directories if found.kind == "dns" for service in found.services}
     for service in (service for service in model.services if service.name in called):
         if served := service.accepting.sessions or service.accepting.max_connections:
@@ -52,8 +52,8 @@ def caveats(model: Model) -> Iterator[str]:
             yield f"Lookups before a connection to {service.name} are not counted; one that is lost takes seconds."
 
 
-def _over_tcp(model: Model) -> set[str]:
-    """Services that somebody has connections to."""
+def _services_over_tcp(model: Model) -> set[str]:
+    """Return the services that have a client with TCP connections."""
     calls = [(call.service, call.policy) for service in model.services for call in calls_in(service.steps)]
     calls += [(to.service, source.policy) for source in model.sources for to in source.targets]
     return {service for service, policy in calls if isinstance(policy.transport, Tcp)}

@@ -25,11 +25,11 @@ from sim.scenario.analysis.latency import cores_of
 from sim.scenario.analysis.operational import Analysis
 from sim.scenario.analysis.stations import NOWHERE
 
-MOST_WORKERS = 512
+MAX_WORKERS = 512
 """With more workers the utilization law is accurate to a few per cent."""
-MOST_POOLS = MOST_CENTERS = 8
+MAX_POOLS = MAX_CENTERS = 8
 """Only the busiest pools, and the busiest stations behind each, are analysed."""
-MOST_DEPTH = 64
+MAX_DEPTH = 64
 BISECTIONS = 12
 NOTABLE = 0.05
 NEGLIGIBLE = 0.01
@@ -105,14 +105,14 @@ class _Network:
         return float(self.load[self.analysis.stations.seating[service.name].workers].sum())
 
     def busiest_pools(self) -> list[Service]:
-        pools = [s for s in self.services.values() if 0 < _workers(s) <= MOST_WORKERS and self.held(s) > 0.0]
-        return sorted(pools, key=lambda service: _workers(service) / self.held(service))[:MOST_POOLS]
+        pools = [s for s in self.services.values() if 0 < _workers(s) <= MAX_WORKERS and self.held(s) > 0.0]
+        return sorted(pools, key=lambda service: _workers(service) / self.held(service))[:MAX_POOLS]
 
     def rates_behind(self, service: Service) -> dict[EndpointName, float]:
         """Return the rate of the executions of each endpoint during which a worker of the service is held."""
         level = {(service.name, e.name): self.rates[service.name, e.name] for e in service.endpoints}
         total = defaultdict(float, level)
-        for _ in range(MOST_DEPTH):
+        for _ in range(MAX_DEPTH):
             callers, level = level, defaultdict(float)
             for name, rate in callers.items():
                 for edge in self.analysis.handlers[name].edges:
@@ -139,7 +139,7 @@ class _Network:
         return strict + slack * (_largest_factor(self.centers(service, rates, with_quotas=False), pool, bound) - strict)
 
     def quota_slack(self, rates: Mapping[EndpointName, float]) -> float:
-        """Return how far the busiest CPU quota acts as a rate limit (1) instead of as so many cores (0).
+        """Return how far the busiest CPU quota acts as a rate limit (1) instead of as a number of cores (0).
 
         A quota throttles only after a period's budget is used, so requests that are small against it hardly queue.
         """
@@ -189,7 +189,7 @@ class _Network:
             other_load = max(float(self.load[group].sum() - on_nodes[group].sum() / _workers(pool)) - load, 0.0)
             if load > 0.0:
                 centers.append(_Center(load, other_load, self.analysis.stations.capacity[group].mean(), len(group)))
-        return centers[:MOST_CENTERS]
+        return centers[:MAX_CENTERS]
 
     def _demands(self, pool: Service, name: EndpointName, with_quotas: bool) -> list[tuple[int, float]]:
         """Return, for each instance, its most utilized station and the seconds that one execution spends there."""

@@ -1,4 +1,4 @@
-"""Sentences on how clients learn where services are: registries, stores, health checks."""
+"""Describe service discovery in sentences: registries, stores and health checks."""
 
 from __future__ import annotations
 
@@ -13,22 +13,23 @@ from sim.systems.registries.health import HealthChecks
 from sim.systems.registries.health_watch import Watch
 
 
-def directories(model: Model) -> Iterator[str]:
-    """One for each registry, store and pair of a caller and a service that it probes; none where all is static."""
+def describe_discovery(model: Model) -> Iterator[str]:
+    """Yield a sentence for each registry, store and health-checked pair of caller and service; none if all is
+    static."""
     node_of = {instance.name: instance.node for service in model.services for instance in service.instances}
     for directory in model.directories:
-        yield _of_directory(directory, node_of)
+        yield _describe_directory(directory, node_of)
     found = {service for directory in model.directories for service in (*directory.services, directory.name)}
     for component in model.components:
         if isinstance(component, HealthChecks):
-            yield from (_of_watch(watch) for watch in component.watches)
+            yield from (_describe_health_check(watch) for watch in component.watches)
     called = {target.service for source in model.sources for target in source.targets}
     rest = [s.name for s in model.services if s.endpoints and s.name not in found and s.name in called]
     if rest and any(directory.services for directory in model.directories):
-        yield f"{listed(rest)}: all clients know all instances, for ever."
+        yield f"{listed(rest)}: all clients have a static list of all instances."
 
 
-def _of_directory(directory: Directory, node_of: dict[str, str]) -> str:
+def _describe_directory(directory: Directory, node_of: dict[str, str]) -> str:
     kind = f"{directory.kind}@{directory.version}" if directory.version else directory.kind
     name = kind if directory.name == directory.kind else f"{directory.name} ({kind})"
     members = words.several(directory.members)
@@ -40,9 +41,9 @@ def _of_directory(directory: Directory, node_of: dict[str, str]) -> str:
     return f"{name}: {listed(directory.services)} {verb} found through {through}."
 
 
-def _of_watch(watch: Watch) -> str:
+def _describe_health_check(watch: Watch) -> str:
     check = watch.check
     client = client_of(watch.client)
-    how = f"asks {watch.service}.{check.endpoint}" if check.endpoint else f"connects to {watch.service}"
+    how = f"requests {watch.service}.{check.endpoint}" if check.endpoint else f"connects to {watch.service}"
     times = f"every {declared_time(check.interval_s)}, for at most {declared_time(check.timeout_s)}"
-    return f"{check.system}: {client} {how} {times}; out after {check.fall}, in after {check.rise}."
+    return f"{check.system}: {client} {how} {times}; marked down after {check.fall}, up after {check.rise}."

@@ -25,7 +25,7 @@ NOTICEABLE = 0.05
 
 
 def explain_scenario(scenario: Scenario | str | Path, variant: str | None = None) -> Explanation:
-    """Explain one variant of a scenario, by default its baseline. Raises DsimError for a name that is none."""
+    """Explain one variant of a scenario, by default its baseline. Raises: DsimError for an unknown variant."""
     from sim.scenario import scenario_of
 
     scenario = scenario_of(scenario)

@@ -1,4 +1,4 @@
-"""What an explanation holds. Times are in seconds, rates per second; everything is a mean unless it says otherwise."""
+"""The result types of `explain`. Times are in seconds, rates per second; values are means unless stated otherwise."""
 
 from __future__ import annotations
 
@@ -6,17 +6,25 @@ from dataclasses import asdict, dataclass
 from typing import Any, Literal
 
 StationKind = Literal["node", "instance", "event loop", "workers", "disk", "link", "queue", "rate limit", "pool"]
-"""A node's cores; the cores that one instance may use, where fewer; the same of an event loop; a pool of threads; a
-node's disk; the bandwidth of a link in one direction; the messages that consumers may have; the requests a second that
-an instance takes, or that its callers send; the calls that they may have under way at once."""
+"""The kind of a queueing station.
+
+- `node`: a node's cores.
+- `instance`, `event loop`: the cores that one instance may use, if fewer.
+- `workers`: a thread pool.
+- `disk`: a node's disk.
+- `link`: the bandwidth of a link in one direction.
+- `queue`: the messages that consumers may hold at once.
+- `rate limit`: the request rate that an instance accepts, or that its callers send.
+- `pool`: the calls that callers may have in flight at once.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class SourceLoad:
-    """A source and what becomes of its load.
+    """The load, latency and saturation rate of a traffic source.
 
-    For closed users `rate_per_s` is their asymptotic bound users / (latency + think), which no system exceeds, and
-    `knee_users` the number of them at which it meets `saturation_per_s` (Denning & Buzen 1978, section 4).
+    For closed-loop users, `rate_per_s` is the asymptotic bound users / (latency + think), which no system exceeds, and
+    `knee_users` is the number of users at which it meets `saturation_per_s` (Denning & Buzen 1978, section 4).
     """
 
     name: str
@@ -28,12 +36,12 @@ class SourceLoad:
     """The highest expected rate during the run; the mean where it is steady."""
     what_peaks: str
     latency_s: float
-    """Mean at no contention. nan where requests go in circles for ever."""
+    """Mean latency without contention; NaN if requests recurse endlessly."""
     saturation_per_s: float
-    """The source's rate when the first station is full, all sources growing alike. inf: none ever is."""
+    """The source's rate when the first station saturates, with all sources scaled alike; infinity if none ever does."""
     alone_per_s: float
-    """Its rate when the first station that it visits is full while the other sources stay as they are declared. nan
-    where balancers steer: they would then spread the others anew."""
+    """The source's rate when the first station that it visits saturates, with the other sources unchanged. NaN with
+    load-aware balancers, which would redistribute the others."""
     slo_latency_s: float | None = None
     users: int | None = None
     think_s: float | None = None
@@ -42,42 +50,46 @@ class SourceLoad:
 
 @dataclass(frozen=True, slots=True)
 class EndpointLoad:
-    """`visits`: executions per request, by source. Retries of what fails by design are counted."""
+    """The load of an endpoint. `visits` is its executions per request, by source, including retries of declared
+    failures."""
 
     name: str
     visits: dict[str, float]
     rate_per_s: float
     failing: float
-    """Share of the executions that fail by design."""
+    """Share of the executions that fail through a declared `fail`."""
     cpu_s: float
-    """Core-seconds at speed 1 an execution."""
+    """CPU time per execution, in core-seconds at speed 1."""
     residence_s: float
-    """From start to end of the handler at no contention."""
+    """Duration of the handler without contention."""
 
 
 @dataclass(frozen=True, slots=True)
 class CallLoad:
-    """Calls along one edge. A source's name, or `service.endpoint`, is the caller."""
+    """The load of the calls along one edge. `caller` is a source's name or `service.endpoint`."""
 
     caller: str
     callee: str
     filters: tuple[str, ...]
-    """What a call meets before its balancer, in this order."""
+    """The filters that a call passes before its balancer, in order."""
     balance: str
     calls_per_s: float
     attempts_per_s: float
     attempt_s: float
-    """From an attempt's start to its answer, network included, at no contention."""
+    """Time from an attempt's start to its response, including the network, without contention."""
     timeout_s: float | None
     hits: float = 0.0
-    """The share of the calls that a cache of the caller answers once it is full."""
+    """The steady-state hit ratio of the caller's cache."""
 
 
 @dataclass(frozen=True, slots=True)
 class StationLoad:
-    """`demands_s`: seconds of a core or a worker per request, by source. `utilization` at the declared mean load,
-    `peak_utilization` with every source at its peak. Of workers both are lower bounds: they are also held while their
-    requests queue elsewhere."""
+    """The demand and utilization of a queueing station.
+
+    `demands_s` is the seconds of a core or a worker per request, by source. `utilization` is at the declared mean load,
+    `peak_utilization` with every source at its peak. For workers both are lower bounds, since workers are also held
+    while their requests queue elsewhere.
+    """
 
     kind: StationKind
     name: str
@@ -86,11 +98,11 @@ class StationLoad:
     utilization: float
     peak_utilization: float
     limits: bool
-    """Is it one of those that are full at the saturation load?"""
+    """Whether this station is a bottleneck, which saturates at the saturation load."""
 
 
 @dataclass(frozen=True, slots=True)
-class Placed:
+class InstancePlacement:
     """An instance, and the share of its service's attempts that it gets at low load and at the saturation load."""
 
     instance: str
@@ -103,7 +115,7 @@ class Placed:
 
 
 @dataclass(frozen=True, slots=True)
-class Machine:
+class NodeSummary:
     name: str
     zone: str
     cores: float
@@ -111,34 +123,34 @@ class Machine:
 
 
 @dataclass(frozen=True, slots=True)
-class Link:
-    """One-way, from site to site; both None: within one node."""
+class LinkSummary:
+    """A one-way link between two sites. If both are None, it is the link within a node."""
 
     sender: str | None
     receiver: str | None
     latency_s: float
-    """With the jitter."""
+    """Mean latency, including jitter."""
     bandwidth_bps: float | None = None
     loss: float = 0.0
 
 
 @dataclass(frozen=True, slots=True)
-class Fault:
+class FaultSummary:
     name: str
     target: str
     condition: str
-    """What the target then is."""
+    """The state of the target during the fault."""
     when: str
-    """In words."""
+    """The fault's schedule in words."""
 
 
 @dataclass(frozen=True)
 class Explanation:
-    """What can be said about one variant without simulating it: operational analysis.
+    """The operational analysis of one variant, without simulation.
 
-    `factor` is the largest factor on the declared load, all sources alike, at which no station is more than full: 2
-    means that twice the load can just be carried; inf that nothing is ever full; nan that requests go round for ever.
-    `verdict` says so in sentences, `limits` what was not counted.
+    `factor` is the largest multiple of the declared load, for all sources alike, at which no station exceeds 100 %
+    utilization. 2 means that twice the load can just be served, infinity that nothing saturates, and NaN that requests
+    recurse endlessly. `verdict` states this in sentences; `limits` lists what was not counted.
     """
 
     scenario: str
@@ -146,28 +158,29 @@ class Explanation:
     title: str
     factor: float
     even_factor: float
-    """The same if no balancer looked at the load."""
+    """The saturation factor if no balancer were load-aware."""
     most_factor: float
-    """The same if joins that may cancel branches asked for nothing. The truth lies between."""
+    """The saturation factor if cancellable parallel branches had no demand. The true value lies between this and
+    `factor`."""
     sources: tuple[SourceLoad, ...]
     stations: tuple[StationLoad, ...]
-    """The busiest first."""
+    """The queueing stations, the most utilized first."""
     endpoints: tuple[EndpointLoad, ...]
     calls: tuple[CallLoad, ...]
-    placement: tuple[Placed, ...]
-    nodes: tuple[Machine, ...]
-    links: tuple[Link, ...]
-    faults: tuple[Fault, ...]
-    """Without those that `chaos` drew."""
+    placement: tuple[InstancePlacement, ...]
+    nodes: tuple[NodeSummary, ...]
+    links: tuple[LinkSummary, ...]
+    faults: tuple[FaultSummary, ...]
+    """The declared faults, without those that `chaos` drew."""
     chaos_seed: int | None = None
     drawn: tuple[tuple[str, str], ...] = ()
-    """What `chaos` drew: names of entries of `failures`, and the entries."""
+    """The faults that `chaos` drew, each as a name and an entry of `failures`."""
     routed: bool = False
-    """Is the network a graph, in which messages pass several links?"""
+    """Whether the network is a graph, in which messages are routed over several links."""
     directories: tuple[str, ...] = ()
-    """Sentences on how clients learn where services are."""
+    """Sentences that describe service discovery."""
     idle: tuple[str, ...] = ()
-    """Sentences on policies that do nothing in this system."""
+    """Sentences on the policies that have no effect in this system."""
     verdict: tuple[str, ...] = ()
     limits: tuple[str, ...] = ()
     outlook: tuple[str, ...] = ()
@@ -177,17 +190,17 @@ class Explanation:
 
     @property
     def bottleneck(self) -> tuple[StationLoad, ...]:
-        """The stations that are full first."""
+        """The stations that saturate first."""
         return tuple(station for station in self.stations if station.limits)
 
     @property
     def is_steered(self) -> bool:
-        """Do balancers that look at the load move the saturation load?"""
+        """Whether load-aware balancers raise the saturation load."""
         return self.factor > self.even_factor * (1.0 + 1e-6)
 
     @property
     def is_least(self) -> bool:
-        """May the saturation load be higher, since branches are cancelled that are counted in full?"""
+        """Whether the saturation load is only a lower bound, because cancelled branches are counted in full."""
         return self.most_factor > self.factor * (1.0 + 1e-6)
 
     def source(self, name: str) -> SourceLoad:
@@ -200,7 +213,7 @@ class Explanation:
         return next(endpoint for endpoint in self.endpoints if endpoint.name == name)
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data; numbers may be inf or nan."""
+        """Return the explanation as plain data. Numbers may be infinite or NaN."""
         return asdict(self)
 
     def __str__(self) -> str:

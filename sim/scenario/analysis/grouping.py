@@ -1,7 +1,7 @@
-"""How the picture of a large system folds its services into groups, and which of them are open at first.
+"""Fold the services of a large system into groups for its diagram, and choose the groups that start expanded.
 
-A group is a service with all that is first reached through it, or several such neighbours. The page, reports and
-notebooks fold by this one rule.
+A group is a service with everything that is first reached through it, or several such siblings. The page, reports and
+notebooks all use this rule.
 """
 
 from __future__ import annotations
@@ -11,45 +11,47 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from math import ceil
 
-MOST_BOXES, MOST_ABREAST = 14, 7
-"""A system with more services is folded. Groups are open while so many boxes are shown, and so many at one depth."""
-MOST_PARTS = 6
-"""If a service calls more, neighbours share a group."""
+MAX_BOXES, MAX_ABREAST = 14, 7
+"""A system with more than `MAX_BOXES` services is folded. Groups are expanded up to that total, and `MAX_ABREAST` per
+depth."""
+MAX_PARTS = 6
+"""Maximum number of boxes that a group expands into. Beyond it, siblings share a group."""
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class ServiceGroup:
     first: str
-    """The service that it is named after."""
+    """The service that the group is named after."""
     size: int
-    """Its services, with those of the groups in it."""
+    """Number of services in the group, including nested groups."""
     within: int | None
-    """The position of the group that it is in, which is an earlier one."""
+    """Index of the enclosing group, which comes earlier; None at the top level."""
     depth: int
-    """Calls between a source and its first service, the shortest way."""
+    """Length of the shortest call path from a source to the group's first service."""
 
 
 @dataclass(frozen=True, slots=True)
 class Folding:
-    groups: tuple[Group, ...]
+    groups: tuple[ServiceGroup, ...]
     group_of: Mapping[str, int]
     """The innermost group of each service that is in one."""
     depth_of: Mapping[str, int]
-    """Of all services."""
+    """The call depth of every service."""
 
     def around(self, service: str) -> Iterator[int]:
-        """The groups that a service is in, from the inside."""
+        """Yield the groups that contain a service, the innermost first."""
         group = self.group_of.get(service)
         while group is not None:
             yield group
             group = self.groups[group].within
 
     def folded_into(self, service: str, opened: frozenset[int]) -> int | None:
-        """The group that is shown in its place; None where it is shown itself."""
+        """Return the collapsed group that is shown instead of a service, or None if the service itself is shown."""
         return min((group for group in self.around(service) if group not in opened), default=None)
 
     def opened(self, wanted: Iterable[str] = ()) -> frozenset[int]:
-        """The groups around the wanted services; then others, from the users on, while the picture stays small."""
+        """Return the groups to expand: those around the wanted services, then others from the top while the diagram is
+        small."""
         found = {group for service in wanted for group in self.around(service)}
         parts = self._parts()
         shown = Counter(depth for number in (None, *found) for depth in parts[number])
@@ -57,13 +59,13 @@ class Folding:
         for number, group in enumerate(self.groups):
             if number not in found and (group.within is None or group.within in found):
                 then = shown + Counter(parts[number]) - Counter([group.depth])
-                if then.total() <= MOST_BOXES and max(then.values()) <= MOST_ABREAST:
+                if then.total() <= MAX_BOXES and max(then.values()) <= MAX_ABREAST:
                     found.add(number)
                     shown = then
         return frozenset(found)
 
     def _parts(self) -> dict[int | None, list[int]]:
-        """By group, the depths of the boxes that it opens into; None stands for the whole system."""
+        """Return, by group, the depths of the boxes that it expands into. The key None is the whole system."""
         parts: dict[int | None, list[int]] = {number: [] for number in (None, *range(len(self.groups)))}
         for group in self.groups:
             parts[group.within].append(group.depth)
@@ -73,21 +75,21 @@ class Folding:
 
 
 def fold(sources: Sequence[str], services: Sequence[str], calls: Iterable[tuple[str, str]]) -> Folding:
-    """`calls` are (caller, callee). A small system has no groups."""
-    below, depth = _tree(sources, services, calls)
-    if len(services) <= MOST_BOXES:
+    """Group the services of a system, given its calls as (caller, callee). A small system has no groups."""
+    below, depth = _spanning_tree(sources, services, calls)
+    if len(services) <= MAX_BOXES:
         return Folding((), {}, depth)
     size: dict[str, int] = {}
     for service in reversed(depth):
         size[service] = 1 + sum(size[other] for other in below[service])
-    groups: list[Group] = []
+    groups: list[ServiceGroup] = []
     group_of: dict[str, int] = {}
     waiting: deque[tuple[list[str], int | None]] = deque((part, None) for part in _split(below[None]))
     while waiting:
         heads, within = waiting.popleft()
         first, count = heads[0], sum(size[head] for head in heads)
         if count > 1:
-            groups.append(Group(first, count, within, depth[first]))
+            groups.append(ServiceGroup(first, count, within, depth[first]))
             within = len(groups) - 1
             waiting.extend((part, within) for part in _split(heads if len(heads) > 1 else below[first]))
         if len(heads) == 1 and within is not None:
@@ -95,11 +97,13 @@ def fold(sources: Sequence[str], services: Sequence[str], calls: Iterable[tuple[
     return Folding(tuple(groups), group_of, depth)
 
 
-def _tree(
+def _spanning_tree(
     sources: Sequence[str], services: Sequence[str], calls: Iterable[tuple[str, str]]
 ) -> tuple[dict[str | None, list[str]], dict[str, int]]:
-    """Each service is listed under its first caller, found breadth first; depths come in that order. None lists those
-    that sources call, and those that nobody calls."""
+    """Return the children of each service in a breadth-first spanning tree, and the depths in that order.
+
+    The children of None are the services that sources call, and those without callers.
+    """
     callees: dict[str, list[str]] = {}
     for caller, callee in calls:
         callees.setdefault(caller, []).append(callee)
@@ -117,8 +121,8 @@ def _tree(
 
 
 def _split(names: list[str]) -> list[list[str]]:
-    """Each alone where they are few; else in a few parts of about one size."""
-    if len(names) <= MOST_PARTS:
+    """Split names into at most `MAX_PARTS` parts of similar size, one name each if they are few."""
+    if len(names) <= MAX_PARTS:
         return [[name] for name in names]
-    each = ceil(len(names) / min(ceil(len(names) / MOST_PARTS), MOST_PARTS))
+    each = ceil(len(names) / min(ceil(len(names) / MAX_PARTS), MAX_PARTS))
     return [names[at : at + each] for at in range(0, len(names), each)]

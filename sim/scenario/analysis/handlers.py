@@ -1,7 +1,7 @@
-"""What one execution of a handler asks for on average: core time, waiting, calls.
+"""Compute the mean demand of one execution of each handler: CPU time, disk operations and calls.
 
-A step counts as often as it is reached: what stands after a step that may fail is reached less often. All branches of
-a `parallel` count in full, whether or not a decided join cancels the rest: an upper bound, which is noted.
+A step is weighted by how often it is reached, which is less often after a step that may fail. All branches of a
+`parallel` count in full even if a join cancels them, which gives an upper bound and is noted.
 """
 
 from __future__ import annotations
@@ -17,15 +17,15 @@ from sim.model.steps.disk import DiskOperation
 from sim.model.steps.send import Case
 from sim.model.steps.step import SAFE, EndpointName, Failing, FailingOf, Step, failing_steps, walk
 
-MOST_ROUNDS = 10_000
+MAX_ROUNDS = 10_000
 Hits = Mapping[tuple[str, EndpointName], float]
-"""The share of the calls that a cache of the caller answers, by caller and callee; 0 where it is left out."""
-SETTLED = 1e-13
+"""The hit ratio of callers' caches, by caller and callee. A missing entry is 0."""
+CONVERGENCE_TOLERANCE = 1e-13
 """A fixed point is reached when no probability moves by more than this."""
 
 
 @dataclass(slots=True)
-class Edge:
+class CallEdge:
     """Calls along one edge with one policy. `client` is the service or source whose balancer picks the instance.
 
     `calls` and `attempts` are per execution of the caller, or per request of the source."""
@@ -44,8 +44,8 @@ class Edge:
 
 
 @dataclass(slots=True)
-class Handler:
-    """Means over executions, failed ones included."""
+class HandlerDemand:
+    """The mean demand of a handler per execution, including failed executions."""
 
     name: EndpointName
     failing: Failing
@@ -54,10 +54,10 @@ class Handler:
     disk: list[tuple[float, DiskOperation]] = field(default_factory=list)
     """How often each operation of the disk is reached."""
     work: list[tuple[float, Case]] = field(default_factory=list)
-    """How often something is sent into each channel."""
-    edges: list[Edge] = field(default_factory=list)
+    """The number of sends into each channel per execution."""
+    edges: list[CallEdge] = field(default_factory=list)
     notes: dict[str, None] = field(default_factory=dict)
-    """What the sums do not tell, in the words of the steps; each once."""
+    """Caveats that the steps report about these sums, each once."""
 
     @property
     def text(self) -> str:
@@ -65,65 +65,66 @@ class Handler:
 
 
 def failing_endpoints(model: Model) -> dict[EndpointName, Failing]:
-    """How often an execution of each endpoint fails by design: the least fixed point, where calls go in circles.
+    """Return the probability that each endpoint fails by design, as a least fixed point if calls are cyclic.
 
-    Only declared `fail` probabilities count: timeouts, full queues and crashes depend on the load or on the hour.
+    Only declared `fail` probabilities count: timeouts, full queues and crashes depend on the load or the time.
     """
     programs = {(s.name, e.name): e.steps for s in model.services for e in s.endpoints}
     found = dict.fromkeys(programs, SAFE)
-    for _ in range(MOST_ROUNDS):
+    for _ in range(MAX_ROUNDS):
         before = dict(found)
         for name, steps in programs.items():
             found[name] = failing_steps(steps, found)
-        if all(abs(found[name].share - before[name].share) <= SETTLED for name in found):
+        if all(abs(found[name].share - before[name].share) <= CONVERGENCE_TOLERANCE for name in found):
             break
     return found
 
 
-def cancels(model: Model, failing: FailingOf) -> bool:
-    """Does any step?"""
+def may_cancel_branches(model: Model, failing: FailingOf) -> bool:
+    """Return whether any step may cancel parallel branches."""
     return any(step.may_cancel(failing) for service in model.services for step in walk(service.steps))
 
 
-def handlers(
+def handler_demands(
     model: Model, failing: FailingOf, hits: Hits, counts_cancelled: bool = True
-) -> dict[EndpointName, Handler]:
-    """Of every endpoint. Joins that may cancel branches are counted in full, or not at all."""
+) -> dict[EndpointName, HandlerDemand]:
+    """Return the demand of every endpoint. `counts_cancelled` counts cancellable branches in full, or else not at
+    all."""
     found = {}
     for service in model.services:
         for endpoint in service.endpoints:
             name = (service.name, endpoint.name)
-            handler = Handler(name, failing[name])
-            _Walk(handler, failing, hits, counts_cancelled).steps(endpoint.steps, 1.0)
+            handler = HandlerDemand(name, failing[name])
+            _DemandAccumulator(handler, failing, hits, counts_cancelled).steps(endpoint.steps, 1.0)
             found[name] = handler
     return found
 
 
 def source_edges(
     name: str, mix: Mapping[EndpointName, float], policy: CallPolicy, failing: FailingOf, hits: Hits
-) -> list[Edge]:
-    """The edges of a source, per request."""
+) -> list[CallEdge]:
+    """Return the edges of a source, with calls and attempts per request."""
     edges = [
-        Edge(name, f"source {name}", *target, policy, share, missed * tries(failing[target], policy).attempts)
+        CallEdge(name, f"source {name}", *target, policy, share, missed * tries(failing[target], policy).attempts)
         for target, share in mix.items()
         for missed in [share * (1.0 - hits.get((name, target), 0.0))]
     ]
     copies = policy.mirror
     if copies is not None:
         share = copies.share * sum(mix.values())
-        edges.append(Edge(name, f"source {name}", copies.service, copies.endpoint, copies.policy, share, share))
+        edges.append(CallEdge(name, f"source {name}", copies.service, copies.endpoint, copies.policy, share, share))
     return edges
 
 
-class _Walk:
+class _DemandAccumulator:
     """Adds up a handler's steps; `reached` is how often a step is executed, per execution of the handler."""
 
-    def __init__(self, handler: Handler, failing: FailingOf, hits: Hits, counts_cancelled: bool) -> None:
+    def __init__(self, handler: HandlerDemand, failing: FailingOf, hits: Hits, counts_cancelled: bool) -> None:
         self.handler = handler
         self.hits = hits
         self.failing = failing
         self.counts_cancelled = counts_cancelled
-        self.known: dict[tuple[EndpointName, str], Edge] = {}
+        self.known: dict[tuple[EndpointName, str], CallEdge] = {}
 
     def steps(self, steps: Sequence[Step], reached: float) -> None:
         for step in steps:
@@ -135,7 +136,7 @@ class _Walk:
         self.handler.cpu_s += reached * self._mean(work, "cpu")
 
     def io(self, wait: Distribution, reached: float) -> None:
-        """It keeps no station busy."""
+        """Only check that the mean is finite: waiting uses no station."""
         self._mean(wait, "io")
 
     def disk(self, operation: DiskOperation, reached: float) -> None:
@@ -159,15 +160,15 @@ class _Walk:
     def note(self, what: str) -> None:
         self.handler.notes[what] = None
 
-    def _mean(self, law: Distribution, kind: str) -> float:
-        if math.isinf(law.mean()):
+    def _mean(self, distribution: Distribution, kind: str) -> float:
+        if math.isinf(distribution.mean()):
             self.note(f"a {kind} step has an infinite mean; the longer a run, the more of it shows")
-        return law.mean()
+        return distribution.mean()
 
-    def _edge(self, step: Call) -> Edge:
+    def _edge(self, step: Call) -> CallEdge:
         key = ((step.service, step.endpoint), repr(step.policy))
         if key not in self.known:
-            edge = Edge(self.handler.text, self.handler.name[0], step.service, step.endpoint, step.policy)
+            edge = CallEdge(self.handler.text, self.handler.name[0], step.service, step.endpoint, step.policy)
             self.known[key] = edge
             self.handler.edges.append(edge)
         return self.known[key]

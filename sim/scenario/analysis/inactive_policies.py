@@ -1,4 +1,4 @@
-"""Policies that do nothing in this system, and why."""
+"""Find the policies that have no effect in this system, each with the reason."""
 
 from __future__ import annotations
 
@@ -12,28 +12,28 @@ from sim.model import CallPolicy, Model
 from sim.model.balancing import POLICIES
 from sim.model.filters import FILTERS
 from sim.model.limits.limit_req import KEY
-from sim.scenario.analysis.handlers import Edge
+from sim.scenario.analysis.handlers import CallEdge
 from sim.scenario.analysis.traffic import Traffic
 
 NO_KEY = "no request has a key; write e.g. key: zipf(10000) in traffic"
 
 
-def idle(model: Model, traffic: Traffic, rates_per_s: np.ndarray) -> tuple[str, ...]:
-    """A sentence for each of them; `rates_per_s` are those of the sources."""
-    keyed = np.array([of.keys is not None or _has_keys(of.arrivals) for of in model.sources])
+def inactive_policies(model: Model, traffic: Traffic, rates_per_s: np.ndarray) -> tuple[str, ...]:
+    """Return a sentence for each policy that never acts. `rates_per_s` are the rates of the sources."""
+    keyed = np.array([source.keys is not None or _has_keys(source.arrivals) for source in model.sources])
     count = {service.name: len(service.instances) for service in model.services}
     found: dict[str, None] = {}
     for number, edge in enumerate(traffic.edges):
         per_s = np.nan_to_num(traffic.per_request(number) * rates_per_s, posinf=0.0)
         if per_s.sum() > 0.0:
             each = per_s.sum() / count.get(edge.client, 1)
-            for what in _of_call(edge, count[edge.service], each, bool(per_s[keyed].any())):
-                found[f"{edge.caller} → {edge.service}.{edge.endpoint}: {what}."] = None
-    return (*found, *_of_services(model, traffic))
+            for reason in _inactive_call_policies(edge, count[edge.service], each, bool(per_s[keyed].any())):
+                found[f"{edge.caller} → {edge.service}.{edge.endpoint}: {reason}."] = None
+    return (*found, *_inactive_limits(model, traffic))
 
 
-def _of_call(edge: Edge, servers: int, each_per_s: float, has_keys: bool) -> Iterator[str]:
-    """`each_per_s`: what each client sends along this edge."""
+def _inactive_call_policies(edge: CallEdge, servers: int, each_per_s: float, has_keys: bool) -> Iterator[str]:
+    """Yield the reasons why an edge's policies never act. `each_per_s` is each client's rate along it."""
     policy = edge.policy
     for stage, uses in policy.filters.items():
         for use in uses:
@@ -45,7 +45,7 @@ def _of_call(edge: Edge, servers: int, each_per_s: float, has_keys: bool) -> Ite
                 yield f"{name} never acts: {reason}"
             elif stage == "hedge" and servers == 1:
                 yield f"{name} cannot help: there is only one server, which gets all copies"
-            elif stage == "hedge" and (ends := _ends_first(policy, use.params["after"])):
+            elif stage == "hedge" and (ends := _why_hedge_is_too_late(policy, use.params["after"])):
                 yield f"{name} sends no copy of slow requests: {ends}"
     if servers > 1 and not has_keys and POLICIES[policy.balance.policy].goes_by_key():
         yield f"balance: {policy.balance.policy} picks at random: {NO_KEY}"
@@ -54,8 +54,8 @@ def _of_call(edge: Edge, servers: int, each_per_s: float, has_keys: bool) -> Ite
         yield f"the timeout of {timeout} never acts: the deadline of {deadline} ends the call first"
 
 
-def _ends_first(policy: CallPolicy, after_s: float) -> str:
-    """Why no request is waited for so long."""
+def _why_hedge_is_too_late(policy: CallPolicy, after_s: float) -> str:
+    """Return why no request lasts until the hedge delay, or "" if some may."""
     limits = {"timeout": policy.timeout_s, "deadline": policy.deadline_s}
     for name, limit_s in limits.items():
         if limit_s is not None and after_s >= limit_s:
@@ -64,12 +64,12 @@ def _ends_first(policy: CallPolicy, after_s: float) -> str:
     return ""
 
 
-def _of_services(model: Model, traffic: Traffic) -> Iterator[str]:
-    """Limits that need something of the requests."""
+def _inactive_limits(model: Model, traffic: Traffic) -> Iterator[str]:
+    """Yield a sentence for each limit that needs keys, deadlines or priorities that no request has."""
     policies: list[CallPolicy] = [edge.policy for edge in traffic.edges]
-    has_keys = any(of.keys is not None or _has_keys(of.arrivals) for of in model.sources)
+    has_keys = any(source.keys is not None or _has_keys(source.arrivals) for source in model.sources)
     lacks = {
-        "deadline": "" if any(of.deadline_s for of in policies) else "no call has a deadline",
+        "deadline": "" if any(policy.deadline_s for policy in policies) else "no call has a deadline",
         "priorities": ""
         if len({priority for source in model.sources for priority, _ in source.priorities}) > 1
         else "all requests have the same priority; write e.g. priority: {0: 90%, 2: 10%} in traffic",

@@ -1,4 +1,4 @@
-"""Which instances calls go to while all is well: the near ones, where clients prefer them, and none in reserve."""
+"""Compute which instances receive calls while all are healthy, given locality preferences and reserves."""
 
 from __future__ import annotations
 
@@ -9,69 +9,70 @@ import numpy as np
 
 from sim.model import CallPolicy, Endpoint, Model, Node, Service, Use, clients_site
 from sim.model.steps.step import EndpointName
-from sim.scenario.analysis.connections import most_servers
-from sim.scenario.analysis.network_latency import Wires
+from sim.scenario.analysis.connections import max_reachable_servers
+from sim.scenario.analysis.network_latency import NetworkPaths
 from sim.scenario.analysis.spread import shares
 
 if TYPE_CHECKING:
     from sim.scenario.analysis.placement import Seats
 
 
-class Reach:
-    """By caller and service."""
+class InstanceRouting:
+    """The distribution of calls over the instances of each service, by caller."""
 
-    def __init__(self, model: Model, wires: Wires) -> None:
-        self._wires = wires
+    def __init__(self, model: Model, paths: NetworkPaths) -> None:
+        self._paths = paths
         places = {site: (node.zone, node.region or "") for node in model.nodes for site in (node.zone, node.site)}
         places |= {clients_site(region): ("", region) for source in model.sources for region, _ in source.regions}
-        self._places = np.array([places.get(site, (site, "")) for site in wires.all])
+        self._places = np.array([places.get(site, (site, "")) for site in paths.all])
         """The zone and the region of each site."""
         nodes = {node.name: node for node in model.nodes}
         self._idle = {
-            (service.name, endpoint.name): _idle(service, endpoint, nodes)
+            (service.name, endpoint.name): _standby_mask(service, endpoint, nodes)
             for service in model.services
             for endpoint in service.endpoints
         }
-        """Which instances get no calls to an endpoint while all is well."""
+        """For each endpoint, a mask of the instances that get no calls while all are healthy."""
         looked_up = {service for found in model.directories if found.kind == "dns" for service in found.services}
         self._entered = {t.service for source in model.sources if source.regions for t in source.targets} & looked_up
 
     def is_even(self, callee: EndpointName, policy: CallPolicy) -> bool:
-        """Do calls go to all instances, wherever they come from?"""
+        """Return whether calls go to all instances, wherever they come from."""
         by_level = bool(_localities(policy))
-        is_pinned = most_servers(policy, 1) < len(self._idle[callee])
+        is_pinned = max_reachable_servers(policy, 1) < len(self._idle[callee])
         return not (by_level or is_pinned or self._idle[callee].any() or callee[0] in self._entered)
 
-    def of(self, caller: Seats, callee: EndpointName, seats: Seats, policy: CallPolicy) -> np.ndarray:
-        """The share of each instance in the attempts: shape (instances,), or (callers, instances) where they differ."""
-        even, idle = shares(policy.balance, len(seats.site)), self._idle[callee]
+    def shares(self, caller: Seats, callee: EndpointName, locations: Seats, policy: CallPolicy) -> np.ndarray:
+        """Return each instance's share of the attempts, with shape (instances,), or (callers, instances) if callers
+        differ."""
+        even, idle = shares(policy.balance, len(locations.site)), self._idle[callee]
         if self.is_even(callee, policy):
             return even
         usual = ~idle if not idle.all() else idle
         weighted = [use.params["weights"] for use in _localities(policy) if "weights" in use.params]
         how = callee[0] in self._entered, bool(_localities(policy)) and not weighted
-        rows = [self._near(site, seats.site, usual, *how) for site in caller.site]
+        rows = [self._near(site, locations.site, usual, *how) for site in caller.site]
         if weighted:
-            even = even * self._by_zone(seats.site, weighted[0])
-        rows = [row & (np.cumsum(row) <= most_servers(policy, len(caller.site))) for row in rows]
+            even = even * self._by_zone(locations.site, weighted[0])
+        rows = [row & (np.cumsum(row) <= max_reachable_servers(policy, len(caller.site))) for row in rows]
         weights = np.where(rows, even, 0.0)
         weights = np.where(weights.any(axis=1, keepdims=True), weights, rows)  # the balancer's favourite is not near
         return np.asarray(weights / weights.sum(axis=1, keepdims=True))
 
     def _by_zone(self, servers: np.ndarray, weights: Sequence[float]) -> np.ndarray:
-        """What each server gets of its zone's weight."""
+        """Return each server's share of its zone's weight."""
         zones = self._places[servers][:, 0].tolist()
         order = list(dict.fromkeys(zones))
         return np.array([weights[order.index(zone)] / zones.count(zone) for zone in zones])
 
     def _near(self, site: int, servers: np.ndarray, usual: np.ndarray, by_name: bool, by_level: bool) -> np.ndarray:
-        """Which of some servers are called from a site."""
+        """Return a mask of the servers that a site calls."""
         if site < 0:
             return usual
         zone, region = self._places[site]
         zones, regions = self._places[servers].T
         if by_name:
-            distance = self._wires.way(np.array([site]), servers).mean_s[0]
+            distance = self._paths.between(np.array([site]), servers).mean_s[0]
             nearest = np.lexsort((regions != region, np.where(usual, distance, np.inf)))[0]
             usual = usual & (regions == regions[nearest])
         if by_level:
@@ -81,12 +82,13 @@ class Reach:
 
 
 def _localities(policy: CallPolicy) -> list[Use]:
-    """The policies for distance that `explain` can calculate with: those of Envoy."""
+    """Return the locality policies that the analysis supports, which are Envoy's."""
     return [use for use in policy.filters.get("locality", ()) if use.name.startswith("envoy")]
 
 
-def _idle(service: Service, endpoint: Endpoint, nodes: Mapping[str, Node]) -> np.ndarray:
-    """Those in reserve; in a database the replicas, or the first instance where replicas answer."""
+def _standby_mask(service: Service, endpoint: Endpoint, nodes: Mapping[str, Node]) -> np.ndarray:
+    """Return a mask of the instances that get no calls: reserves, or a database's replicas or primary, by endpoint
+    role."""
     if service.has_primary:
         is_first = np.arange(len(service.instances)) == 0
         return np.asarray(is_first if endpoint.role else ~is_first)

@@ -1,4 +1,4 @@
-"""Means and variances of times that follow each other, race each other, or are tried again.
+"""Means and variances of sequential, parallel and retried times.
 
 Every quantity is an array over the instances of a service, so that slower nodes and farther zones differ.
 """
@@ -11,11 +11,11 @@ from dataclasses import dataclass
 import numpy as np
 
 POINTS = 4096
-"""Of the grid on which the law of a join is integrated."""
+"""Number of points of the grid on which the distribution of a join is integrated."""
 TAIL = 1e-10
-"""Probability beyond the end of that grid."""
+"""Probability mass beyond the end of the integration grid."""
 FLAT = 1e-12
-"""A squared coefficient of variation below this is no variation."""
+"""A time whose squared coefficient of variation is below this counts as constant."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,8 +30,8 @@ class Moments:
         return cls(np.zeros(count), np.zeros(count))
 
     @classmethod
-    def of(cls, mean: float, variance: float, times: np.ndarray) -> Moments:
-        """Of a random time, multiplied by each of `times`."""
+    def scaled(cls, mean: float, variance: float, times: np.ndarray) -> Moments:
+        """Return the moments of a random time multiplied by each of `times`."""
         with np.errstate(invalid="ignore"):
             return cls(mean * times, (variance + mean * mean) * times * times)
 
@@ -41,7 +41,7 @@ class Moments:
             return np.where(np.isfinite(self.second), np.maximum(self.second - self.mean**2, 0.0), np.inf)
 
     def then(self, rest: Moments, share: float = 1.0) -> Moments:
-        """This, and with probability `share` the rest after it, independently."""
+        """Return the moments of this time followed, with probability `share`, by an independent `rest`."""
         if share == 0.0:
             return self
         with np.errstate(invalid="ignore"):
@@ -49,42 +49,42 @@ class Moments:
             return Moments(self.mean + share * rest.mean, self.second + share * (2.0 * cross + rest.second))
 
 
-def mixed(weights: Sequence[float], parts: Sequence[Moments]) -> Moments:
-    """One of the parts, with these probabilities."""
+def mixture(weights: Sequence[float], parts: Sequence[Moments]) -> Moments:
+    """Return the moments of a mixture of times with these probabilities."""
     return Moments(
         np.sum([w * part.mean for w, part in zip(weights, parts, strict=True)], axis=0),
         np.sum([w * part.second for w, part in zip(weights, parts, strict=True)], axis=0),
     )
 
 
-def kth(branches: Sequence[Moments], need: int) -> Moments:
-    """The time of the `need`-th end of several that start together.
+def order_statistic(branches: Sequence[Moments], need: int) -> Moments:
+    """Return the time at which the `need`-th of several parallel branches ends.
 
-    The branches are taken as independent gamma laws with their means and variances, which is exact for constant,
-    exponential and Erlang times; where a variance is infinite, the `need`-th smallest mean stands for it.
+    The branches are modelled as independent gamma distributions with their means and variances, which is exact for
+    constant, exponential and Erlang times. If a variance is infinite, the `need`-th smallest mean is used.
     """
     if len(branches) == 1:
         return branches[0]
     means, variances = np.array([b.mean for b in branches]), np.array([b.variance for b in branches])
-    rows, of = np.unique(np.vstack([means, variances]).T, axis=0, return_inverse=True)
-    found = [_kth_of(row[: len(branches)], row[len(branches) :], need) for row in rows]
+    rows, inverse = np.unique(np.vstack([means, variances]).T, axis=0, return_inverse=True)
+    found = [_order_statistic_moments(row[: len(branches)], row[len(branches) :], need) for row in rows]
     mean, second = np.array(found).T
-    return Moments(mean[of.ravel()], second[of.ravel()])
+    return Moments(mean[inverse.ravel()], second[inverse.ravel()])
 
 
-def _kth_of(means: np.ndarray, variances: np.ndarray, need: int) -> tuple[float, float]:
+def _order_statistic_moments(means: np.ndarray, variances: np.ndarray, need: int) -> tuple[float, float]:
     flat = variances <= FLAT * means**2
     if not np.isfinite(variances).all() or flat.all():
         time = float(np.sort(means)[need - 1])
         return time, (float("inf") if not np.isfinite(variances).all() else time * time)
     grid = _grid(means, variances, flat)
     ended = np.array([_cdf(grid, m, v, f) for m, v, f in zip(means, variances, flat, strict=True)])
-    late = 1.0 - _at_least(need, ended)
+    late = 1.0 - _probability_of_at_least(need, ended)
     return float(np.trapezoid(late, grid)), float(np.trapezoid(2.0 * grid * late, grid))
 
 
 def _grid(means: np.ndarray, variances: np.ndarray, flat: np.ndarray) -> np.ndarray:
-    """Times from 0 to beyond all of the law, dense near 0, with both sides of every jump."""
+    """Return an integration grid from 0 to beyond the tails, dense near 0, with both sides of every jump."""
     from scipy import special
 
     shapes = means[~flat] ** 2 / variances[~flat]
@@ -101,8 +101,9 @@ def _cdf(grid: np.ndarray, mean: float, variance: float, flat: bool) -> np.ndarr
     return np.asarray(special.gammainc(mean**2 / variance, grid * mean / variance))
 
 
-def _at_least(need: int, probabilities: np.ndarray) -> np.ndarray:
-    """Of independent events, `need` or more have happened; shape (events, times) to (times,)."""
+def _probability_of_at_least(need: int, probabilities: np.ndarray) -> np.ndarray:
+    """Return the probability that at least `need` independent events have happened; shape (events, times) to
+    (times,)."""
     counts = np.zeros((len(probabilities) + 1, probabilities.shape[1]))
     counts[0] = 1.0
     for p in probabilities:

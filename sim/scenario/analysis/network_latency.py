@@ -1,4 +1,4 @@
-"""What messages meet between sites when nothing else is on its way: latency, jitter, the time to get onto links."""
+"""Compute the latency, jitter and serialization time of messages between sites, without queueing."""
 
 from __future__ import annotations
 
@@ -12,21 +12,21 @@ from sim.model.network.routes import next_hops
 
 
 @dataclass(frozen=True, slots=True)
-class Way:
-    """From some places to others, arrays of shape (senders, receivers)."""
+class PathDelay:
+    """The delay of the paths between two sets of sites. All arrays have shape (senders, receivers)."""
 
     mean_s: np.ndarray
     variance_s2: np.ndarray
     s_per_bit: np.ndarray
-    """Of all links of the way together: each passes a message on as a whole."""
+    """Serialization time per bit, summed over the path's links, since each stores and forwards the whole message."""
 
 
 Pairs = tuple[np.ndarray, ...]
-"""Numbers of senders, and of receivers."""
+"""Index arrays of senders and of receivers."""
 
 
-class Wires:
-    """Ways between the sites of nodes and of clients, by numbers of these sites; links by numbers of all sites."""
+class NetworkPaths:
+    """The paths between the sites of nodes and clients, and the links between all sites, by site index."""
 
     def __init__(self, model: Model) -> None:
         network = model.network
@@ -38,37 +38,40 @@ class Wires:
         mean, variance, self.per_bit = np.zeros(size), np.zeros(size), np.zeros(size)
         for (sender, receiver), link in network.links.items():
             at = self.number[sender], self.number[receiver]
-            laws = [link.latency] if link.jitter is None else [link.latency, link.jitter]
-            mean[at] = float(sum(law.mean() for law in laws))
-            variance[at] = float(sum(law.variance() for law in laws))
+            delays = [link.latency] if link.jitter is None else [link.latency, link.jitter]
+            mean[at] = float(sum(delay.mean() for delay in delays))
+            variance[at] = float(sum(delay.variance() for delay in delays))
             if link.bandwidth_bps is not None:
                 self.per_bit[at] = 1.0 / link.bandwidth_bps
         if self.routed:
             self._next = next_hops(self.all, {pair: link.latency.mean() for pair, link in network.links.items()})
         self.ends = len(ends)
-        """Sites of nodes and clients; they have the first numbers."""
+        """Number of sites with nodes or clients. They have the first indices."""
         shape = self.ends, self.ends
-        self._ways = Way(np.zeros(shape), np.zeros(shape), np.zeros(shape))
+        self._delays = PathDelay(np.zeros(shape), np.zeros(shape), np.zeros(shape))
         for pairs, passed in self._links_on(np.nonzero(np.ones(shape))):
-            self._ways.mean_s[pairs] += mean[passed]
-            self._ways.variance_s2[pairs] += variance[passed]
-            self._ways.s_per_bit[pairs] += self.per_bit[passed]
+            self._delays.mean_s[pairs] += mean[passed]
+            self._delays.variance_s2[pairs] += variance[passed]
+            self._delays.s_per_bit[pairs] += self.per_bit[passed]
 
-    def way(self, senders: np.ndarray, receivers: np.ndarray) -> Way:
-        """From each of some sites to each of others."""
+    def between(self, senders: np.ndarray, receivers: np.ndarray) -> PathDelay:
+        """Return the delays from each of the senders to each of the receivers."""
         grid = np.ix_(senders, receivers)
-        return Way(self._ways.mean_s[grid], self._ways.variance_s2[grid], self._ways.s_per_bit[grid])
+        return PathDelay(self._delays.mean_s[grid], self._delays.variance_s2[grid], self._delays.s_per_bit[grid])
 
     def occupation_s(self, bits: np.ndarray) -> np.ndarray:
-        """How long messages occupy the links, shape (all sites, all sites); of so many bits from each site of nodes or
-        clients to each other, shape (ends, ends)."""
+        """Return how long messages occupy each link, with shape (all sites, all sites).
+
+        `bits` is the traffic between the sites of nodes and clients, with shape (ends, ends).
+        """
         found = np.zeros_like(self.per_bit)
         for pairs, link in self._links_on(np.nonzero(bits)):
             np.add.at(found, link, bits[pairs] * self.per_bit[link])
         return found
 
     def _links_on(self, pairs: Pairs) -> Iterator[tuple[Pairs, Pairs]]:
-        """(pairs, the link that each of them passes), a link of all ways at once; where there is none, nothing."""
+        """Yield (pairs, the link that each passes), one hop of all paths at a time. Pairs without a path are
+        dropped."""
         if not self.routed:
             yield pairs, pairs
             return

@@ -13,23 +13,31 @@ from sim.core.traffic import Closed
 from sim.model import CallPolicy, Model, Service
 from sim.model.filters import FILTERS
 from sim.scenario.analysis import words
-from sim.scenario.analysis.caches import hits_of
+from sim.scenario.analysis.caches import cache_hit_ratios
 from sim.scenario.analysis.connections import warnings
-from sim.scenario.analysis.discovery_text import directories
+from sim.scenario.analysis.discovery_text import describe_discovery
 from sim.scenario.analysis.explanation import (
     CallLoad,
     EndpointLoad,
     Explanation,
-    Fault,
-    Link,
-    Machine,
-    Placed,
+    FaultSummary,
+    InstancePlacement,
+    LinkSummary,
+    NodeSummary,
     SourceLoad,
     StationLoad,
 )
-from sim.scenario.analysis.handlers import Edge, Handler, Hits, cancels, failing_endpoints, handlers, source_edges
-from sim.scenario.analysis.inactive_policies import idle
-from sim.scenario.analysis.latency import NoContention
+from sim.scenario.analysis.handlers import (
+    CallEdge,
+    HandlerDemand,
+    Hits,
+    failing_endpoints,
+    handler_demands,
+    may_cancel_branches,
+    source_edges,
+)
+from sim.scenario.analysis.inactive_policies import inactive_policies
+from sim.scenario.analysis.latency import UncontendedLatency
 from sim.scenario.analysis.rates import OpenRate, mix_of, open_rate
 from sim.scenario.analysis.saturation import Saturation, saturation
 from sim.scenario.analysis.sentences import limits, verdict
@@ -51,7 +59,7 @@ class Loads(NamedTuple):
     stations: tuple[StationLoad, ...]
     endpoints: tuple[EndpointLoad, ...]
     calls: tuple[CallLoad, ...]
-    times: NoContention
+    times: UncontendedLatency
 
 
 def loads_of(model: Model) -> Loads:
@@ -62,7 +70,7 @@ def loads_of(model: Model) -> Loads:
 def analyse(model: Model) -> Analysis:
     """Return the flows and stations of a model, with its caches warm and its autoscalers at their maximum."""
     found = Analysis(_at_most(model), {})
-    hits = hits_of(found.model, found.traffic, found.wanted)
+    hits = cache_hit_ratios(found.model, found.traffic, found.wanted)
     return Analysis(found.model, hits) if hits else found
 
 
@@ -84,7 +92,7 @@ class Analysis:
         self.model = model
         self.hits = hits
         self.failing = failing_endpoints(model)
-        self.handlers = handlers(model, self.failing, hits)
+        self.handlers = handler_demands(model, self.failing, hits)
         duration_s = model.run.duration_s
         self.mixes = [mix_of(source, duration_s) for source in model.sources]
         self.roots = [
@@ -92,7 +100,7 @@ class Analysis:
             for source, mix in zip(model.sources, self.mixes, strict=True)
         ]
         self.traffic = Traffic(self.handlers, self.roots, [source.name for source in model.sources])
-        self.times = NoContention(model, self.failing)
+        self.times = UncontendedLatency(model, self.failing)
         self.stations = stations(model, self.handlers, self.traffic, self.times)
         self.latencies = [self._latency(number) for number in range(len(model.sources))]
         self.asked = [self._asked(number) for number in range(len(model.sources))]
@@ -124,16 +132,18 @@ class Analysis:
             endpoints=loads.endpoints,
             calls=loads.calls,
             placement=self._placement(),
-            nodes=tuple(Machine(n.name, n.zone, n.cores, n.speed) for n in model.nodes),
+            nodes=tuple(NodeSummary(n.name, n.zone, n.cores, n.speed) for n in model.nodes),
             links=_links(model),
             routed=model.network.routed,
             faults=tuple(
-                Fault(f.name, f.subject, f.condition, words.when(f.when)) for f in model.faults if f.name not in drawn
+                FaultSummary(f.name, f.subject, f.condition, words.when(f.when))
+                for f in model.faults
+                if f.name not in drawn
             ),
             chaos_seed=model.chaos.seed if model.chaos else None,
             drawn=model.chaos.entries if model.chaos else (),
-            directories=tuple(directories(model)),
-            idle=idle(model, self.traffic, self.rates),
+            directories=tuple(describe_discovery(model)),
+            idle=inactive_policies(model, self.traffic, self.rates),
         )
         told = (*verdict(found), *warnings(model))
         return replace(found, verdict=told, limits=limits(model, found, self.handlers, self.traffic.endless))
@@ -142,9 +152,9 @@ class Analysis:
         return float("nan") if self.traffic.endless else self.saturation.factor
 
     def _most_factor(self) -> float:
-        if not cancels(self.model, self.failing):
+        if not may_cancel_branches(self.model, self.failing):
             return self._factor()
-        certain = handlers(self.model, self.failing, self.hits, counts_cancelled=False)
+        certain = handler_demands(self.model, self.failing, self.hits, counts_cancelled=False)
         traffic = Traffic(certain, self.roots, self.traffic.source_names)
         return saturation(stations(self.model, certain, traffic, self.times), self.wanted).factor
 
@@ -218,7 +228,7 @@ class Analysis:
             found.append(StationLoad(place.kind, place.name, place.capacity, asked, use, peak, full))
         return tuple(sorted(found, key=lambda s: (-s.utilization, not s.limits, s.kind, s.capacity)))
 
-    def _endpoint(self, handler: Handler) -> EndpointLoad:
+    def _endpoint(self, handler: HandlerDemand) -> EndpointLoad:
         visits = self.traffic.visits[:, self.traffic.number[handler.name]]
         return EndpointLoad(
             name=handler.text,
@@ -229,13 +239,13 @@ class Analysis:
             residence_s=float(self._work[handler.name[0]] @ self.times.residence[handler.name].mean),
         )
 
-    def _call(self, number: int, edge: Edge) -> CallLoad:
+    def _call(self, number: int, edge: CallEdge) -> CallLoad:
         number_of = self.traffic.source_of(number)
         if number_of is None:
-            seats, callers = self.times.seats[edge.client], self._work[edge.client]
+            locations, callers = self.times.locations[edge.client], self._work[edge.client]
         else:
             source = self.model.sources[number_of]
-            seats, callers = self.times.client(source), np.array([*source.sites.values()] or [1.0])
+            locations, callers = self.times.client(source), np.array([*source.sites.values()] or [1.0])
         return CallLoad(
             caller=edge.caller,
             callee=f"{edge.service}.{edge.endpoint}",
@@ -243,18 +253,18 @@ class Analysis:
             balance=edge.policy.balance.policy,
             calls_per_s=_busy(self.traffic.calls_per_request(number), self.rates),
             attempts_per_s=_busy(self.traffic.per_request(number), self.rates),
-            attempt_s=float(callers @ self.times.attempt(seats, edge.callee, edge.policy).mean),
+            attempt_s=float(callers @ self.times.attempt(locations, edge.callee, edge.policy).mean),
             timeout_s=edge.policy.timeout_s,
             hits=self.hits.get((edge.caller, edge.callee), 0.0),
         )
 
-    def _placement(self) -> tuple[Placed, ...]:
+    def _placement(self) -> tuple[InstancePlacement, ...]:
         zones = {node.name: node.zone for node in self.model.nodes}
         found = []
         for service in self.model.services:
             low, high = self._spread(service.name, len(service.instances))
             found += [
-                Placed(i.name, service.name, i.node, zones[i.node], i.cores, float(low[n]), float(high[n]))
+                InstancePlacement(i.name, service.name, i.node, zones[i.node], i.cores, float(low[n]), float(high[n]))
                 for n, i in enumerate(service.instances)
             ]
         return tuple(found)
@@ -290,13 +300,13 @@ def _busy(demands: np.ndarray, rates: np.ndarray) -> float:
     return float(product.sum())
 
 
-def _links(model: Model) -> tuple[Link, ...]:
+def _links(model: Model) -> tuple[LinkSummary, ...]:
     found = []
     for (sender, receiver), link in model.network.links.items():
         latency_s = link.latency.mean() + (0.0 if link.jitter is None else link.jitter.mean())
-        found.append(Link(sender, receiver, latency_s, link.bandwidth_bps, link.loss))
+        found.append(LinkSummary(sender, receiver, latency_s, link.bandwidth_bps, link.loss))
     same = model.network.same_node
-    return (*found, *([] if same is None else [Link(None, None, same.mean())]))
+    return (*found, *([] if same is None else [LinkSummary(None, None, same.mean())]))
 
 
 def _filters(policy: CallPolicy) -> tuple[str, ...]:

@@ -15,7 +15,7 @@ from sim.model.filters import FILTERS
 from sim.model.steps.step import EndpointName, calls_in
 from sim.scenario.analysis import connections, words
 from sim.scenario.analysis.explanation import Explanation, SourceLoad, StationLoad
-from sim.scenario.analysis.handlers import Handler
+from sim.scenario.analysis.handlers import HandlerDemand
 from sim.scenario.analysis.spread import is_known
 from sim.systems.scaling import Autoscaling
 
@@ -160,7 +160,7 @@ def _circular(found: Explanation) -> Iterator[str]:
 def limits(
     model: Model,
     found: Explanation,
-    handlers: Mapping[EndpointName, Handler],
+    handlers: Mapping[EndpointName, HandlerDemand],
     endless: Mapping[str, Sequence[EndpointName]],
 ) -> tuple[str, ...]:
     """What was not counted, or only approximately."""
@@ -246,7 +246,7 @@ def _hot_partitions(model: Model) -> Iterator[str]:
         )
 
 
-def _failing(handlers: Mapping[EndpointName, Handler]) -> Iterator[str]:
+def _failing(handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
     if any(handler.failing.share > 0.0 for handler in handlers.values()):
         yield "Failures that the scenario declares (fail) are counted, with their retries."
 
@@ -260,7 +260,7 @@ def _endless(model: Model, endless: Mapping[str, Sequence[EndpointName]]) -> Ite
         )
 
 
-def _handlers(handlers: Mapping[EndpointName, Handler]) -> Iterator[str]:
+def _handlers(handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
     """What steps say of themselves, once for all handlers of which it is true."""
     whose: dict[str, list[str]] = {}
     for handler in handlers.values():
@@ -310,7 +310,7 @@ def _arrivals(model: Model, found: Explanation) -> Iterator[str]:
             yield f"{source.name}: the gaps have an infinite mean, so the rate falls towards 0 for ever."
 
 
-def _network(model: Model, handlers: Mapping[EndpointName, Handler]) -> Iterator[str]:
+def _network(model: Model, handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
     links = model.network.links.values()
     if any(link.loss > 0.0 for link in links):
         yield "Messages that links lose, and the time until they are sent again, are not counted."

@@ -19,10 +19,10 @@ from sim.model.filters.filter import Bound, bounds
 from sim.model.limits import LIMITS
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.explanation import StationKind
-from sim.scenario.analysis.handlers import Handler
-from sim.scenario.analysis.latency import NoContention, cores_of, operation_time, transfer_s
+from sim.scenario.analysis.handlers import HandlerDemand
+from sim.scenario.analysis.latency import UncontendedLatency, cores_of, disk_service_time, transfer_s
 from sim.scenario.analysis.link_demand import copies_of, link_demands
-from sim.scenario.analysis.load_spread import executions, spread_of
+from sim.scenario.analysis.load_spread import attempt_shares, execution_shares
 from sim.scenario.analysis.spread import choices, shares
 from sim.scenario.analysis.traffic import Traffic
 
@@ -97,8 +97,8 @@ class Stations:
         self.capacity = np.array([place.capacity for place in self.places])
 
     def even_shares(self, channel: Channel) -> np.ndarray:
-        if channel.reach is not None:
-            return channel.reach
+        if channel.routing is not None:
+            return channel.routing
         return shares(channel.balance, len(self.seating[channel.service].speed))
 
     def demands(self) -> np.ndarray:
@@ -116,10 +116,12 @@ class Stations:
         return found
 
     def choices(self, channel: Channel) -> int:
-        return 1 if channel.reach is not None else choices(channel.balance, len(self.seating[channel.service].speed))
+        return 1 if channel.routing is not None else choices(channel.balance, len(self.seating[channel.service].speed))
 
 
-def stations(model: Model, handlers: Mapping[EndpointName, Handler], traffic: Traffic, times: NoContention) -> Stations:
+def stations(
+    model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: Traffic, times: UncontendedLatency
+) -> Stations:
     """The stations of a model under some traffic; sources without end (`traffic.endless`) ask for nothing."""
     places = [Place("node", node.name, node.cores) for node in model.nodes]
     number = {place.name: row for row, place in enumerate(places)}
@@ -156,7 +158,7 @@ def stations(model: Model, handlers: Mapping[EndpointName, Handler], traffic: Tr
 
 
 def _of_channels(
-    model: Model, handlers: Mapping[EndpointName, Handler], traffic: Traffic, times: NoContention
+    model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: Traffic, times: UncontendedLatency
 ) -> list[tuple[Place, np.ndarray]]:
     """Workers behind channels, with the seconds of them per request of each source; instances have equal parts."""
     found = []
@@ -172,7 +174,7 @@ def _of_channels(
     return found
 
 
-def _of_queues(model: Model, traffic: Traffic, times: NoContention) -> Iterator[tuple[Place, np.ndarray]]:
+def _of_queues(model: Model, traffic: Traffic, times: UncontendedLatency) -> Iterator[tuple[Place, np.ndarray]]:
     """The messages that consumers may have at once, with the time for which they have them per request of each source:
     until the broker has heard that they are handled, or in a group, until they are."""
     for queue, most in prefetch_of(model.services).items():
@@ -180,7 +182,7 @@ def _of_queues(model: Model, traffic: Traffic, times: NoContention) -> Iterator[
         readers = {of.name: of for of in model.services if any(one.backlog(of.name) == queue for one in of.consumes)}
         for number, edge in enumerate(traffic.edges):
             if edge.caller == str(source) and edge.service in readers:
-                once_s = float(times.attempt(times.seats[edge.client], edge.callee, edge.policy).mean.mean())
+                once_s = float(times.attempt(times.locations[edge.client], edge.callee, edge.policy).mean.mean())
                 if group:
                     steps = next(of.steps for of in readers[edge.service].endpoints if of.name == edge.callee[1])
                     once_s = times.held_s(edge.service, steps)
@@ -188,7 +190,7 @@ def _of_queues(model: Model, traffic: Traffic, times: NoContention) -> Iterator[
         yield Place("queue", queue, most), held
 
 
-def _of_pools(model: Model, traffic: Traffic, times: NoContention) -> Iterator[tuple[Place, np.ndarray]]:
+def _of_pools(model: Model, traffic: Traffic, times: UncontendedLatency) -> Iterator[tuple[Place, np.ndarray]]:
     """What all instances of a client may ask of a service, with the calls, or their time, per request of each source.
     Where each server has a pool of its own, it is that of the busiest server."""
     asked: dict[tuple[str, int, Bound], np.ndarray] = {}
@@ -197,12 +199,14 @@ def _of_pools(model: Model, traffic: Traffic, times: NoContention) -> Iterator[t
         limits = [(use.name, use.params) for use in edge.policy.filters.get("limit", ())]
         source = None if (row := traffic.source_of(number)) is None else model.sources[row]
         for bound in bounds(limits, tcp.max_connections, tcp.streams, edge.policy.by_connection):
-            seats = times.seats[edge.client] if source is None else times.client(source)
-            once = 1.0 if bound.is_rate else float(times.attempt(seats, edge.callee, edge.policy).mean.mean())
-            spread = np.atleast_2d(times.reach.of(seats, edge.callee, times.seats[edge.service], edge.policy))
+            locations = times.locations[edge.client] if source is None else times.client(source)
+            once = 1.0 if bound.is_rate else float(times.attempt(locations, edge.callee, edge.policy).mean.mean())
+            spread = np.atleast_2d(
+                times.routing.shares(locations, edge.callee, times.locations[edge.service], edge.policy)
+            )
             flow = _times(np.nan_to_num(traffic.per_request(number), nan=0.0), once)
             client, count = (
-                (edge.client, len(seats.site)) if source is None else (source.name, len(source.client_groups))
+                (edge.client, len(locations.site)) if source is None else (source.name, len(source.client_groups))
             )
             key = f"{client} → {edge.service}", count, bound
             asked[key] = asked.get(key, 0.0) + _times(spread.mean(axis=0)[:, None], flow)
@@ -212,17 +216,17 @@ def _of_pools(model: Model, traffic: Traffic, times: NoContention) -> Iterator[t
 
 
 def _channels(
-    model: Model, handlers: Mapping[EndpointName, Handler], traffic: Traffic, times: NoContention
+    model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: Traffic, times: UncontendedLatency
 ) -> list[Channel]:
     found: dict[tuple[str, ...], Channel] = {}
-    is_even = all(times.reach.is_even(edge.callee, edge.policy) for edge in traffic.edges)
-    work = [] if is_even else [executions(model, traffic, times, source) for source in range(len(model.sources))]
+    is_even = all(times.routing.is_even(edge.callee, edge.policy) for edge in traffic.edges)
+    work = [] if is_even else [execution_shares(model, traffic, times, source) for source in range(len(model.sources))]
 
     def reach(number: int) -> np.ndarray | None:
         edge = traffic.edges[number]
-        if times.reach.is_even(edge.callee, edge.policy):
+        if times.routing.is_even(edge.callee, edge.policy):
             return None
-        return np.array([spread_of(model, traffic, times, number, known) for known in work])
+        return np.array([attempt_shares(model, traffic, times, number, known) for known in work])
 
     sizes = {service.name: len(service.instances) for service in model.services}
     copies = copies_of(model)
@@ -244,10 +248,10 @@ def _channels(
         found[key].core_s += _times(flow, handlers[edge.callee].cpu_s)
         found[key].held_s += _times(flow[:, None], times.residence[edge.callee].mean)
         for reached, operation in handlers[edge.callee].disk:
-            once = operation_time(operation, times.seats[edge.service].disks)
+            once = disk_service_time(operation, times.locations[edge.service].disks)
             found[key].disk_s += _times(flow[:, None], reached * once.mean)
         if edge.callee in copies:
-            once_s = transfer_s(copies[edge.callee] * times.sizes[edge.callee][0], times.seats[edge.service].disks)
+            once_s = transfer_s(copies[edge.callee] * times.sizes[edge.callee][0], times.locations[edge.service].disks)
             found[key].disk_s += _times(flow[:, None], once_s)
     return list(found.values())
 

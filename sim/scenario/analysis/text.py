@@ -18,7 +18,7 @@ from sim.core.units import format_bit_rate
 from sim.scenario.analysis import words
 
 if TYPE_CHECKING:
-    from sim.scenario.analysis.explanation import Explanation, Link, Placed, StationLoad
+    from sim.scenario.analysis.explanation import Explanation, InstancePlacement, LinkSummary, StationLoad
 
 
 WIDTH = 120
@@ -142,7 +142,7 @@ def _calls(found: Explanation) -> Grid:
 
 
 def _placement(found: Explanation) -> Grid:
-    on: dict[str, list[Placed]] = {}
+    on: dict[str, list[InstancePlacement]] = {}
     for placed in found.placement:
         on.setdefault(placed.node, []).append(placed)
     counts = Counter(placed.service for placed in found.placement)
@@ -194,7 +194,7 @@ def _full_at(found: Explanation, station: StationLoad) -> str:
     return f"{words.number(factor)} ×"
 
 
-def _placed(placed: Placed, instances: int) -> str:
+def _placed(placed: InstancePlacement, instances: int) -> str:
     low, full = words.percentage(placed.share), words.percentage(placed.saturated_share)
     if abs(placed.saturated_share - placed.share) > 5e-4:
         return f"{placed.instance} ({low}, {full} when full)"
@@ -205,7 +205,7 @@ Look = tuple[float, float | None, float]
 """Of a link: latency, bandwidth, loss."""
 
 
-def _edges(links: Sequence[Link]) -> Iterator[tuple[str, Look]]:
+def _edges(links: Sequence[LinkSummary]) -> Iterator[tuple[str, Look]]:
     """Links that are alike together, both ways of one as one."""
     looks: dict[tuple[str, str], Look] = {}
     for link in links:
@@ -222,7 +222,7 @@ def _edges(links: Sequence[Link]) -> Iterator[tuple[str, Look]]:
         yield words.several(same), look
 
 
-def _pairs(links: Sequence[Link]) -> Iterator[tuple[str, Look]]:
+def _pairs(links: Sequence[LinkSummary]) -> Iterator[tuple[str, Look]]:
     """Both ways in one row where they are alike, all zones in one where those are."""
     looks = {(link.sender, link.receiver): _look_of(link) for link in links}
     within = {looks[pair] for pair in looks if pair[0] == pair[1] and pair[0] is not None}
@@ -247,5 +247,5 @@ def _pairs(links: Sequence[Link]) -> Iterator[tuple[str, Look]]:
             yield f"{sender} ↔ {receiver}", look
 
 
-def _look_of(link: Link) -> Look:
+def _look_of(link: LinkSummary) -> Look:
     return link.latency_s, link.bandwidth_bps, link.loss

@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 import numpy as np
 
 from sim.model.steps.step import EndpointName
-from sim.scenario.analysis.handlers import Edge, Handler
+from sim.scenario.analysis.handlers import CallEdge, HandlerDemand
 
 ENDLESS = 1.0 - 1e-9
 """A spectral radius from which on a request makes one more round for each round."""
@@ -24,7 +24,10 @@ class Traffic:
     number of its endpoint, or -1 for a source's."""
 
     def __init__(
-        self, handlers: Mapping[EndpointName, Handler], sources: Sequence[Sequence[Edge]], names: Sequence[str]
+        self,
+        handlers: Mapping[EndpointName, HandlerDemand],
+        sources: Sequence[Sequence[CallEdge]],
+        names: Sequence[str],
     ) -> None:
         self.number = {name: number for number, name in enumerate(handlers)}
         self.source_names = list(names)

@@ -9,12 +9,12 @@ import pytest
 from sim.core.traffic.keys import UniformKeys, ZipfKeys
 from sim.scenario import load, load_text
 from sim.scenario.analysis import explain_scenario
-from sim.scenario.analysis.caches import FOR_EVER, hit_share
+from sim.scenario.analysis.caches import FOREVER, hit_share
 
 
 def test_of_equally_popular_keys_a_cache_has_its_share() -> None:
-    assert hit_share(UniformKeys(1000), 250, FOR_EVER) == pytest.approx(0.25)
-    assert hit_share(ZipfKeys(1000), 1000, FOR_EVER) == pytest.approx(1.0)
+    assert hit_share(UniformKeys(1000), 250, FOREVER) == pytest.approx(0.25)
+    assert hit_share(ZipfKeys(1000), 1000, FOREVER) == pytest.approx(1.0)
 
 
 def test_an_answer_that_lives_for_so_many_requests_is_fetched_once_in_that_time() -> None:

@@ -7,7 +7,7 @@ from collections import Counter
 import numpy as np
 import pytest
 
-from sim.scenario.analysis.grouping import MOST_BOXES, MOST_PARTS, fold
+from sim.scenario.analysis.grouping import MAX_BOXES, MAX_PARTS, fold
 
 
 def system(shape: str, count: int) -> tuple[list[str], list[tuple[str, str]]]:
@@ -28,9 +28,9 @@ def test_few_boxes_hold_all_services_and_a_wanted_one_has_its_own(shape: str) ->
     folding = fold(["users"], services, calls)
     opened = folding.opened()
     boxes = Counter(folding.folded_into(name, opened) for name in services)
-    assert 1 < boxes.pop(None, 0) + len(boxes) <= MOST_BOXES
+    assert 1 < boxes.pop(None, 0) + len(boxes) <= MAX_BOXES
     assert all(folding.groups[group].size == count for group, count in boxes.items())
-    assert max(Counter(group.within for group in folding.groups).values()) <= MOST_PARTS
+    assert max(Counter(group.within for group in folding.groups).values()) <= MAX_PARTS
     assert folding.folded_into("s1100", opened) is not None
     assert folding.folded_into("s1100", folding.opened(["s1100"])) is None
 
@@ -45,4 +45,4 @@ def test_a_group_is_a_service_with_what_it_calls() -> None:
 
 
 def test_a_small_system_is_not_folded() -> None:
-    assert fold(["users"], *system("fan", MOST_BOXES)).groups == ()
+    assert fold(["users"], *system("fan", MAX_BOXES)).groups == ()

@@ -12,7 +12,7 @@ from sim.model import Model
 from sim.scenario import load_text
 from sim.scenario.analysis import Explanation, explain
 from sim.scenario.analysis.handlers import failing_endpoints
-from sim.scenario.analysis.latency import NoContention
+from sim.scenario.analysis.latency import UncontendedLatency
 from tests.scenario.analysis.simulate import run_for
 
 LINK = "latency: 1ms, jitter: exponential(0.5ms), bandwidth: 8Mbps"
@@ -34,7 +34,7 @@ traffic: {{users: {{to: api, from: {{vertex: {client}}}, arrivals: poisson(100/s
 
 def request_moments(model: Model) -> tuple[float, float]:
     """Mean and variance of a request's latency at no contention."""
-    times = NoContention(model, failing_endpoints(model))
+    times = UncontendedLatency(model, failing_endpoints(model))
     found = times.latency(model.sources[0], {("api", "main"): 1.0})
     return float(found.mean[0]), float(found.variance[0])
 
