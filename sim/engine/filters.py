@@ -31,7 +31,7 @@ from sim.model import CallPolicy, Model, Node, zones_of
 from sim.model.balancing.policy import POLICIES
 from sim.model.filters.filter import FILTERS, Filter
 from sim.model.filters.kubernetes import ZONES
-from sim.model.filters.retry import Retry, fields_of
+from sim.model.filters.retry import RetryFilter, retry_fields
 
 BITS = {
     "admit": ADMITS,
@@ -43,7 +43,7 @@ BITS = {
     "on_response": FOLLOWS,
 }
 AGAIN = {"any": 0, "another": ANOTHER, "untried": UNTRIED, "once": ONCE}
-"""Bits by `Retry.server`."""
+"""Bits by `RetryFilter.server`."""
 LOCATED = "level", "zone", "cluster_zone"
 """Fields of a filter's records of servers that say where they are (`Localities.of`)."""
 SHARES = "cpu", "callers"
@@ -201,7 +201,7 @@ def lower_filters(
 
 def uses_of(policy: CallPolicy, has_canaries: bool = False) -> list[tuple[type[Filter], Mapping[str, Any]]]:
     """The filters that each attempt meets, with their parameters, in this order."""
-    found: dict[str, list[Any]] = {"retry": [(Retry, fields_of(policy.retry))]} if policy.retry else {}
+    found: dict[str, list[Any]] = {"retry": [(RetryFilter, retry_fields(policy.retry))]} if policy.retry else {}
     for stage, uses in policy.filters.items():
         for use in uses if stage != "cache" else ():  # asked once a call: `sim.engine.caches`
             kind = FILTERS[stage][use.name]

@@ -13,7 +13,7 @@ from sim.model import Balance, CallPolicy, HealthCheck, Ideal, Mirror, Service, 
 from sim.model.balancing import POLICIES
 from sim.model.forms import STEP_FORMS, CallPolicyForm, MistakeError, MistakesError, StepForm, merge_policies
 from sim.model.forms.base import InputProblem, Location, suggestion, unknown
-from sim.model.forms.policy import DEFAULT_BALANCE, Lost
+from sim.model.forms.policy import DEFAULT_BALANCE, IgnoredPolicyKey
 from sim.model.steps.cached import Cached
 from sim.model.steps.call import Call
 from sim.model.steps.step import EndpointName, Step, calls_in
@@ -125,7 +125,7 @@ class CallPolicyResolver:
         self.findings = findings
         self._checks: dict[tuple[str, str], list[tuple[int, CallPolicyForm, HealthCheck | None]]] = {}
         """The health checks by caller and callee, each with the precedence of its layer and that layer."""
-        self._lost: dict[tuple[int, str], Lost] = {}
+        self._lost: dict[tuple[int, str], IgnoredPolicyKey] = {}
         self._held: set[tuple[int, str]] = set()
         """The keys of layers that take effect for at least one call."""
         self._layers: dict[tuple[Location, EndpointName], list[CallPolicyForm]] = {}
@@ -194,7 +194,7 @@ class CallPolicyResolver:
                 self.findings.weigh(lost.layer, (lost.key,), False, lost.reason)
 
     def _record_effective_keys(
-        self, layers: Sequence[CallPolicyForm], lost: Sequence[Lost], wide: Sequence[CallPolicyForm]
+        self, layers: Sequence[CallPolicyForm], lost: Sequence[IgnoredPolicyKey], wide: Sequence[CallPolicyForm]
     ) -> None:
         gone = {(id(entry.layer), entry.key): entry for entry in lost}
         for entry in lost:
@@ -211,25 +211,29 @@ class CallPolicyResolver:
         service: str,
         layers: Sequence[CallPolicyForm],
         wide: Sequence[CallPolicyForm],
-        lost: list[Lost],
+        lost: list[IgnoredPolicyKey],
     ) -> CallPolicy:
         """Return the policy adapted to a service. A setting written for this very service that does not fit is an
         error."""
         if service in self.callees.brokers and "cache" in policy.filters:
             lost.append(
-                Lost(_last_layer_with("cache", layers), "cache", "a published message has no response to cache")
+                IgnoredPolicyKey(
+                    _last_layer_with("cache", layers), "cache", "a published message has no response to cache"
+                )
             )
             policy = replace(policy, filters=_without_cache(policy.filters))
         if service in self.balances:
             if any("balance" in layer.model_fields_set for layer in layers):
                 lost.append(
-                    Lost(_last_layer_with("balance", layers), "balance", f"{service} decides which server holds a key")
+                    IgnoredPolicyKey(
+                        _last_layer_with("balance", layers), "balance", f"{service} decides which server holds a key"
+                    )
                 )
             policy = replace(policy, balance=Balance(self.balances[service]))
         if service in self.callees.brokers and self.callees.brokers[service].finds_its_servers:
             reason = f"the client of {service} finds its servers and connects to them by itself; remove it"
             lost += [
-                Lost(layer, key, reason)
+                IgnoredPolicyKey(layer, key, reason)
                 for layer in layers
                 for key in SERVER_SELECTION_KEYS
                 if key in layer.model_fields_set
@@ -239,7 +243,7 @@ class CallPolicyResolver:
             name, given, expected = mismatch
             layer = _last_layer_with("balance", layers)
             if any(layer is wide_layer for wide_layer in wide):
-                lost.append(Lost(layer, "balance", f"{given} do not fit {expected}"))
+                lost.append(IgnoredPolicyKey(layer, "balance", f"{given} do not fit {expected}"))
                 policy = replace(policy, balance=Balance(DEFAULT_BALANCE))
             else:
                 location = ("balance", policy.balance.policy, name)

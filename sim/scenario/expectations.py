@@ -18,7 +18,7 @@ from sim.engine.measures import CLAIMED
 from sim.model import Model, RunPlan
 from sim.model.claims import Claim, Expectation, Op
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, unknown
-from sim.model.forms.base import read_as, with_version
+from sim.model.forms.base import read_as, resolve_name
 from sim.model.forms.fields import Duration, DurationOrZero, Identifier, Text, declare, read_by, require
 from sim.model.forms.parameters import IDENTIFIER, pattern_schema, quantity_pattern, read_value
 from sim.model.forms.schemas import part, schema_of
@@ -119,7 +119,7 @@ def _parse_claim(text: str) -> Claim:
         allowed = "must be a metric, then <, <=, > or >=, then a quantity"
         raise MistakeError(f"got {show(text)}; {allowed}; write e.g. {_EXAMPLE}")
     source, metric, op, quantity = match.groups()
-    metric = with_version(metric, CLAIMED)
+    metric = resolve_name(metric, CLAIMED)
     if metric not in CLAIMED:
         swapped = f"write {metric}.{source}" if source in CLAIMED else f"write e.g. {_EXAMPLE}"
         raise MistakeError(unknown("metric", metric, CLAIMED, swapped))

@@ -16,7 +16,7 @@ from pydantic import WithJsonSchema
 from sim.core.readings import matching_names
 from sim.model.forms import CallPolicyForm, Form
 from sim.model.forms.base import FORMS, keys_of, rename_keys
-from sim.model.forms.policy import RIVALS
+from sim.model.forms.policy import EXCLUSIVE_KEYS
 from sim.model.forms.schemas import ALSO, PARTS
 from sim.model.forms.spellings import is_none
 from sim.scenario.document import ScenarioForm
@@ -60,7 +60,9 @@ class SchemaNode:
         """Return the existing keys (`there`) that conflict with the entries that a patch gives."""
         rest = [key for key in there if key not in given]
         if any(issubclass(option.get("x-form", Form), CallPolicyForm) for option in self.options):
-            return {RIVALS[key] for key, value in given.items() if key in RIVALS and not is_none(value)} & set(rest)
+            return {
+                EXCLUSIVE_KEYS[key] for key, value in given.items() if key in EXCLUSIVE_KEYS and not is_none(value)
+            } & set(rest)
         same = set[str]()
         if len(self.options) == 1 and "x-form" not in (
             only := self.options[0]

@@ -15,7 +15,7 @@ from sim.core.plugins import load_plugin
 from sim.model import Model
 from sim.model.claims import Expectation
 from sim.model.forms import unknown
-from sim.model.forms.named_files import noting_files, only_files
+from sim.model.forms.named_files import record_named_files, restrict_files
 from sim.model.forms.spellings import is_noting
 from sim.scenario.corners import Assignment, VariantDocument, judge_with, unknowns_with_errors
 from sim.scenario.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
@@ -142,7 +142,7 @@ class Scenario:
         """Return the scenario with further overrides, optionally limited to some variants. Raises: ScenarioErrors."""
         assert self.file is not None
         read = {} if self.named_files or is_noting() else self.forms  # a file may have changed since
-        with only_files(frozenset()) if self.file.is_foreign else nullcontext():
+        with restrict_files(frozenset()) if self.file.is_foreign else nullcontext():
             return _build_scenario(self.file, (*self.overrides, *override_texts(overrides)), variants, read=read)
 
     def resolve(self, variant: str, overrides: Overrides = ()) -> Model:
@@ -218,7 +218,7 @@ class Scenario:
 
     def _judge(self, tree: Map, values: Assignment, variant: str) -> ValidationResult:
         assert self.file is not None
-        with only_files(frozenset()) if self.file.is_foreign else nullcontext():
+        with restrict_files(frozenset()) if self.file.is_foreign else nullcontext():
             return judge_with(tree, values, variant, self.file.folder, self.forms[variant])
 
 
@@ -267,7 +267,7 @@ def load_text(
 def load_foreign(text: str, name: str, overrides: Overrides = ()) -> Scenario:
     """Load a scenario from untrusted text, which may not refer to any local file. Raises: ScenarioErrors."""
     file = ScenarioSource(read_document(text, name, None, is_foreign=True), name, None, is_foreign=True)
-    with only_files(frozenset()):
+    with restrict_files(frozenset()):
         return _build_scenario(file, override_texts(overrides))
 
 
@@ -301,7 +301,7 @@ def _build_scenario(
         documents[variant] = tree
         for key, value, mark in changes:
             patch_problems.add(apply_override(tree, key, value, mark))
-        with noting_files(named_files):
+        with record_named_files(named_files):
             judgement = validate_variant(tree, variant, folder, (read or {}).get(variant, like))
         judged[variant] = judgement.with_problems(patch_problems)
         model, like = judgement.model, like or judgement.form

@@ -11,7 +11,7 @@ from sim.core.parameters import Parameter
 from sim.core.traffic import Arrivals, Closed
 from sim.model import Instance, Node, Service
 from sim.model.forms import MistakeError, inside, suggestion
-from sim.model.forms.base import not_one, with_version
+from sim.model.forms.base import not_one_kind_message, resolve_name
 from sim.model.forms.fields import read_by
 from sim.model.forms.parameters import read_value, value_schema
 from sim.model.forms.schemas import any_of, choices_schema, one_key
@@ -108,7 +108,7 @@ def _read_scheduler(value: Any) -> SchedulerChoice:
         return SchedulerChoice("none", None)
     own = Parameter("settings", of=Scheduler)
     key, keys = next(iter(value.items())) if isinstance(value, Mapping) and len(value) == 1 else (value, None)
-    name = with_version(key, SCHEDULERS) if isinstance(key, str) else ""
+    name = resolve_name(key, SCHEDULERS) if isinstance(key, str) else ""
     if name in SCHEDULERS:
         with inside(key):
             given = Scheduler() if keys is None else read_value(own, keys)
@@ -118,7 +118,9 @@ def _read_scheduler(value: Any) -> SchedulerChoice:
     if isinstance(value, Mapping) and not isinstance(keys, Mapping):
         return SchedulerChoice("", read_value(own, value))
     hint = suggestion(name, _NAMES) if name else ""
-    raise MistakeError(not_one(value, "go | linux | cpython | none | {go: {gomaxprocs: 4}} | {slice: 3ms}") + hint)
+    raise MistakeError(
+        not_one_kind_message(value, "go | linux | cpython | none | {go: {gomaxprocs: 4}} | {slice: 3ms}") + hint
+    )
 
 
 _OWN = settings_part(Scheduler)

@@ -15,7 +15,7 @@ from sim.model.claims import Claim
 from sim.model.forms import Form, MistakeError, show, suggestion
 from sim.model.forms.fields import DurationOrZero, Identifier, declare, read_by, require
 from sim.model.forms.hooked import read_use, uses_schema
-from sim.model.forms.parameters import READERS, Reader, read_value, value_schema
+from sim.model.forms.parameters import READERS, ValueReader, read_value, value_schema
 from sim.model.forms.schemas import part, schema_of
 from sim.scenario.expectations import parse_claims
 from sim.scenario.machines import MAX_NODES
@@ -54,7 +54,7 @@ def _read_claims(rule: Parameter, value: Any, folder: Path | None) -> tuple[Clai
     return claims
 
 
-READERS["claims"] = Reader("errors < 1%", _read_claims, lambda _: schema_of("Claim"))
+READERS["claims"] = ValueReader("errors < 1%", _read_claims, lambda _: schema_of("Claim"))
 
 
 _SHARE = Parameter("percentage", at_least=0.0, at_most=1.0)
@@ -72,7 +72,7 @@ def _read_pods(rule: Parameter, value: Any, folder: Path | None) -> int | float:
         raise MistakeError(text) from None
 
 
-READERS["pods"] = Reader(
+READERS["pods"] = ValueReader(
     "1",
     _read_pods,
     lambda _: {"anyOf": [value_schema(_SHARE), value_schema(_PODS)]},

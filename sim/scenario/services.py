@@ -28,7 +28,7 @@ from sim.model.forms import (
     suggestion,
     unknown,
 )
-from sim.model.forms.base import InputProblem, not_one, read_as, rename_keys, with_version
+from sim.model.forms.base import InputProblem, not_one_kind_message, read_as, rename_keys, resolve_name
 from sim.model.forms.fields import (
     MOST_LOAD,
     Count,
@@ -76,7 +76,7 @@ UNBOUNDED: Mapping[Any, Concurrency] = {"goroutines": Goroutines(), "event_loop"
 
 
 def _read_concurrency(value: Any) -> Concurrency:
-    if isinstance(value, str) and (value := with_version(value, {**UNBOUNDED, "threads": None})) in UNBOUNDED:
+    if isinstance(value, str) and (value := resolve_name(value, {**UNBOUNDED, "threads": None})) in UNBOUNDED:
         return UNBOUNDED[value]
     if isinstance(value, Mapping):
         rename_keys(value, {"threads": ()})
@@ -84,7 +84,7 @@ def _read_concurrency(value: Any) -> Concurrency:
         raise MistakeError("got threads, without the number of workers; write {threads: {workers: 64}}")
     if not isinstance(value, Mapping) or set(value) != {"threads"}:
         hint = suggestion(value, [*UNBOUNDED, "threads"]) if isinstance(value, str) else ""
-        raise MistakeError(not_one(value, _CONCURRENCY) + hint)
+        raise MistakeError(not_one_kind_message(value, _CONCURRENCY) + hint)
     with inside("threads"):
         given = {"workers": value["threads"]} if isinstance(value["threads"], int) else value["threads"]
         threads: Threads = read_value(Parameter("settings", of=Threads), given)

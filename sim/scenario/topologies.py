@@ -12,7 +12,7 @@ from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model import Link
 from sim.model.forms import Form, MistakeError, MistakesError, inside, show, suggestion, unknown
-from sim.model.forms.base import InputProblem, not_one, read_as
+from sim.model.forms.base import InputProblem, not_one_kind_message, read_as
 from sim.model.forms.fields import LABEL_SCHEMA, Identifier, count_field, declare, folder_in, read_by, require
 from sim.model.forms.named_files import named_file
 from sim.model.forms.names import read_vertex
@@ -276,7 +276,7 @@ def _read_topology(value: Any, info: ValidationInfo) -> GeneratedForm | GraphFor
     if not isinstance(value, Mapping) or len(value) != 1 or not set(value) <= set(TOPOLOGIES):
         names = [value] if isinstance(value, str) else list(value) if isinstance(value, Mapping) else []
         hints = [hint for name in names if (hint := suggestion(str(name), TOPOLOGIES))]
-        raise MistakeError(not_one(value, expected) + (hints[0] if hints and len(names) == 1 else ""))
+        raise MistakeError(not_one_kind_message(value, expected) + (hints[0] if hints and len(names) == 1 else ""))
     [(name, given)] = value.items()
     with inside(name):
         form = read_as(TOPOLOGIES[name], given, info.context)

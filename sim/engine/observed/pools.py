@@ -14,7 +14,7 @@ from typing import Any, Literal
 
 from sim.engine.observed.run import Run, Scope
 from sim.model import RESOLVERS
-from sim.model.filters.filter import Bound, bounds
+from sim.model.filters.filter import Bound, client_bounds
 
 MANY = 1000
 """Places, with which hardly a call waits until all are taken."""
@@ -105,7 +105,7 @@ def pools_of(model: Mapping[str, Any], steps: Steps) -> tuple[Pool, ...]:
             [(use["name"], use["params"]) for use in policy["filters"].get("limit", ())],
             policy["transport"],
         )
-        for bound in bounds(
+        for bound in client_bounds(
             limits, transport.get("max_connections"), transport.get("streams"), policy["by_connection"]
         ):
             found.setdefault((scopes, client, service, bound, clients), []).append(f"{service}.{call['endpoint']}")

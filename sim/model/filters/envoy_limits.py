@@ -1,4 +1,4 @@
-"""`envoy`: Envoy's circuit breakers, which limit what one client has under way to a service."""
+"""`envoy`: Envoy's circuit breakers, which limit a client's connections, requests and retries to a service."""
 
 from __future__ import annotations
 
@@ -26,15 +26,15 @@ class EnvoyLimits(Filter):
     name, stage = "envoy", "limit"
     queues = is_shared = True
     parameters = {
-        "connections": Parameter("integer", "most connections", default=1024, at_least=1),
+        "connections": Parameter("integer", "maximum connections", default=1024, at_least=1),
         "streams": Parameter(
             "integer", "requests that a connection carries at one time; more than 1 with HTTP/2", default=1, at_least=1
         ),
-        "pending": Parameter("integer", "most requests that wait for a connection", default=1024, at_least=0),
-        "requests": Parameter("integer", "most requests under way at one time", default=1024, at_least=1),
-        "retries": Parameter("integer", "most calls that are being retried at one time", default=3, at_least=1),
+        "pending": Parameter("integer", "maximum requests that wait for a connection", default=1024, at_least=0),
+        "requests": Parameter("integer", "maximum requests in flight", default=1024, at_least=1),
+        "retries": Parameter("integer", "maximum concurrent retries", default=3, at_least=1),
     }
-    client_state = {"has_refused": "i8"}  # the attempt that ends now
+    client_state = {"has_refused": "i8"}  # 1: this filter rejected the attempt that is ending
 
     @classmethod
     def adapted(cls, params: Mapping[str, Any], policy: CallPolicy, has_canaries: bool) -> Mapping[str, Any]:
@@ -54,7 +54,7 @@ class EnvoyLimits(Filter):
         return refuse(SHED)
 
     def next_attempt(client, outcome, wait_s, retrying):
-        """`client.retries` is 0 where a budget limits them."""
+        """Block a retry after an overflow or at the retry limit. `client.retries` is 0 if a retry budget applies."""
         has_refused, client.has_refused = client.has_refused, 0
         if wait_s < 0.0 or outcome == UNDER_WAY:
             return wait_s

@@ -1,4 +1,4 @@
-"""What a filter of calls is, and where filters are registered."""
+"""The base class of client filters, and their registry."""
 
 from __future__ import annotations
 
@@ -43,63 +43,62 @@ FILTERS: dict[str, dict[str, type[Filter]]] = {
         "limit",
     )
 }
-"""Filters by stage and name. A stage is a key of call policies. A call has its deadline, then
-meets its filters in this order, and then its balancing policy, the timeout of the attempt, and the wire."""
+"""Filter classes by stage and name. Each stage is a key of call policies. A call gets its deadline, passes its filters
+in this order, and then reaches the balancing policy, the attempt timeout and the transport."""
 
 SEND, ANSWER = 0.0, -1.0
-"""What `admit` returns to let an attempt go, and to answer it with ok instead."""
+"""Return values of `admit`: send the attempt, or complete it successfully without sending it."""
 
 
-KNOWN = ("view", "listed", "peers", "version", "room")
-"""What `candidates` chooses from."""
-TABLE = ("state", "table")
-"""For filters of the stage `stick`: the state of the kernel, and where their client remembers sessions
-(`sim.kernel.rpc.sessions`)."""
+CANDIDATE_ARGUMENTS = ("view", "listed", "peers", "version", "room")
+"""Parameters of the `candidates` hook that describe the available servers."""
+SESSION_ARGUMENTS = ("state", "table")
+"""Hook parameters for `stick` filters: the kernel state, and the client's session table (`sim.kernel.rpc.sessions`)."""
 
 
 @kernel(f8, i8, inline=True)
 def refuse(outcome):
-    """What `admit` returns to let an attempt end so, without a message."""
+    """Return the value with which `admit` fails an attempt with `outcome`, without sending it."""
     return -1.0 - outcome
 
 
-COUNTS = ("sent", "others", "active", "retrying", "call_seed")
-"""What a filter may ask for that decides about another attempt."""
+RETRY_ARGUMENTS = ("sent", "others", "active", "retrying", "call_seed")
+"""Parameters of the hooks that decide about a retry or a hedge."""
 
 
-def too_few(calls_per_s: float, window_s: float, minimum: int, of: str = "") -> str:
-    """Why a filter never has the calls that it needs in its window; empty if it may by chance."""
+def too_few_calls_reason(calls_per_s: float, window_s: float, minimum: int, qualifier: str = "") -> str:
+    """Return why a filter never sees `minimum` calls in its window, or an empty string if it might."""
     calls = calls_per_s * window_s
     if calls + 4.0 * math.sqrt(calls) >= minimum:
         return ""
-    return f"it needs {minimum:,} calls{of} in {format_duration(window_s)}, and gets about {calls:,.0f}"
+    return f"it needs {minimum:,} calls{qualifier} in {format_duration(window_s)}, and gets about {calls:,.0f}"
 
 
 class Bound(NamedTuple):
-    """The most that one client asks of a service, or of each of its servers: calls at once, or calls a second."""
+    """A client's limit on concurrent calls or calls per second, for a whole service or for each of its servers."""
 
     most: float
     is_rate: bool = False
     is_per_server: bool = False
 
 
-def bounds(
+def client_bounds(
     limits: Iterable[tuple[str, Mapping[str, Any]]], connections: int | None, streams: int | None, by_connection: bool
 ) -> list[Bound]:
-    """Of a call policy with these limits, each a name and its parameters, and this pool of connections."""
+    """Return the bounds that a call policy's limits, given as (name, parameters), and its connection pool impose."""
     found = [FILTERS["limit"][name].bound(params) for name, params in limits if name in FILTERS["limit"]]
     if connections is not None and streams is not None:
         found.append(Bound(connections * streams, is_per_server=not by_connection))
     return [bound for bound in found if bound is not None]
 
 
-LINE = "under_way", "waiting", "in_line", "waited_s"
+QUEUE_ARGUMENTS = "under_way", "waiting", "in_line", "waited_s"
 
 
 class Filter(Hooked):
     """A filter of the calls of one client along one edge: from a caller's endpoint to another, with one policy.
 
-    Each hook takes what it needs of the names behind it, in any order. `client` and `servers` are records, whose fields
+    Each hook takes any subset of its listed parameters, in any order. `client` and `servers` are records, whose fields
     it reads and changes by name. Times are in seconds. `now` is the simulated time, `uniform(seed, k)`, k = 0, 1 …, are
     the attempt's own draws, `outcome` is a code of `sim.kernel.state.codes` (0: ok). `admit`, `candidates` and
     `next_attempt` may also ask for what the request carries: `key`, `priority`, `labels`, `deadline`
@@ -129,35 +128,47 @@ class Filter(Hooked):
     - `on_response(client, servers, now, started, endpoint, outcome, seed)`: the client learns how the attempt that it
       sent at `started` ended: by an answer, a refusal, a reset, its own timeout or a cancellation.
 
-    A filter that `queues` keeps calls in a line at their client. A call joins it when `admit` returns seconds. It asks
-    again after that time (`math.inf`: never), and whenever it is the first in line and an attempt has ended. `admit`
-    may ask for the attempts `under_way`, for the calls that stand in line before this one (`waiting`) and all others
-    there (`in_line`), and how long it has stood there (`waited_s`). To let nobody overtake, return `SEND` only where
+    A filter that `queues` keeps calls in a queue at their client. A call joins it when `admit` returns seconds. It asks
+    again after that time (`math.inf`: never), and whenever it is first in the queue and an attempt has ended. `admit`
+    may ask for the attempts `under_way`, for the calls queued ahead of this one (`waiting`) and all others
+    there (`in_line`), and how long it has waited (`waited_s`). To let nobody overtake, return `SEND` only where
     `waiting` is 0.
 
     A filter that `hedges` lets several attempts be under way at once. Each goes to a server that the call is not asking
     already, if there is one. Then `next_attempt` is also asked when an attempt has just left (`outcome` is
-    `UNDER_WAY`), and when one of several was answered well. After `NO_OTHER` a call waits for the attempts that are
-    left, or, once one was answered well, ignores them. `AS_PLANNED` does the same, and lets the next copy leave as it
+    `UNDER_WAY`), and when one of several has succeeded. After `NO_OTHER` a call waits for the attempts that are
+    left, or, once one has succeeded, ignores them. `AS_PLANNED` does the same, and lets the next copy leave as it
     was planned. `CANCEL_OTHERS` ends the call with this outcome, and cancels the others at their servers.
 
-    Records die with the client's process.
+    Records are reset when the client's process crashes.
     """
 
     noun = "filter"
     hooks = {
-        "admit": Hook(float, ("client", "servers", "now", "view", *REQUEST_ARGUMENTS, *LINE, "client_number", "seed")),
+        "admit": Hook(
+            float, ("client", "servers", "now", "view", *REQUEST_ARGUMENTS, *QUEUE_ARGUMENTS, "client_number", "seed")
+        ),
         "candidates": Hook(
-            int, ("client", "servers", "now", *KNOWN, *REQUEST_ARGUMENTS, "client_number", *TABLE, "seed")
+            int,
+            (
+                "client",
+                "servers",
+                "now",
+                *CANDIDATE_ARGUMENTS,
+                *REQUEST_ARGUMENTS,
+                "client_number",
+                *SESSION_ARGUMENTS,
+                "seed",
+            ),
         ),
-        "admit_to": Hook(float, ("client", "servers", "now", "endpoint", *REQUEST_ARGUMENTS, *LINE, "seed")),
+        "admit_to": Hook(float, ("client", "servers", "now", "endpoint", *REQUEST_ARGUMENTS, *QUEUE_ARGUMENTS, "seed")),
         "next_attempt": Hook(
-            float, ("client", "now", *REQUEST_ARGUMENTS, "outcome", "failure", "wait_s", *COUNTS, "seed")
+            float, ("client", "now", *REQUEST_ARGUMENTS, "outcome", "failure", "wait_s", *RETRY_ARGUMENTS, "seed")
         ),
-        "may_copy": Hook(float, ("client", "now", *REQUEST_ARGUMENTS, *COUNTS, "seed")),
+        "may_copy": Hook(float, ("client", "now", *REQUEST_ARGUMENTS, *RETRY_ARGUMENTS, "seed")),
         "on_send": Hook(None, ("client", "servers", "now", "endpoint", "attempt")),
         "on_response": Hook(
-            None, ("client", "servers", "now", "started", "endpoint", "outcome", "key", *TABLE, "seed")
+            None, ("client", "servers", "now", "started", "endpoint", "outcome", "key", *SESSION_ARGUMENTS, "seed")
         ),
     }
     request = "S.call[row]"
@@ -194,31 +205,34 @@ class Filter(Hooked):
     }
 
     stage: ClassVar[str] = "filters"
-    """The key of call policies that asks for it. A filter with the name of its stage is the only one there, and its
-    parameters stand directly under the key."""
+    """The call policy key that selects this filter. If a filter is named after its stage, its parameters may be written
+    directly under that key."""
     excludes: ClassVar[str] = ""
-    """Another stage that a call cannot have beside this one."""
+    """Another stage that cannot be combined with this filter."""
     hedges: ClassVar[bool] = False
     queues: ClassVar[bool] = False
     is_shared: ClassVar[bool] = False
-    """Do all calls of a client to a service share its record, whatever endpoints they are between?"""
+    """Whether all calls from a client to a service share one record, regardless of their endpoints."""
     ties: ClassVar[bool] = False
-    """Does the server that begins one of the copies call the others off (`sim.kernel.rpc.tied_requests`)?"""
+    """Whether the server that starts one copy cancels the others (`sim.kernel.rpc.tied_requests`)."""
 
     @classmethod
     def adapted(cls, params: Mapping[str, Any], policy: CallPolicy, has_canaries: bool) -> Mapping[str, Any]:
-        """Its parameters as this call needs them, with fields of the client's record that depend on its other policies,
-        or on whether the service has canaries."""
+        """Return the parameters adjusted to the call's other policies, and to whether the service has canaries.
+
+        The result may also set other fields of the client's record.
+        """
         return params
 
     @classmethod
     def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
-        """Why it never acts where each client makes so many calls to so many servers; empty if it may."""
+        """Return why the filter can never act with this many servers and calls per client, or an empty string if it
+        can."""
         return ""
 
     @classmethod
     def bound(cls, params: Mapping[str, Any]) -> Bound | None:
-        """Of a `limit`: what it lets pass for long, so that answers can name it as the bottleneck."""
+        """Return the sustained load that a `limit` filter allows, so that reports can name it as the bottleneck."""
         return None
 
     admit: ClassVar[Callable[..., Any] | None] = None
@@ -231,5 +245,5 @@ class Filter(Hooked):
 
 
 def register(kind: type[Filter]) -> type[Filter]:
-    """Make a filter known by its name. Raises PluginError where the class is not a usable filter."""
+    """Register a filter under its stage and name. Raise PluginError if the class is invalid."""
     return register_hooked(kind, FILTERS[kind.stage])

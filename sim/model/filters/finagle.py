@@ -1,4 +1,4 @@
-"""`finagle`: leaves out a server that fails several times in a row, or too often, and tries it with one request."""
+"""`finagle`: ejects a server that fails several times in a row or too often, and later probes it with one request."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from sim.kernel.state.codes import CANCELLED, OK
 from sim.model.filters.ejection import IN, OUT, EjectionFilter, exclude_ejected, sync_server_list
 from sim.model.filters.filter import register
 
-TRIED = 2
+PROBING = 2
 SLICES = 5
 
 
-def observe(client, server, now, is_ok):
-    """Bring the moving average of successes and the number of requests in the last `window` up to date."""
+def update_success_rate(client, server, now, is_ok):
+    """Update a server's moving average of successes, and its number of requests in the last `window`."""
     if server.since == 0.0:
         server.since = now
     weight = math.exp((server.seen - now) / client.window) if server.seen > 0.0 else 0.0
@@ -29,14 +29,14 @@ def observe(client, server, now, is_ok):
     server.calls_in[newest % SLICES] += 1
 
 
-def dead_for(client, times, draw):
-    """Finagle's `equalJittered`: after the first time, half of the growing time and up to as much again."""
+def ejection_duration(client, times, draw):
+    """Return how long a server is ejected, with Finagle's `equalJittered` exponential backoff after the first time."""
     half = client.out_for * 2.0 ** min(max(0, times - 1), 60)
     return client.out_for if times == 0 else min(client.longest, half * (1.0 + draw))
 
 
 @register
-class Finagle(EjectionFilter):
+class FinagleFailureAccrual(EjectionFilter):
     """Finagle's failure accrual 24.5 (`FailureAccrualFactory`, `FailureAccrualPolicy`), with its default policy.
 
     A server is dead after 5 failures in a row, or when less than 80 % of its requests succeed, by a moving average over
@@ -78,39 +78,39 @@ class Finagle(EjectionFilter):
 
     def on_send(servers, now, endpoint):
         if servers[endpoint].state == OUT and now >= servers[endpoint].until:
-            servers[endpoint].state = TRIED
+            servers[endpoint].state = PROBING
 
     def on_response(client, servers, now, endpoint, outcome, seed):
         server = servers[endpoint]
         if server.listed == 0:
             return
         if outcome == CANCELLED:
-            server.state = OUT if server.state == TRIED else server.state
+            server.state = OUT if server.state == PROBING else server.state
             return
         if outcome == OK:
-            if server.state == TRIED:
+            if server.state == PROBING:
                 client.ejected -= 1
                 server.state = server.times = server.rare = 0
                 server.since, server.seen = now, 0.0
                 for part in range(SLICES):
                     server.calls_in[part] = 0
             server.failures = 0
-            observe(client, server, now, 1.0)
+            update_success_rate(client, server, now, 1.0)
         elif server.state != OUT:
-            observe(client, server, now, 0.0)
+            update_success_rate(client, server, now, 0.0)
             server.failures += 1
             calls = 0
             for part in range(SLICES):
                 calls += server.calls_in[part]
             wait = 0.0
             if now - server.since >= client.window and server.successes < client.successes and calls >= client.minimum:
-                wait = dead_for(client, server.rare, uniform(seed, 0))
+                wait = ejection_duration(client, server.rare, uniform(seed, 0))
                 server.rare += 1
             if server.failures >= client.failures:
-                wait = max(wait, dead_for(client, server.times, uniform(seed, 1)))
+                wait = max(wait, ejection_duration(client, server.times, uniform(seed, 1)))
                 server.times += 1
             if wait > 0.0:
                 client.ejected += int(server.state == IN)
                 server.state, server.until = OUT, now + wait
-            elif server.state == TRIED:
+            elif server.state == PROBING:
                 server.state = OUT

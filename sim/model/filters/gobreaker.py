@@ -1,4 +1,4 @@
-"""`gobreaker@2.4`: refuses all calls for a while after several have failed in a row."""
+"""`gobreaker@2.4`: rejects all calls for a while after several have failed in a row."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, 
 from sim.model.filters.filter import SEND, refuse, register
 
 
-def start(client):
+def count_sent_call(client):
     client.passed = 0.0
     client.sent += 1
 
 
-def learn(client, now, started, outcome):
-    """An attempt that passed has ended."""
+def record_outcome(client, now, started, outcome):
+    """Count the outcome of a permitted attempt, and open or close the breaker if needed."""
     if started < client.since or client.state == OPEN:
         return
     is_failed = outcome != OK
@@ -39,9 +39,11 @@ class Gobreaker(CircuitBreaker):
 
     name = "gobreaker@2.4"
     parameters = {
-        "failures": Parameter("integer", "failures in a row that it bears; one more opens it", default=5, at_least=0),
-        "open_for": Parameter("duration", "time for which it refuses all calls", default=60.0, above=0.0),
-        "trials": Parameter("integer", "calls that it then lets pass, and that must all succeed", 1, at_least=1),
+        "failures": Parameter(
+            "integer", "consecutive failures that it tolerates; one more opens it", default=5, at_least=0
+        ),
+        "open_for": Parameter("duration", "time for which it rejects all calls", default=60.0, above=0.0),
+        "trials": Parameter("integer", "calls permitted while half-open; all must succeed", 1, at_least=1),
     }
     client_state = CircuitBreaker.client_state | {
         "since": "f8",  # s, when its generation began
@@ -60,8 +62,8 @@ class Gobreaker(CircuitBreaker):
 
     def next_attempt(client, now, outcome, wait_s):
         if was_never_sent(client, now):
-            start(client)
-            learn(client, now, now, outcome)
+            count_sent_call(client)
+            record_outcome(client, now, now, outcome)
         return wait_s
 
-    on_send, on_response = start, learn
+    on_send, on_response = count_sent_call, record_outcome

@@ -1,4 +1,4 @@
-"""`haproxy`: gives each server only so many requests at one time, and keeps the others in a queue."""
+"""`haproxy`: limits the concurrent requests of each server, and queues the others."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from sim.model.clients import Tcp
 from sim.model.filters.filter import SEND, Bound, Filter, refuse, register
 
 AFTER_OTHERS = 1e-9
-"""Seconds: ask again once those that waited before have been asked."""
+"""Tiny delay in seconds that lets calls which were queued earlier be admitted first."""
 FOR_EVER, AS_CONNECT = 0.0, -1.0
-"""What `wait` may be instead of a time: the transport's `connect_timeout`."""
+"""Special values of `wait`: no timeout, or the transport's `connect_timeout`."""
 
 
 @register
@@ -24,7 +24,7 @@ class HAProxyMaxconn(Filter):
     """HAProxy's `maxconn` of servers (2.0 to 3.5: `srv_dynamic_maxconn` and `process_srv_queue` in src/queue.c,
     `assign_server` in src/backend.c).
 
-    The balancer chooses among the servers that have room. If none has, the request waits in line, and the first place
+    The balancer chooses among the servers that have room. If none has, the request is queued, and the first slot
     that becomes free is for the oldest one. A request that belongs to a full server, by its session (`stick`) or the
     hash of its key, waits for this server. With `minconn`, servers get fewer requests while the proxy has little to do:
     their limit grows with all its requests, those that wait included, and is `maxconn` from `fullconn` on.
@@ -39,13 +39,13 @@ class HAProxyMaxconn(Filter):
     name, stage = "haproxy", "limit"
     queues = is_shared = True
     parameters = {
-        "maxconn": Parameter("integer", "most requests that a server has at one time", at_least=1, example="100"),
+        "maxconn": Parameter("integer", "maximum concurrent requests per server", at_least=1, example="100"),
         "minconn": Parameter(
-            "integer", "the same while the proxy has few requests", 0, at_least=1, words={"none": 0}, needs="fullconn"
+            "integer", "the limit while the proxy has few requests", 0, at_least=1, words={"none": 0}, needs="fullconn"
         ),
         "fullconn": Parameter(
             "integer",
-            "requests at the proxy from which on servers get `maxconn`",
+            "requests at the proxy at which the limit reaches `maxconn`",
             0,
             at_least=1,
             words={"none": 0},
@@ -61,10 +61,10 @@ class HAProxyMaxconn(Filter):
     }
     client_state = {
         "limit": "i8",
-        "goes_by_key": "i8",  # does the balancer? (`adapted`)
-        "draws_full": "i8",  # may it draw a full server?
-        "is_new": "i8",  # the request that is asked about
-        "freed": "f8",  # s, when a server last had a place again
+        "goes_by_key": "i8",  # 1: the balancer picks by key (`adapted`)
+        "draws_full": "i8",  # 1: the balancer may pick a full server
+        "is_new": "i8",  # 1: the current request has not been queued
+        "freed": "f8",  # s, when a server last freed a slot
     }
     server_state = {"served": "i8"}
 

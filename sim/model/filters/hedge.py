@@ -1,4 +1,4 @@
-"""`hedge`: sends a copy of a slow request to another server, and takes the first good answer."""
+"""`hedge`: sends a copy of a slow request to another server, and uses the first successful response."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ from sim.core.distributions import Parameter
 from sim.kernel.state.codes import CANCELLED, OK, TIMEOUT
 from sim.model import RETRIED
 from sim.model.filters.filter import CANCEL_OTHERS, NO_OTHER, UNDER_WAY, Filter, register
-from sim.model.filters.response_times import TIMES, remember, time_of_share
+from sim.model.filters.response_times import HISTOGRAM_FIELDS, record_response_time, response_time_quantile
 
-LEAST_ANSWERS = 100
-"""A client sends no copies before it has seen so many answers, if it has to measure when they are due."""
-LOOKS_EVERY_S = 1.0
-KEPT = 0.96
-"""The part of its counts of attempts that it keeps at each look. So it forgets them about as fast as their times."""
+MIN_SAMPLES = 100
+"""Number of responses that a client needs before it hedges at a measured percentile."""
+UPDATE_INTERVAL_S = 1.0
+COUNT_DECAY = 0.96
+"""Factor applied to the attempt counts at each update, so that they decay about as fast as the latency samples."""
 
 
 @register
@@ -35,7 +35,7 @@ class Hedge(Filter):
         "after": Parameter(
             "delay", "wait for an answer before the next copy; p98: as long as 98 % of them take", 0.5, at_least=0.0
         ),
-        "attempts": Parameter("integer", "most copies, the first included", default=4, at_least=2, at_most=5),
+        "attempts": Parameter("integer", "maximum attempts, including the first", default=4, at_least=2, at_most=5),
         "on": Parameter("failures", "failures that send the next copy at once", default=RETRIED),
         "budget": Parameter("budget", "how many copies the client may send", default=(), words={"none": ()}),
     }
@@ -44,7 +44,7 @@ class Hedge(Filter):
         "next_look": "f8",
         "sent": "f8",  # attempts lately, and how many of them were copies
         "copies": "f8",
-        **TIMES,
+        **HISTOGRAM_FIELDS,
     }
 
     def next_attempt(client, sent, failure):
@@ -62,10 +62,10 @@ class Hedge(Filter):
 
     def on_response(client, now, started, outcome):
         if client.after < 0.0 and outcome in (OK, TIMEOUT, CANCELLED):
-            remember(client, now, now - started)
+            record_response_time(client, now, now - started)
             if now >= client.next_look or client.measured == 0.0:
                 first = 1.0 - client.copies / client.sent  # a copy hardly ever takes as long as a slow first attempt
-                client.measured = time_of_share(client, 1.0 - first * (1.0 + client.after), LEAST_ANSWERS)
-                client.next_look = now + LOOKS_EVERY_S
-                client.sent *= KEPT
-                client.copies *= KEPT
+                client.measured = response_time_quantile(client, 1.0 - first * (1.0 + client.after), MIN_SAMPLES)
+                client.next_look = now + UPDATE_INTERVAL_S
+                client.sent *= COUNT_DECAY
+                client.copies *= COUNT_DECAY

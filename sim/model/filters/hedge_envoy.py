@@ -1,4 +1,4 @@
-"""`envoy`: repeats a request that takes too long, and goes on waiting for the first attempt too."""
+"""`envoy`: retries a request that takes too long, while still waiting for the first attempt."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ BACKOFF_S, LONGEST_S = 0.025, 0.25
 
 
 @kernel()
-def draw_wait(sent, seed):
-    """Envoy's back-off before retry number `sent`, fully jittered."""
+def jittered_backoff(sent, seed):
+    """Return Envoy's fully jittered backoff before retry number `sent`, in seconds."""
     return min(BACKOFF_S * 2.0 ** (sent - 1.0), LONGEST_S) * uniform(seed, BACKOFF_WORD)
 
 
@@ -33,7 +33,7 @@ class EnvoyHedge(Filter):
     hedges = True
     parameters = {
         "after": Parameter("duration", "time without an answer before the next (`per_try_timeout`)", above=0.0),
-        "attempts": Parameter("integer", "most attempts, the first included", default=2, at_least=2, at_most=1000),
+        "attempts": Parameter("integer", "maximum attempts, including the first", default=2, at_least=2, at_most=1000),
         "on": Parameter(
             "failures", "failures that are retried", default=("error", "timeout", "refused", "reset", "shed")
         ),
@@ -46,10 +46,10 @@ class EnvoyHedge(Filter):
             return CANCEL_OTHERS
         if sent >= client.attempts or (failure != UNDER_WAY and others and client.was_late):
             return AS_PLANNED if others else NO_OTHER
-        return client.after if failure == UNDER_WAY else draw_wait(sent, seed)
+        return client.after if failure == UNDER_WAY else jittered_backoff(sent, seed)
 
     def may_copy(sent, seed):
-        return draw_wait(sent, seed)
+        return jittered_backoff(sent, seed)
 
     def on_response(client, now, started):
         client.was_late = now - started >= client.after

@@ -1,4 +1,4 @@
-"""`tied`: sends each request to two servers, and the one that begins first calls the other off."""
+"""`tied`: sends each request to two servers; the one that starts first cancels the other."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from sim.core.distributions import Parameter
 from sim.kernel.state.codes import OK
 from sim.model.filters.filter import NO_OTHER, UNDER_WAY, Filter, register
 
-MOST = 4
-"""Attempts of a call."""
+MAX_ATTEMPTS = 4
+"""Maximum number of attempts of one call."""
 
 
 @register
-class Tied(Filter):
+class TiedRequests(Filter):
     """Tied requests (Dean & Barroso, "The Tail at Scale", CACM 2013): against queues, not against slow servers.
 
     The second copy leaves `after` the first, by default the paper's 1 ms: twice the time of a message, so that two idle
@@ -28,4 +28,4 @@ class Tied(Filter):
     def next_attempt(client, sent, outcome, others):
         if outcome == UNDER_WAY:
             return client.after if sent == 1 else NO_OTHER
-        return NO_OTHER if outcome == OK or others or sent >= MOST else 0.0
+        return NO_OTHER if outcome == OK or others or sent >= MAX_ATTEMPTS else 0.0

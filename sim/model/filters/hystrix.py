@@ -1,4 +1,4 @@
-"""`hystrix@1.5`: looks twice a second whether too many calls have failed, and then refuses all calls for a while."""
+"""`hystrix@1.5`: checks the failure rate twice a second, and rejects all calls for a while if it is too high."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from typing import Any
 from sim.core.distributions import Parameter
 from sim.kernel.state.codes import CANCELLED, OK, SHED
 from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, mark_sent, was_never_sent
-from sim.model.filters.filter import SEND, refuse, register, too_few
+from sim.model.filters.filter import SEND, refuse, register, too_few_calls_reason
 
 SLOTS = 600
 
 
-def look(client, now):
-    """Judge the window at each look that was due since the last call, as `HealthCountsStream` does."""
+def run_health_checks(client, now):
+    """Evaluate the window for each health snapshot that was due since the last call, as `HealthCountsStream` does."""
     if client.next == 0.0:
         client.next = now + client.every
     while client.next <= now and client.state == CLOSED:
@@ -33,9 +33,9 @@ def look(client, now):
         client.next += client.every
 
 
-def learn(client, now, outcome):
-    """An attempt that passed has ended."""
-    look(client, now)
+def record_outcome(client, now, outcome):
+    """Count the outcome of a permitted attempt. If the breaker is half-open, it decides the next state."""
+    run_health_checks(client, now)
     if client.state == HALF_OPEN:
         client.state, client.open_until = OPEN if outcome != OK else CLOSED, now + client.open_for
         client.calls = client.failed = client.new_calls = client.new_failed = 0
@@ -59,18 +59,18 @@ class Hystrix(CircuitBreaker):
     name = "hystrix@1.5"
     parameters = {
         "failures": Parameter("percentage", "share of failed calls that opens it", default=0.5, above=0.0, at_most=1.0),
-        "window": Parameter("duration", "it judges the calls of so much time", 10.0, above=0.0, at_most=60.0),
-        "every": Parameter("duration", "time between its looks", default=0.5, at_least=0.1, at_most=60.0),
-        "minimum": Parameter("integer", "calls in the window before it judges", default=20, at_least=0),
-        "open_for": Parameter("duration", "time for which it refuses all calls", default=5.0, at_least=0.0),
+        "window": Parameter("duration", "length of the sliding window", 10.0, above=0.0, at_most=60.0),
+        "every": Parameter("duration", "interval between health snapshots", default=0.5, at_least=0.1, at_most=60.0),
+        "minimum": Parameter("integer", "minimum calls in the window before it can open", default=20, at_least=0),
+        "open_for": Parameter("duration", "time for which it rejects all calls", default=5.0, at_least=0.0),
     }
     client_state = CircuitBreaker.client_state | {
         "open_until": "f8",
         "next": "f8",  # s, when a look is due; 0: no call yet
         "looks": "i8",
-        "calls": "i8",  # in the window; so the next
+        "calls": "i8",  # calls and failures in the window
         "failed": "i8",
-        "new_calls": "i8",  # since the last look; so the next
+        "new_calls": "i8",  # calls and failures since the last snapshot
         "new_failed": "i8",
         "calls_in": f"{SLOTS}i8",  # by look, modulo the looks in a window
         "failed_in": f"{SLOTS}i8",
@@ -78,10 +78,10 @@ class Hystrix(CircuitBreaker):
 
     @classmethod
     def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
-        return too_few(calls_per_s, params["window"], params["minimum"])
+        return too_few_calls_reason(calls_per_s, params["window"], params["minimum"])
 
     def admit(client, now):
-        look(client, now)
+        run_health_checks(client, now)
         may_pass = client.state == CLOSED or (client.state == OPEN and now > client.open_until)
         client.passed = now if may_pass else 0.0
         return SEND if may_pass else refuse(SHED)
@@ -89,7 +89,7 @@ class Hystrix(CircuitBreaker):
     def next_attempt(client, now, outcome, wait_s):
         if was_never_sent(client, now):
             mark_sent(client)
-            learn(client, now, outcome)
+            record_outcome(client, now, outcome)
         return wait_s
 
-    on_response = learn
+    on_response = record_outcome

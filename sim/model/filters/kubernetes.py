@@ -9,9 +9,9 @@ from sim.core.compiled.jit import kernel
 from sim.model.filters.filter import Filter, register
 
 ZONES = 32
-"""The most that a cluster may have; with more, there are no hints."""
+"""Maximum number of zones in a cluster. With more, no topology hints are given."""
 OVERLOAD = 0.2
-"""How much more than its share a server may get."""
+"""Maximum overload of a server, relative to its fair share, that topology hints allow."""
 
 
 @register
@@ -35,8 +35,8 @@ class PreferClose(Filter):
 
 
 @kernel()
-def share_out(client, count):
-    """Write down how many of `count` servers each zone should have. False: it can't be done."""
+def allocate_servers_to_zones(client, count):
+    """Store how many of `count` servers each zone should have, and return whether that allocation is feasible."""
     zones, least = 0, 0
     for zone in range(ZONES):
         desired = client.cpu[zone] * count
@@ -48,8 +48,8 @@ def share_out(client, count):
 
 
 @kernel()
-def move_some(client):
-    """Write down how many servers zones with too many give, and how many the others get. `missing` is exact."""
+def plan_transfers(client):
+    """Store how many servers each zone gives to or gets from others, based on its surplus or deficit in `missing`."""
     for zone in range(ZONES):
         client.gives[zone] = client.gets[zone] = 0
     while True:
@@ -67,13 +67,13 @@ def move_some(client):
 
 
 @kernel()
-def give_hints(client, servers, listed):
-    client.hinted = int(share_out(client, len(listed)))
+def assign_zone_hints(client, servers, listed):
+    client.hinted = int(allocate_servers_to_zones(client, len(listed)))
     if client.hinted == 0:
         return
     for endpoint in listed:
         client.missing[servers[endpoint].cluster_zone] -= 1.0
-    move_some(client)
+    plan_transfers(client)
     for endpoint in listed:
         server = servers[endpoint]
         server.hint = server.cluster_zone
@@ -87,7 +87,7 @@ def give_hints(client, servers, listed):
 
 
 @register
-class Kubernetes(Filter):
+class TopologyAwareRouting(Filter):
     """Topology-aware routing, `service.kubernetes.io/topology-mode: Auto` (Kubernetes 1.34, topologycache.go and
     pkg/proxy/topology.go).
 
@@ -99,11 +99,11 @@ class Kubernetes(Filter):
 
     name, stage = "kubernetes", "locality"
     client_state = {
-        "home": "i8",  # number of its zone; filled in (`sim.engine.filters`), so the next
+        "home": "i8",  # index of its zone; this and `cpu` are set by `sim.engine.filters`
         "cpu": f"{ZONES}f8",  # share of each zone
         "version": "i8",  # of the list for which the hints are, plus 1
         "hinted": "i8",
-        "missing": f"{ZONES}f8",  # servers by zone; below 0: it has too many; so the next
+        "missing": f"{ZONES}f8",  # deficit of servers by zone; negative for a surplus
         "gives": f"{ZONES}i8",
         "gets": f"{ZONES}i8",
     }
@@ -112,7 +112,7 @@ class Kubernetes(Filter):
     def candidates(client, servers, view, listed, version, room):
         if client.version != version + 1:
             client.version = version + 1
-            give_hints(client, servers, listed)
+            assign_zone_hints(client, servers, listed)
         count = 0
         for endpoint in view:
             if client.hinted == 1 and servers[endpoint].hint == client.home:

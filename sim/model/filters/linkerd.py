@@ -1,4 +1,4 @@
-"""`linkerd`: leaves out a server after several failures in a row, and tries it again with one request at a time."""
+"""`linkerd`: ejects a server after several consecutive failures, and later probes it with one request at a time."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from sim.kernel.state.codes import CANCELLED, OK
 from sim.model.filters.ejection import IN, OUT, EjectionFilter, exclude_ejected, sync_server_list
 from sim.model.filters.filter import register
 
-TRIED = 2
+PROBING = 2
 
 
 @register
-class Linkerd(EjectionFilter):
+class LinkerdFailureAccrual(EjectionFilter):
     """Linkerd's failure accrual (`consecutive_failures.rs` of linkerd2-proxy, August 2026), with the defaults of its
     annotations `balancer.linkerd.io/failure-accrual-consecutive-…`.
 
@@ -23,10 +23,12 @@ class Linkerd(EjectionFilter):
 
     name = "linkerd"
     parameters = {
-        "failures": Parameter("integer", "failures in a row that shut a server out", default=7, at_least=1),
+        "failures": Parameter("integer", "consecutive failures that eject a server", default=7, at_least=1),
         "out_for": Parameter("duration", "how long it is out; doubles with each failed trial", default=1.0, above=0.0),
         "longest": Parameter("duration", "longest time for which it is out", default=60.0, above=0.0),
-        "jitter": Parameter("ratio", "random part that is added, of this time", default=0.5, at_least=0, at_most=100),
+        "jitter": Parameter(
+            "ratio", "random addition, as a share of the ejection time", default=0.5, at_least=0, at_most=100
+        ),
     }
 
     def candidates(client, servers, now, view, listed, version, room):
@@ -35,14 +37,14 @@ class Linkerd(EjectionFilter):
 
     def on_send(servers, now, endpoint):
         if servers[endpoint].state == OUT and now >= servers[endpoint].until:
-            servers[endpoint].state = TRIED
+            servers[endpoint].state = PROBING
 
     def on_response(client, servers, now, started, endpoint, outcome, seed):
         server = servers[endpoint]
         if server.listed == 0 or now < server.until:
             return
         if outcome == CANCELLED:
-            if server.state == TRIED and started >= server.until:
+            if server.state == PROBING and started >= server.until:
                 server.state = OUT
         elif outcome == OK:
             client.ejected -= int(server.state != IN)

@@ -1,4 +1,4 @@
-"""`envoy`: prefers servers that are near, and sends the rest further away when too few of these are healthy."""
+"""`envoy`: prefers nearby servers, and fails over to more distant ones when too few of them are healthy."""
 
 from __future__ import annotations
 
@@ -8,15 +8,16 @@ from sim.core.distributions import Parameter
 from sim.model.filters.filter import Filter, register
 
 LEVELS = 4
-"""The client's zone, the rest of its region, everything else, and what is in reserve."""
+"""Number of priority levels: the client's zone, the rest of its region, all other servers, and reserve instances."""
 
 
 @kernel()
-def share_out(client):
-    """The percentage of requests that each level gets, and whether it panics.
+def distribute_priority_load(client):
+    """Compute each priority level's percentage of the requests, and whether it is in panic mode.
 
-    As `recalculatePerPriorityState`, `recalculatePerPriorityPanic` and `recalculateLoadInTotalPanic` do it."""
-    factor, total, servers, calm = round(100.0 * client.overprovisioning), 0, 0, 0
+    This follows Envoy's `recalculatePerPriorityState`, `recalculatePerPriorityPanic` and `recalculateLoadInTotalPanic`.
+    """
+    factor, total, servers, not_panicking = round(100.0 * client.overprovisioning), 0, 0, 0
     for level in range(LEVELS):
         servers += client.servers[level]
         client.load[level] = min(100, factor * client.healthy[level] // max(client.servers[level], 1))
@@ -25,12 +26,12 @@ def share_out(client):
     for level in range(LEVELS):
         has_few = client.healthy[level] < client.panic * max(client.servers[level], 1)
         client.panics[level] = int(total < 100 and has_few)
-        calm += 1 - client.panics[level]
+        not_panicking += 1 - client.panics[level]
     left, first = 100, -1
     for level in range(LEVELS):
-        if first < 0 and (client.servers[level] if calm == 0 else client.load[level]) > 0:
+        if first < 0 and (client.servers[level] if not_panicking == 0 else client.load[level]) > 0:
             first = level
-        if calm == 0:
+        if not_panicking == 0:
             client.load[level] = 100 * client.servers[level] // max(servers, 1)
         else:
             client.load[level] = min(left, client.load[level] * 100 // max(total, 1))
@@ -39,7 +40,7 @@ def share_out(client):
 
 
 @register
-class Envoy(Filter):
+class EnvoyPriorityLevels(Filter):
     """Envoy's priority levels (`LoadBalancerBase` in load_balancer_impl.cc, January 2026, and "Priority levels", "Panic
     threshold" in its documentation), filled as Istio's locality failover does it: the client's own zone is level 0, the
     rest of its region level 1, all others level 2, and instances in reserve level 3.
@@ -65,7 +66,7 @@ class Envoy(Filter):
         ),
     }
     client_state = {
-        "servers": f"{LEVELS}i8",  # by level; so the others
+        "servers": f"{LEVELS}i8",  # all these fields are indexed by level
         "healthy": f"{LEVELS}i8",
         "load": f"{LEVELS}i8",  # percent
         "panics": f"{LEVELS}i8",
@@ -79,7 +80,7 @@ class Envoy(Filter):
             client.servers[servers[endpoint].level] += 1
         for endpoint in view:
             client.healthy[servers[endpoint].level] += 1
-        share_out(client)
+        distribute_priority_load(client)
         drawn, chosen = int(100.0 * uniform(seed, 0)), 0
         while drawn >= client.load[chosen]:
             drawn -= client.load[chosen]

@@ -1,4 +1,4 @@
-"""`envoy_weighted`: shares calls out among zones by weights, less to a zone where too few servers are healthy."""
+"""`envoy_weighted`: splits calls among zones by weight, with less for a zone that has too few healthy servers."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from sim.core.distributions import Parameter
 from sim.model.filters.filter import Filter, register
 
 ZONES = 32
-"""The most that a service may stand in."""
+"""Maximum number of zones of a service."""
 
 
 @register
@@ -34,15 +34,15 @@ class EnvoyWeighted(Filter):
     client_state = {
         "weights": f"{ZONES}f8",
         "current": f"{ZONES}f8",  # what each zone has gained, less what it has paid for its turns
-        "servers": f"{ZONES}i8",  # by zone; so the next
+        "servers": f"{ZONES}i8",  # this and `healthy` are indexed by zone
         "healthy": f"{ZONES}i8",
     }
     server_state = {"zone": "i8"}  # filled in (`sim.engine.filters`)
 
     def candidates(client, servers, view, peers, room):
         if len(view) < client.panic * len(peers):
-            for place in range(len(peers)):
-                room[place] = peers[place]
+            for index in range(len(peers)):
+                room[index] = peers[index]
             return len(peers)
         for zone in range(ZONES):
             client.servers[zone] = client.healthy[zone] = 0

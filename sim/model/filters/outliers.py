@@ -1,4 +1,4 @@
-"""What the outlier detections of Envoy and gRPC share: they look at all servers every 10 s."""
+"""Shared parts of Envoy's and gRPC's outlier detection, which sweeps all servers every 10 s by default."""
 
 from __future__ import annotations
 
@@ -9,21 +9,21 @@ from sim.core.distributions import Parameter
 from sim.model.filters.ejection import OUT, EjectionFilter
 
 TINY = 1e-9
-"""Sweeps are equally far apart, but their times are rounded."""
+"""Tolerance for rounding errors in the times of sweeps and in percentages."""
 
-SWEPT = {
-    "sweep": Parameter("duration", "time from one look at all servers to the next", default=10.0, at_least=0.1),
-    "out_for": Parameter("duration", "for how long a server is out, times its number of ejections", 30.0, above=0.0),
-    "longest": Parameter("duration", "longest time for which it is out", default=300.0, above=0.0),
-    "share": Parameter("percentage", "largest share of servers that may be out", 0.1, at_least=0.0, at_most=1.0),
+OUTLIER_PARAMETERS = {
+    "sweep": Parameter("duration", "interval between sweeps over all servers", default=10.0, at_least=0.1),
+    "out_for": Parameter("duration", "base ejection time, multiplied by the number of ejections", 30.0, above=0.0),
+    "longest": Parameter("duration", "maximum ejection time", default=300.0, above=0.0),
+    "share": Parameter("percentage", "maximum share of ejected servers", 0.1, at_least=0.0, at_most=1.0),
     "deviations": Parameter(
         "number",
-        "a server that succeeds so many standard deviations less often than the mean is ejected",
+        "standard deviations below the mean success rate at which a server is ejected",
         default=1.9,
         at_least=0.0,
     ),
     "servers": Parameter("integer", "servers with enough `requests` that this comparison needs", default=5, at_least=1),
-    "requests": Parameter("integer", "requests since the last sweep that are enough", default=100, at_least=1),
+    "requests": Parameter("integer", "minimum requests to a server since the last sweep", default=100, at_least=1),
     "failures": Parameter(
         "percentage",
         "a server with a larger share of failures is ejected too",
@@ -35,23 +35,23 @@ SWEPT = {
     "failure_servers": Parameter("integer", "as `servers`, for `failures`", default=5, at_least=1, needs="failures"),
     "failure_requests": Parameter("integer", "as `requests`, for `failures`", default=50, at_least=1, needs="failures"),
 }
-"""What both systems have, with the same defaults."""
+"""Outlier detection parameters that Envoy and gRPC share, with the same defaults."""
 
 
-class Sweeps(EjectionFilter):
-    """A filter that judges servers by their answers since it last looked at all of them."""
+class OutlierDetection(EjectionFilter):
+    """Base class of filters that periodically eject servers based on their responses since the last sweep."""
 
     client_state = EjectionFilter.client_state | {"next": "f8"}  # s, when a sweep is due
     server_state = EjectionFilter.server_state | {"good": "i8", "bad": "i8"}  # answers since the last one
 
 
-def time_out(client, server):
-    """The ejection time of a server, by how often it was ejected."""
+def ejection_time(client, server):
+    """Return a server's ejection time in seconds, which grows with the number of its ejections."""
     return min(client.out_for * server.times, max(client.out_for, client.longest))
 
 
-def least_success(client, servers, with_ejected):
-    """The percentage of successes below which a server is an outlier, as `successRateEjectionThreshold` finds it."""
+def success_rate_threshold(client, servers, with_ejected):
+    """Return the success percentage below which a server is an outlier, as `successRateEjectionThreshold` does."""
     count, total, squares = 0, 0.0, 0.0
     for endpoint in range(len(servers)):
         server = servers[endpoint]
@@ -67,8 +67,8 @@ def least_success(client, servers, with_ejected):
     return total / count - client.deviations * math.sqrt(squares / count)
 
 
-def count_busy(client, servers, with_ejected):
-    """Servers with enough requests to be judged by their share of failures."""
+def count_eligible_servers(client, servers, with_ejected):
+    """Return the number of servers with enough requests for the failure percentage rule."""
     count = 0
     for endpoint in range(len(servers)):
         server = servers[endpoint]
@@ -76,10 +76,12 @@ def count_busy(client, servers, with_ejected):
     return count
 
 
-def begin(client, now, client_number, seed):
-    """Sweeps begin with the client, or when it calls for the first time after a restart. The first instance of a
-    service begins with the run, as clients of traffic do. The others began at other times, so that they don't all
-    eject a server, and take it back, at the same moment."""
+def schedule_first_sweep(client, now, client_number, seed):
+    """Schedule a client's first sweep, on its first call after a start.
+
+    The first instance of a service and traffic sources sweep in phase with the run. Other instances get a random
+    offset, so that they do not all eject and readmit a server at the same moment.
+    """
     if client.next == 0.0:
         first = client.sweep * uniform(seed, 0) if client_number > 0 else client.sweep
         client.next = first if now < first else now + first

@@ -1,4 +1,4 @@
-"""`envoy`: leaves out a server after five errors in a row, or if it fails more often than the others."""
+"""`envoy`: ejects a server after five consecutive errors, or if it fails more often than the others."""
 
 from __future__ import annotations
 
@@ -12,21 +12,29 @@ from sim.kernel.state.codes import CANCELLED, OK
 from sim.model import CallPolicy
 from sim.model.filters.ejection import IN, OUT, exclude_ejected, sync_server_list
 from sim.model.filters.filter import register
-from sim.model.filters.outliers import SWEPT, TINY, Sweeps, begin, count_busy, least_success, time_out
+from sim.model.filters.outliers import (
+    OUTLIER_PARAMETERS,
+    TINY,
+    OutlierDetection,
+    count_eligible_servers,
+    ejection_time,
+    schedule_first_sweep,
+    success_rate_threshold,
+)
 
 
-def eject_from_envoy(client, server, now, draw):
-    """As `ejectHost`."""
+def eject_host(client, server, now, draw):
+    """Eject a server if the maximum ejected share allows it, as Envoy's `ejectHost` does."""
     allowed = 100.0 * (client.ejected + 1) <= 100.0 * client.share * client.hosts + TINY
     if allowed or (client.at_least_one and client.ejected == 0):
         if server.times * client.out_for < client.longest + client.out_for:
             server.times += 1
         client.ejected += 1
-        server.state, server.until = OUT, now + time_out(client, server) + client.jitter * draw
+        server.state, server.until = OUT, now + ejection_time(client, server) + client.jitter * draw
 
 
-def sweep_of_envoy(client, servers, now, seed):
-    """All sweeps that were due until now, as `onIntervalTimer`."""
+def run_due_sweeps(client, servers, now, seed):
+    """Run all sweeps that were due until now, as Envoy's `onIntervalTimer` does."""
     while client.next <= now:
         for endpoint in range(len(servers)):
             server = servers[endpoint]
@@ -34,19 +42,19 @@ def sweep_of_envoy(client, servers, now, seed):
                 client.ejected -= 1
                 server.state, server.until = IN, client.next
                 server.failures = 0
-        least = least_success(client, servers, False)
-        by_failures = client.failures > 0.0 and count_busy(client, servers, False) >= client.failure_servers
+        least = success_rate_threshold(client, servers, False)
+        by_failures = client.failures > 0.0 and count_eligible_servers(client, servers, False) >= client.failure_servers
         for endpoint in range(len(servers)):
             server = servers[endpoint]
             calls = server.good + server.bad
             if server.state != OUT and calls >= client.requests and 100.0 * server.good / calls < least:
-                eject_from_envoy(client, server, client.next, uniform(seed, endpoint))
+                eject_host(client, server, client.next, uniform(seed, endpoint))
         if by_failures:
             for endpoint in range(len(servers)):
                 server = servers[endpoint]
                 calls = server.good + server.bad
                 if server.state != OUT and calls >= client.failure_requests and server.bad / calls >= client.failures:
-                    eject_from_envoy(client, server, client.next, uniform(seed, endpoint))
+                    eject_host(client, server, client.next, uniform(seed, endpoint))
         for endpoint in range(len(servers)):
             server = servers[endpoint]
             server.good = server.bad = 0
@@ -56,7 +64,7 @@ def sweep_of_envoy(client, servers, now, seed):
 
 
 @register
-class Envoy(Sweeps):
+class EnvoyOutlierDetection(OutlierDetection):
     """Envoy's outlier detection (`outlier_detection_impl.cc`, January 2026; defaults of `outlier_detection.proto`).
 
     Five errors in a row eject a server at once, and sweeps eject those that succeed too rarely. A server returns at the
@@ -72,9 +80,9 @@ class Envoy(Sweeps):
         "errors": Parameter(
             "integer", "failures in a row that eject a server", default=5, at_least=1, words={"none": 0}
         ),
-        **SWEPT,
-        "jitter": Parameter("duration", "longest random time that is added", default=0.0, at_least=0.0),
-        "at_least_one": Parameter("flag", "may one server be out in any case?", default=False),
+        **OUTLIER_PARAMETERS,
+        "jitter": Parameter("duration", "maximum random addition to the ejection time", default=0.0, at_least=0.0),
+        "at_least_one": Parameter("flag", "always allow one server to be ejected", default=False),
         "panic": Parameter(
             "percentage", "healthy share below which it uses all servers", default=0.5, at_least=0.0, at_most=1.0
         ),
@@ -93,12 +101,12 @@ class Envoy(Sweeps):
 
     def candidates(client, servers, now, view, listed, version, room, client_number, seed):
         sync_server_list(client, servers, listed, version)
-        begin(client, now, client_number, seed)
-        sweep_of_envoy(client, servers, now, seed)
+        schedule_first_sweep(client, now, client_number, seed)
+        run_due_sweeps(client, servers, now, seed)
         count = exclude_ejected(client, servers, -math.inf, view, room)
         if count < client.panic * len(listed) and 140 * count < 100 * len(listed):
-            for place in range(len(listed)):
-                room[place] = listed[place]
+            for index in range(len(listed)):
+                room[index] = listed[index]
             return len(listed)
         return count
 
@@ -106,7 +114,7 @@ class Envoy(Sweeps):
         server = servers[endpoint]
         if server.listed == 0 or outcome == CANCELLED:
             return
-        sweep_of_envoy(client, servers, now, seed)
+        run_due_sweeps(client, servers, now, seed)
         if outcome == OK:
             server.good += 1
             server.failures = 0
@@ -114,5 +122,5 @@ class Envoy(Sweeps):
         server.bad += 1
         server.failures += 1
         if server.failures == client.errors and server.state == IN:
-            eject_from_envoy(client, server, now, uniform(seed, endpoint))
+            eject_host(client, server, now, uniform(seed, endpoint))
             server.failures = 0

@@ -1,4 +1,4 @@
-"""`grpc`: leaves out a server if it fails more often than the others."""
+"""`grpc`: ejects a server if it fails more often than the others."""
 
 from __future__ import annotations
 
@@ -8,33 +8,41 @@ from typing import Any
 
 from sim.kernel.state.codes import OK
 from sim.model.filters.ejection import IN, OUT, exclude_ejected, sync_server_list
-from sim.model.filters.filter import register, too_few
-from sim.model.filters.outliers import SWEPT, TINY, Sweeps, begin, count_busy, least_success, time_out
+from sim.model.filters.filter import register, too_few_calls_reason
+from sim.model.filters.outliers import (
+    OUTLIER_PARAMETERS,
+    TINY,
+    OutlierDetection,
+    count_eligible_servers,
+    ejection_time,
+    schedule_first_sweep,
+    success_rate_threshold,
+)
 
 
-def eject_from_grpc(client, server):
-    """One server may always be out, since those that are out already are compared with the limit."""
+def eject_host(client, server):
+    """Eject a server if the share already ejected is below the limit, so that one ejection is always allowed."""
     if 100.0 * client.ejected < 100.0 * client.share * client.hosts - TINY:
         client.ejected += int(server.state == IN)
         server.times += 1
-        server.state, server.until = OUT, client.next + time_out(client, server)
+        server.state, server.until = OUT, client.next + ejection_time(client, server)
 
 
-def sweep_of_grpc(client, servers, now):
-    """All sweeps that were due until now, as `intervalTimerAlgorithm`."""
+def run_due_sweeps(client, servers, now):
+    """Run all sweeps that were due until now, as gRPC's `intervalTimerAlgorithm` does."""
     while client.next <= now:
-        least = least_success(client, servers, True)
+        least = success_rate_threshold(client, servers, True)
         for endpoint in range(len(servers)):
             server = servers[endpoint]
             calls = server.good + server.bad
             if calls >= client.requests and 100.0 * server.good / calls < least:
-                eject_from_grpc(client, server)
-        if client.failures > 0.0 and count_busy(client, servers, True) >= client.failure_servers:
+                eject_host(client, server)
+        if client.failures > 0.0 and count_eligible_servers(client, servers, True) >= client.failure_servers:
             for endpoint in range(len(servers)):
                 server = servers[endpoint]
                 calls = server.good + server.bad
                 if calls >= client.failure_requests and server.bad / calls > client.failures:
-                    eject_from_grpc(client, server)
+                    eject_host(client, server)
         for endpoint in range(len(servers)):
             server = servers[endpoint]
             server.good = server.bad = 0
@@ -47,7 +55,7 @@ def sweep_of_grpc(client, servers, now):
 
 
 @register
-class Grpc(Sweeps):
+class GrpcOutlierDetection(OutlierDetection):
     """gRPC's outlier detection (gRFC A50; grpc-go 1.85, `outlierdetection/balancer.go`), with the defaults of xDS.
 
     It ejects at sweeps only. While less than 10 % of the servers are out, one more may go, so one always may. A
@@ -56,7 +64,7 @@ class Grpc(Sweeps):
     """
 
     name = "grpc"
-    parameters = SWEPT
+    parameters = OUTLIER_PARAMETERS
 
     @classmethod
     def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
@@ -65,16 +73,16 @@ class Grpc(Sweeps):
         if servers < least:
             return f"it needs at least {least} servers, and there are {servers}"
         least = min(params["requests"], params["failure_requests"] if by_share else params["requests"])
-        return too_few(calls_per_s / servers, params["sweep"], least, " to a server")
+        return too_few_calls_reason(calls_per_s / servers, params["sweep"], least, " to a server")
 
     def candidates(client, servers, now, view, listed, version, room, client_number, seed):
         sync_server_list(client, servers, listed, version)
-        begin(client, now, client_number, seed)
-        sweep_of_grpc(client, servers, now)
+        schedule_first_sweep(client, now, client_number, seed)
+        run_due_sweeps(client, servers, now)
         return exclude_ejected(client, servers, -math.inf, view, room)
 
     def on_response(client, servers, now, endpoint, outcome):
         if servers[endpoint].listed == 1:
-            sweep_of_grpc(client, servers, now)
+            run_due_sweeps(client, servers, now)
             servers[endpoint].good += int(outcome == OK)
             servers[endpoint].bad += int(outcome != OK)

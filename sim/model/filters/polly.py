@@ -1,4 +1,4 @@
-"""`polly@8.7`: refuses all calls for a while after too large a share has failed."""
+"""`polly@8.7`: rejects all calls for a while after too large a share has failed."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from typing import Any
 from sim.core.distributions import Parameter
 from sim.kernel.state.codes import CANCELLED, OK, SHED
 from sim.model.filters.breaking import CLOSED, HALF_OPEN, OPEN, CircuitBreaker, mark_sent, was_never_sent
-from sim.model.filters.filter import SEND, refuse, register, too_few
+from sim.model.filters.filter import SEND, refuse, register, too_few_calls_reason
 
 SLICES = 10
-"""Parts of the window, each of which leaves it as a whole."""
+"""Number of slices of the sliding window. Each slice expires as a whole."""
 
 
-def count(client, now, is_failed):
+def count_call(client, now, is_failed):
     """Count a call, as `RollingHealthMetrics` does: a slice begins with the first call after the one before it."""
     if client.slices == 0 or now - client.began[client.slices % SLICES] >= client.window / SLICES:
         client.slices += 1
@@ -24,8 +24,8 @@ def count(client, now, is_failed):
     client.failed_in[client.slices % SLICES] += is_failed
 
 
-def learn(client, now, outcome):
-    """An attempt that passed has ended."""
+def record_outcome(client, now, outcome):
+    """Count the outcome of a permitted attempt, and open or close the breaker if needed."""
     is_failed = outcome not in (OK, CANCELLED)
     if client.state == HALF_OPEN:
         client.state = OPEN if is_failed else CLOSED
@@ -34,7 +34,7 @@ def learn(client, now, outcome):
         for slot in range(SLICES):
             client.calls_in[slot] = client.failed_in[slot] = 0
     elif client.state == CLOSED:
-        count(client, now, int(is_failed))
+        count_call(client, now, int(is_failed))
         calls = failed = 0
         for slot in range(SLICES):
             if now - client.began[slot] < client.window:
@@ -46,7 +46,7 @@ def learn(client, now, outcome):
 
 
 @register
-class Polly(CircuitBreaker):
+class PollyBreaker(CircuitBreaker):
     """Polly 8.7 (`CircuitStateController`, `AdvancedCircuitBehavior`, `RollingHealthMetrics`), with its defaults.
 
     After `open_for` one call may pass, and all others wait for its outcome, for ever if need be. Answers to older calls
@@ -57,21 +57,21 @@ class Polly(CircuitBreaker):
     name = "polly@8.7"
     parameters = {
         "failures": Parameter("percentage", "share of failed calls that opens it", default=0.1, above=0.0, at_most=1.0),
-        "window": Parameter("duration", "it judges the calls of so much time", 30.0, at_least=0.5, at_most=86400.0),
-        "minimum": Parameter("integer", "calls in the window before it judges", default=100, at_least=2),
-        "open_for": Parameter("duration", "time for which it refuses all calls", 5.0, at_least=0.5, at_most=86400.0),
+        "window": Parameter("duration", "length of the sliding window", 30.0, at_least=0.5, at_most=86400.0),
+        "minimum": Parameter("integer", "minimum calls in the window before it can open", default=100, at_least=2),
+        "open_for": Parameter("duration", "time for which it rejects all calls", 5.0, at_least=0.5, at_most=86400.0),
     }
     client_state = CircuitBreaker.client_state | {
         "open_until": "f8",
         "slices": "i8",  # begun since it closed
-        "began": f"{SLICES}f8",  # s, by slice; so the next two
+        "began": f"{SLICES}f8",  # s, start of each slice
         "calls_in": f"{SLICES}i8",
         "failed_in": f"{SLICES}i8",
     }
 
     @classmethod
     def idles(cls, params: Mapping[str, Any], servers: int, calls_per_s: float) -> str:
-        return too_few(calls_per_s, params["window"], params["minimum"])
+        return too_few_calls_reason(calls_per_s, params["window"], params["minimum"])
 
     def admit(client, now):
         may_pass = client.state == CLOSED or (client.state == OPEN and now >= client.open_until)
@@ -81,7 +81,7 @@ class Polly(CircuitBreaker):
     def next_attempt(client, now, outcome, wait_s):
         if was_never_sent(client, now):
             mark_sent(client)
-            learn(client, now, outcome)
+            record_outcome(client, now, outcome)
         return wait_s
 
-    on_response = learn
+    on_response = record_outcome

@@ -1,4 +1,4 @@
-"""`resilience4j_rate`: lets a client start only so many calls to a service in each period."""
+"""`resilience4j_rate`: limits the number of calls that a client starts to a service in each period."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from sim.kernel.state.codes import SHED
 from sim.model.filters.filter import SEND, Bound, Filter, refuse, register
 
 TINY = 1e-6
-"""Of a period. Calls wait until a period begins, and that time is rounded."""
+"""Tolerance, as a share of a period, for rounding errors in the start times of periods."""
 
 
 @register

@@ -1,4 +1,4 @@
-"""`retry`: another attempt after one that failed, after a wait."""
+"""`retry`: repeats a failed attempt after a backoff."""
 
 from __future__ import annotations
 
@@ -15,8 +15,10 @@ from sim.model.filters.filter import NO_OTHER, Filter, register
 
 @kernel()
 def decorrelated_wait(client, sent, call_seed):
-    """min(max, U(initial, factor · the wait before)), beginning with `initial`. The waits before are drawn again, so
-    that no call has to remember them."""
+    """Return the decorrelated jitter wait min(max, U(initial, factor · previous wait)), starting from `initial`.
+
+    Earlier waits are recomputed from their seeds, so that calls need not store them.
+    """
     wait = client.initial_s
     for attempt in range(sent):
         share = uniform(derive(call_seed, np.uint64(attempt)), BACKOFF_WORD)
@@ -25,7 +27,7 @@ def decorrelated_wait(client, sent, call_seed):
 
 
 @register
-class Retry(Filter):
+class RetryFilter(Filter):
     """Back-off b = min(max, initial · factor^(n-1)) before retry n, times a number that the jitter draws; or
     decorrelated jitter (Brooker, "Exponential Backoff and Jitter", AWS Architecture Blog, 2015)."""
 
@@ -50,7 +52,7 @@ class Retry(Filter):
         return wait * (client.least + client.spread * uniform(seed, BACKOFF_WORD))
 
 
-def fields_of(policy: Policy) -> dict[str, Any]:
+def retry_fields(policy: Policy) -> dict[str, Any]:
     least, most = policy.spread
     return {
         "attempts": policy.attempts,

@@ -1,4 +1,4 @@
-"""`shared`: keeps good answers in a cache that all instances ask over the network."""
+"""`shared`: caches successful responses in a store that all instances query over the network."""
 
 from __future__ import annotations
 
@@ -17,6 +17,6 @@ class SharedCache(Filter):
 
     name, stage = "shared", "cache"
     parameters = {
-        "in": Parameter("name", "which of the `stores`", example="hot"),
-        "ttl": Parameter("duration", "how long it uses an answer", 0.0, above=0.0, words={"none": 0.0}, example="1min"),
+        "in": Parameter("name", "the name of the cache in `stores`", example="hot"),
+        "ttl": Parameter("duration", "time to live of an entry", 0.0, above=0.0, words={"none": 0.0}, example="1min"),
     }

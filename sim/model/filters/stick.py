@@ -19,10 +19,10 @@ EXPIRE = Parameter(
 
 
 class Sticky(Filter):
-    """The first request of a session goes where the balancer sends it. The server that answers is remembered.
+    """Base class of sticky sessions: the balancer routes a session's first request, and its server gets the later ones.
 
-    If the client no longer believes that this server is healthy, the balancer chooses again. Until then, requests and
-    their retries go to the dead server.
+    If the client no longer considers that server healthy, the balancer picks again. Until then, requests and their
+    retries go to the dead server.
     """
 
     stage = "stick"

@@ -1,5 +1,5 @@
-"""`random`: each client draws the servers that it uses, so that nobody has to keep connections to all.
-`deterministic`: each client uses only some of the servers, and each server has equally many clients."""
+"""`random`: each client uses a random subset of the servers, so that it needs fewer connections. `deterministic`: each
+client uses a subset of the servers, and each server gets the same number of clients."""
 
 from __future__ import annotations
 
@@ -17,23 +17,23 @@ HIGHEST = 1 << 62
 
 
 @kernel(i8, u8, u8)
-def hash_of(salt, endpoint):
-    """From 0 to HIGHEST - 1."""
+def server_hash(salt, endpoint):
+    """Return a server's salted hash, from 0 to HIGHEST - 1."""
     return np.int64(word(salt, endpoint) >> np.uint64(2))
 
 
 @kernel()
-def hash_at(listed, servers, place):
-    """A hash below which just so many of the listed servers are."""
+def hash_at_rank(listed, servers, rank):
+    """Return a hash value with exactly `rank` of the listed servers below it."""
     low, high = 0, HIGHEST
     while high - low > 1:
         middle = (low + high) // 2
         below = 0
         for endpoint in listed:
             below += int(servers[endpoint].hash < middle)
-        if below == place:
+        if below == rank:
             return middle
-        if below < place:
+        if below < rank:
             low = middle
         else:
             high = middle
@@ -41,18 +41,19 @@ def hash_at(listed, servers, place):
 
 
 @kernel()
-def use_part(client, servers, listed, salt, first):
-    """Shuffle the listed servers, and use `size` of them from the first on."""
+def choose_subset(client, servers, listed, salt, first):
+    """Shuffle the listed servers by hash, and select `size` of them starting at position `first`."""
     for endpoint in listed:
-        servers[endpoint].hash = hash_of(salt, np.uint64(endpoint))
-    client.least, client.end = hash_at(listed, servers, first), HIGHEST
+        servers[endpoint].hash = server_hash(salt, np.uint64(endpoint))
+    client.least, client.end = hash_at_rank(listed, servers, first), HIGHEST
     if first + client.size < len(listed):
-        client.end = hash_at(listed, servers, first + client.size)
+        client.end = hash_at_rank(listed, servers, first + client.size)
 
 
 @kernel()
-def has_changed(client, peers, version):
-    """Is the list another one than the last time? Canaries have a list, and so a subset, of their own."""
+def server_list_changed(client, peers, version):
+    """Return whether the server list differs from the last call's. Canaries have their own list, and so their own
+    subset."""
     if len(peers) == 0 or (client.version == version + 1 and client.first == peers[0]):
         return False
     client.version, client.first = version + 1, peers[0]
@@ -60,8 +61,8 @@ def has_changed(client, peers, version):
 
 
 @kernel()
-def keep_part(client, servers, view, room):
-    """Leave the servers of the part. Those that are ejected or seem dead are not replaced."""
+def filter_to_subset(client, servers, view, room):
+    """Write the subset's servers to `room` and return their number. Ejected or unhealthy ones are not replaced."""
     count = 0
     for endpoint in view:
         if client.least <= servers[endpoint].hash < client.end:
@@ -80,7 +81,7 @@ class Subset(Filter):
     client_state = {
         "version": "i8",  # of the list from which it chose, plus 1
         "first": "i8",  # the first server in this list
-        "least": "i8",  # of the hashes of the servers that it uses; so the next
+        "least": "i8",  # the subset's hashes are in [least, end)
         "end": "i8",
     }
     server_state = {"hash": "i8"}
@@ -104,11 +105,11 @@ class RandomSubset(Subset):
     client_state = Subset.client_state | {"salt": "i8"}
 
     def candidates(client, servers, view, peers, version, room, seed):
-        if has_changed(client, peers, version):
+        if server_list_changed(client, peers, version):
             if client.salt == 0:
-                client.salt = 1 + hash_of(seed, np.uint64(0))
-            use_part(client, servers, peers, np.uint64(client.salt), 0)
-        return keep_part(client, servers, view, room)
+                client.salt = 1 + server_hash(seed, np.uint64(0))
+            choose_subset(client, servers, peers, np.uint64(client.salt), 0)
+        return filter_to_subset(client, servers, view, room)
 
 
 @register
@@ -123,7 +124,9 @@ class DeterministicSubset(Subset):
     name = "deterministic"
 
     def candidates(client, servers, view, peers, version, room, client_number):
-        if has_changed(client, peers, version):
+        if server_list_changed(client, peers, version):
             parts = max(len(peers) // client.size, 1)
-            use_part(client, servers, peers, np.uint64(client_number // parts), client_number % parts * client.size)
-        return keep_part(client, servers, view, room)
+            choose_subset(
+                client, servers, peers, np.uint64(client_number // parts), client_number % parts * client.size
+            )
+        return filter_to_subset(client, servers, view, room)

@@ -1,4 +1,4 @@
-"""`adaptive_throttle`: refuses a part of its own requests while the service refuses many."""
+"""`adaptive_throttle`: rejects some requests at the client while the service is rejecting many."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from sim.kernel.state.codes import CANCELLED, SHED
 from sim.model.filters.filter import SEND, Filter, refuse, register
 
 SLOTS = 120
-"""Parts of the window. The oldest is forgotten as a whole."""
+"""Number of slots of the sliding window. Each slot expires as a whole."""
 
 
 @kernel()
-def count(client, now, requests, accepts):
-    """Count in the newest part of the window, after what has become too old is forgotten."""
+def add_to_window(client, now, requests, accepts):
+    """Expire old slots of the sliding window, and add requests and accepts to the newest."""
     newest = int(now / client.window * SLOTS)
     client.head = max(client.head, newest - SLOTS)
     while client.head < newest:
@@ -45,7 +45,7 @@ class AdaptiveThrottle(Filter):
     is_shared = True
     parameters = {
         "k": Parameter("number", "requests that it sends for each that is accepted", default=2.0, at_least=1.0),
-        "window": Parameter("duration", "time over which it counts", default=120.0, above=0.0),
+        "window": Parameter("duration", "length of the sliding window", default=120.0, above=0.0),
         "on": Parameter(
             "outcomes",
             "what counts as not accepted",
@@ -61,11 +61,11 @@ class AdaptiveThrottle(Filter):
     }
 
     def admit(client, now, seed):
-        count(client, now, 0, 0)
+        add_to_window(client, now, 0, 0)
         if uniform(seed, THROTTLE_WORD) * (client.requests + 1.0) >= client.requests - client.k * client.accepts:
             return SEND
-        count(client, now, 1, 0)
+        add_to_window(client, now, 1, 0)
         return refuse(SHED)
 
     def on_response(client, now, outcome):
-        count(client, now, 1, int(outcome == CANCELLED or not (client.on >> outcome) & 1))
+        add_to_window(client, now, 1, int(outcome == CANCELLED or not (client.on >> outcome) & 1))

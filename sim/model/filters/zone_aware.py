@@ -1,4 +1,4 @@
-"""`zone_aware`: keeps as many calls in the client's zone as it can while all servers get equally many."""
+"""`zone_aware`: keeps as many calls as possible in the client's zone while loading all servers equally."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ class ZoneAware(Filter):
 
     name, stage = "zone_aware", "locality"
     parameters = {
-        "servers": Parameter("integer", "healthy servers from which on it acts", default=6, at_least=1),
+        "servers": Parameter("integer", "minimum number of healthy servers", default=6, at_least=1),
         "panic": Parameter(
             "percentage", "healthy share below which it uses dead servers too", default=0.5, at_least=0.0, at_most=1.0
         ),
     }
     client_state = {
-        "home": "i8",  # number of its zone, or -1; filled in (`sim.engine.filters`), so the next
+        "home": "i8",  # index of its zone, or -1; this and `callers` are set by `sim.engine.filters`
         "callers": f"{ZONES}f8",  # share of the callers in each zone
         "healthy": f"{ZONES}f8",  # and of the healthy servers
     }
@@ -41,8 +41,8 @@ class ZoneAware(Filter):
 
     def candidates(client, servers, view, peers, room, seed):
         if len(view) < client.panic * len(peers):
-            for place in range(len(peers)):
-                room[place] = peers[place]
+            for index in range(len(peers)):
+                room[index] = peers[index]
             return len(peers)
         home, zones = client.home, 0
         for zone in range(ZONES):

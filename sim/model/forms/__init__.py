@@ -1,4 +1,4 @@
-"""The human forms of the language: what each kind of value looks like in a file, and what is said when it is wrong."""
+"""Forms: the syntax of each kind of value in a scenario file, with its validation and error messages."""
 
 from sim.core.words import listed
 from sim.model.forms.base import Form, MistakeError, MistakesError, inside, mistakes_in, show, suggestion, unknown

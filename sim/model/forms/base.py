@@ -1,8 +1,8 @@
-"""Forms: the human side of a scenario, a pydantic class per mapping, and the sentences that name what is wrong.
+"""The base class of forms, the pydantic classes that validate each mapping of a scenario, and their error messages.
 
-pydantic declares the keys and finds what is missing or too much; every sentence is written here, never by pydantic.
-A mistake travels as a pair of location and text inside an exception, and each form on its way out prefixes the
-location, so that one reading of a file gathers all of its mistakes.
+pydantic declares the keys and finds missing and unknown ones, but every message is written here. A problem travels in
+an exception as a location and a text. Each enclosing form prefixes the location, so one pass over a file collects all
+of its errors.
 """
 
 from __future__ import annotations
@@ -33,21 +33,20 @@ from sim.model.forms.schemas import Rules, Schema, schema_of
 from sim.model.forms.spellings import note
 
 ADVICE = ("write ", "did you mean ", "remove ", "put ", "keep ", "give ", "lower ", "add ")
-"""How the last part of a sentence begins when it says what to do."""
+"""Words that start the last clause of a message if it says how to fix the error."""
 MOST_COMPARED = 500
-"""Among more names than this, a suggestion must begin alike and be about as long."""
-"""Of more names than these, a sentence lists those that are most like the given one."""
+"""Number of names above which suggestions are limited to those with the same first letter and a similar length."""
 _Item = TypeVar("_Item")
 _Form = TypeVar("_Form", bound="Form")
 FORMS: dict[str, type[Form]] = {}
-"""Those that the schema refers to by name."""
+"""Forms that the JSON schema refers to, by class name."""
 
 READ = "read"
-"""In the context of a reading: forms that are there already, by the `id` of their mappings."""
+"""Key in the validation context for forms that were already read, indexed by the `id` of their mappings."""
 
 
 class MistakeError(ValueError):
-    """One wrong value: what was given; what is allowed; what to do (the form adds an example where this is missing)."""
+    """One invalid value. The message says what was given, what is allowed and what to do; a form may add an example."""
 
     def __init__(self, text: str) -> None:
         self.text = text
@@ -55,76 +54,77 @@ class MistakeError(ValueError):
 
     @property
     def has_advice(self) -> bool:
-        """Does the text already end in what to do?"""
+        """Whether the message already ends with advice."""
         return "such as {" in self.text or self.text.rpartition("; ")[2].startswith(ADVICE)
 
-    def advising(self, key: str, example: str) -> str:
-        """The text, with an example of what to write unless it says what to do."""
+    def with_example(self, key: str, example: str) -> str:
+        """Return the message, with an example appended unless it already has advice."""
         return self.text if self.has_advice or not example else f"{self.text}; write e.g. {key}: {example}"
 
 
 class MistakesError(ValueError):
-    """Several mistakes, each with its location inside the thing that was being read."""
+    """Several validation problems, each with its location in the object being read."""
 
     def __init__(self, found: Iterable[InputProblem]) -> None:
         self.found = tuple(found)
-        super().__init__("; ".join(mistake.text for mistake in self.found))
+        super().__init__("; ".join(problem.text for problem in self.found))
 
 
 class Form(BaseModel):
-    """A mapping of the language. Subclasses declare the keys (`sim.model.forms.fields.declare`)."""
+    """Base class of a mapping in the scenario language. Subclasses declare its keys with
+    `sim.model.forms.fields.declare`."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, arbitrary_types_allowed=True, defer_build=True)
     """Validators are built when first used: most files use few of the forms."""
 
     shape: ClassVar[str] = "a mapping"
-    """What stands here, for the sentence about a value that is no mapping."""
+    """Description of the expected value, for the error about a value that is not a mapping."""
     shorthand: ClassVar[dict[str, Any] | None] = None
-    """JSON schema of what `expand` takes beside the mapping."""
+    """JSON schema of the shorthand that `expand` accepts in place of the mapping."""
     alone: ClassVar[str] = ""
-    """The key that a text in the place of the mapping stands for."""
+    """The key whose value may be written alone, as a string, in place of the mapping."""
     rules: ClassVar[Rules] = ()
-    """JSON schema of what `problems` refuses, as far as it can be said there."""
+    """JSON schema for the constraints that `problems` checks, as far as they can be expressed."""
     later: ClassVar[frozenset[str]] = frozenset()
-    """Keys that the language will have and this version does not."""
+    """Keys that are reserved for a later version and rejected by this one."""
     also: ClassVar[Mapping[str, str]] = {}
-    """Keys by the names that other tools give them."""
+    """Aliases: the key that each of other tools' names stands for."""
     known_as: ClassVar[Mapping[str, str]] = {}
-    """What to write instead of keys that other tools have."""
+    """Advice on what to write instead of other tools' keys that have no direct equivalent."""
 
     @classmethod
     def schema_part(cls, *, shorthand: bool = True) -> Schema:
-        """A reference to its part of the JSON schema; without `shorthand`, to the mapping alone."""
+        """Return a reference to the form's JSON schema; without `shorthand`, to the schema of the mapping only."""
         FORMS[cls.__name__] = cls
         return schema_of(cls.__name__ if shorthand or cls.shorthand is None else f"{cls.__name__}.mapping")
 
     @classmethod
     def names(cls) -> dict[str, tuple[str, ...]]:
-        """The keys, each with its other names."""
-        return {key: tuple(other for other, of in cls.also.items() if of == key) for key in keys_of(cls)}
+        """Return the form's keys, each with its aliases."""
+        return {key: tuple(other for other, entry in cls.also.items() if entry == key) for key in keys_of(cls)}
 
     @classmethod
     def place_of(cls, key: str) -> str:
-        """What to do about an unknown key that people look for here: `put it …`."""
+        """Return advice for an unknown key that belongs elsewhere or has another name, or an empty string."""
         if key in cls.known_as:
             return f"write {cls.known_as[key]}"
-        way = _way_to(cls, key)
-        return f"did you mean {'.'.join(way)}?" if way else ""
+        path = _path_to_nested_key(cls, key)
+        return f"did you mean {'.'.join(path)}?" if path else ""
 
     _given: Mapping[str, Any] = PrivateAttr(default_factory=dict)
 
     @property
     def given(self) -> Mapping[str, Any]:
-        """The mapping as it was read, with the marks of its keys."""
+        """The mapping as it was read, including the source positions of its keys."""
         return self.__pydantic_private__["_given"]  # type: ignore  # ten times as fast as `self._given`
 
     @classmethod
     def expand(cls, value: Any) -> Any:
-        """The mapping that a shorthand stands for; any other value as it is."""
+        """Expand a shorthand into the full mapping. Return any other value unchanged."""
         return {cls.alone: value} if cls.alone and isinstance(value, str) else value
 
     def problems(self) -> Iterator[InputProblem]:
-        """Mistakes between the keys of one mapping whose values are fine one by one."""
+        """Yield conflicts between keys whose values are valid individually."""
         yield from ()
 
     @model_validator(mode="wrap")
@@ -145,15 +145,15 @@ class Form(BaseModel):
             return cls.model_validate(given, context=context.context)
         empty = [str(key) for key, item in given.items() if item is None]
         if form is None:
-            raise MistakesError([*_mistakes_of(cls, wrong, given), *_without_value(cls, empty)])
+            raise MistakesError([*_form_problems(cls, wrong, given), *_empty_key_problems(cls, empty)])
         form._given = given
-        if found := [*_without_value(cls, empty), *form.problems()]:
+        if found := [*_empty_key_problems(cls, empty), *form.problems()]:
             raise MistakesError(found)
         return form
 
 
 def show(value: Any) -> str:
-    """A value as a sentence quotes it."""
+    """Format a value for quoting in an error message."""
     match value:
         case None:
             return "nothing"
@@ -165,7 +165,7 @@ def show(value: Any) -> str:
                 return ascii(short)
             return f"'{short}'" if " " in short else short
         case Mapping():
-            return f"a mapping with {_keys(value)}" if value else "an empty mapping"
+            return f"a mapping with {_describe_keys(value)}" if value else "an empty mapping"
         case list() | tuple():
             return "a list" if value else "an empty list"
         case _:
@@ -174,16 +174,16 @@ def show(value: Any) -> str:
 
 
 def suggestion(given: str, known: Iterable[str]) -> str:
-    """`; did you mean x?` where something close exists, or nothing."""
+    """Return `; did you mean x?` if a known name is close to `given`, or an empty string."""
     names = list(known)
     if len(names) > MOST_COMPARED:
         names = [name for name in names if name[:1] == given[:1] and abs(len(name) - len(given)) <= 1]
-    close = _alike(given, names, 1, 0.6)
+    close = _similar_names(given, names, 1, 0.6)
     return f"; did you mean {close[0]}?" if close else ""
 
 
-def _alike(given: str, names: Sequence[str], most: int, least: float) -> list[str]:
-    """The closest names first, then those that contain the given one."""
+def _similar_names(given: str, names: Sequence[str], most: int, least: float) -> list[str]:
+    """Return up to `most` similar names: the closest first, then those that contain `given`."""
     lower = {name.lower(): name for name in reversed(names)}
     close = difflib.get_close_matches(given.lower(), lower, most, least)
     containing = sorted((name for name in lower if len(given) > 2 and given.lower() in name), key=len)
@@ -191,32 +191,32 @@ def _alike(given: str, names: Sequence[str], most: int, least: float) -> list[st
 
 
 def unknown(kind: str, given: str, known: Iterable[str], otherwise: str = "") -> str:
-    """The sentence about a name that stands for nothing."""
-    if isinstance(known, Mapping) and len(found := matching_names(given, other_names(known))) > 1:
+    """Return the error message for an unknown name, with the known names and a suggestion."""
+    if isinstance(known, Mapping) and len(found := matching_names(given, aliases_of(known))) > 1:
         return f"got {show(given)}, which several systems have, each in its own way; write {listed(found, 'or')}"
     names = sorted(known)
     one_of = "one of " if len(names) > 1 else ""
     hint = suggestion(given, names) or (f"; {otherwise}" if otherwise else "")
-    alike = _alike(given, names, 5, 0.5) if len(names) > MOST_LISTED else []
+    alike = _similar_names(given, names, 5, 0.5) if len(names) > MOST_LISTED else []
     shown = [*alike, f"{len(names) - len(alike)} more"] if alike else first_few(names)
     have = f"must be {one_of}{listed(shown, 'or')}" if names else f"there is no {kind}"
     return f"got the unknown {kind} {show(given)}; {have}{hint}"
 
 
-def not_one(value: Any, what: str) -> str:
-    """The sentence about a value that should be one of several kinds, by name."""
-    text = f"got {show(value)}; must be {what}"
+def not_one_kind_message(value: Any, expected: str) -> str:
+    """Return the error message for a value that should name exactly one kind."""
+    text = f"got {show(value)}; must be {expected}"
     if isinstance(value, Mapping) and len(value) > 1:
         text += "; keep one key"
     return text
 
 
-def read_named(value: Any, what: str, read: Callable[[str, Mapping[str, Any]], _Item]) -> _Item:
-    """A thing by its name alone, or as a mapping from its name to its keys; `what`: a sentence's words for it."""
+def read_named(value: Any, expected: str, read: Callable[[str, Mapping[str, Any]], _Item]) -> _Item:
+    """Read a value written as `name` or `{name: {keys}}`. `expected` describes it for error messages."""
     if isinstance(value, str):
         return read(value, {})
     if not isinstance(value, Mapping) or len(value) != 1:
-        raise MistakeError(not_one(value, what))
+        raise MistakeError(not_one_kind_message(value, expected))
     [(name, given)] = value.items()
     if not isinstance(given, Mapping):
         read(name, {})  # names the keys that are required
@@ -226,29 +226,33 @@ def read_named(value: Any, what: str, read: Callable[[str, Mapping[str, Any]], _
         return read(name, given)
 
 
-def with_version(name: str, known: Mapping[str, Any]) -> str:
-    """`grpc-go@1.60` of `grpc-go`: without a version, the first of that name. Other spellings, and the names that other
-    systems have (`also`), lead there too; a name that stands for nothing, or for several things, stays as it is."""
+def resolve_name(name: str, known: Mapping[str, Any]) -> str:
+    """Resolve a name to its full registry key: `grpc-go` gives `grpc-go@1.60`, the first version of that name.
+
+    Other spellings and aliases (`also`) are resolved too. An unknown or ambiguous name is returned unchanged.
+    """
     if name in known:
         return name
     exact = next((full for full in known if name == full.partition("@")[0]), "")
-    found = [exact] if exact else matching_names(name, other_names(known))
+    found = [exact] if exact else matching_names(name, aliases_of(known))
     if len(found) == 1 and not exact:
         note(name, found[0] if "@" in name else found[0].partition("@")[0])
     return found[0] if len(found) == 1 else name
 
 
-def other_names(known: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
-    """What else the entries of a registry, or parameters, are called. Classes do not inherit that."""
+def aliases_of(known: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
+    """Return the aliases of each registry entry or parameter. Classes do not inherit aliases."""
     return {
-        name: vars(of).get("also", ()) if isinstance(of, type) else getattr(of, "also", ())
-        for name, of in known.items()
+        name: vars(entry).get("also", ()) if isinstance(entry, type) else getattr(entry, "also", ())
+        for name, entry in known.items()
     }
 
 
 def rename_keys(given: Mapping[str, Any], known: Mapping[str, Collection[str]]) -> bool:
-    """Give the keys of a mapping their usual names, in place; did any change? Raises MistakesError where that makes two
-    keys the same."""
+    """Replace aliases and other spellings of keys with their canonical names, in place, and return whether any changed.
+
+    Raise MistakesError if two keys would get the same name.
+    """
     others = {key: found[0] for key in given if key not in known and len(found := matching_names(str(key), known)) == 1}
     for old, new in others.items():
         if new in given:
@@ -267,24 +271,24 @@ def rename_keys(given: Mapping[str, Any], known: Mapping[str, Collection[str]]) 
 
 @contextmanager
 def inside(*location: str | int) -> Iterator[None]:
-    """Puts a location in front of what goes wrong within."""
+    """Prefix `location` to the location of any validation error raised in the `with` block."""
     try:
         yield
     except MistakesError as error:
-        raise MistakesError([mistake.below(*location) for mistake in error.found]) from None
+        raise MistakesError([problem.below(*location) for problem in error.found]) from None
     except MistakeError as error:
         raise MistakesError([InputProblem(location, error.text)]) from None
 
 
 def read_each(items: Sequence[Any] | Mapping[Any, Any], read: Callable[[Any], _Item]) -> list[_Item]:
-    """Read every item, or every pair of a mapping, so that one that is wrong does not hide another's mistakes. Raises
-    MistakesError."""
+    """Read every item of a list or mapping, collecting all errors into one MistakesError instead of stopping
+    early."""
     result: list[_Item] = []
     found: list[InputProblem] = []
-    places = items if isinstance(items, Mapping) else range(len(items))
-    for place, item in zip(places, items.items() if isinstance(items, Mapping) else items, strict=True):
+    locations = items if isinstance(items, Mapping) else range(len(items))
+    for location, item in zip(locations, items.items() if isinstance(items, Mapping) else items, strict=True):
         try:
-            with inside(place):
+            with inside(location):
                 result.append(read(item))
         except MistakesError as error:
             found += error.found
@@ -294,7 +298,7 @@ def read_each(items: Sequence[Any] | Mapping[Any, Any], read: Callable[[Any], _I
 
 
 def read_as(form: type[_Form], value: Any, context: Any = None) -> _Form:
-    """Validate a value that a shorthand or a registry leads to. Raises MistakesError."""
+    """Validate a value as the given form and return it. Raise MistakesError if it is invalid."""
     try:
         return form.model_validate(value, context=context)
     except ValidationError as error:
@@ -302,107 +306,111 @@ def read_as(form: type[_Form], value: Any, context: Any = None) -> _Form:
 
 
 def mistakes_in(error: ValidationError) -> Iterator[InputProblem]:
-    """All mistakes of a reading, with complete sentences."""
+    """Yield all problems in a pydantic ValidationError, with their locations and messages."""
     for detail in error.errors(include_url=False):
         inner = detail.get("ctx", {}).get("error")
         if isinstance(inner, MistakesError):
-            yield from (mistake.below(*_location(detail)) for mistake in inner.found)
+            yield from (problem.below(*_location(detail)) for problem in inner.found)
         else:
             text = inner.text if isinstance(inner, MistakeError) else f"got {show(detail['input'])}"
             yield InputProblem(_location(detail), text)
 
 
-def _mistakes_of(cls: type[Form], error: ValidationError, given: Mapping[str, Any]) -> Iterator[InputProblem]:
+def _form_problems(cls: type[Form], error: ValidationError, given: Mapping[str, Any]) -> Iterator[InputProblem]:
     for detail in error.errors(include_url=False):
         location = _location(detail)
         key = str(location[0]) if location else ""
         inner = detail.get("ctx", {}).get("error")
         if isinstance(inner, MistakesError):
-            yield from (mistake.below(*location) for mistake in inner.found)
+            yield from (problem.below(*location) for problem in inner.found)
         elif detail["type"] == "missing" and (key in given or _is_misspelt(cls, key, given)):
             continue  # it is there, without a value or misspelt
         elif detail["type"] == "missing":
-            yield InputProblem((key,), f"the key {key} is missing{_advice(cls, key)}", example_of(cls, key))
+            yield InputProblem((key,), f"the key {key} is missing{_example_advice(cls, key)}", example_of(cls, key))
         elif detail["type"] == "extra_forbidden":
-            yield InputProblem(location, _unknown_key(cls, key, given))
+            yield InputProblem(location, _unknown_key_message(cls, key, given))
         else:
             yield InputProblem(
-                location, _sentence(cls, detail, inner), example_of(cls, key) if len(location) == 1 else ""
+                location, _value_error_message(cls, detail, inner), example_of(cls, key) if len(location) == 1 else ""
             )
 
 
 def _is_misspelt(cls: type[Form], missing: str, given: Iterable[str]) -> bool:
-    """Is there an unknown key that may stand for the missing one?"""
+    """Return whether an unknown key may be a misspelling of the missing key."""
     keys = keys_of(cls)
     return any(suggestion(key, keys) == suggestion(missing, keys) for key in given if key not in keys)
 
 
-def _without_value(cls: type[Form], keys: Iterable[str]) -> Iterator[InputProblem]:
+def _empty_key_problems(cls: type[Form], keys: Iterable[str]) -> Iterator[InputProblem]:
     for key in keys:
         if key in keys_of(cls):
-            yield InputProblem((key,), f"got nothing; must have a value{_advice(cls, key)}", example_of(cls, key))
+            yield InputProblem(
+                (key,), f"got nothing; must have a value{_example_advice(cls, key)}", example_of(cls, key)
+            )
         else:
-            yield InputProblem((key,), _unknown_key(cls, key, {}))
+            yield InputProblem((key,), _unknown_key_message(cls, key, {}))
 
 
-def _sentence(cls: type[Form], detail: ErrorDetails, inner: Any) -> str:
+def _value_error_message(cls: type[Form], detail: ErrorDetails, inner: Any) -> str:
     key = str(_location(detail)[0])
     if isinstance(inner, MistakeError):
-        return inner.advising(key, example_of(cls, key))
-    ways = {"dict_type": "be a mapping", "list_type": "be a list", "too_short": "have at least one entry"}
-    return f"got {show(detail['input'])}; must {ways.get(detail['type'], 'be something else')}{_advice(cls, key)}"
+        return inner.with_example(key, example_of(cls, key))
+    requirements = {"dict_type": "be a mapping", "list_type": "be a list", "too_short": "have at least one entry"}
+    return f"got {show(detail['input'])}; must {requirements.get(detail['type'], 'be something else')}{_example_advice(cls, key)}"
 
 
 def _location(detail: ErrorDetails) -> Location:
-    """Without pydantic's marker of a mapping's key."""
+    """Return an error's location, without pydantic's `[key]` marker."""
     return tuple(part for part in detail["loc"] if part != "[key]")
 
 
 @cache
 def keys_of(cls: type[Form]) -> dict[str, FieldInfo]:
-    """Its fields, by the keys that a file has for them."""
+    """Return a form's fields by their keys in scenario files."""
     return {info.alias or name: info for name, info in cls.model_fields.items()}
 
 
-def _way_to(cls: type[Form], key: str) -> list[str]:
-    """The keys that lead to a key of a mapping further in."""
+def _path_to_nested_key(cls: type[Form], key: str) -> list[str]:
+    """Return the path of keys to `key` in a nested form, or an empty list if there is none."""
     forms = {name: info.annotation for name, info in keys_of(cls).items()}
     below = {name: form for name, form in forms.items() if isinstance(form, type) and issubclass(form, Form)}
     near = [[name, key] for name, form in below.items() if key in keys_of(form)]
-    far = ([name, *way] for name, form in below.items() if (way := _way_to(form, key)))
+    far = ([name, *path] for name, form in below.items() if (path := _path_to_nested_key(form, key)))
     return near[0] if near else next(far, [])
 
 
-def _advice(cls: type[Form], key: str) -> str:
+def _example_advice(cls: type[Form], key: str) -> str:
     sample = example_of(cls, key)
     return f"; write e.g. {key}: {sample}" if sample else ""
 
 
 def example_of(cls: type[Form], key: str) -> str:
-    """A valid value of a key, as one writes it."""
+    """Return an example value for a key, in scenario syntax."""
     info = keys_of(cls).get(key)
     example = info.examples[0] if info and info.examples else ""
     return show(example) if isinstance(example, bool) else str(example)
 
 
-def _unknown_key(cls: type[Form], key: str, given: Mapping[str, Any]) -> str:
+def _unknown_key_message(cls: type[Form], key: str, given: Mapping[str, Any]) -> str:
     keys = list(keys_of(cls))
     if key in cls.later:
         return f"{key} is not supported yet; allowed here: {', '.join(keys)}; remove it"
-    inner = [f"did you mean {outer}.{key}?" for outer, of in given.items() if isinstance(of, Mapping) and key in of]
-    place = cls.place_of(key) or _nested(key, keys) or next(iter(inner), "")
-    hint = f"; {place}" if place else suggestion(key, keys) or "; remove it or correct its name"
+    inner = [
+        f"did you mean {outer}.{key}?" for outer, entry in given.items() if isinstance(entry, Mapping) and key in entry
+    ]
+    advice = cls.place_of(key) or _dotted_key_advice(key, keys) or next(iter(inner), "")
+    hint = f"; {advice}" if advice else suggestion(key, keys) or "; remove it or correct its name"
     return f"unknown key {show(key)}; allowed here: {', '.join(keys) or 'none'}{hint}"
 
 
-def _nested(key: str, known: Iterable[str]) -> str:
-    """What to write instead of a path with dots, as `--set` takes it."""
+def _dotted_key_advice(key: str, known: Iterable[str]) -> str:
+    """Return advice to write a dotted path, as used by `--set`, as nested mappings; or an empty string."""
     first, *others = key.split(".")
     if not others or first not in known:
         return ""
     return f"write {first}: {': '.join(f'{{{part}' for part in others)}: …{'}' * len(others)}"
 
 
-def _keys(value: Mapping[str, Any]) -> str:
+def _describe_keys(value: Mapping[str, Any]) -> str:
     names = first_few([show(key) for key in value], 4)
     return f"the key{'s' if len(names) > 1 else ''} {listed(names)}"

@@ -1,4 +1,4 @@
-"""What clients are like (`sim.model.clients`): how their messages travel, and how they probe their servers."""
+"""Scenario syntax of client transports and health checks (`sim.model.clients`)."""
 
 from __future__ import annotations
 
@@ -8,21 +8,21 @@ from typing import Annotated, Any
 
 from sim.core.parameters import Parameter
 from sim.model import HealthCheck, Ideal, Tcp, Transport, Udp
-from sim.model.forms.base import MistakeError, inside, read_named, show, unknown, with_version
+from sim.model.forms.base import MistakeError, inside, read_named, resolve_name, show, unknown
 from sim.model.forms.fields import field_of, read_by
-from sim.model.forms.parameters import READERS, Reader, read_parameters
+from sim.model.forms.parameters import READERS, ValueReader, read_parameters
 from sim.model.forms.schemas import Schema, named_schema, part
 from sim.model.forms.settings import read_settings, settings_part
 from sim.model.forms.spellings import is_none
 
 TRANSPORTS: dict[str, type[Transport]] = {"ideal": Ideal, "udp": Udp, **dict.fromkeys(Tcp.versions, Tcp)}
-"""By name; of TCP also its clients as they come."""
-PACED = ("haproxy@2.6",)
-"""Who probes at another pace while a change is being counted, and while a server is out."""
+"""Transport classes by name, including the TCP presets of real clients."""
+HAS_VARIABLE_INTERVAL = ("haproxy@2.6",)
+"""Health checks that use other intervals while a server is changing state or is down."""
 
 
-def _transport(name: str, given: Mapping[str, Any]) -> Transport:
-    name = with_version(name, TRANSPORTS)
+def _read_transport(name: str, given: Mapping[str, Any]) -> Transport:
+    name = resolve_name(name, TRANSPORTS)
     if name not in TRANSPORTS:
         raise MistakeError(unknown("transport", name, TRANSPORTS))
     kind = TRANSPORTS[name]
@@ -30,22 +30,22 @@ def _transport(name: str, given: Mapping[str, Any]) -> Transport:
 
 
 def _read_health(rule: Parameter, value: Any, folder: Path | None) -> HealthCheck | None:
-    """A system that probes, alone or with other settings than its defaults; or none."""
+    """Read a health check: `none`, a system's name, or that name with settings."""
     if is_none(value):
         return None
     if isinstance(value, Mapping) and (keys := [key for key in value if key in HealthCheck.parameters]):
         example = f"{{{next(iter(HealthCheck.versions))}: {{{keys[0]}: {show(value[keys[0]])}}}}}"
         raise MistakeError(f"got settings without the name of a health check; write e.g. {example}")
-    return read_named(value, "none, or one system that probes, such as haproxy@2.6", _health_check)
+    return read_named(value, "none, or one system that probes, such as haproxy@2.6", _read_health_check)
 
 
-def _health_check(name: str, given: Mapping[str, Any]) -> HealthCheck:
-    name = with_version(name, HealthCheck.versions)
+def _read_health_check(name: str, given: Mapping[str, Any]) -> HealthCheck:
+    name = resolve_name(name, HealthCheck.versions)
     if name not in HealthCheck.versions:
         raise MistakeError(unknown("system that probes", name, HealthCheck.versions))
     values = read_parameters(HealthCheck.parameters, given, None)
     for key in ("fast_interval", "down_interval"):
-        if name not in PACED and key in given:
+        if name not in HAS_VARIABLE_INTERVAL and key in given:
             with inside(key):
                 raise MistakeError(f"got {show(given[key])}, but {name} has one interval for all; write interval: 2s")
     return HealthCheck.made(name, values, system=name)
@@ -55,12 +55,12 @@ def _health_schema() -> Schema:
     return named_schema(dict.fromkeys(HealthCheck.versions, settings_part(HealthCheck)), "none")
 
 
-READERS["health"] = Reader("haproxy@2.6", _read_health, lambda rule: part("Health", _health_schema))
+READERS["health"] = ValueReader("haproxy@2.6", _read_health, lambda rule: part("Health", _health_schema))
 HealthField = Annotated[HealthCheck | None, *field_of(Parameter("health"))]
 TransportField = Annotated[
     Transport,
     *read_by(
-        lambda value: read_named(value, "one transport such as tcp", _transport),
+        lambda value: read_named(value, "one transport such as tcp", _read_transport),
         part("Transport", lambda: named_schema({name: settings_part(kind) for name, kind in TRANSPORTS.items()})),
     ),
 ]

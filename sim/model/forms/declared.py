@@ -1,4 +1,4 @@
-"""Distributions and arrival processes: read from what their classes declare (`parameters`, `forms`, `single`).
+"""Read distributions and arrival processes, using their classes' declarations (`parameters`, `forms`, `single`).
 
 8ms                                     a constant
 exponential(8ms)                        the single parameter
@@ -27,17 +27,17 @@ from sim.model.forms.base import (
     MistakeError,
     MistakesError,
     inside,
-    not_one,
+    not_one_kind_message,
     read_each,
+    resolve_name,
     show,
     unknown,
-    with_version,
 )
 from sim.model.forms.fields import field_of, folder_in, read_by
 from sim.model.forms.parameters import (
     MEASURED,
     READERS,
-    Reader,
+    ValueReader,
     can_read,
     example,
     is_number,
@@ -64,48 +64,51 @@ _PLUS_MINUS = re.compile(rf"\s*{_TIME}\s*(?:±|\+/?-)\s*{_TIME}\s*")
 
 
 @dataclass(frozen=True)
-class Family:
-    """A registry whose entries a scenario names."""
+class ClassFamily:
+    """A registry of classes that scenarios select by name, such as the distributions."""
 
     noun: str
     entries: Mapping[str, type[Parameterized]]
     example: str
     lone: str | None = None
-    """The entry that a lone quantity stands for."""
+    """Name of the class that a bare quantity stands for."""
     nameless: type[Parameterized] | None = None
-    """The entry whose parameters need no name above them."""
+    """The class whose parameters may be written without its name."""
 
 
-DISTRIBUTION = Family("distribution", DISTRIBUTIONS, "exponential(8ms)", lone="constant", nameless=Percentiles)
-ARRIVAL = Family("arrival process", ARRIVALS, "poisson(400/s)")
-KEY = Family("law of keys", KEYS, "zipf(100000)")
+DISTRIBUTION = ClassFamily("distribution", DISTRIBUTIONS, "exponential(8ms)", lone="constant", nameless=Percentiles)
+ARRIVAL = ClassFamily("arrival process", ARRIVALS, "poisson(400/s)")
+KEY = ClassFamily("key distribution", KEYS, "zipf(100000)")
 
 
-def read_declared(family: Family, value: Any, folder: Path | None) -> Any:
-    """An object of the family; file names are relative to `folder`. Raises MistakeError or MistakesError."""
+def read_declared(family: ClassFamily, value: Any, folder: Path | None) -> Any:
+    """Read an object of the family. File names are relative to `folder`. Raise MistakeError or
+    MistakesError."""
     if isinstance(value, str):
         return _from_text(family, value, folder)
     if family.lone and is_number(value):
         try:
-            return _build_alone(family.entries[family.lone], value, folder, ())
+            return _build_from_single_value(family.entries[family.lone], value, folder, ())
         except MistakesError as error:
             raise MistakeError(error.found[0].text) from None
-    if family.nameless and (percentiles := _percentiles(value)) is not None:
+    if family.nameless and (percentiles := _find_percentiles(value)) is not None:
         return _build(family.nameless, percentiles, folder)
     if not isinstance(value, Mapping) or len(value) != 1:
-        raise MistakeError(not_one(value, f"one {family.noun} such as {family.example}"))
+        raise MistakeError(not_one_kind_message(value, f"one {family.noun} such as {family.example}"))
     [(name, given)] = value.items()
-    cls = _entry(family, name)
+    cls = _look_up_class(family, name)
     if isinstance(given, Mapping) and not (cls.single and cls.parameters[cls.single].kind == "buckets"):
         with inside(name):
-            return _build(cls, _with_cv(cls, given), folder)
+            return _build(cls, _convert_sd_to_cv(cls, given), folder)
     if cls.single is None:
-        raise MistakesError([InputProblem((name,), f"got {show(given)}; must be a mapping; write {canonical(cls)}")])
-    return _build_alone(cls, given, folder, (name,))
+        raise MistakesError(
+            [InputProblem((name,), f"got {show(given)}; must be a mapping; write {canonical_example(cls)}")]
+        )
+    return _build_from_single_value(cls, given, folder, (name,))
 
 
-def _percentiles(value: Any) -> Mapping[str, Any] | None:
-    """Those of a mapping; two may stand under `lognormal`, since that is what they give. Raises MistakeError."""
+def _find_percentiles(value: Any) -> Mapping[str, Any] | None:
+    """Return a mapping's percentiles, or None. Two percentiles may be written under `lognormal`, which they define."""
     if isinstance(value, Mapping) and len(value) == 1 and normalize_name(str(next(iter(value)))) == "lognormal":
         inner = next(iter(value.values()))
         value = inner if isinstance(inner, Mapping) and len(inner) == 2 else value
@@ -118,8 +121,8 @@ def _percentiles(value: Any) -> Mapping[str, Any] | None:
     return value
 
 
-def _with_cv(cls: type[Parameterized], given: Mapping[str, Any]) -> Mapping[str, Any]:
-    """A standard deviation in units of time says the coefficient of variation."""
+def _convert_sd_to_cv(cls: type[Parameterized], given: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Replace a standard deviation, given as a time, with the equivalent coefficient of variation."""
     spread = next((key for key in given if normalize_name(str(key)) in ("sd", "std", "stddev")), None)
     if spread is None or set(cls.parameters) != {"mean", "cv"} or set(given) != {"mean", spread}:
         return given
@@ -129,35 +132,35 @@ def _with_cv(cls: type[Parameterized], given: Mapping[str, Any]) -> Mapping[str,
     return {"mean": given["mean"], "cv": deviation / mean}
 
 
-def canonical(cls: type[Parameterized]) -> str:
-    """The entry with example values, as one writes it in full."""
+def canonical_example(cls: type[Parameterized]) -> str:
+    """Return an example of a class in full scenario syntax."""
     if cls.example:
         return cls.example
     return f"{{{cls.name}: {mapping_example({name: cls.parameters[name] for name in cls.forms[0].required})}}}"
 
 
-def _from_text(family: Family, text: str, folder: Path | None) -> Any:
+def _from_text(family: ClassFamily, text: str, folder: Path | None) -> Any:
     match = _CALL.fullmatch(text) or _SPACED.fullmatch(text)
-    if match is None or (match.re is _SPACED and with_version(match[1], family.entries) not in family.entries):
+    if match is None or (match.re is _SPACED and resolve_name(match[1], family.entries) not in family.entries):
         if family.lone is None:
-            raise MistakeError(f"got {show(text)}; must be an {family.noun}; {_ways_to_arrive(text)}")
-        _refuse_spread(text)
-        return _build_alone(family.entries[family.lone], text, folder, ())
+            raise MistakeError(f"got {show(text)}; must be an {family.noun}; {_arrival_advice(text)}")
+        _reject_ambiguous_range(text)
+        return _build_from_single_value(family.entries[family.lone], text, folder, ())
     name, argument = match.groups()
-    cls = _entry(family, name)
+    cls = _look_up_class(family, name)
     if argument is None or not argument.strip():
-        short = f"{cls.name}({example(cls.parameters[cls.single])})" if cls.single else canonical(cls)
+        short = f"{cls.name}({example(cls.parameters[cls.single])})" if cls.single else canonical_example(cls)
         raise MistakeError(f"got {show(text)}, without its parameters; write e.g. {short}")
-    if given := _arguments(cls, text, argument):
+    if given := _parse_arguments(cls, text, argument):
         found = _build(cls, given, folder)
-        note(text, _written(cls, {usual_of(key): usual_of(value) for key, value in given.items()}))
+        note(text, _format_mapping(cls, {usual_of(key): usual_of(value) for key, value in given.items()}))
         return found
-    found = _build_alone(cls, resolve_scalar(argument.strip()), folder_of(text, folder), ())
+    found = _build_from_single_value(cls, resolve_scalar(argument.strip()), folder_of(text, folder), ())
     note(text, f"{cls.name}({usual_of(argument.strip())})")
     return found
 
 
-def _ways_to_arrive(text: str) -> str:
+def _arrival_advice(text: str) -> str:
     try:
         rate = format_rate(parse_rate(text))
     except UnitError:
@@ -165,30 +168,30 @@ def _ways_to_arrive(text: str) -> str:
     return f"write poisson({rate}) for random times, or constant({rate}) for even ones"
 
 
-def _refuse_spread(text: str) -> None:
-    """`1ms..5ms` and `8ms ± 2ms` do not say how likely the values are. Raises MistakeError."""
+def _reject_ambiguous_range(text: str) -> None:
+    """Raise MistakeError for `1ms..5ms` or `8ms ± 2ms`, which do not specify a distribution."""
     if match := _FROM_TO.fullmatch(text):
         low, high = (
             match[1] if re.search("[A-Za-z]", match[1]) else match[1] + re.sub("[0-9., ]", "", match[2]),
             match[2],
         )
-        ways = f"{{uniform: {{low: {low}, high: {high}}}}} for random times, or try several with --over"
+        options = f"{{uniform: {{low: {low}, high: {high}}}}} for random times, or try several with --over"
     elif match := _PLUS_MINUS.fullmatch(text):
         try:
             mean, spread = parse_duration(match[1]), parse_duration(match[2])
         except UnitError:
             return
         low, high = format_duration(max(mean - spread, 0.0), 6), format_duration(mean + spread, 6)
-        ways = f"{{uniform: {{low: {low}, high: {high}}}}} or {{normal: {{mean: {match[1]}, sd: {match[2]}}}}}"
+        options = f"{{uniform: {{low: {low}, high: {high}}}}} or {{normal: {{mean: {match[1]}, sd: {match[2]}}}}}"
     else:
         return
-    raise MistakeError(f"got {show(text)}, which can mean two things; write {ways}")
+    raise MistakeError(f"got {show(text)}, which can mean two things; write {options}")
 
 
-def _arguments(cls: type[Parameterized], text: str, argument: str) -> dict[str, Any]:
-    """The parameters of `normal(8ms, 2ms)` or `exponential(mean=8ms)` by name; none for a single one without its name.
+def _parse_arguments(cls: type[Parameterized], text: str, argument: str) -> dict[str, Any]:
+    """Return the named parameters of `normal(8ms, 2ms)` or `exponential(mean=8ms)`; empty for one positional argument.
 
-    Raises MistakeError, with all readings, where the numbers may be several parameters.
+    Raise MistakeError, listing all readings, if the arguments are ambiguous.
     """
     pairs = [part.partition("=") for part in re.split(r"[;,](?=[\w\s-]+=)", argument)]
     parts = re.split(r";|,\s+" if re.search(r",\s", argument) else "[;,]", argument)
@@ -201,39 +204,41 @@ def _arguments(cls: type[Parameterized], text: str, argument: str) -> dict[str, 
     ):
         return {}
     values = [resolve_scalar(part.strip()) for part in parts]
-    ways = [dict(zip(form.required, values, strict=False)) for form in cls.forms if len(form.required) == len(values)]
-    ways = [way for way in ways if can_read(cls.parameters, way)]
-    if not ways and set(cls.parameters) == {"mean", "cv"} and len(values) == 2 and isinstance(values[1], str):
-        return dict(_with_cv(cls, {"mean": values[0], "sd": values[1]}))
-    if not ways:
-        written = canonical(cls)
+    options = [
+        dict(zip(form.required, values, strict=False)) for form in cls.forms if len(form.required) == len(values)
+    ]
+    options = [option for option in options if can_read(cls.parameters, option)]
+    if not options and set(cls.parameters) == {"mean", "cv"} and len(values) == 2 and isinstance(values[1], str):
+        return dict(_convert_sd_to_cv(cls, {"mean": values[0], "sd": values[1]}))
+    if not options:
+        written = canonical_example(cls)
         if re.fullmatch(r"\s*[\d.]+\s*\w+\s*", argument):
             written = re.sub(r"\bmean: [^,}]+", f"mean: {argument.strip()}", written)
         raise MistakeError(f"got {show(text)}; several parameters are written as a mapping; write {written}")
-    found = [_written(cls, way) for way in ways]
+    found = [_format_mapping(cls, option) for option in options]
     for other, changed in cls.unclear.items():
-        mean, last = read_parameters(cls.parameters, ways[0], None).values()
+        mean, last = read_parameters(cls.parameters, options[0], None).values()
         first, second = changed(mean, last)
         same = [values[0] if first == mean else format_duration(first, 4), f"{second:.4g}"]
-        found.append(f"{_written(cls, dict(zip(ways[0], same, strict=True)))} for a {other}")
+        found.append(f"{_format_mapping(cls, dict(zip(options[0], same, strict=True)))} for a {other}")
     if len(found) > 1:
         raise MistakeError(f"got {show(text)}, which can mean two things; write {listed(found, 'or')}")
-    return ways[0]
+    return options[0]
 
 
-def _written(cls: type[Parameterized], given: Mapping[str, Any]) -> str:
+def _format_mapping(cls: type[Parameterized], given: Mapping[str, Any]) -> str:
     return f"{{{cls.name}: {{{', '.join(f'{name}: {value}' for name, value in given.items())}}}}}"
 
 
-def _entry(family: Family, name: str) -> type[Parameterized]:
-    name = with_version(name, family.entries)
+def _look_up_class(family: ClassFamily, name: str) -> type[Parameterized]:
+    name = resolve_name(name, family.entries)
     if name not in family.entries:
         raise MistakeError(unknown(family.noun, name, family.entries, f"write e.g. {family.example}"))
     return family.entries[name]
 
 
-def _build_alone(cls: type[Parameterized], value: Any, folder: Path | None, at: Location) -> Parameterized:
-    """With the one value of the single parameter, which stands where the mapping of parameters could."""
+def _build_from_single_value(cls: type[Parameterized], value: Any, folder: Path | None, at: Location) -> Parameterized:
+    """Build an object from the value of its `single` parameter, written in place of the parameter mapping."""
     try:
         return _build(cls, {str(cls.single): value}, folder)
     except MistakesError as error:
@@ -243,14 +248,14 @@ def _build_alone(cls: type[Parameterized], value: Any, folder: Path | None, at: 
 
 
 def _build(cls: type[Parameterized], given: Mapping[str, Any], folder: Path | None) -> Parameterized:
-    values = read_parameters(cls.parameters, given, folder, canonical(cls))
+    values = read_parameters(cls.parameters, given, folder, canonical_example(cls))
     _check_names(cls, given)
     try:
         return cls.build(**values)
     except DsimError as error:
-        mistake = _placed(cls, str(error))
-        unit = " (the numbers are seconds)" if mistake.text.startswith("got ") else ""
-        raise MistakesError([mistake._replace(text=mistake.text + unit)]) from None
+        problem = _locate_error(cls, str(error))
+        unit = " (the numbers are seconds)" if problem.text.startswith("got ") else ""
+        raise MistakesError([problem._replace(text=problem.text + unit)]) from None
 
 
 def _check_names(cls: type[Parameterized], given: Mapping[str, Any]) -> None:
@@ -258,15 +263,15 @@ def _check_names(cls: type[Parameterized], given: Mapping[str, Any]) -> None:
         return
     missing = [name for name in cls.forms[0].required if name not in given]
     if len(cls.forms) == 1 and missing:
-        what = "keys {} are" if len(missing) > 1 else "key {} is"
-        raise MistakeError(f"the {what.format(listed(missing))} missing; write e.g. {canonical(cls)}")
-    ways = "; or ".join(listed(form.required) for form in cls.forms)
+        template = "keys {} are" if len(missing) > 1 else "key {} is"
+        raise MistakeError(f"the {template.format(listed(missing))} missing; write e.g. {canonical_example(cls)}")
+    options = "; or ".join(listed(form.required) for form in cls.forms)
     has = f"got {listed(given)}" if given else "got no keys"
-    raise MistakeError(f"{has}; must have {ways}; write e.g. {canonical(cls)}")
+    raise MistakeError(f"{has}; must have {options}; write e.g. {canonical_example(cls)}")
 
 
-def _placed(cls: type[Parameterized], text: str) -> InputProblem:
-    """Take `uniform.high: ` off the sentence and make it a location."""
+def _locate_error(cls: type[Parameterized], text: str) -> InputProblem:
+    """Convert a message's prefix, such as `uniform.high: `, into the problem's location."""
     head, colon, rest = text.partition(": ")
     name, _, parameter = head.partition(".")
     if not colon or name != cls.name:
@@ -275,7 +280,7 @@ def _placed(cls: type[Parameterized], text: str) -> InputProblem:
     return InputProblem((parameter,) if parameter in cls.parameters else (), rest)
 
 
-def _schema(family: Family) -> Schema:
+def _schema(family: ClassFamily) -> Schema:
     calls = [call for name, cls in family.entries.items() if (call := _call_pattern(name, cls))]
     lone = [quantity_pattern(_BOUND)] if family.lone else []
     short = pattern_schema(f"(?:{'|'.join(calls + lone)})", f"one {family.noun} such as {family.example}")
@@ -284,7 +289,7 @@ def _schema(family: Family) -> Schema:
 
 
 def _call_pattern(name: str, cls: type[Parameterized]) -> str:
-    """`exponential(8ms)`, where there is one parameter that can stand alone."""
+    """Return the regular expression for the short form `exponential(8ms)`, or an empty string if the class has none."""
     if cls.single is None or cls.parameters[cls.single].is_list:
         return ""
     parameter = cls.parameters[cls.single]
@@ -293,21 +298,21 @@ def _call_pattern(name: str, cls: type[Parameterized]) -> str:
 
 
 def _entry_schema(cls: type[Parameterized]) -> Schema:
-    """All parameters, with those of one form together; or the single one alone."""
+    """Return a class's JSON schema: a mapping that fits one signature, or the value of its `single` parameter."""
     mapping = parameters_schema(cls.parameters) | one_way_of(*cls.forms)
     return any_of(mapping, value_schema(cls.parameters[cls.single])) if cls.single else mapping
 
 
-def _field(family: Family, name: str) -> Any:
+def _field(family: ClassFamily, name: str) -> Any:
     schema = part(name, lambda: _schema(family))
     return read_by(lambda value, info: read_declared(family, value, folder_in(info)), schema)
 
 
 def _read_distribution(rule: Parameter, value: Any, folder: Path | None) -> Any:
-    law = read_declared(DISTRIBUTION, value, folder)
-    if rule.above == 0.0 and law.mean() <= 0.0:
+    distribution = read_declared(DISTRIBUTION, value, folder)
+    if rule.above == 0.0 and distribution.mean() <= 0.0:
         raise MistakeError("got a mean of 0s; must be above 0s")
-    return law
+    return distribution
 
 
 _COUNT = Parameter("number", at_least=0.0)
@@ -315,7 +320,8 @@ _BUCKETS = "{0.1s: 240, 0.5s: 280, inf: 300}"
 
 
 def _read_buckets(rule: Parameter, value: Any, folder: Path | None) -> tuple[tuple[float, float], ...]:
-    """By rising bounds, which are seconds where they have no unit, as in Prometheus. They may stand under `counts`."""
+    """Read histogram buckets, optionally under `counts`. Bounds must rise, and are seconds by default, as in
+    Prometheus."""
     if isinstance(value, Mapping) and list(value) == ["counts"]:
         value = value["counts"]
     if not isinstance(value, Mapping) or len(value) < 2:
@@ -336,16 +342,18 @@ def _read_buckets(rule: Parameter, value: Any, folder: Path | None) -> tuple[tup
 
 
 _BOUND = Parameter("duration", at_least=0.0)
-READERS["buckets"] = Reader(
+READERS["buckets"] = ValueReader(
     _BUCKETS,
     _read_buckets,
     lambda rule: {"type": "object", "additionalProperties": {"type": "number", "minimum": 0}, "minProperties": 2},
 )
-READERS["distribution"] = Reader(
+READERS["distribution"] = ValueReader(
     DISTRIBUTION.example,
     _read_distribution,
     lambda rule: part("Distribution", lambda: _schema(DISTRIBUTION)),
-    lambda law: format_duration(law.mean()) + ("" if law.variance() == 0.0 else " on average"),
+    lambda distribution: (
+        format_duration(distribution.mean()) + ("" if distribution.variance() == 0.0 else " on average")
+    ),
 )
 DistributionField = Annotated[Distribution, *field_of(Parameter("distribution"))]
 PositiveDistribution = Annotated[Distribution, *field_of(Parameter("distribution", above=0.0))]

@@ -1,4 +1,4 @@
-"""Keys of forms. One declaration gives a key its reader, its default, its schema, its sentences and its row in
+"""Field types of forms. One declaration gives a key its parser, default, schema, error messages and row in
 `docs/reference/scenario/`:
 
     drain: DurationOrZero = declare("the longest wait at the end for requests that are still open", "30s", "30s")
@@ -30,41 +30,48 @@ PROBABILITY = Parameter("percentage", at_least=0.0, at_most=1.0)
 
 
 def declare(meaning: str, example: Any, default: Any = None, *, left_out: str = "", alias: str | None = None) -> Any:
-    """A key that may be left out.
+    """Declare an optional key of a form.
 
-    `meaning` is for editors and documents. Sentences about mistakes offer the `example`, which is written as in a file.
-    So is a `default` that is text; any other is taken as it is. `left_out` says in words what holds without the key,
-    where the default does not. `alias` is the key, if it cannot be the field's name.
+    `meaning` is shown in editors and the reference. Error messages offer `example`, which is in scenario syntax. A
+    string `default` is parsed as scenario syntax too, and any other is used as is. `left_out` describes the behaviour
+    without the key, if the default does not show it. `alias` is the key's name, if it cannot be the field's.
     """
-    told: dict[str, Any] = {"description": meaning, "examples": [example], "json_schema_extra": {LEFT_OUT: left_out}}
+    metadata: dict[str, Any] = {
+        "description": meaning,
+        "examples": [example],
+        "json_schema_extra": {LEFT_OUT: left_out},
+    }
     if isinstance(default, dict | list):  # empty; a new one is made faster than a copy
-        return Field(default_factory=type(default), alias=alias, **told)
-    return Field(default, alias=alias, validate_default=isinstance(default, str) and default != "", **told)
+        return Field(default_factory=type(default), alias=alias, **metadata)
+    return Field(default, alias=alias, validate_default=isinstance(default, str) and default != "", **metadata)
 
 
 def require(meaning: str, example: Any, *, alias: str | None = None) -> Any:
-    """A key that has to be there."""
+    """Declare a required key of a form."""
     return declare(meaning, example, ..., alias=alias)
 
 
 def read_by(read: Callable[..., Any], schema: Schema) -> Any:
-    """What stands beside the type of a field. `read` takes the value, and pydantic's `info` if it wants that."""
+    """Return the `Annotated` metadata for a field with a custom parser and schema.
+
+    `read` takes the value, and optionally pydantic's `info`.
+    """
     return (PlainValidator(read), WithJsonSchema(schema))
 
 
 def folder_in(info: ValidationInfo) -> Path | None:
-    """What the names of files are relative to."""
+    """Return the folder that file names in the scenario are relative to."""
     return (info.context or {}).get("folder")
 
 
 def field_of(rule: Parameter) -> Any:
-    """`read_by` for a parameter."""
+    """Return the `Annotated` metadata for a field that follows a Parameter's rule."""
     return read_by(lambda value, info: read_value(rule, value, folder_in(info)), value_schema(rule))
 
 
 def fields_of(cls: Any) -> dict[str, tuple[Any, Any]]:
-    """The parameters of a dataclass as keys of a form: the type and the declaration of each."""
-    defaults = {of.name: ... if of.default is MISSING else of.default for of in fields(cls)}
+    """Return a dataclass's parameters as form fields: (type, declaration) by key."""
+    defaults = {member.name: ... if member.default is MISSING else member.default for member in fields(cls)}
     return {
         key: (Annotated[Any, *field_of(rule)], declare(rule.meaning, example(rule), defaults[rule.attribute]))
         for key, rule in parameters_of(cls).items()
@@ -72,7 +79,7 @@ def fields_of(cls: Any) -> dict[str, tuple[Any, Any]]:
 
 
 def form_with(keys: Mapping[str, tuple[Any, Any]], name: str, base: type[Form], body: Mapping[str, Any]) -> Any:
-    """A form with more keys, as `class name(base)` makes it with this `body`."""
+    """Create a subclass of `base` with the given class `body` and additional fields `keys`."""
     types = {key: kind for key, (kind, _) in keys.items()}
     return type(name, (base,), {**body, **{key: info for key, (_, info) in keys.items()}, "__annotations__": types})
 
@@ -94,7 +101,7 @@ def choice_field(*allowed: str) -> Any:
 
 
 def read_label(value: Any) -> str:
-    """A free name on one line, such as `app 2 dies`."""
+    """Read a free-text name on one line, such as `app 2 dies`."""
     if not isinstance(value, str) or not value.strip() or not value.isprintable() or len(value) > 100:
         raise MistakeError(f"got {show(value)}; must be a name on one line of at most 100 characters")
     return value
@@ -107,7 +114,7 @@ def read_reference(value: Any) -> str:
 
 
 def _read_function(value: Any) -> str:
-    """`module:function`, where the module is a plugin's file name."""
+    """Read `module:function`, where the module is a plugin's file name."""
     parts = value.split(":") if isinstance(value, str) else []
     if len(parts) != 2 or not all(part.isidentifier() for part in parts):
         raise MistakeError(f"got {show(value)}; must be module:function, the module being a plugin's file without .py")
@@ -118,7 +125,7 @@ REFERENCE_SCHEMA = {"type": "string", "pattern": rf"^{IDENTIFIER.pattern}(\.{IDE
 Reference = Annotated[str, *read_by(read_reference, REFERENCE_SCHEMA)]
 """A service, or one of its endpoints as `service.endpoint`."""
 NonEmpty = Field(min_length=1)
-"""Beside the type of a list or a mapping."""
+"""`Annotated` metadata that requires a list or mapping to be non-empty."""
 Duration = Annotated[float, *field_of(Parameter("duration", above=0.0))]
 DurationOrZero = Annotated[float, *field_of(DURATION_OR_ZERO)]
 TimeoutField = Annotated[float | None, *field_of(Parameter("duration", above=0.0, words={"none": None}))]

@@ -1,4 +1,4 @@
-"""Classes with compiled hooks as a scenario names them: `name`, or `{name: {parameters}}`."""
+"""Read the scenario syntax of policies, filters and limits: `name`, or `{name: {parameters}}`."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from sim.model.balancing import POLICIES
 from sim.model.filters import FILTERS
 from sim.model.forms.base import (
     MistakeError,
+    aliases_of,
     inside,
-    other_names,
     read_each,
     read_named,
     rename_keys,
+    resolve_name,
     show,
     unknown,
-    with_version,
 )
 from sim.model.forms.fields import read_by
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA, can_read, mapping_example, parameters_schema, read_parameters
@@ -36,44 +36,47 @@ from sim.model.limits import LIMITS
 def read_use(
     kinds: Mapping[str, type[Hooked]], noun: str, value: Any, info: ValidationInfo, usual: str = ""
 ) -> tuple[str, dict[str, Any]]:
-    """The name and all parameters. `usual`: an example of the noun. Raises MistakeError or MistakesError."""
-    what = f"one {noun} such as {usual or next(iter(kinds), noun).partition('@')[0]}"
-    refuse_unnamed(kinds, value, what, usual)
-    return read_named(value, what, lambda name, given: read_keys(kinds, noun, name, given, info.context or {}))
+    """Read a class's name and all its parameters. `usual` is an example name for error messages."""
+    expected = f"one {noun} such as {usual or next(iter(kinds), noun).partition('@')[0]}"
+    reject_unnamed(kinds, value, expected, usual)
+    return read_named(value, expected, lambda name, given: read_keys(kinds, noun, name, given, info.context or {}))
 
 
-def refuse_unnamed(kinds: Mapping[str, type[Hooked]], value: Any, what: str, usual: str = "") -> None:
-    """Settings without their class, or a number without its key: the sentence says how one writes them."""
+def reject_unnamed(kinds: Mapping[str, type[Hooked]], value: Any, expected: str, usual: str = "") -> None:
+    """Raise an error that shows the full syntax if a value has settings without a class name, or a number without a
+    key."""
     if isinstance(value, Mapping) and len(value) == 1:
         [(name, given)] = value.items()
-        kind = kinds.get(with_version(name, kinds))
-        if kind is not None and (lone := with_lone(kind, given)):
+        kind = kinds.get(resolve_name(name, kinds))
+        if kind is not None and (lone := as_first_parameter(kind, given)):
             with inside(name):
                 raise MistakeError(f"got {show(given)}; must be a mapping of its keys; write {name}: {lone}")
-    if way := _completed(kinds, value, usual):
-        raise MistakeError(f"got {show(value)}; must be {what}; write {way}")
+    if suggested := _suggest_full_form(kinds, value, usual):
+        raise MistakeError(f"got {show(value)}; must be {expected}; write {suggested}")
 
 
-def _completed(kinds: Mapping[str, type[Hooked]], value: Any, usual: str) -> str:
-    """What somebody means who writes settings without their class, or a number alone; empty if that is unclear."""
+def _suggest_full_form(kinds: Mapping[str, type[Hooked]], value: Any, usual: str) -> str:
+    """Return the full syntax for settings without a class name, or for a bare number; empty if it cannot be
+    inferred."""
     if isinstance(value, Mapping):
         if not value or any(
-            isinstance(of, Mapping | list) or with_version(key, kinds) in kinds for key, of in value.items()
+            isinstance(item, Mapping | list) or resolve_name(key, kinds) in kinds for key, item in value.items()
         ):
             return ""
         fitting = sorted(
             (name for name, kind in kinds.items() if can_read(kind.parameters, value)), key=lambda name: name != usual
         )
         fitting = fitting or [name for name, kind in kinds.items() if value.keys() <= kind.parameters.keys()]
-        keys = ", ".join(f"{key}: {show(of)}" for key, of in value.items())
+        keys = ", ".join(f"{key}: {show(item)}" for key, item in value.items())
         return f"{{{fitting[0].partition('@')[0]}: {{{keys}}}}}" if fitting else ""
-    needy = [name for name, kind in kinds.items() if _required(kind)]
-    found = ((name, with_lone(kinds[name], value)) for name in [*needy, *list(kinds)[:1]])
+    needy = [name for name, kind in kinds.items() if _required_keys(kind)]
+    found = ((name, as_first_parameter(kinds[name], value)) for name in [*needy, *list(kinds)[:1]])
     return next((f"{{{name.partition('@')[0]}: {lone}}}" for name, lone in found if lone), "")
 
 
-def with_lone(kind: type[Hooked], value: Any) -> str:
-    """A class's mapping where a lone number can only be its first parameter: `{after: 10ms}`; empty if it cannot."""
+def as_first_parameter(kind: type[Hooked], value: Any) -> str:
+    """Return a bare number as the class's first parameter, such as `{after: 10ms}`, or an empty string if it does not
+    fit."""
     key, rule = next(iter(kind.parameters.items()), ("", None))
     is_number = isinstance(value, int | float | str) and str(value)[:1].isdigit()
     if rule is None or not (is_number or rule.kind == "delay"):
@@ -81,15 +84,15 @@ def with_lone(kind: type[Hooked], value: Any) -> str:
     return f"{{{key}: {value}}}" if can_read(kind.parameters, {key: value}) else ""
 
 
-def sample(kinds: Mapping[str, type[Hooked]], name: str) -> str:
-    """The shortest way to write a class: its name, with the keys that it needs."""
+def shortest_example(kinds: Mapping[str, type[Hooked]], name: str) -> str:
+    """Return the shortest valid example of a class: its name and its required keys."""
     kind, short = kinds[name], name.partition("@")[0]
     needed = {key: rule for key, rule in kind.parameters.items() if rule.default is None or key in kind.one_of[:1]}
     return f"{{{short}: {mapping_example(needed)}}}" if needed else short
 
 
 def use_field(kinds: Mapping[str, type[Hooked]], noun: str) -> Any:
-    """What stands beside the type of a field that names a class, or none."""
+    """Return the `Annotated` metadata for a field that names one class, or `none`."""
 
     def read(value: Any, info: ValidationInfo) -> Use | None:
         return None if is_none(value) else Use(*read_use(kinds, noun, value, info))
@@ -98,7 +101,7 @@ def use_field(kinds: Mapping[str, type[Hooked]], noun: str) -> Any:
 
 
 def uses_field(kinds: Mapping[str, type[Hooked]], noun: str) -> Any:
-    """The same where it may also be a list of them."""
+    """Return the `Annotated` metadata for a field that names one class, a list of classes, or `none`."""
 
     def read(value: Any, info: ValidationInfo) -> tuple[Use, ...]:
         if is_none(value):
@@ -116,11 +119,11 @@ def uses_field(kinds: Mapping[str, type[Hooked]], noun: str) -> Any:
 
 
 def uses_schema(kinds: Mapping[str, type[Hooked]]) -> Schema:
-    """Known classes in full, with their version or without; any other name may be a plugin's."""
+    """Return the JSON schema for the known classes, with or without a version. Any other name may be a plugin's."""
     kinds = also_alone(kinds)
     another = {"pattern": IDENTIFIER_SCHEMA["pattern"], "not": choices_schema(*kinds)}
     return any_of(
-        choices_schema(*(name for name, kind in kinds.items() if not _required(kind))),
+        choices_schema(*(name for name, kind in kinds.items() if not _required_keys(kind))),
         {"type": "string", **another},
         one_key({name: keys_schema(kind) for name, kind in kinds.items()}),
         {**one_key({}), "propertyNames": another, "additionalProperties": {"type": "object"}},
@@ -128,37 +131,39 @@ def uses_schema(kinds: Mapping[str, type[Hooked]]) -> Schema:
 
 
 def keys_schema(kind: type[Hooked]) -> Schema:
-    """Its parameters, with those of which it takes one."""
-    return parameters_schema(kind.parameters, _required(kind)) | (only_one_of(*kind.one_of) if kind.one_of else {})
+    """Return the JSON schema of a class's parameters, including mutually exclusive ones."""
+    return parameters_schema(kind.parameters, _required_keys(kind)) | (only_one_of(*kind.one_of) if kind.one_of else {})
 
 
-def _required(kind: type[Hooked]) -> list[str]:
+def _required_keys(kind: type[Hooked]) -> list[str]:
     return [key for key, rule in kind.parameters.items() if rule.default is None]
 
 
 def read_keys(
     kinds: Mapping[str, type[Hooked]], noun: str, name: str, given: Mapping[str, Any], context: Mapping[str, Any]
 ) -> tuple[str, dict[str, Any]]:
-    """A class by its name, with all parameters; without its `@version`, the first one. Raises MistakeError or
-    MistakesError."""
-    name = with_version(name, kinds)
-    if name not in kinds and len(matching_names(name, other_names(kinds))) > 1:
+    """Resolve a class by name and return its full name and all parameters, with defaults applied.
+
+    A name without `@version` selects the first version. Raise MistakeError or MistakesError.
+    """
+    name = resolve_name(name, kinds)
+    if name not in kinds and len(matching_names(name, aliases_of(kinds))) > 1:
         raise MistakeError(unknown(noun, name, kinds))
     if name not in kinds:
-        way = f"a {noun} of your own needs {PLUGIN_OPTION} FILE.py"
-        text = unknown(noun, name, kinds, _elsewhere(name, kinds) or way)
+        advice = f"a {noun} of your own needs {PLUGIN_OPTION} FILE.py"
+        text = unknown(noun, name, kinds, _suggest_other_key(name, kinds) or advice)
         if not kinds:
-            text = f"got the unknown {noun} {show(name)}; {way}"
-        raise MistakeError(text if way in text else f"{text} ({way})")
-    parameters, written = kinds[name].parameters, canonical(kinds, name)
-    rename_keys(given, other_names(parameters))
-    missing = [key for key in _required(kinds[name]) if key not in given]
+            text = f"got the unknown {noun} {show(name)}; {advice}"
+        raise MistakeError(text if advice in text else f"{text} ({advice})")
+    parameters, written = kinds[name].parameters, canonical_example(kinds, name)
+    rename_keys(given, aliases_of(parameters))
+    missing = [key for key in _required_keys(kinds[name]) if key not in given]
     is_short = name != noun and len(parameters) < 4
     values = read_parameters(parameters, given, context.get("folder"), written if is_short else "")
-    ways = kinds[name].one_of
-    chosen = [way for way in ways if way in given]
-    if ways and len(chosen) != 1:
-        text = f"got {listed(chosen)}; must be one of them" if chosen else f"{name} needs {listed(ways, 'or')}"
+    alternatives = kinds[name].one_of
+    chosen = [key for key in alternatives if key in given]
+    if alternatives and len(chosen) != 1:
+        text = f"got {listed(chosen)}; must be one of them" if chosen else f"{name} needs {listed(alternatives, 'or')}"
         raise MistakeError(f"{text}; write e.g. {written}")
     if missing:
         raise MistakeError(f"{name} needs the key {missing[0]}; write e.g. {written}")
@@ -173,15 +178,15 @@ def read_keys(
         if values[lower] > values[upper]:
             text = f"got {lower}: {values[lower]:,} and {upper}: {values[upper]:,}; must have {lower} at most {upper}"
             raise MistakeError(f"{text}; write {listed(kinds[name].rising)}")
-    return name, {key: tuple(of) if isinstance(of, list) else of for key, of in values.items()}
+    return name, {key: tuple(item) if isinstance(item, list) else item for key, item in values.items()}
 
 
-def _elsewhere(name: str, kinds: Mapping[str, type[Hooked]]) -> str:
-    """Where a name that is unknown here has a meaning."""
-    places: dict[str, Mapping[str, type[Hooked]]] = {"balance: {}": POLICIES}
-    places |= {f"{stage}: {{}}": known for stage, known in FILTERS.items()}
-    places |= {"limit: {} in calls": places.pop("limit: {}"), "limit: {} in a service": LIMITS}
-    found = [place.format(name) for place, known in places.items() if with_version(name, known) in known]
+def _suggest_other_key(name: str, kinds: Mapping[str, type[Hooked]]) -> str:
+    """Suggest the keys under which a name that is unknown here would be valid."""
+    registries: dict[str, Mapping[str, type[Hooked]]] = {"balance: {}": POLICIES}
+    registries |= {f"{stage}: {{}}": known for stage, known in FILTERS.items()}
+    registries |= {"limit: {} in calls": registries.pop("limit: {}"), "limit: {} in a service": LIMITS}
+    found = [template.format(name) for template, known in registries.items() if resolve_name(name, known) in known]
     return f"did you mean {listed(found, 'or')}?" if found else ""
 
 
@@ -191,8 +196,8 @@ def _bit_of(label: str, bits: Mapping[str, int]) -> int:
     return bits[label]
 
 
-def canonical(kinds: Mapping[str, type[Hooked]], name: str) -> str:
-    """The class with example values, as one writes it in full; or with the parameters that it calls `shown`."""
+def canonical_example(kinds: Mapping[str, type[Hooked]], name: str) -> str:
+    """Return an example of a class with all its parameters, or with only those in its `shown` attribute."""
     parameters = kinds[name].parameters if name in kinds else {}
     others = kinds[name].one_of[1:] if name in kinds else ()
     parameters = {key: rule for key, rule in parameters.items() if key not in others and rule.needs not in others}

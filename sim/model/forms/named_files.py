@@ -1,7 +1,7 @@
-"""Files of numbers and graphs that a scenario names.
+"""Access control for the data and graph files that a scenario names.
 
-Who changes a scenario from outside, such as the page, may be allowed those alone that it names already. Otherwise a
-sentence about a mistake could tell what stands in any file of this machine.
+A caller that edits a scenario from outside, such as the web page, can be limited to the files that the scenario already
+names. Otherwise an error message could reveal the contents of any file on the machine.
 """
 
 from __future__ import annotations
@@ -20,19 +20,19 @@ _allowed: ContextVar[frozenset[str] | None] = ContextVar("allowed", default=None
 
 
 def named_file(text: str, folder: Path | None) -> Path:
-    """The file that a text in a scenario names. Raises MistakeError for one that is not allowed."""
+    """Return the path of a file named in a scenario. Raise MistakeError if access to it is not allowed."""
     path = folder_of(text, folder) / text
-    place, noted, allowed = os.path.abspath(path), _noted.get(), _allowed.get()
+    absolute, noted, allowed = os.path.abspath(path), _noted.get(), _allowed.get()
     if noted is not None:
-        noted.add(place)
-    if allowed is not None and place not in allowed:
+        noted.add(absolute)
+    if allowed is not None and absolute not in allowed:
         raise MistakeError(f"got {show(text)}; must be a file that the scenario names already; write it there")
     return path
 
 
 @contextmanager
-def noting_files(noted: set[str]) -> Iterator[None]:
-    """Adds all files that are named meanwhile."""
+def record_named_files(noted: set[str]) -> Iterator[None]:
+    """Add the path of every file that is named within the `with` block to `noted`."""
     token = _noted.set(noted)
     try:
         yield
@@ -41,8 +41,8 @@ def noting_files(noted: set[str]) -> Iterator[None]:
 
 
 @contextmanager
-def only_files(allowed: frozenset[str]) -> Iterator[None]:
-    """No others may be named meanwhile."""
+def restrict_files(allowed: frozenset[str]) -> Iterator[None]:
+    """Allow only the given files to be named within the `with` block."""
     token = _allowed.set(allowed)
     try:
         yield

@@ -1,4 +1,4 @@
-"""Names of places: zones, groups of nodes, vertices of a graph, and the ends of a link."""
+"""Field types for the names of locations: zones, node groups, graph vertices and the ends of a link."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from sim.core.distributions import Parameter
 from sim.core.words import listed
 from sim.model.forms.base import Form, InputProblem, Location, MistakeError, inside
 from sim.model.forms.fields import LABEL_SCHEMA, field_of, read_by, read_identifier, read_label
-from sim.model.forms.parameters import IDENTIFIER_SCHEMA, READERS, Reader
+from sim.model.forms.parameters import IDENTIFIER_SCHEMA, READERS, ValueReader
 from sim.model.forms.schemas import Rules, one_or_several, one_way_of
 
 
-def _names(value: Any, read: Any) -> tuple[str, ...]:
-    """A name or a list of different names."""
+def _read_names(value: Any, read: Any) -> tuple[str, ...]:
+    """Read one name, or a list of distinct names."""
     items = value if isinstance(value, list) else [value]
     if not items:
         raise MistakeError("got an empty list; must have at least one name")
@@ -29,34 +29,37 @@ def _names(value: Any, read: Any) -> tuple[str, ...]:
 
 
 def read_vertex(value: Any) -> str:
-    """A vertex's name; that of a numbered one may be written as the number."""
+    """Read a vertex's name, which may be written as a number."""
     number = isinstance(value, int) and not isinstance(value, bool)
     return read_label(str(value) if number else value)
 
 
 VERTEX_SCHEMA = {"anyOf": [LABEL_SCHEMA, {"type": "integer"}]}
-READERS["names"] = Reader(
+READERS["names"] = ValueReader(
     "[a, b]",
-    lambda rule, value, folder: _names(value, read_identifier),
+    lambda rule, value, folder: _read_names(value, read_identifier),
     lambda rule: one_or_several(IDENTIFIER_SCHEMA),
 )
 Names = Annotated[tuple[str, ...], *field_of(Parameter("names"))]
 Vertex = Annotated[str, *read_by(read_vertex, VERTEX_SCHEMA)]
-Vertices = Annotated[tuple[str, ...], *read_by(lambda value: _names(value, read_vertex), one_or_several(VERTEX_SCHEMA))]
+Vertices = Annotated[
+    tuple[str, ...], *read_by(lambda value: _read_names(value, read_vertex), one_or_several(VERTEX_SCHEMA))
+]
 
 
 def ends_rules(both: str) -> Rules:
-    """The `rules` of an `EndsForm`."""
+    """Return the JSON schema `rules` of an `EndsForm` whose pair of names is under the key `both`."""
     two = {"properties": {both: {"type": "array", "minItems": 2, "maxItems": 2}}}
     return one_way_of(((both,), ()), (("from", "to"), ())), two
 
 
 class EndsForm(Form):
-    """Names a link: both ways with a pair of names under the key `both`, one way with `from` and `to`."""
+    """Base form that names a link: in both directions with a pair under the key `both`, or in one with `from` and
+    `to`."""
 
     both: ClassVar[str] = "between"
     ends_are: ClassVar[str]
-    """What sentences call them."""
+    """Plural noun for the link's ends in error messages."""
 
     def problems(self) -> Iterator[InputProblem]:
         yield from super().problems()
@@ -69,11 +72,11 @@ class EndsForm(Form):
             yield InputProblem((self.both,), text)
 
     def pairs(self: Any) -> tuple[tuple[str, str], ...]:
-        """(sender, receiver) of each direction."""
+        """Return (sender, receiver) for each direction."""
         pair = getattr(self, self.both)
         return ((self.from_, self.to),) if pair is None else (pair, pair[::-1])
 
     def location_of(self: Any, end: str) -> Location:
-        """Where an end is named."""
+        """Return the location in the form at which `end` is named."""
         pair = getattr(self, self.both)
         return ("from" if end == self.from_ else "to",) if pair is None else (self.both, pair.index(end))

@@ -1,5 +1,7 @@
-"""Values of declared parameters (`sim.core.distributions.Parameter`): read with their units, refused in the same units,
-and described for editors. The language's other values (`sim.model.forms.fields`) are parameters too."""
+"""Parsers, error messages and JSON schemas for the values of declared parameters (`sim.core.parameters.Parameter`).
+
+Errors use the same units as the input. The field types in `sim.model.forms.fields` are built on these parameters.
+"""
 
 from __future__ import annotations
 
@@ -31,51 +33,53 @@ from sim.model.forms.base import (
     InputProblem,
     MistakeError,
     MistakesError,
-    other_names,
+    aliases_of,
     read_each,
     rename_keys,
+    resolve_name,
     show,
     suggestion,
-    with_version,
 )
 from sim.model.forms.named_files import named_file
 from sim.model.forms.schemas import ALSO, Schema, any_of, choices_schema, list_schema
 from sim.model.forms.spellings import is_none, is_noting, note
 
-_LETTER = "A-Za-z_À-ÖØ-öø-\u1fff\u3040-\ud7ff"
-IDENTIFIER = re.compile(f"(?:[0-9][0-9_-]*)?[{_LETTER}][{_LETTER}0-9-]*")
-"""Letters of any language, digits, `-` and `_`, but no number."""
+_ALPHABETIC = "A-Za-z_À-ÖØ-öø-\u1fff\u3040-\ud7ff"
+IDENTIFIER = re.compile(f"(?:[0-9][0-9_-]*)?[{_ALPHABETIC}][{_ALPHABETIC}0-9-]*")
+"""Pattern of a name: letters of any script, digits, `-` and `_`, with at least one letter."""
 LONGEST_TIME_S = 1e9
 LARGEST_COUNT = 10**9
 LARGEST_NUMBER = 1e15
 Sign = Literal["any", "zero or above", "above zero"]
 
 
-class Reader(NamedTuple):
-    """How values of one kind are written."""
+class ValueReader(NamedTuple):
+    """Parser, schema, example and formatter for one kind of parameter value."""
 
     example: str
     read: Callable[[Parameter, Any, Path | None], Any]
     schema: Callable[[Parameter], Schema]
     show: Callable[[Any], str] = show
-    """A default, as one writes it."""
+    """Function that formats a default value in scenario syntax."""
 
 
 def read_parameters(
     parameters: Mapping[str, Parameter], given: Mapping[str, Any], folder: Path | None, written: str = ""
 ) -> dict[str, Any]:
-    """The values of those keys that are declared; `written` is an example of them all. Raises MistakesError with every
-    unknown key and wrong value."""
+    """Validate the given keys and return their values. `written` is a full example for error messages.
+
+    Raise MistakesError with every unknown key and invalid value.
+    """
     values: dict[str, Any] = {}
     found: list[InputProblem] = []
     if any(name not in parameters for name in given):
-        _name_milliseconds(parameters, given)
-        rename_keys(given, other_names(parameters))
+        _add_millisecond_units(parameters, given)
+        rename_keys(given, aliases_of(parameters))
     for name, value in given.items():
         if name not in parameters:
-            way = f"write {written}" if written else "remove it or correct its name"
+            advice = f"write {written}" if written else "remove it or correct its name"
             inner = [f"{outer}.{name}" for outer, rule in parameters.items() if name in rule.item and not rule.is_list]
-            hint = f"; did you mean {inner[0]}?" if inner else suggestion(name, parameters) or f"; {way}"
+            hint = f"; did you mean {inner[0]}?" if inner else suggestion(name, parameters) or f"; {advice}"
             allowed = ", ".join(parameters) or "none"
             found.append(InputProblem((name,), f"unknown key {show(name)}; allowed here: {allowed}{hint}"))
             continue
@@ -86,16 +90,16 @@ def read_parameters(
             values[name] = read_value(parameters[name], value, folder)
         except MistakeError as error:
             sample = example(parameters[name])
-            found.append(InputProblem((name,), error.advising(name, sample), sample))
+            found.append(InputProblem((name,), error.with_example(name, sample), sample))
         except MistakesError as error:
-            found += [mistake.below(name) for mistake in error.found]
+            found += [problem.below(name) for problem in error.found]
     if found:
         raise MistakesError(found)
     return values
 
 
-def _name_milliseconds(parameters: Mapping[str, Parameter], given: Mapping[str, Any]) -> None:
-    """Give a number its unit, in place, where that stands in another name of its key: `linger.ms: 5`."""
+def _add_millisecond_units(parameters: Mapping[str, Parameter], given: Mapping[str, Any]) -> None:
+    """Append `ms`, in place, to numbers whose key is an alias that includes the unit, such as `linger.ms: 5`."""
     names = {name for rule in parameters.values() for name in rule.also if name.endswith(".ms")}
     for key, value in list(given.items()):
         if key in names and isinstance(given, MutableMapping) and re.fullmatch(r"[0-9.]+|-1", str(value)):
@@ -103,8 +107,8 @@ def _name_milliseconds(parameters: Mapping[str, Parameter], given: Mapping[str, 
 
 
 def read_value(rule: Parameter, value: Any, folder: Path | None = None) -> Any:
-    """One value in base units. Raises MistakeError or MistakesError."""
-    if rule.words and isinstance(value, str) and (word := with_version(value, rule.words)) in rule.words:
+    """Parse one value and return it in base units. Raise MistakeError or MistakesError."""
+    if rule.words and isinstance(value, str) and (word := resolve_name(value, rule.words)) in rule.words:
         return rule.words[word]
     if "none" in rule.words and is_none(value, or_endless=rule.kind == "duration" and rule.words["none"] is None):
         return rule.words["none"]
@@ -130,10 +134,10 @@ def can_read(parameters: Mapping[str, Parameter], given: Mapping[str, Any]) -> b
 
 
 def example(rule: Parameter) -> str:
-    """A valid value, as one writes it: the default, if there is one."""
+    """Return an example value in scenario syntax: the parameter's own example or default, or one for its kind."""
     if rule.of is not None and not rule.example:
-        of = mapping_example(rule.of.parameters)
-        return f"{{mine: {of}}}" if rule.kind == "named" else f"[{of}]" if rule.is_list else of
+        mapping = mapping_example(rule.of.parameters)
+        return f"{{mine: {mapping}}}" if rule.kind == "named" else f"[{mapping}]" if rule.is_list else mapping
     if rule.example or (rule.default is not None and not rule.is_list):
         return rule.example or written_default(rule)
     sample = mapping_example(rule.item) if rule.item else READERS[rule.item_kind].example
@@ -151,7 +155,7 @@ def written_default(rule: Parameter) -> str:
 
 
 def value_schema(rule: Parameter) -> Schema:
-    """JSON schema of one value."""
+    """Return the JSON schema of a parameter's value."""
     schema = READERS[rule.item_kind].schema(rule)
     if rule.is_list:
         schema = list_schema(schema)
@@ -159,7 +163,7 @@ def value_schema(rule: Parameter) -> Schema:
 
 
 def parameters_schema(parameters: Mapping[str, Parameter], required: Iterable[str] = ()) -> Schema:
-    """JSON schema of a mapping with their names for keys."""
+    """Return the JSON schema of a mapping with the given parameters as keys."""
     properties = {
         name: {"description": rule.meaning, ALSO: rule.also, **value_schema(rule)} for name, rule in parameters.items()
     }
@@ -170,16 +174,16 @@ def parameters_schema(parameters: Mapping[str, Parameter], required: Iterable[st
 # Numbers with a unit --------------------------------------------------------------------------------------------------
 
 MEASURED = {**MEASURES, "quantity": MEASURES["duration"]}
-"""By the kind of parameter."""
+"""Quantity parsers by parameter kind."""
 _OFFSET = Parameter("duration", at_least=-LONGEST_TIME_S, at_most=LONGEST_TIME_S)
 _SIGNS: dict[Sign, str] = {"any": "[+-]?", "zero or above": r"\+?", "above zero": r"\+?(?=[0-9_.]*[1-9])"}
 _NUMBER = r"(?:[0-9][0-9_]*(?:\.[0-9]*)?|\.[0-9]+)(?:[eE](?:-[0-9]{1,3}|\+?[0-9]{1,2}))?"
 _PERCENTAGE = r"\+?(?:0*(?:100(?:\.0*)?|[0-9]{1,2}(?:[.,][0-9]*)?)|\.[0-9]+|[0-9.]*[eE_][0-9eE_.+-]*)\s*%"
-"""From 0% to 100%; what is written with an exponent is not held against the limits."""
+"""Pattern for 0% to 100%. Numbers with an exponent are not checked against these limits."""
 
 
 def quantity_pattern(rule: Parameter) -> str:
-    """A regular expression, without anchors, for a number with its unit, if it has one."""
+    """Return an unanchored regular expression for a parameter's number and unit."""
     if rule.kind == "percentage" and rule.at_most == 1.0:
         not_zero = "(?![0.]+%)" if rule.above == 0.0 else ""
         return f"{not_zero}(?:{_PERCENTAGE}|{MEASURES['percentage'].other})"
@@ -189,9 +193,9 @@ def quantity_pattern(rule: Parameter) -> str:
     return rf"(?:{_SIGNS[_sign(rule)]}{_NUMBER}\s*(?:{'|'.join(map(re.escape, measure.units))})|{measure.other})"
 
 
-def pattern_schema(pattern: str, what: str) -> Schema:
-    """Text that a regular expression matches as a whole; `what` is said by editors where it does not."""
-    return {"type": "string", "pattern": rf"^\s*{pattern}\s*$", "patternErrorMessage": f"must be {what}"}
+def pattern_schema(pattern: str, expected: str) -> Schema:
+    """Return the schema of a string that fully matches `pattern`. Editors show `expected` if it does not."""
+    return {"type": "string", "pattern": rf"^\s*{pattern}\s*$", "patternErrorMessage": f"must be {expected}"}
 
 
 def _sign(rule: Parameter) -> Sign:
@@ -204,8 +208,8 @@ def is_number(value: Any) -> bool:
     return isinstance(value, int | float) and not isinstance(value, bool)
 
 
-def _measured(kind: str, most: float = math.inf) -> Reader:
-    """`most` holds for all values of the kind."""
+def _quantity_reader(kind: str, most: float = math.inf) -> ValueReader:
+    """Return the reader for a kind of quantity. `most` is the upper limit for parameters that set none."""
     measure = MEASURES[kind]
 
     def read(rule: Parameter, value: Any, folder: Path | None) -> float:
@@ -219,7 +223,7 @@ def _measured(kind: str, most: float = math.inf) -> Reader:
             raise MistakeError(str(error)) from None
         if is_noting():
             note(value, measure.usual_spelling(str(value), number))
-        return float(_within(rule, number, value, measure.noun, measure.show, most))
+        return float(_check_limits(rule, number, value, measure.noun, measure.show, most))
 
     def schema(rule: Parameter) -> Schema:
         text = pattern_schema(quantity_pattern(rule), rule.allowed(measure.noun, measure.show))
@@ -228,21 +232,21 @@ def _measured(kind: str, most: float = math.inf) -> Reader:
         unclear = {"exclusiveMinimum": 0, "exclusiveMaximum": measure.bare_from}
         return {"anyOf": [{"type": "number", "minimum": 0, "not": unclear}, text]}
 
-    return Reader(measure.example, read, schema, measure.show)
+    return ValueReader(measure.example, read, schema, measure.show)
 
 
-def _size(size_bytes: float) -> str:
+def _format_size_default(size_bytes: float) -> str:
     return f"{size_bytes / 2**20:g}MiB" if size_bytes and size_bytes % 2**20 == 0 else format_size(size_bytes)
 
 
-def _offset(rule: Parameter, value: Any, folder: Path | None) -> float:
+def _read_offset(rule: Parameter, value: Any, folder: Path | None) -> float:
     offset_s: float = read_value(_OFFSET, value)
     if offset_s == 0.0:
         raise MistakeError(f"got {show(value)}, which changes nothing; must be above or below 0")
     return offset_s
 
 
-def _within(
+def _check_limits(
     rule: Parameter, number: float, value: Any, noun: str, show_as: Callable[[float], str], most: float
 ) -> float:
     if not rule.admits(number):
@@ -258,8 +262,8 @@ def _within(
 _MEASURES_OF = {"ratio": (NUMBER, MEASURES["percentage"]), "cores": (CORES,)}
 
 
-def _from_text(rule: Parameter, text: str) -> float | None:
-    """A number that was written as text; None for other texts."""
+def _parse_number_text(rule: Parameter, text: str) -> float | None:
+    """Parse a number that was written as a string, or return None if the string is not a number."""
     for measure in _MEASURES_OF.get(rule.item_kind, (NUMBER,)):
         try:
             number = measure.parse(text, rule.admits)
@@ -273,16 +277,16 @@ def _from_text(rule: Parameter, text: str) -> float | None:
     return None
 
 
-def _number(rule: Parameter, value: Any, folder: Path | None) -> float:
-    number = _from_text(rule, value) if isinstance(value, str) else value
+def _read_number(rule: Parameter, value: Any, folder: Path | None) -> float:
+    number = _parse_number_text(rule, value) if isinstance(value, str) else value
     noun = "a ratio" if rule.item_kind == "ratio" else "a number"
     if number is None or not is_number(number) or not math.isfinite(number):
         raise MistakeError(f"got {show(value)}; must be {rule.allowed(noun)}")
-    return float(_within(rule, number, value, noun, plain_limit, LARGEST_NUMBER))
+    return float(_check_limits(rule, number, value, noun, plain_limit, LARGEST_NUMBER))
 
 
-def _integer(rule: Parameter, value: Any, folder: Path | None) -> int:
-    """`10k` is one too, and `3.0`, as spreadsheets write it."""
+def _read_integer(rule: Parameter, value: Any, folder: Path | None) -> int:
+    """Read an integer. `10k` is accepted, and so is `3.0`, as spreadsheets write it."""
     try:
         number = parse_count(value, rule.admits) if isinstance(value, str) else value
     except AmbiguousQuantityError as error:
@@ -295,17 +299,17 @@ def _integer(rule: Parameter, value: Any, folder: Path | None) -> int:
         raise MistakeError(f"got {show(value)}; must be {rule.allowed()}")
     if not re.fullmatch("[1-9][0-9_.]*[kMG]", str(value)):
         note(value, str(number))
-    return int(_within(rule, number, value, "an integer", plain_limit, LARGEST_COUNT))
+    return int(_check_limits(rule, number, value, "an integer", plain_limit, LARGEST_COUNT))
 
 
 _FLAGS = {
     **dict.fromkeys(("true", "yes", "y", "on", "enabled"), True),
     **dict.fromkeys(("false", "no", "n", "off", "disabled"), False),
 }
-"""As YAML 1.1 and most configuration files have them."""
+"""Spellings of booleans in YAML 1.1 and most configuration files."""
 
 
-def _flag(rule: Parameter, value: Any, folder: Path | None) -> bool:
+def _read_flag(rule: Parameter, value: Any, folder: Path | None) -> bool:
     flag = _FLAGS.get(normalize_text(value).lower()) if isinstance(value, str) else value
     if not isinstance(flag, bool):
         raise MistakeError(f"got {show(value)}; must be true or false")
@@ -313,7 +317,7 @@ def _flag(rule: Parameter, value: Any, folder: Path | None) -> bool:
     return flag
 
 
-def _text(rule: Parameter, value: Any, folder: Path | None) -> str:
+def _read_text(rule: Parameter, value: Any, folder: Path | None) -> str:
     if isinstance(value, list) and value and all(isinstance(item, str) for item in value):
         return "\n".join(value)
     if not isinstance(value, str) or not value.strip():
@@ -321,14 +325,14 @@ def _text(rule: Parameter, value: Any, folder: Path | None) -> str:
     return str(value)
 
 
-def _word(rule: Parameter, value: Any, folder: Path | None) -> Any:
+def _read_word(rule: Parameter, value: Any, folder: Path | None) -> Any:
     if isinstance(value, bool) and str(value).lower() in rule.words:
         return rule.words[str(value).lower()]
     hint = suggestion(value, rule.words) if isinstance(value, str) else ""
     raise MistakeError(f"got {show(value)}; must be {' | '.join(rule.words)}{hint}")
 
 
-def _name(rule: Parameter, value: Any, folder: Path | None) -> str:
+def _read_name(rule: Parameter, value: Any, folder: Path | None) -> str:
     if not isinstance(value, str):
         raise MistakeError(f"got {show(value)}; must be a name that has a letter")
     if (near := as_identifier(value)) != value or not value:
@@ -338,27 +342,27 @@ def _name(rule: Parameter, value: Any, folder: Path | None) -> str:
 
 
 def as_identifier(text: str, between: str = "_") -> str:
-    """The name that is nearest to a text; empty where it has neither letters nor digits."""
+    """Convert a text to the closest valid name, or to an empty string if it has no letters or digits."""
     if IDENTIFIER.fullmatch(text) and len(text) <= 64 and text.isprintable():
         return text
-    tidy = re.sub(f"[^{_LETTER}0-9-]+", between, "".join(filter(str.isprintable, text))).strip("_-")[:63]
+    tidy = re.sub(f"[^{_ALPHABETIC}0-9-]+", between, "".join(filter(str.isprintable, text))).strip("_-")[:63]
     return tidy if not tidy or IDENTIFIER.fullmatch(tidy) else f"n{tidy}"
 
 
-def _unit(rule: Parameter, value: Any, folder: Path | None) -> float:
-    unit = next((of for of in (str(value), *time_units(str(value))) if of in DURATIONS), "")
+def _read_time_unit(rule: Parameter, value: Any, folder: Path | None) -> float:
+    unit = next((candidate for candidate in (str(value), *time_units(str(value))) if candidate in DURATIONS), "")
     if not unit:
         raise MistakeError(f"got {show(value)}; must be a unit of time: {listed(DURATIONS, 'or')}")
     return float(DURATIONS[unit])
 
 
-def _file(rule: Parameter, value: Any, folder: Path | None) -> Path:
+def _read_file(rule: Parameter, value: Any, folder: Path | None) -> Path:
     if not isinstance(value, str) or not value.strip() or not value.isprintable():
         raise MistakeError(f"got {show(value)}; must be the path of a file, relative to the scenario file")
     return named_file(value, folder)
 
 
-def _record(rule: Parameter, value: Any, folder: Path | None) -> dict[str, Any]:
+def _read_record(rule: Parameter, value: Any, folder: Path | None) -> dict[str, Any]:
     if not isinstance(value, Mapping) or set(value) != set(rule.item):
         text = f"got {show(value)}; must be a mapping with the keys {listed(rule.item)}"
         raise MistakeError(f"{text}; write e.g. {mapping_example(rule.item)}")
@@ -366,11 +370,11 @@ def _record(rule: Parameter, value: Any, folder: Path | None) -> dict[str, Any]:
 
 
 FAILURES: Mapping[str, tuple[str, ...]] = {"outcomes": RETRIED, "failures": (*RETRIED, CONNECT_TIMEOUT)}
-"""Ways in which an attempt fails, by the kind of parameter."""
+"""Allowed failure outcomes, by parameter kind."""
 
 
-def _outcomes(rule: Parameter, value: Any, folder: Path | None) -> tuple[str, ...]:
-    if isinstance(value, str) and with_version(value, dict.fromkeys(FAILURES[rule.kind])) in FAILURES[rule.kind]:
+def _read_outcomes(rule: Parameter, value: Any, folder: Path | None) -> tuple[str, ...]:
+    if isinstance(value, str) and resolve_name(value, dict.fromkeys(FAILURES[rule.kind])) in FAILURES[rule.kind]:
         value = [value]
     if not isinstance(value, list) or not value:
         raise MistakeError(f"got {show(value)}; must be a list of outcomes")
@@ -411,32 +415,32 @@ def _ratio_schema(rule: Parameter) -> Schema:
 FLAG_SCHEMA = {"type": ["boolean", "string"], "pattern": "^(?:[yY]es|[nN]o|[oO]n|[oO]ff|[tT]rue|[fF]alse)$"}
 IDENTIFIER_SCHEMA = {"type": "string", "pattern": f"^{IDENTIFIER.pattern}$", "maxLength": 64}
 TEXT_SCHEMA = {"type": ["string", "array"], "items": {"type": "string"}, "minLength": 1, "minItems": 1}
-READERS: dict[str, Reader] = {
-    **{kind: _measured(kind) for kind in MEASURES},
-    "duration": _measured("duration", LONGEST_TIME_S)._replace(example="1s"),
-    "quantity": _measured("duration", LONGEST_TIME_S)._replace(example="8ms"),
-    "size": _measured("size")._replace(show=_size),
-    "offset": Reader("-500ms", _offset, lambda _: value_schema(_OFFSET)),
-    "ratio": Reader("0.3", _number, _ratio_schema, "{:g}".format),
-    "number": Reader("1.5", _number, lambda rule: _number_schema(rule, LARGEST_NUMBER), "{:g}".format),
-    "cores": Reader("1.5", _number, _cores_schema, "{:g}".format),
-    "integer": Reader("3", _integer, _integer_schema),
-    "flag": Reader("true", _flag, lambda _: FLAG_SCHEMA),
-    "text": Reader("latency", _text, lambda _: TEXT_SCHEMA),
-    "word": Reader("", _word, lambda rule: choices_schema(*rule.words)),
-    "name": Reader("main", _name, lambda _: IDENTIFIER_SCHEMA),
-    "label": Reader("mobile", _name, lambda _: IDENTIFIER_SCHEMA),
-    "unit": Reader("ms", _unit, lambda _: choices_schema(*DURATIONS), lambda _: "s"),
-    "file": Reader("data.csv", _file, lambda _: {"type": "string", "minLength": 1}),
+READERS: dict[str, ValueReader] = {
+    **{kind: _quantity_reader(kind) for kind in MEASURES},
+    "duration": _quantity_reader("duration", LONGEST_TIME_S)._replace(example="1s"),
+    "quantity": _quantity_reader("duration", LONGEST_TIME_S)._replace(example="8ms"),
+    "size": _quantity_reader("size")._replace(show=_format_size_default),
+    "offset": ValueReader("-500ms", _read_offset, lambda _: value_schema(_OFFSET)),
+    "ratio": ValueReader("0.3", _read_number, _ratio_schema, "{:g}".format),
+    "number": ValueReader("1.5", _read_number, lambda rule: _number_schema(rule, LARGEST_NUMBER), "{:g}".format),
+    "cores": ValueReader("1.5", _read_number, _cores_schema, "{:g}".format),
+    "integer": ValueReader("3", _read_integer, _integer_schema),
+    "flag": ValueReader("true", _read_flag, lambda _: FLAG_SCHEMA),
+    "text": ValueReader("latency", _read_text, lambda _: TEXT_SCHEMA),
+    "word": ValueReader("", _read_word, lambda rule: choices_schema(*rule.words)),
+    "name": ValueReader("main", _read_name, lambda _: IDENTIFIER_SCHEMA),
+    "label": ValueReader("mobile", _read_name, lambda _: IDENTIFIER_SCHEMA),
+    "unit": ValueReader("ms", _read_time_unit, lambda _: choices_schema(*DURATIONS), lambda _: "s"),
+    "file": ValueReader("data.csv", _read_file, lambda _: {"type": "string", "minLength": 1}),
     **{
-        kind: Reader(
+        kind: ValueReader(
             "[timeout, refused]",
-            _outcomes,
+            _read_outcomes,
             lambda rule: list_schema(choices_schema(*FAILURES[rule.kind])),
             lambda outcomes: f"[{', '.join(outcomes)}]",
         )
         for kind in FAILURES
     },
-    "record": Reader("", _record, lambda rule: parameters_schema(rule.item, rule.item)),
+    "record": ValueReader("", _read_record, lambda rule: parameters_schema(rule.item, rule.item)),
 }
-"""By the kind of parameter; other files add those of kinds that are more than one scalar."""
+"""Value readers by parameter kind. Other modules add the readers of structured kinds."""

@@ -10,7 +10,14 @@ from sim.core.parameters import Parameter, Settings
 from sim.core.words import listed
 from sim.model.forms.base import InputProblem, MistakeError, MistakesError, read_each, show
 from sim.model.forms.fields import field_of, read_identifier
-from sim.model.forms.parameters import IDENTIFIER_SCHEMA, READERS, Reader, example, parameters_schema, read_parameters
+from sim.model.forms.parameters import (
+    IDENTIFIER_SCHEMA,
+    READERS,
+    ValueReader,
+    example,
+    parameters_schema,
+    read_parameters,
+)
 from sim.model.forms.schemas import Schema, part, some_of
 
 _Settings = TypeVar("_Settings", bound=Settings)
@@ -71,5 +78,5 @@ def settings_field(cls: type[Settings]) -> Any:
     return field_of(Parameter("settings", of=cls))
 
 
-READERS["settings"] = Reader("", _settings, lambda rule: settings_schema(rule.of))
-READERS["named"] = Reader("", _named, lambda rule: _NAMES | {"additionalProperties": settings_schema(rule.of)})
+READERS["settings"] = ValueReader("", _settings, lambda rule: settings_schema(rule.of))
+READERS["named"] = ValueReader("", _named, lambda rule: _NAMES | {"additionalProperties": settings_schema(rule.of)})

@@ -17,7 +17,7 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.tables import STATE
 from sim.model.forms import StepForm, StepScope
 from sim.model.forms.fields import form_with
-from sim.model.forms.hooked import canonical, read_use
+from sim.model.forms.hooked import canonical_example, read_use
 from sim.model.steps.draws import draw_key
 from sim.model.steps.program import Program
 from sim.model.steps.step import Demand, Step
@@ -59,7 +59,7 @@ def register(kind: type[HookedStep]) -> type[HookedStep]:
         return read_use(STEPS, "step", {kind.name: value}, info)[1]
 
     parameters = Annotated[Any, PlainValidator(read), WithJsonSchema({"type": "object"})]
-    example = canonical(STEPS, kind.name).removeprefix(f"{{{kind.name}: ").removesuffix("}")
+    example = canonical_example(STEPS, kind.name).removeprefix(f"{{{kind.name}: ").removesuffix("}")
     body = {"kind": kind.name, "__module__": kind.__module__, "__doc__": kind.__doc__}
     form_with({kind.name: (parameters, Field(examples=[example]))}, f"{kind.__name__}Form", HookedForm, body)
     return kind

@@ -15,7 +15,7 @@ import numpy as np
 
 from sim.core.names import Backlog
 from sim.model import Balance, EventLoop, Model, Tcp, Threads, prefetch_of
-from sim.model.filters.filter import Bound, bounds
+from sim.model.filters.filter import Bound, client_bounds
 from sim.model.limits import LIMITS
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.explanation import StationKind
@@ -198,7 +198,7 @@ def _of_pools(model: Model, traffic: Traffic, times: UncontendedLatency) -> Iter
         tcp = edge.policy.transport if isinstance(edge.policy.transport, Tcp) else Tcp()
         limits = [(use.name, use.params) for use in edge.policy.filters.get("limit", ())]
         source = None if (row := traffic.source_of(number)) is None else model.sources[row]
-        for bound in bounds(limits, tcp.max_connections, tcp.streams, edge.policy.by_connection):
+        for bound in client_bounds(limits, tcp.max_connections, tcp.streams, edge.policy.by_connection):
             locations = times.locations[edge.client] if source is None else times.client(source)
             once = 1.0 if bound.is_rate else float(times.attempt(locations, edge.callee, edge.policy).mean.mean())
             spread = np.atleast_2d(

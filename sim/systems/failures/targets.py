@@ -9,7 +9,7 @@ from typing import Annotated, Any, ClassVar
 from sim.core.words import listed
 from sim.model import Fault, TargetKind
 from sim.model.forms import MistakeError, inside, show
-from sim.model.forms.base import not_one, read_each
+from sim.model.forms.base import not_one_kind_message, read_each
 from sim.model.forms.fields import read_by, read_identifier
 from sim.model.forms.names import VERTEX_SCHEMA, read_vertex
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
@@ -38,7 +38,7 @@ def _read_target(value: Any) -> TargetName | LeaderName:
     if isinstance(value, Mapping):
         if len(value) != 1 or next(iter(value)) not in ("node", "instance", "leader"):
             way = f"outage: {{zone: {value['zone']}}} for a whole zone" if "zone" in value else "e.g. {node: app-2}"
-            raise MistakeError(not_one(value, f"a node, an instance or a leader; write {way}"))
+            raise MistakeError(not_one_kind_message(value, f"a node, an instance or a leader; write {way}"))
         [(kind, name)] = value.items()
         with inside(kind):
             return LeaderName(read_identifier(name)) if kind == "leader" else TargetName(kind, read_identifier(name))
@@ -49,7 +49,7 @@ def _read_target(value: Any) -> TargetName | LeaderName:
 
 def _read_area(value: Any) -> GroupName:
     if not isinstance(value, Mapping) or len(value) != 1 or next(iter(value)) not in AREAS:
-        raise MistakeError(not_one(value, "a zone, a rack or a region; write e.g. {zone: a}"))
+        raise MistakeError(not_one_kind_message(value, "a zone, a rack or a region; write e.g. {zone: a}"))
     [(kind, name)] = value.items()
     with inside(kind):
         return GroupName(kind, read_identifier(name))
@@ -67,7 +67,9 @@ def read_group(value: Any) -> Group:
     if isinstance(value, list) and value:
         return tuple(name for group in read_each(value, read_group) for name in group)
     if not isinstance(value, Mapping) or len(value) != 1 or next(iter(value)) not in GROUP_KINDS:
-        raise MistakeError(not_one(value, f"a group of places: {listed(GROUP_KINDS, 'or')}; write e.g. {{zone: a}}"))
+        raise MistakeError(
+            not_one_kind_message(value, f"a group of places: {listed(GROUP_KINDS, 'or')}; write e.g. {{zone: a}}")
+        )
     [(kind, names)] = value.items()
     read = read_vertex if kind == "vertex" else read_identifier
     with inside(kind):

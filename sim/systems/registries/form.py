@@ -17,7 +17,7 @@ from sim.core.parameters import Settings
 from sim.core.units import format_duration
 from sim.model import Balance, CallPolicy, Component, Endpoint, Probe, Service
 from sim.model.forms import MistakeError, MistakesError, unknown
-from sim.model.forms.base import InputProblem, read_named, with_version
+from sim.model.forms.base import InputProblem, read_named, resolve_name
 from sim.model.forms.fields import read_by
 from sim.model.forms.schemas import Schema, any_of, choices_schema, one_key, part
 from sim.model.forms.settings import read_settings, settings_part
@@ -237,7 +237,7 @@ def _read(
     kinds: Mapping[str, type[Registry]], noun: str, name: str, given: Mapping[str, Any], info: ValidationInfo
 ) -> Registry:
     kind, at, version = name.partition("@")
-    kind = with_version(kind, kinds)
+    kind = resolve_name(kind, kinds)
     name = kind + at + version
     if kind not in kinds:
         raise MistakeError(unknown(noun, kind, kinds))

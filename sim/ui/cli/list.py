@@ -95,25 +95,27 @@ def list_(
 def _hooked_entries(kinds: Mapping[str, type[Hooked]], written: str) -> Iterator[CatalogEntry]:
     """Yield the entries of classes with compiled hooks. `written` is the example, with `{}` in place of the
     component."""
-    from sim.model.forms.hooked import canonical
+    from sim.model.forms.hooked import canonical_example
 
     for name, kind in sorted(kinds.items()):
         yield CatalogEntry(
             name,
             _description(name, kind),
             _parameters(kind.parameters, kind.one_of),
-            written.format(canonical(kinds, name)),
+            written.format(canonical_example(kinds, name)),
         )
 
 
 def _retries() -> Iterator[CatalogEntry]:
     """Yield the entry for explicit retry settings, and one for each preset that imitates a real client."""
     from sim.model.filters.clients import CLIENTS
-    from sim.model.filters.retry import Retry
+    from sim.model.filters.retry import RetryFilter
     from sim.model.forms.parameters import mapping_example
     from sim.model.forms.policy import RETRY
 
-    yield CatalogEntry("retry", _description("retry", Retry), _parameters(RETRY), f"retry: {mapping_example(RETRY)}")
+    yield CatalogEntry(
+        "retry", _description("retry", RetryFilter), _parameters(RETRY), f"retry: {mapping_example(RETRY)}"
+    )
     for name, settings in CLIENTS.items():
         keys = {key: str(value).replace("'", "") for key, value in settings.items()}
         yield CatalogEntry(name, f"retries failed calls as {name} does by default.", keys, f"retry: {name}", "retry")
@@ -227,13 +229,13 @@ KINDS: Mapping[str, Callable[[], Iterator[CatalogEntry]]] = {
 
 
 def _distribution_entry(cls: type[Parameterized]) -> CatalogEntry:
-    from sim.model.forms.declared import canonical
+    from sim.model.forms.declared import canonical_example
     from sim.model.forms.parameters import example
 
     lone = cls.parameters.get(cls.single or "")
     short = [f"{cls.name}({example(lone)})"] if lone and not lone.is_list else []
     return CatalogEntry(
-        cls.name, _summary_line(cls), _parameters(cls.parameters), " or ".join([*short, canonical(cls)])
+        cls.name, _summary_line(cls), _parameters(cls.parameters), " or ".join([*short, canonical_example(cls)])
     )
 
 

@@ -13,7 +13,7 @@ from sim.core.names import CallName
 from sim.core.units import format_duration
 from sim.model import Model, Source
 from sim.model.forms import unknown
-from sim.model.forms.named_files import only_files
+from sim.model.forms.named_files import restrict_files
 from sim.model.forms.scalar import written
 from sim.scenario import Scenario
 from sim.scenario.analysis.words import several
@@ -72,7 +72,7 @@ def _apply_knobs(scenario: Scenario, state: State) -> tuple[Scenario, dict[str, 
     given = {key: value for key, value in state.get("set", {}).items() if value != AS_IT_IS}
     if not given:
         return scenario if list(scenario.models) == [variant] else scenario.changed({}, [variant]), given
-    with only_files(scenario.named_files):
+    with restrict_files(scenario.named_files):
         return _apply_valid_changes(scenario, variant, given)
 
 

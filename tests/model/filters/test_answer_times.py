@@ -20,22 +20,26 @@ def client() -> Any:
 def check_quantiles() -> None:
     times, of = np.random.default_rng(1).lognormal(-5.0, 1.0, 20_000), client()
     for number, seconds in enumerate(times):
-        response_times.remember(of, 30.0 * number / len(times), seconds)
+        response_times.record_response_time(of, 30.0 * number / len(times), seconds)
     for share in (0.5, 0.95, 0.98, 0.999):
-        assert response_times.time_of_share(of, share, 100) == pytest.approx(np.quantile(times, share), rel=0.01)
+        assert response_times.response_time_quantile(of, share, 100) == pytest.approx(
+            np.quantile(times, share), rel=0.01
+        )
 
 
 def check_what_it_forgets() -> None:
     of = client()
     for _ in range(100):
-        response_times.remember(of, 5.0, 1.0)
-    assert response_times.time_of_share(of, 0.5, 101) == 0.0
+        response_times.record_response_time(of, 5.0, 1.0)
+    assert response_times.response_time_quantile(of, 0.5, 101) == 0.0
     for now, known in ((29.9, 101), (30.0, 2), (1000.0, 1)):
-        response_times.remember(of, now, 0.001)
-        assert response_times.time_of_share(of, 0.5, known) > 0.0 == response_times.time_of_share(of, 0.5, known + 1), (
-            now
-        )
-    assert response_times.time_of_share(of, 0.5, 1) == pytest.approx(0.001, rel=0.05)
+        response_times.record_response_time(of, now, 0.001)
+        assert (
+            response_times.response_time_quantile(of, 0.5, known)
+            > 0.0
+            == response_times.response_time_quantile(of, 0.5, known + 1)
+        ), now
+    assert response_times.response_time_quantile(of, 0.5, 1) == pytest.approx(0.001, rel=0.05)
 
 
 def test_quantiles_are_within_one_percent() -> None:

@@ -10,7 +10,7 @@ from sim.engine import simulate
 from sim.kernel.state.codes import CANCELLED, ERROR
 from sim.model.filters.gobreaker import Gobreaker
 from sim.model.filters.hystrix import Hystrix
-from sim.model.filters.polly import Polly
+from sim.model.filters.polly import PollyBreaker
 from sim.scenario import load_text
 from tests.model.filters.by_hand import ByHand
 from tests.validation.reference.kernel_mutants import Mutant, planted
@@ -18,14 +18,14 @@ from tests.validation.reference.kernel_mutants import Mutant, planted
 
 def check_polly_needs_a_hundred_calls_and_a_tenth_of_failures() -> None:
     """A success never opens it, whatever the share."""
-    polly = ByHand(Polly)
+    polly = ByHand(PollyBreaker)
     polly.fails(50)
     polly.answers(50)
     assert polly.lets_pass(0.0)
     polly.fails(1)
     assert not polly.lets_pass(0.0)
     for failed, is_open in ((10, True), (9, False)):
-        polly = ByHand(Polly)
+        polly = ByHand(PollyBreaker)
         polly.answers(100 - failed)
         polly.fails(failed)
         assert polly.lets_pass(0.0) != is_open
@@ -34,7 +34,7 @@ def check_polly_needs_a_hundred_calls_and_a_tenth_of_failures() -> None:
 def check_polly_forgets_a_tenth_of_its_window_at_a_time() -> None:
     """Calls of seconds 0 to 2.9 leave 30 s after the first of them."""
     for now, is_open in ((29.9, True), (30.0, False)):
-        polly = ByHand(Polly)
+        polly = ByHand(PollyBreaker)
         polly.fails(60, 0.0)
         polly.fails(39, 2.9)
         polly.fails(1, now)
@@ -42,7 +42,7 @@ def check_polly_forgets_a_tenth_of_its_window_at_a_time() -> None:
 
 
 def check_polly_lets_one_call_pass_after_five_seconds() -> None:
-    polly = ByHand(Polly)
+    polly = ByHand(PollyBreaker)
     polly.fails(100)
     assert [polly.lets_pass(now) for now in (4.9, 5.0, 5.0, 500.0)] == [False, True, False, False]
     polly.fails(1, 500.0)
@@ -54,7 +54,7 @@ def check_polly_lets_one_call_pass_after_five_seconds() -> None:
 
 def check_late_and_cancelled_calls_close_polly() -> None:
     for outcome in (0, CANCELLED):
-        polly = ByHand(Polly)
+        polly = ByHand(PollyBreaker)
         polly.fails(100)
         assert polly.lets_pass(5.0)
         polly.answers(1, outcome, now=5.1, started=0.0)

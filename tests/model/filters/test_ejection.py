@@ -9,8 +9,8 @@ import pytest
 
 from sim.engine import simulate
 from sim.kernel.state.codes import CANCELLED, ERROR
-from sim.model.filters.finagle import Finagle
-from sim.model.filters.linkerd import Linkerd
+from sim.model.filters.finagle import FinagleFailureAccrual
+from sim.model.filters.linkerd import LinkerdFailureAccrual
 from sim.scenario import load_text
 from tests.model.filters.by_hand import ByHand
 from tests.validation.reference.kernel_mutants import Mutant, planted
@@ -21,7 +21,7 @@ def sends(client: ByHand, now: float) -> None:
 
 
 def check_linkerd_shuts_a_server_out_after_seven_failures() -> None:
-    linkerd = ByHand(Linkerd, 3)
+    linkerd = ByHand(LinkerdFailureAccrual, 3)
     assert linkerd.left(0.0) == [0, 1, 2]
     linkerd.fails(6)
     linkerd.answers(1)
@@ -33,7 +33,7 @@ def check_linkerd_shuts_a_server_out_after_seven_failures() -> None:
 
 def check_one_request_a_back_off_reaches_a_dead_server() -> None:
     """Back-offs of 1, 2, 4 … 60 s without jitter."""
-    linkerd, now, waits = ByHand(Linkerd, 3, jitter=0.0), 0.0, []
+    linkerd, now, waits = ByHand(LinkerdFailureAccrual, 3, jitter=0.0), 0.0, []
     linkerd.left(now)
     linkerd.fails(7, now)
     for _ in range(8):
@@ -47,7 +47,7 @@ def check_one_request_a_back_off_reaches_a_dead_server() -> None:
 
 
 def check_linkerd_ignores_answers_while_a_server_is_out() -> None:
-    linkerd = ByHand(Linkerd, 3, jitter=0.0)
+    linkerd = ByHand(LinkerdFailureAccrual, 3, jitter=0.0)
     linkerd.left(0.0)
     linkerd.fails(7)
     linkerd.answers(9, now=0.9)
@@ -57,7 +57,7 @@ def check_linkerd_ignores_answers_while_a_server_is_out() -> None:
 
 
 def check_a_cancelled_trial_is_followed_by_another() -> None:
-    for kind, failures, now in ((Linkerd, 7, 2.0), (Finagle, 5, 5.0)):
+    for kind, failures, now in ((LinkerdFailureAccrual, 7, 2.0), (FinagleFailureAccrual, 5, 5.0)):
         client = ByHand(kind, 3)
         client.left(0.0)
         client.fails(failures)
@@ -71,7 +71,7 @@ def check_a_cancelled_trial_is_followed_by_another() -> None:
 def check_jitter_adds_up_to_a_half() -> None:
     waits = []
     for seed in range(400):
-        client = ByHand(Linkerd, 3)
+        client = ByHand(LinkerdFailureAccrual, 3)
         client.left(0.0)
         for _ in range(7):
             client.ask("on_response", now=0.0, started=0.0, endpoint=0, outcome=ERROR, seed=np.uint64(seed))
@@ -82,7 +82,7 @@ def check_jitter_adds_up_to_a_half() -> None:
 
 def check_finagle_takes_five_failures() -> None:
     """The server is dead for 5 s, and after a failed trial for 5 to 10."""
-    finagle = ByHand(Finagle, 3)
+    finagle = ByHand(FinagleFailureAccrual, 3)
     finagle.left(0.0)
     finagle.fails(4)
     finagle.answers(1)
@@ -104,7 +104,7 @@ def check_finagle_judges_the_share_of_successes() -> None:
     1 - (1 - w)(1 - w^(nk)) / (1 - w^n). It is below 80 % after 16 s for n = 2, but the server has to be known for 30 s;
     after 44 s for n = 4; and never for n = 6."""
     for each, expected in ((2, 32), (4, 44), (6, 0)):
-        finagle = ByHand(Finagle, 3)
+        finagle = ByHand(FinagleFailureAccrual, 3)
         finagle.left(0.0)
         dead_at = 0
         for second in range(1, 99):
@@ -115,7 +115,7 @@ def check_finagle_judges_the_share_of_successes() -> None:
 
 
 def check_finagle_uses_dead_servers_if_all_are() -> None:
-    finagle = ByHand(Finagle, 2)
+    finagle = ByHand(FinagleFailureAccrual, 2)
     finagle.left(0.0)
     for server in (0, 1):
         finagle.fails(5, server=server)

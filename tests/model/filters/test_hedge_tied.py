@@ -9,7 +9,7 @@ import pytest
 
 from sim.kernel.state.codes import CANCELLED, OK, RESET
 from sim.model.filters import NO_OTHER, UNDER_WAY
-from sim.model.filters.hedge_tied import Tied
+from sim.model.filters.hedge_tied import TiedRequests
 from tests.model.filters.test_hedge import Told
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
@@ -66,7 +66,7 @@ def check_the_rule() -> None:
         (4, RESET, False): NO_OTHER,
     }
     for question, answer in asked.items():
-        assert Tied.next_attempt(client, *question) == answer, question
+        assert TiedRequests.next_attempt(client, *question) == answer, question
 
 
 def test_the_rule() -> None:
@@ -76,7 +76,7 @@ def test_the_rule() -> None:
 @pytest.mark.parametrize("right, wrong", [(" or others", ""), ("sent == 1", "True"), ("sent >= MOST", "sent >= 2")])
 def test_a_planted_mistake_is_noticed(right: str, wrong: str) -> None:
     with (
-        planted(Mutant("sim.model.filters.hedge_tied", "Tied.next_attempt", right, wrong)),
+        planted(Mutant("sim.model.filters.hedge_tied", "TiedRequests.next_attempt", right, wrong)),
         pytest.raises(AssertionError),
     ):
         check_the_rule()

@@ -9,7 +9,7 @@ import pytest
 
 from sim.engine import simulate
 from sim.model.filters import kubernetes
-from sim.model.filters.kubernetes import ZONES, Kubernetes, PreferClose
+from sim.model.filters.kubernetes import ZONES, PreferClose, TopologyAwareRouting
 from sim.scenario import load_text
 from tests.model.filters.by_hand import ByHand, record
 from tests.validation.reference.kernel_mutants import Mutant, planted
@@ -19,7 +19,7 @@ A, B, C = range(3)
 
 def client_in(zone: int, cpu: Sequence[float], servers: Sequence[int]) -> ByHand:
     """A client of servers in these zones, which have these shares of the CPU."""
-    client = ByHand(Kubernetes, len(servers), home=zone, cpu=[*cpu, *[0.0] * (ZONES - len(cpu))])
+    client = ByHand(TopologyAwareRouting, len(servers), home=zone, cpu=[*cpu, *[0.0] * (ZONES - len(cpu))])
     for server, place in zip(client.servers, servers, strict=True):
         server.cluster_zone = place
     return client
@@ -52,9 +52,9 @@ def check_who_gives() -> None:
         ((5.0, 5.6, 5.4), (16, 0, 0), [11, 0, 0], [0, 6, 5]),
         ((5.0, 5.6, 5.4), (0, 8, 8), [0, 2, 3], [5, 0, 0]),
     ):
-        client = record(Kubernetes.client_state)
+        client = record(TopologyAwareRouting.client_state)
         client.missing[:3] = [wanted - count for wanted, count in zip(desired, has, strict=True)]
-        kubernetes.move_some(client)
+        kubernetes.plan_transfers(client)
         assert (client.gives[:3], client.gets[:3]) == (gives, gets)
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from sim.engine import simulate
 from sim.model.filters import locality
-from sim.model.filters.locality import LEVELS, Envoy
+from sim.model.filters.locality import LEVELS, EnvoyPriorityLevels
 from sim.scenario import load_text
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
@@ -28,7 +28,7 @@ def client_of(levels: list[Level], **values: float) -> SimpleNamespace:
 def loads(*levels: Level, **values: float) -> list[int]:
     """Percent of the requests that each level gets."""
     client = client_of(list(levels), **values)
-    locality.share_out(client)
+    locality.distribute_priority_load(client)
     assert sum(client.load) == 100
     return client.load[: len(levels)]
 
@@ -47,14 +47,14 @@ def check_the_documentation() -> None:
 def check_panic() -> None:
     """Below half of the servers, and only if all levels together are short."""
     few = client_of([(25, 100), (60, 100)])
-    locality.share_out(few)
+    locality.distribute_priority_load(few)
     assert few.panics[:2] == [0, 0]  # 35 + 84 is above 100
     few = client_of([(25, 100), (40, 100)])
-    locality.share_out(few)
+    locality.distribute_priority_load(few)
     assert few.panics == [1] * LEVELS
     assert loads((5, 30), (10, 90)) == [25, 75]  # then the load goes by numbers of servers
     some = client_of([(1, 100), (50, 100)])
-    locality.share_out(some)
+    locality.distribute_priority_load(some)
     assert some.panics[:2] == [1, 0]
 
 
@@ -82,7 +82,10 @@ def test_a_level_with_few_healthy_servers_panics() -> None:
     ],
 )
 def test_a_planted_mistake_is_noticed(right: str, wrong: str) -> None:
-    with planted(Mutant("sim.model.filters.locality", "share_out", right, wrong)), pytest.raises(AssertionError):
+    with (
+        planted(Mutant("sim.model.filters.locality", "distribute_priority_load", right, wrong)),
+        pytest.raises(AssertionError),
+    ):
         check_all()
 
 
@@ -91,7 +94,7 @@ def test_panic_chooses_among_dead_servers_too() -> None:
     client, servers = client_of([]), [SimpleNamespace(level=0)] * 4
     listed, room = np.arange(4), np.array([2, 0, 0, 0])
     with np.errstate(over="ignore"):
-        assert Envoy.candidates(client, servers, room[:1], listed, room, np.uint64(7)) == 4
+        assert EnvoyPriorityLevels.candidates(client, servers, room[:1], listed, room, np.uint64(7)) == 4
     assert room.tolist() == [0, 1, 2, 3]
 
 

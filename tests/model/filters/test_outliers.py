@@ -9,9 +9,9 @@ import numpy as np
 import pytest
 
 from sim.kernel.state.codes import CANCELLED, ERROR, OK
-from sim.model.filters.outliers import least_success
-from sim.model.filters.outliers_envoy import Envoy
-from sim.model.filters.outliers_grpc import Grpc
+from sim.model.filters.outliers import success_rate_threshold
+from sim.model.filters.outliers_envoy import EnvoyOutlierDetection
+from sim.model.filters.outliers_grpc import GrpcOutlierDetection
 from tests.model.filters.by_hand import ByHand
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
@@ -19,7 +19,7 @@ ALL = list(range(10))
 
 
 def envoy(servers: int = 10, **values: Any) -> ByHand:
-    client = ByHand(Envoy, servers, **values)
+    client = ByHand(EnvoyOutlierDetection, servers, **values)
     assert client.left(0.0) == client.listed
     return client
 
@@ -64,7 +64,7 @@ def check_good_sweeps_shorten_the_next_time() -> None:
 
 
 def check_instances_sweep_at_times_of_their_own() -> None:
-    for kind in (Envoy, Grpc):
+    for kind in (EnvoyOutlierDetection, GrpcOutlierDetection):
         times = set()
         for number in range(5):
             client = ByHand(kind, 10)
@@ -86,10 +86,10 @@ def check_a_tenth_may_be_out() -> None:
 
 def check_the_threshold_is_below_the_mean() -> None:
     """Successes of 50, 100, 100, 100 and 100 %: the mean is 90 %, the deviation 20 %, the threshold 52 %."""
-    client = ByHand(Envoy, 5)
+    client = ByHand(EnvoyOutlierDetection, 5)
     for server, good in zip(client.servers, (50, 100, 100, 100, 100), strict=True):
         server.good, server.bad = good, 100 - good
-    assert least_success(client.client, client.servers, False) == pytest.approx(52.0)
+    assert success_rate_threshold(client.client, client.servers, False) == pytest.approx(52.0)
 
 
 def swept(kind: Any, bad: int, each: int = 100, **values: Any) -> int:
@@ -105,7 +105,7 @@ def swept(kind: Any, bad: int, each: int = 100, **values: Any) -> int:
 
 
 def check_sweeps_eject_who_succeeds_too_rarely() -> None:
-    for kind in (Envoy, Grpc):
+    for kind in (EnvoyOutlierDetection, GrpcOutlierDetection):
         assert swept(kind, 2) == 1  # 2 % is far from what the others have
         assert swept(kind, 0) == 0
         assert swept(kind, 50, 99) == 0  # 99 requests are too few
@@ -122,15 +122,20 @@ def check_sweeps_eject_who_succeeds_too_rarely() -> None:
 def check_shares_of_failures() -> None:
     """Not enforced by default. Envoy ejects at 85 %, gRPC only above."""
     off = {"deviations": 99.0}
-    assert swept(Envoy, 90, **off) == swept(Grpc, 90, **off) == 0
+    assert swept(EnvoyOutlierDetection, 90, **off) == swept(GrpcOutlierDetection, 90, **off) == 0
     on = off | {"failures": 0.85}
-    assert (swept(Envoy, 84, **on), swept(Envoy, 85, **on), swept(Grpc, 85, **on), swept(Grpc, 86, **on)) == (
+    assert (
+        swept(EnvoyOutlierDetection, 84, **on),
+        swept(EnvoyOutlierDetection, 85, **on),
+        swept(GrpcOutlierDetection, 85, **on),
+        swept(GrpcOutlierDetection, 86, **on),
+    ) == (
         0,
         1,
         0,
         1,
     )
-    assert (swept(Envoy, 49, 49, **on), swept(Envoy, 50, 50, **on)) == (0, 1)
+    assert (swept(EnvoyOutlierDetection, 49, 49, **on), swept(EnvoyOutlierDetection, 50, 50, **on)) == (0, 1)
 
 
 def check_envoy_panics() -> None:
@@ -150,7 +155,7 @@ def check_cancelled_calls() -> None:
     client = envoy()
     client.answers(9, CANCELLED)
     assert client.left(0.0) == ALL
-    client = ByHand(Grpc, 10)
+    client = ByHand(GrpcOutlierDetection, 10)
     client.left(0.0)
     client.answers(9, CANCELLED)
     assert client.servers[0].bad == 9
@@ -172,7 +177,7 @@ def check_who_leaves_the_list_is_forgotten() -> None:
 def check_grpc_may_always_eject_one() -> None:
     """And a second one only while fewer than 10 % are out."""
     for servers, out in ((5, 1), (10, 1), (11, 2)):
-        client = ByHand(Grpc, servers, deviations=0.1, requests=10)
+        client = ByHand(GrpcOutlierDetection, servers, deviations=0.1, requests=10)
         client.left(0.0)
         for server in range(servers):
             client.answers(10, int(server < 2), 1.0, server)
@@ -181,7 +186,7 @@ def check_grpc_may_always_eject_one() -> None:
 
 def check_servers_return_at_sweeps() -> None:
     """A server that is ejected by the sweep after its return is out for longer each time."""
-    for kind in (Envoy, Grpc):
+    for kind in (EnvoyOutlierDetection, GrpcOutlierDetection):
         client, now = ByHand(kind, 10), 0
         for back in (40, 110, 210):
             client.left(float(now))

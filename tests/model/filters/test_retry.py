@@ -17,7 +17,7 @@ from sim.engine import Run, Simulation, simulate
 from sim.kernel.rpc.hooked import outcome_mask
 from sim.model import CallPolicy
 from sim.model.filters import NO_OTHER, OUTCOMES
-from sim.model.filters.retry import Retry, fields_of
+from sim.model.filters.retry import RetryFilter, retry_fields
 from sim.scenario import load_text
 from sim.scenario.analysis.latency import _backoff
 from tests.validation.reference.kernel_mutants import Mutant, planted
@@ -57,14 +57,14 @@ def waits(how: str, calls: int = 300) -> np.ndarray:
     """The waits before the retries of some calls whose attempts all fail, shape (calls, retries)."""
     retry = policy(how).retry
     assert retry is not None
-    client: Any = SimpleNamespace(**fields_of(retry))
+    client: Any = SimpleNamespace(**retry_fields(retry))
     client.on = outcome_mask(retry.on)
     outcome = OUTCOMES.index(retry.on[0])
     found = []
     with np.errstate(over="ignore"):
         for call in map(np.uint64, range(calls)):
             seeds = [derive(call, np.uint64(number)) for number in range(retry.attempts)]
-            asked = [Retry.next_attempt(client, sent, outcome, seed, call) for sent, seed in enumerate(seeds, 1)]
+            asked = [RetryFilter.next_attempt(client, sent, outcome, seed, call) for sent, seed in enumerate(seeds, 1)]
             assert asked.pop() == NO_OTHER
             found.append(asked)
     return np.array(found)

@@ -9,7 +9,7 @@ import pytest
 
 from sim.engine import simulate
 from sim.model.filters import SEND
-from sim.model.filters.throttle import SLOTS, AdaptiveThrottle, count
+from sim.model.filters.throttle import SLOTS, AdaptiveThrottle, add_to_window
 from sim.scenario import load_text
 from tests.validation.reference.kernel_mutants import Mutant, planted
 
@@ -25,7 +25,7 @@ def client(requests: int = 0, accepts: int = 0) -> SimpleNamespace:
     slots = np.zeros(SLOTS, np.int64), np.zeros(SLOTS, np.int64)
     parts = dict(zip(("requests_in", "accepts_in"), slots, strict=True))
     one = SimpleNamespace(k=2.0, window=120.0, on=1, requests=0, accepts=0, head=0, **parts)
-    count(one, 0.0, requests, accepts)
+    add_to_window(one, 0.0, requests, accepts)
     return one
 
 
@@ -39,9 +39,9 @@ def check_the_formula() -> None:
 
 def check_old_requests_are_forgotten() -> None:
     one = client(100, 30)
-    count(one, 119.0, 1, 1)
+    add_to_window(one, 119.0, 1, 1)
     assert (one.requests, one.accepts) == (101, 31)
-    count(one, 120.0, 0, 0)
+    add_to_window(one, 120.0, 0, 0)
     assert (one.requests, one.accepts) == (1, 1)
 
 

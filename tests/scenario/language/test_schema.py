@@ -18,7 +18,7 @@ from sim.core.traffic import ARRIVALS
 from sim.engine.measures import CLAIMED
 from sim.model.balancing import POLICIES
 from sim.model.forms import STEP_FORMS
-from sim.model.forms.declared import ARRIVAL, DISTRIBUTION, Family, canonical
+from sim.model.forms.declared import ARRIVAL, DISTRIBUTION, ClassFamily, canonical_example
 from sim.scenario import load_text, schema
 from sim.scenario.document import FILE_ONLY, ScenarioForm
 from sim.scenario.reader import parse
@@ -154,10 +154,10 @@ def test_a_file_that_includes_others_need_not_be_complete() -> None:
 
 
 @pytest.mark.parametrize("family", [DISTRIBUTION, ARRIVAL], ids=lambda family: family.noun)
-def test_the_examples_of_the_sentences_are_valid(family: Family) -> None:
+def test_the_examples_of_the_sentences_are_valid(family: ClassFamily) -> None:
     """`write e.g.` of every distribution and arrival process: by the reader, but for files, and by the schema."""
     for cls in family.entries.values():
-        example = canonical(cls)
+        example = canonical_example(cls)
         text = (
             scenario(users=f"arrivals: {example}")
             if family is ARRIVAL

@@ -16,7 +16,7 @@ from sim.model.filters.breaker import Resilience4j
 from sim.model.filters.budget_grpc import GrpcThrottle
 from sim.model.filters.gobreaker import Gobreaker
 from sim.model.filters.hystrix import Hystrix
-from sim.model.filters.polly import Polly
+from sim.model.filters.polly import PollyBreaker
 from sim.model.limits import TAKE, Limit, vegas
 from sim.model.limits.aimd import AIMD
 from sim.model.limits.gradient2 import Gradient2
@@ -48,7 +48,7 @@ SLOW = {"slow_after": 0.2, "slow_calls": 0.6}
     [
         ("gobreaker", Gobreaker, {"trials": 3}),
         ("hystrix", Hystrix, {"minimum": 10, "window": 2.0}),
-        ("polly", Polly, {"failures": 0.5, "minimum": 10, "window": 2.0}),
+        ("polly", PollyBreaker, {"failures": 0.5, "minimum": 10, "window": 2.0}),
         ("resilience4j", Resilience4j, {"window": 20, "minimum": 10, "trials": 5, **SLOW}),
         ("resilience4j_by_time", Resilience4j, {"seconds": 3, "minimum": 30, **SLOW}),
     ],

@@ -42,9 +42,9 @@ MUTANTS = {
         "following = instance.queue_head",
         "following = instance.queue_tail",
     ),
-    "one retry too many": Mutant("sim.model.filters.retry", "Retry.next_attempt", "sent >= ", "sent > "),
+    "one retry too many": Mutant("sim.model.filters.retry", "RetryFilter.next_attempt", "sent >= ", "sent > "),
     "back-off grows one retry early": Mutant(
-        "sim.model.filters.retry", "Retry.next_attempt", "(1.0 * (sent - 1))", "(1.0 * sent)"
+        "sim.model.filters.retry", "RetryFilter.next_attempt", "(1.0 * (sent - 1))", "(1.0 * sent)"
     ),
     "fair shares are not given back": Mutant(
         "sim.kernel.resources.processors",

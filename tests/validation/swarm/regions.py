@@ -8,10 +8,10 @@ from dataclasses import replace
 
 from sim.engine import Simulation
 from sim.model import CallPolicy, Model, Use
-from sim.model.filters.locality import Envoy
+from sim.model.filters.locality import EnvoyPriorityLevels
 from tests.validation.reference.hedges import with_policies
 
-LOCALITY = Use(Envoy.name, {name: rule.default for name, rule in Envoy.parameters.items()})
+LOCALITY = Use(EnvoyPriorityLevels.name, {name: rule.default for name, rule in EnvoyPriorityLevels.parameters.items()})
 
 
 def with_regions(model: Model, seed: int) -> Model:

@@ -1,4 +1,4 @@
-"""Which entry a full cache gives up. Each file in this folder is one policy."""
+"""Cache eviction policies, one per file."""
 
 from sim.core.plugins import import_all
 from sim.model.filters.eviction.eviction import EVICTIONS, Eviction

@@ -1,4 +1,4 @@
-"""What an eviction policy is, and where they are registered."""
+"""The base class of cache eviction policies, and their registry."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from typing import Any, ClassVar
 from sim.kernel.rpc.hooked import Hook, Hooked, register_hooked
 
 EVICTIONS: dict[str, type[Eviction]] = {}
-"""By the name that a scenario gives."""
+"""Eviction policy classes by their name in scenarios."""
 
 
 class Eviction(Hooked):
-    """A policy of caches. New entries enter the list of a cache as the newest.
+    """Base class of eviction policies. New entries are added at the newest end of a cache's list.
 
     `entries[entry]` has the fields `newer`, `older` (0: none) and `visited`, `cache` has `newest`, `oldest` and `hand`,
     which is the policy's own and moves on to the newer entry when its entry is evicted (0: to the oldest).
 
-    - `on_hit(cache, entries, entry)`: an entry has answered a call.
-    - `evict(cache, entries) -> int`: the cache is full; which entry goes?
+    - `on_hit(cache, entries, entry)`: called on a cache hit.
+    - `evict(cache, entries) -> int`: return the entry to evict from a full cache.
     """
 
     noun = "eviction policy"
@@ -33,5 +33,5 @@ class Eviction(Hooked):
 
 
 def register(kind: type[Eviction]) -> type[Eviction]:
-    """Make a policy known by its name."""
+    """Register an eviction policy under its name."""
     return register_hooked(kind, EVICTIONS)

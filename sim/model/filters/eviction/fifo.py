@@ -1,4 +1,4 @@
-"""`fifo`: gives up the entry that came first, however often it was used."""
+"""`fifo`: evicts the oldest entry, however often it was used."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`lru`: gives up the entry that has not been used for the longest time."""
+"""`lru`: evicts the least recently used entry."""
 
 from __future__ import annotations
 

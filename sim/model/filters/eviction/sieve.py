@@ -1,4 +1,4 @@
-"""`sieve`: gives up the first entry without a hit that its hand finds, from old to new."""
+"""`sieve`: evicts the first unvisited entry that its hand finds, moving from old to new."""
 
 from __future__ import annotations
 
