@@ -54,7 +54,7 @@ class Channel:
     """Worker-seconds on each instance if all went there, shape (sources, instances)."""
     disk_s: np.ndarray
     """Seconds of the disk of each instance's node, likewise."""
-    reach: np.ndarray | None = None
+    routing: np.ndarray | None = None
     """The share of each instance, shape (sources, instances), where callers prefer some; None: as the balancer says."""
 
 
