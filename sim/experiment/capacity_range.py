@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from sim.core.traffic import Closed, Poisson, Renewal
 from sim.model import Model
 from sim.scenario.analysis import Explanation, words
-from sim.scenario.analysis.ranges import LEAST_INFLUENCE, dependence
+from sim.scenario.analysis.ranges import MIN_INFLUENCE, dependence
 from sim.scenario.unknowns import Unknown
 
 CORNER_EXECUTIONS, POINT_EXECUTIONS = 100_000, 1_000_000
@@ -40,7 +40,7 @@ class CapacityRange:
             likely = "" if math.isinf(self.value) else f", most likely {value}{self.unit},"
             text = f"carries at least {low}{self.unit} (pessimistic){likely} with {claim}"
             return self._with_causes(f"{text}; the data shows no upper bound")
-        if self.high <= self.low * (1.0 + LEAST_INFLUENCE):
+        if self.high <= self.low * (1.0 + MIN_INFLUENCE):
             return f"carries about {value}{unit} with {claim}, across the unknowns"
         likely = "" if math.isinf(self.value) else f" (most likely {value})"
         return self._with_causes(f"carries between {low} and {high}{unit}{likely} with {claim}")

@@ -11,7 +11,7 @@ from sim.model import Model
 from sim.model.steps.cached import Cached
 from sim.model.steps.step import EndpointName, walk
 from sim.scenario.analysis.handlers import Hits
-from sim.scenario.analysis.traffic import Traffic
+from sim.scenario.analysis.traffic import TrafficFlows
 from sim.systems.stores import CacheStore
 
 ROUNDS = 100
@@ -28,7 +28,7 @@ class CacheSize(NamedTuple):
     owners: int
 
 
-def cache_hit_ratios(model: Model, traffic: Traffic, rates_per_s: np.ndarray) -> Hits:
+def cache_hit_ratios(model: Model, traffic: TrafficFlows, rates_per_s: np.ndarray) -> Hits:
     """Return the hit ratio of each cache of known size whose keys follow one distribution. `rates_per_s` are the
     sources'."""
     instances = {service.name: len(service.instances) for service in model.services}

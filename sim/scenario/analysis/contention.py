@@ -22,7 +22,7 @@ from sim.model.steps.call import Call
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.step import EndpointName, walk
 from sim.scenario.analysis.latency import cores_of
-from sim.scenario.analysis.operational import Analysis
+from sim.scenario.analysis.operational import OperationalAnalysis
 from sim.scenario.analysis.stations import NOWHERE
 
 MAX_WORKERS = 512
@@ -67,7 +67,7 @@ class _Center:
     """The number of identical stations, each of which serves its own part of the pool's workers."""
 
 
-def pool_limit(analysis: Analysis) -> PoolLimit | None:
+def pool_limit(analysis: OperationalAnalysis) -> PoolLimit | None:
     """Return the worker pool that saturates first, if it does so below the bound of the utilization law."""
     bound = analysis.saturation.factor
     if analysis.traffic.endless or not 0.0 < bound < math.inf or analysis.saturation.spread:
@@ -89,7 +89,7 @@ def _workers(service: Service) -> int:
 class _Network:
     """The flows of a model at its declared load."""
 
-    def __init__(self, analysis: Analysis) -> None:
+    def __init__(self, analysis: OperationalAnalysis) -> None:
         self.analysis = analysis
         self.services = {service.name: service for service in analysis.model.services}
         self.rates = dict(zip(analysis.traffic.number, analysis.wanted @ analysis.traffic.visits, strict=True))
@@ -102,7 +102,7 @@ class _Network:
 
     def held(self, service: Service) -> float:
         """Return the mean number of busy workers of a service, without contention."""
-        return float(self.load[self.analysis.stations.seating[service.name].workers].sum())
+        return float(self.load[self.analysis.stations.by_service[service.name].workers].sum())
 
     def busiest_pools(self) -> list[Service]:
         pools = [s for s in self.services.values() if 0 < _workers(s) <= MAX_WORKERS and self.held(s) > 0.0]
@@ -174,7 +174,7 @@ class _Network:
         on_nodes = np.zeros(len(self.load))  # load of the pool on a node that queues at a tighter limit of its own
         own = set()
         for name, rate in rates.items():
-            nodes = self.analysis.stations.seating[name[0]].node
+            nodes = self.analysis.stations.by_service[name[0]].node
             for node, (station, seconds) in zip(nodes, self._demands(pool, name, with_quotas), strict=True):
                 loads[station] += rate * seconds
                 if station != node:
@@ -193,7 +193,7 @@ class _Network:
 
     def _demands(self, pool: Service, name: EndpointName, with_quotas: bool) -> list[tuple[int, float]]:
         """Return, for each instance, its most utilized station and the seconds that one execution spends there."""
-        seating, handler = self.analysis.stations.seating[name[0]], self.analysis.handlers[name]
+        seating, handler = self.analysis.stations.by_service[name[0]], self.analysis.handlers[name]
         demands, count = [], len(seating.speed)
         for instance in range(count):
             cpu_s = handler.cpu_s / seating.speed[instance]

@@ -14,7 +14,7 @@ from sim.scenario.analysis import words
 from sim.scenario.analysis.explanation import (
     Explanation,
 )
-from sim.scenario.analysis.operational import Analysis, Loads, analyse, explain, loads_of  # noqa: F401 (re-exported)
+from sim.scenario.analysis.operational import Loads, OperationalAnalysis, analyse, explain, loads_of  # noqa: F401 (re-exported)
 from sim.scenario.analysis.outlook import outlook
 
 if TYPE_CHECKING:

@@ -13,12 +13,12 @@ from sim.model.balancing import POLICIES
 from sim.model.filters import FILTERS
 from sim.model.limits.limit_req import KEY
 from sim.scenario.analysis.handlers import CallEdge
-from sim.scenario.analysis.traffic import Traffic
+from sim.scenario.analysis.traffic import TrafficFlows
 
 NO_KEY = "no request has a key; write e.g. key: zipf(10000) in traffic"
 
 
-def inactive_policies(model: Model, traffic: Traffic, rates_per_s: np.ndarray) -> tuple[str, ...]:
+def inactive_policies(model: Model, traffic: TrafficFlows, rates_per_s: np.ndarray) -> tuple[str, ...]:
     """Return a sentence for each policy that never acts. `rates_per_s` are the rates of the sources."""
     keyed = np.array([source.keys is not None or _has_keys(source.arrivals) for source in model.sources])
     count = {service.name: len(service.instances) for service in model.services}
@@ -64,7 +64,7 @@ def _why_hedge_is_too_late(policy: CallPolicy, after_s: float) -> str:
     return ""
 
 
-def _inactive_limits(model: Model, traffic: Traffic) -> Iterator[str]:
+def _inactive_limits(model: Model, traffic: TrafficFlows) -> Iterator[str]:
     """Yield a sentence for each limit that needs keys, deadlines or priorities that no request has."""
     policies: list[CallPolicy] = [edge.policy for edge in traffic.edges]
     has_keys = any(source.keys is not None or _has_keys(source.arrivals) for source in model.sources)

@@ -24,7 +24,7 @@ from sim.model.steps.step import EndpointName, FailingOf, Step, failing_steps, w
 from sim.scenario.analysis.locality import InstanceRouting
 from sim.scenario.analysis.moments import Moments, mixture, order_statistic
 from sim.scenario.analysis.network_latency import NetworkPaths
-from sim.scenario.analysis.placement import Seats
+from sim.scenario.analysis.placement import InstanceLocations
 
 MAX_ROUNDS = 200
 CONVERGENCE_TOLERANCE = 1e-9
@@ -66,12 +66,12 @@ class UncontendedLatency:
         """Return the mean duration of some steps in a service, averaged over its instances."""
         return float(_StepTimer(self, self.locations[service]).steps(steps).mean.mean())
 
-    def client(self, source: Source) -> Seats:
+    def client(self, source: Source) -> InstanceLocations:
         """Return the locations of a source's clients."""
         sites = [self.paths.number[site] for site in source.sites] or [-1]
-        return Seats(np.array(sites), np.full(len(sites), -1), np.ones(len(sites)))
+        return InstanceLocations(np.array(sites), np.full(len(sites), -1), np.ones(len(sites)))
 
-    def attempt(self, caller: Seats, callee: EndpointName, policy: CallPolicy) -> Moments:
+    def attempt(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> Moments:
         """Return the time from an attempt's start to its response, for each of the caller's instances."""
         to = self.locations[callee[0]]
         weights = self.routing.shares(caller, callee, to, policy)
@@ -101,7 +101,7 @@ class UncontendedLatency:
             ):
                 return
 
-    def call(self, caller: Seats, callee: EndpointName, policy: CallPolicy) -> Moments:
+    def call(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> Moments:
         """Return the duration of a call, including its retries."""
         attempt, retry = self.attempt(caller, callee, policy), policy.retry
         if retry is None or "error" not in retry.on:
@@ -113,7 +113,7 @@ class UncontendedLatency:
         lasting = _repeated_time(attempt, retry, 1.0, retry.attempts)
         return mixture((1.0 - failing.lasting, failing.lasting), (transient, lasting))
 
-    def _locate(self, service: Service, model: Model) -> Seats:
+    def _locate(self, service: Service, model: Model) -> InstanceLocations:
         nodes = {node.name: (number, node) for number, node in enumerate(model.nodes)}
         rows = []
         for instance in service.instances:
@@ -122,9 +122,11 @@ class UncontendedLatency:
             rows.append((self.paths.number[node.site], number, 1.0 / speed))
         site, number_of, burst_s = zip(*rows, strict=True)
         disks = tuple(model.nodes[number].disk for number in number_of)
-        return Seats(np.array(site), np.array(number_of), np.array(burst_s), disks)
+        return InstanceLocations(np.array(site), np.array(number_of), np.array(burst_s), disks)
 
-    def _hop(self, sender: Seats, receiver: Seats, size_bytes: float) -> tuple[np.ndarray, np.ndarray]:
+    def _hop(
+        self, sender: InstanceLocations, receiver: InstanceLocations, size_bytes: float
+    ) -> tuple[np.ndarray, np.ndarray]:
         """Return the mean and variance of a message's transit time, each of shape (senders, receivers)."""
         path = self.paths.between(sender.site, receiver.site)
         outside = (sender.site[:, None] < 0) | (receiver.site[None, :] < 0)
@@ -142,7 +144,7 @@ class _StepTimer:
     """Computes the uncontended durations of steps on the instances of one service (`sim.model.steps.step.Place`)."""
 
     times: UncontendedLatency
-    locations: Seats
+    locations: InstanceLocations
 
     def nothing(self) -> Moments:
         return Moments.zero(len(self.locations.site))
@@ -195,7 +197,7 @@ def transfer_s(size_bytes: float, disks: Sequence[Disk | None]) -> np.ndarray:
     return np.array([size_bytes / d.bytes_per_s if d is not None and d.bytes_per_s else 0.0 for d in disks])
 
 
-def on_one_node(sender: Seats, receiver: Seats) -> np.ndarray:
+def on_one_node(sender: InstanceLocations, receiver: InstanceLocations) -> np.ndarray:
     """Return a mask of the pairs on the same node, with shape (senders, receivers)."""
     return np.asarray((sender.node[:, None] == receiver.node[None, :]) & (sender.node[:, None] >= 0))
 

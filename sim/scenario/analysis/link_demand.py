@@ -12,7 +12,7 @@ from sim.model.steps.enqueue import Enqueue
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.latency import UncontendedLatency, on_one_node
 from sim.scenario.analysis.load_spread import execution_shares
-from sim.scenario.analysis.traffic import Traffic
+from sim.scenario.analysis.traffic import TrafficFlows
 
 
 def copies_of(model: Model) -> dict[EndpointName, int]:
@@ -21,7 +21,7 @@ def copies_of(model: Model) -> dict[EndpointName, int]:
     return {queue: step.copies for queue, step in steps if isinstance(step, Enqueue) and step.copies}
 
 
-def link_demands(model: Model, traffic: Traffic, times: UncontendedLatency) -> dict[str, np.ndarray]:
+def link_demands(model: Model, traffic: TrafficFlows, times: UncontendedLatency) -> dict[str, np.ndarray]:
     """Return the demand on each used link with a bandwidth, by its name `a → b`: seconds per request, shape (sources,).
 
     Balancers distribute calls as at low load.
@@ -38,7 +38,7 @@ def link_demands(model: Model, traffic: Traffic, times: UncontendedLatency) -> d
     return found
 
 
-def _bits(model: Model, traffic: Traffic, times: UncontendedLatency, source: int) -> np.ndarray:
+def _bits(model: Model, traffic: TrafficFlows, times: UncontendedLatency, source: int) -> np.ndarray:
     """Return the bits that one request of a source sends between each pair of sites."""
     bits = np.zeros((times.paths.ends, times.paths.ends))
     weights, copies = execution_shares(model, traffic, times, source), copies_of(model)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from sim.model import Model
-from sim.scenario.analysis.traffic import Traffic
+from sim.scenario.analysis.traffic import TrafficFlows
 
 if TYPE_CHECKING:
     from sim.scenario.analysis.latency import UncontendedLatency
@@ -17,7 +17,9 @@ MAX_ROUNDS = 20
 """Maximum number of iterations over the call graph."""
 
 
-def execution_shares(model: Model, traffic: Traffic, times: UncontendedLatency, source: int) -> dict[str, np.ndarray]:
+def execution_shares(
+    model: Model, traffic: TrafficFlows, times: UncontendedLatency, source: int
+) -> dict[str, np.ndarray]:
     """Return each instance's share of its service's work, for one source."""
     found = {
         service: np.full(len(locations.site), 1.0 / len(locations.site))
@@ -36,7 +38,7 @@ def execution_shares(model: Model, traffic: Traffic, times: UncontendedLatency, 
 
 
 def attempt_shares(
-    model: Model, traffic: Traffic, times: UncontendedLatency, number: int, work: dict[str, np.ndarray]
+    model: Model, traffic: TrafficFlows, times: UncontendedLatency, number: int, work: dict[str, np.ndarray]
 ) -> np.ndarray:
     """Return each instance's share of the attempts along an edge. `work` has the shares of the callers' instances."""
     edge, source = traffic.edges[number], traffic.source_of(number)

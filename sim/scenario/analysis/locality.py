@@ -14,7 +14,7 @@ from sim.scenario.analysis.network_latency import NetworkPaths
 from sim.scenario.analysis.spread import shares
 
 if TYPE_CHECKING:
-    from sim.scenario.analysis.placement import Seats
+    from sim.scenario.analysis.placement import InstanceLocations
 
 
 class InstanceRouting:
@@ -42,7 +42,9 @@ class InstanceRouting:
         is_pinned = max_reachable_servers(policy, 1) < len(self._idle[callee])
         return not (by_level or is_pinned or self._idle[callee].any() or callee[0] in self._entered)
 
-    def shares(self, caller: Seats, callee: EndpointName, locations: Seats, policy: CallPolicy) -> np.ndarray:
+    def shares(
+        self, caller: InstanceLocations, callee: EndpointName, locations: InstanceLocations, policy: CallPolicy
+    ) -> np.ndarray:
         """Return each instance's share of the attempts, with shape (instances,), or (callers, instances) if callers
         differ."""
         even, idle = shares(policy.balance, len(locations.site)), self._idle[callee]

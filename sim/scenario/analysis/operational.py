@@ -40,22 +40,22 @@ from sim.scenario.analysis.inactive_policies import inactive_policies
 from sim.scenario.analysis.latency import UncontendedLatency
 from sim.scenario.analysis.rates import OpenRate, mix_of, open_rate
 from sim.scenario.analysis.saturation import Saturation, saturation
-from sim.scenario.analysis.sentences import limits, verdict
-from sim.scenario.analysis.stations import stations
-from sim.scenario.analysis.traffic import Traffic
+from sim.scenario.analysis.sentences import analysis_caveats, verdict
+from sim.scenario.analysis.stations import build_stations
+from sim.scenario.analysis.traffic import TrafficFlows
 
 
 def explain(model: Model) -> Explanation:
-    """Demands, utilizations, bottleneck and saturation load of a model by operational analysis."""
+    """Return the demands, utilizations, bottleneck and saturation load of a model, by operational analysis."""
     with np.errstate(invalid="ignore", over="ignore"):  # means may be infinite
         return analyse(model).explanation()
 
 
 class Loads(NamedTuple):
-    """The part of an `Explanation` that is quick also with hundreds of sources, and the times of the endpoints."""
+    """The part of an `Explanation` that is fast even with hundreds of sources, plus the endpoints' latencies."""
 
     rates_per_s: dict[str, float]
-    """Of each source."""
+    """The request rate of each source."""
     stations: tuple[StationLoad, ...]
     endpoints: tuple[EndpointLoad, ...]
     calls: tuple[CallLoad, ...]
@@ -67,15 +67,15 @@ def loads_of(model: Model) -> Loads:
         return analyse(model).loads()
 
 
-def analyse(model: Model) -> Analysis:
+def analyse(model: Model) -> OperationalAnalysis:
     """Return the flows and stations of a model, with its caches warm and its autoscalers at their maximum."""
-    found = Analysis(_at_most(model), {})
+    found = OperationalAnalysis(_at_maximum_scale(model), {})
     hits = cache_hit_ratios(found.model, found.traffic, found.wanted)
-    return Analysis(found.model, hits) if hits else found
+    return OperationalAnalysis(found.model, hits) if hits else found
 
 
-def _at_most(model: Model) -> Model:
-    """With all instances running that an autoscaler may start, of the old versions where new ones are released."""
+def _at_maximum_scale(model: Model) -> Model:
+    """Return the model with every autoscaler at its maximum. Services with rollouts keep their old version."""
     return replace(model, services=tuple(map(_scaled_up, model.services)))
 
 
@@ -85,8 +85,8 @@ def _scaled_up(service: Service) -> Service:
     return replace(service, instances=old, spare=service.new_instances, stoppable=may_stop, standby=None)
 
 
-class Analysis:
-    """The steps of the analysis, each from those before it."""
+class OperationalAnalysis:
+    """The stages of the operational analysis of a model, each computed from the previous ones."""
 
     def __init__(self, model: Model, hits: Hits) -> None:
         self.model = model
@@ -99,14 +99,14 @@ class Analysis:
             source_edges(source.name, mix, source.policy, self.failing, hits)
             for source, mix in zip(model.sources, self.mixes, strict=True)
         ]
-        self.traffic = Traffic(self.handlers, self.roots, [source.name for source in model.sources])
+        self.traffic = TrafficFlows(self.handlers, self.roots, [source.name for source in model.sources])
         self.times = UncontendedLatency(model, self.failing)
-        self.stations = stations(model, self.handlers, self.traffic, self.times)
+        self.stations = build_stations(model, self.handlers, self.traffic, self.times)
         self.latencies = [self._latency(number) for number in range(len(model.sources))]
-        self.asked = [self._asked(number) for number in range(len(model.sources))]
+        self.asked = [self._offered_rate(number) for number in range(len(model.sources))]
         self.wanted = np.array([rate.mean_per_s for rate in self.asked])
         self.saturation: Saturation = saturation(self.stations, self.wanted)
-        self.rates = self._held_back(self.wanted)
+        self.rates = self._limit_closed_users(self.wanted)
 
     def loads(self) -> Loads:
         return Loads(
@@ -145,8 +145,10 @@ class Analysis:
             directories=tuple(describe_discovery(model)),
             idle=inactive_policies(model, self.traffic, self.rates),
         )
-        told = (*verdict(found), *warnings(model))
-        return replace(found, verdict=told, limits=limits(model, found, self.handlers, self.traffic.endless))
+        sentences = (*verdict(found), *warnings(model))
+        return replace(
+            found, verdict=sentences, limits=analysis_caveats(model, found, self.handlers, self.traffic.endless)
+        )
 
     def _factor(self) -> float:
         return float("nan") if self.traffic.endless else self.saturation.factor
@@ -155,8 +157,8 @@ class Analysis:
         if not may_cancel_branches(self.model, self.failing):
             return self._factor()
         certain = handler_demands(self.model, self.failing, self.hits, counts_cancelled=False)
-        traffic = Traffic(certain, self.roots, self.traffic.source_names)
-        return saturation(stations(self.model, certain, traffic, self.times), self.wanted).factor
+        traffic = TrafficFlows(certain, self.roots, self.traffic.source_names)
+        return saturation(build_stations(self.model, certain, traffic, self.times), self.wanted).factor
 
     def _latency(self, number: int) -> float:
         source = self.model.sources[number]
@@ -164,8 +166,8 @@ class Analysis:
             return float("nan")
         return float(self.times.latency(source, self.mixes[number]).mean[0])
 
-    def _asked(self, number: int) -> OpenRate:
-        """A source's rate; of closed users the most that they can ask for."""
+    def _offered_rate(self, number: int) -> OpenRate:
+        """Return a source's offered rate; for closed-loop users, its upper bound."""
         arrivals = self.model.sources[number].arrivals
         if not isinstance(arrivals, Closed):
             return open_rate(arrivals, self.model.run.duration_s)
@@ -173,8 +175,9 @@ class Analysis:
         bound = arrivals.users / cycle_s if cycle_s > 0.0 else float("inf")
         return OpenRate(bound, bound)
 
-    def _held_back(self, rates: np.ndarray) -> np.ndarray:
-        """Rates at the declared load: closed users ask for what open traffic leaves at most."""
+    def _limit_closed_users(self, rates: np.ndarray) -> np.ndarray:
+        """Return the rates at the declared load. Closed-loop users get at most the capacity that open traffic
+        leaves."""
         closed = np.array([isinstance(source.arrivals, Closed) for source in self.model.sources])
         if not closed.any() or self.saturation.factor >= 1.0:
             return rates
@@ -183,8 +186,8 @@ class Analysis:
             return held
         demands = self.stations.demands()
         left = np.maximum(self.stations.capacity - demands[:, ~closed] @ rates[~closed], 0.0)
-        wish = demands[:, closed] @ rates[closed]
-        share = np.min(left[wish > 0.0] / wish[wish > 0.0], initial=1.0)
+        closed_demand = demands[:, closed] @ rates[closed]
+        share = np.min(left[closed_demand > 0.0] / closed_demand[closed_demand > 0.0], initial=1.0)
         return np.where(closed, rates * share, rates)
 
     def _source(self, number: int, factor: float) -> SourceLoad:
@@ -200,19 +203,21 @@ class Analysis:
             what_peaks=self.asked[number].what_peaks,
             latency_s=self.latencies[number],
             saturation_per_s=wanted * factor,
-            alone_per_s=self._alone(number),
+            alone_per_s=self._saturation_rate_alone(number),
             slo_latency_s=source.slo_latency_s,
             users=closed.users if closed else None,
             think_s=closed.think.mean() if closed else None,
             knee_users=closed.users * factor if closed else None,
         )
 
-    def _alone(self, number: int) -> float:
+    def _saturation_rate_alone(self, number: int) -> float:
         if self.traffic.endless or self.saturation.spread:
             return float("nan")
         demands = self.stations.demands()
         others = np.where(np.arange(len(self.rates)) == number, 0.0, self.rates)
-        left = np.array([c - _busy(row, others) for c, row in zip(self.stations.capacity, demands, strict=True)])
+        left = np.array(
+            [c - _weighted_load(row, others) for c, row in zip(self.stations.capacity, demands, strict=True)]
+        )
         own = demands[:, number]
         return max(float(np.min(left[own > 0.0] / own[own > 0.0], initial=np.inf)), 0.0)
 
@@ -221,11 +226,11 @@ class Analysis:
         peaks = np.array([rate.peak_per_s for rate in self.asked])
         held = np.where(self.rates < self.wanted, self.rates, peaks)
         found = []
-        for row, place in enumerate(self.stations.places):
+        for row, station in enumerate(self.stations.places):
             asked = dict(zip(self.traffic.source_names, demands[row].tolist(), strict=True))
-            use, peak = (_busy(demands[row], rates) / place.capacity for rates in (self.rates, held))
+            use, peak = (_weighted_load(demands[row], rates) / station.capacity for rates in (self.rates, held))
             full = row in self.saturation.full and not self.traffic.endless
-            found.append(StationLoad(place.kind, place.name, place.capacity, asked, use, peak, full))
+            found.append(StationLoad(station.kind, station.name, station.capacity, asked, use, peak, full))
         return tuple(sorted(found, key=lambda s: (-s.utilization, not s.limits, s.kind, s.capacity)))
 
     def _endpoint(self, handler: HandlerDemand) -> EndpointLoad:
@@ -233,7 +238,7 @@ class Analysis:
         return EndpointLoad(
             name=handler.text,
             visits=dict(zip(self.traffic.source_names, visits.tolist(), strict=True)),
-            rate_per_s=_busy(visits, self.rates),
+            rate_per_s=_weighted_load(visits, self.rates),
             failing=handler.failing.share,
             cpu_s=handler.cpu_s,
             residence_s=float(self._work[handler.name[0]] @ self.times.residence[handler.name].mean),
@@ -251,8 +256,8 @@ class Analysis:
             callee=f"{edge.service}.{edge.endpoint}",
             filters=_filters(edge.policy),
             balance=edge.policy.balance.policy,
-            calls_per_s=_busy(self.traffic.calls_per_request(number), self.rates),
-            attempts_per_s=_busy(self.traffic.per_request(number), self.rates),
+            calls_per_s=_weighted_load(self.traffic.calls_per_request(number), self.rates),
+            attempts_per_s=_weighted_load(self.traffic.per_request(number), self.rates),
             attempt_s=float(callers @ self.times.attempt(locations, edge.callee, edge.policy).mean),
             timeout_s=edge.policy.timeout_s,
             hits=self.hits.get((edge.caller, edge.callee), 0.0),
@@ -262,7 +267,7 @@ class Analysis:
         zones = {node.name: node.zone for node in self.model.nodes}
         found = []
         for service in self.model.services:
-            low, high = self._spread(service.name, len(service.instances))
+            low, high = self._instance_shares(service.name, len(service.instances))
             found += [
                 InstancePlacement(i.name, service.name, i.node, zones[i.node], i.cores, float(low[n]), float(high[n]))
                 for n, i in enumerate(service.instances)
@@ -271,15 +276,15 @@ class Analysis:
 
     @cached_property
     def _work(self) -> dict[str, np.ndarray]:
-        """By service, the share of each instance in what it does at low load."""
-        return {s.name: self._spread(s.name, len(s.instances))[0] for s in self.model.services}
+        """Each instance's share of its service's work at low load, by service."""
+        return {s.name: self._instance_shares(s.name, len(s.instances))[0] for s in self.model.services}
 
-    def _spread(self, service: str, count: int) -> tuple[np.ndarray, np.ndarray]:
-        """Shares of a service's attempts at low load and at saturation, over all of its channels."""
+    def _instance_shares(self, service: str, count: int) -> tuple[np.ndarray, np.ndarray]:
+        """Return each instance's share of a service's attempts over all channels, at low load and at saturation."""
         low, high, total = np.zeros(count), np.zeros(count), 0.0
         for number, channel in enumerate(self.stations.channels):
             if channel.service == service:
-                weight = _busy(channel.attempts, self.rates)
+                weight = _weighted_load(channel.attempts, self.rates)
                 even = self.stations.even_shares(channel)
                 if even.ndim > 1:
                     by_source = np.nan_to_num(channel.attempts * self.rates)
@@ -292,8 +297,8 @@ class Analysis:
         return low / total, high / total
 
 
-def _busy(demands: np.ndarray, rates: np.ndarray) -> float:
-    """Σ rate · demand, where nothing times infinity is nothing, and sources without end ask for nothing."""
+def _weighted_load(demands: np.ndarray, rates: np.ndarray) -> float:
+    """Return Σ rate · demand, with 0 · ∞ = 0. Sources with endless recursion (NaN) contribute nothing."""
     if math.isfinite(total := float((demands * rates).sum())):
         return total
     product = np.where((demands == 0.0) | (rates == 0.0) | np.isnan(demands) | np.isnan(rates), 0.0, demands * rates)

@@ -1,4 +1,4 @@
-"""What every answer says first: the saturation range, the unknowns, and the distance from the recorded load.
+"""The lines that head every result: the saturation range, the unknowns, and the distance from the recorded load.
 
 The terminal, notebooks, the page and JSON documents all take these sentences from here.
 """
@@ -28,7 +28,7 @@ POINT_VALUES = "latencies and all other figures are those of the most plausible 
 
 @dataclass(frozen=True, slots=True)
 class Outlook:
-    """What can be said about the limit of one variant without simulating. Rates are user requests a second."""
+    """The analytic saturation range of one variant, with its caveats. Rates are user requests per second."""
 
     saturation: SaturationRange
     is_contended: bool = False

@@ -1,4 +1,4 @@
-"""Where the instances of a service run, as the latency analysis sees them."""
+"""The locations of a service's instances, for the latency analysis."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from sim.model import Disk
 
 
 @dataclass(frozen=True, slots=True)
-class Seats:
-    """Where instances (or the one client of a source) are: arrays with an entry an instance."""
+class InstanceLocations:
+    """The locations of a service's instances, or of a source's clients. Each array has one entry per instance."""
 
     site: np.ndarray
-    """Its number in the `Wires`; -1: at the callee's door, no network."""
+    """Site index in `NetworkPaths`, or -1 for a client whose calls cross no network."""
     node: np.ndarray
-    """Number of the node; -1: on none."""
+    """Node index, or -1 if not on a node."""
     burst_s: np.ndarray
-    """Seconds that a core-second takes."""
+    """Wall-clock seconds per core-second of work."""
     disks: tuple[Disk | None, ...] = ()
-    """Of their nodes."""
+    """The disk of each instance's node."""

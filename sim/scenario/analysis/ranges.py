@@ -16,20 +16,20 @@ from sim.core.words import listed
 from sim.model import Model
 from sim.scenario.analysis import words
 from sim.scenario.analysis.contention import pool_limit
-from sim.scenario.analysis.operational import Analysis, analyse
+from sim.scenario.analysis.operational import OperationalAnalysis, analyse
 from sim.scenario.analysis.stations import NOWHERE
 from sim.scenario.unknowns import CORNERS, Corner, Unknown, key_path
 
 if TYPE_CHECKING:
     from sim.scenario import Scenario
 
-MOST_CANDIDATES = 8
-MOST_PROBES = 16
+MAX_CANDIDATES = 8
+MAX_PROBES = 16
 PROBED_SERVICES = 120
 """The extra resolves that rank the unknowns are limited in number, and in their services taken together."""
-LEAST_INFLUENCE = 0.03
+MIN_INFLUENCE = 0.03
 """An unknown that moves the saturation load by less than this share is not named."""
-MOST_NAMED = 2
+MAX_NAMED = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +63,7 @@ class SaturationRange:
     @property
     def is_wide(self) -> bool:
         """Return whether the unknowns move the saturation load noticeably."""
-        return self.high > self.low * (1.0 + LEAST_INFLUENCE)
+        return self.high > self.low * (1.0 + MIN_INFLUENCE)
 
     @property
     def extent(self) -> str:
@@ -95,8 +95,8 @@ def dependence(unknowns: Sequence[Unknown]) -> str:
     if not unknowns:
         return ""
     subjects = list(dict.fromkeys(unknown.subject for unknown in unknowns))
-    if len(subjects) > MOST_NAMED + 1:
-        subjects[MOST_NAMED:] = [f"{len(subjects) - MOST_NAMED} more unknowns"]
+    if len(subjects) > MAX_NAMED + 1:
+        subjects[MAX_NAMED:] = [f"{len(subjects) - MAX_NAMED} more unknowns"]
     advice = next((f"; add {unknown.narrow} to narrow this" for unknown in unknowns if unknown.narrow), "")
     return f"depends on {listed(subjects)}{advice}"
 
@@ -134,10 +134,10 @@ def range_around(scenario: Scenario, variant: str, point: SaturationPoint) -> Sa
     found = SaturationRange(point.rate_per_s, min(rates), max(rates))
     if not found.is_wide:
         return found
-    return SaturationRange(found.value, found.low, found.high, _influential(scenario, variant, point, corners))
+    return SaturationRange(found.value, found.low, found.high, _rank_unknowns(scenario, variant, point, corners))
 
 
-def _planned_peak(analysis: Analysis) -> float:
+def _planned_peak(analysis: OperationalAnalysis) -> float:
     """Return the total open load at its planned peak. The bursts of random or replayed arrivals do not count."""
     return sum(
         rate.peak_per_s if isinstance(source.arrivals, Piecewise | Diurnal) else rate.mean_per_s
@@ -146,15 +146,15 @@ def _planned_peak(analysis: Analysis) -> float:
     )
 
 
-def _limiting_services(analysis: Analysis) -> tuple[str, ...]:
+def _limiting_services(analysis: OperationalAnalysis) -> tuple[str, ...]:
     """Return the services at the saturated stations, the busiest first, followed by the services that they call."""
     full, stations = set(analysis.saturation.full) - {NOWHERE}, analysis.stations
-    work = dict.fromkeys(stations.seating, 0.0)
+    work = dict.fromkeys(stations.by_service, 0.0)
     for channel in stations.channels:
         work[channel.service] += float(channel.core_s @ analysis.wanted)
     names = [
         name
-        for name, seating in stations.seating.items()
+        for name, seating in stations.by_service.items()
         if any(full.intersection(rows.tolist()) for rows in (seating.node, seating.own, seating.workers, seating.rate))
     ]
     names.sort(key=lambda name: -work[name])
@@ -167,14 +167,14 @@ def _limiting_services(analysis: Analysis) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
 
 
-def _influential(
+def _rank_unknowns(
     scenario: Scenario, variant: str, point: SaturationPoint, corners: Mapping[Corner, SaturationPoint]
 ) -> tuple[Unknown, ...]:
     """Rank the unknowns by how far each moves a corner's saturation load when it alone takes its opposite value."""
     unknowns, model = scenario.unknowns_in(variant), scenario.resolve(variant)
     limiting = [name for end in (corners["pessimistic"], point, corners["optimistic"]) for name in end.services]
-    candidates = (_related(unknowns, limiting, model) or list(unknowns))[:MOST_CANDIDATES]
-    probed = candidates[: min(MOST_PROBES, PROBED_SERVICES // len(model.services)) // len(CORNERS)]
+    candidates = (_related_unknowns(unknowns, limiting, model) or list(unknowns))[:MAX_CANDIDATES]
+    probed = candidates[: min(MAX_PROBES, PROBED_SERVICES // len(model.services)) // len(CORNERS)]
     if len(candidates) == 1:
         return tuple(candidates)
     influence = dict.fromkeys(probed, 0.0)
@@ -183,11 +183,11 @@ def _influential(
             values = {**dict.fromkeys(unknowns, corner), unknown: opposite}
             rate = saturation_point(scenario.assigned(variant, values).model).rate_per_s
             influence[unknown] += _relative_change(rate, corners[corner].rate_per_s)
-    ranked = sorted((u for u in probed if influence[u] >= LEAST_INFLUENCE), key=lambda u: -influence[u])
+    ranked = sorted((u for u in probed if influence[u] >= MIN_INFLUENCE), key=lambda u: -influence[u])
     return (*ranked, *candidates[len(probed) :]) or tuple(candidates)
 
 
-def _related(unknowns: Iterable[Unknown], services: Sequence[str], model: Model) -> list[Unknown]:
+def _related_unknowns(unknowns: Iterable[Unknown], services: Sequence[str], model: Model) -> list[Unknown]:
     """Return the unknowns about these services and their nodes, in the order of the services, then global ones."""
     nodes = {service.name: {NumberedName.read(i.node).group for i in service.instances} for service in model.services}
     order: dict[tuple[str, ...], int] = {}

@@ -1,4 +1,4 @@
-"""What sources ask for: mean and peak rates of open arrivals, the mix of their targets."""
+"""The offered load of sources: mean and peak rates of open arrivals, and the mix of their targets."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from sim.model import Source
 from sim.model.steps.step import EndpointName
 
 PEAK_WINDOW_S = 1.0
-"""A trace's peak is its fullest second."""
+"""The window over which the peak rate of a trace is measured."""
 
 
 @dataclass(frozen=True, slots=True)
 class OpenRate:
-    """Requests per second over the run: the mean, and the highest expected rate (`peak`), equal where it is steady."""
+    """The mean and the highest expected request rate of a run. They are equal for steady traffic."""
 
     mean_per_s: float
     peak_per_s: float
@@ -26,7 +26,7 @@ class OpenRate:
 
 
 def open_rate(arrivals: Arrivals, duration_s: float) -> OpenRate:
-    """Of any process but closed users, over (0, duration_s]."""
+    """Return the mean and peak rate over (0, duration_s] of any arrival process except closed-loop users."""
     assert not isinstance(arrivals, Closed)
     mean = arrivals.mean_rate(duration_s)
     match arrivals:
@@ -34,21 +34,21 @@ def open_rate(arrivals: Arrivals, duration_s: float) -> OpenRate:
             highest = max(max(rate, rate + slope * span) for span, rate, slope in arrivals.spans(duration_s))
             return OpenRate(mean, highest, "at its highest rate")
         case Diurnal():
-            return OpenRate(mean, _crest(arrivals, duration_s), "at the height of its day")
+            return OpenRate(mean, _diurnal_peak(arrivals, duration_s), "at its daily peak")
         case Mmpp():
             return OpenRate(mean, max(arrivals.rates_per_s), "in its busiest state")
         case Every() | Cron():
             burst_per_s = arrivals.each / min(max(arrivals.within_s, PEAK_WINDOW_S), arrivals.period_s)
-            return OpenRate(mean, max(burst_per_s, mean), "in a round")
+            return OpenRate(mean, max(burst_per_s, mean), "during a burst")
         case Trace():
             mean = arrivals.playing_rate(duration_s)
-            return OpenRate(mean, max(_fullest_second(arrivals, duration_s), mean), "in its fullest second")
+            return OpenRate(mean, max(_busiest_second_rate(arrivals, duration_s), mean), "in its busiest second")
         case _:
             return OpenRate(mean, mean)
 
 
 def mix_of(source: Source, duration_s: float) -> dict[EndpointName, float]:
-    """Shares of the source's targets; those of a trace that names its endpoints are counted."""
+    """Return the share of each of a source's targets. For a trace that names its endpoints, they are counted."""
     arrivals = source.arrivals
     if isinstance(arrivals, Trace) and arrivals.endpoints is not None:
         seen = arrivals.endpoints[arrivals.times_s <= duration_s]
@@ -58,8 +58,8 @@ def mix_of(source: Source, duration_s: float) -> dict[EndpointName, float]:
     return {(target.service, target.endpoint): target.weight for target in source.targets}
 
 
-def _crest(arrivals: Diurnal, duration_s: float) -> float:
-    """The highest rate in the run, which may be over before the day has its height."""
+def _diurnal_peak(arrivals: Diurnal, duration_s: float) -> float:
+    """Return the highest rate of a daily cycle during the run, which may end before the daily peak."""
 
     def rate(time_s: float) -> float:
         return math.sin(2.0 * math.pi * (time_s / arrivals.period_s + arrivals.phase))
@@ -69,7 +69,7 @@ def _crest(arrivals: Diurnal, duration_s: float) -> float:
     return arrivals.mean_per_s * (1.0 + arrivals.amplitude * swing)
 
 
-def _fullest_second(arrivals: Trace, duration_s: float) -> float:
+def _busiest_second_rate(arrivals: Trace, duration_s: float) -> float:
     times = arrivals.times_s[arrivals.times_s <= duration_s]
     if len(times) == 0:
         return 0.0

@@ -1,9 +1,9 @@
-"""The saturation load when balancers steer: a linear program over their spreads.
+"""Compute the saturation load with load-aware balancers, as a linear program over their distributions.
 
-`y[c, j]` is the load that channel c sends to instance j, in units of the channel's declared load. It maximises the
-factor f subject to: every station's use within its capacity; each channel sends f in all; and any k instances of a
-channel that looks at d of n get at least C(k, d) / C(n, d) of it (`sim.scenario.analysis.spread`). The last is one row
-for each k, as the sum of the k smallest is a concave function of y: k·t − Σ max(t − y_j, 0) at its best t.
+`y[c, j]` is the load that channel c sends to instance j, in units of the channel's declared load. The program maximizes
+the factor f subject to: every station's use is within its capacity; each channel sends f in total; and any k instances
+of a channel that compares d of n get at least C(k, d) / C(n, d) of it (`sim.scenario.analysis.spread`). The last is one
+row for each k, as the sum of the k smallest is a concave function of y: k·t − Σ max(t − y_j, 0) at its best t.
 """
 
 from __future__ import annotations
@@ -13,21 +13,22 @@ from typing import Any
 
 import numpy as np
 
-from sim.scenario.analysis.spread import least_share, may_repeat
-from sim.scenario.analysis.stations import ROUNDING, Channel, Stations, is_level, largest_factor
+from sim.scenario.analysis.spread import draws_with_replacement, minimum_share
+from sim.scenario.analysis.stations import ROUNDING, Channel, Stations, are_all_equal, largest_factor
 
-MOST_SIZES = 16
-"""Sizes k of subsets that are looked at; more would hardly bind."""
-FULL = 1e-6
+MAX_SUBSET_SIZES = 16
+"""Maximum number of subset sizes k that are constrained. More would hardly bind."""
+SATURATED_SLACK = 1e-6
 """Slack, relative to its capacity, below which a station limits the load."""
 
 
 @dataclass(frozen=True, slots=True)
 class Saturation:
-    """`factor` on the declared load; inf where nothing is ever full. `full`: numbers of the stations that limit it.
+    """The saturation point of a set of stations.
 
-    `spread`: by number of the channel, the shares of the instances then, where a balancer steers; `even_factor`: what
-    the factor would be if it did not.
+    `factor` is the multiple of the declared load at saturation, or infinity. `full` has the indices of the bottleneck
+    stations. `spread` has the instances' shares at saturation for each load-aware channel, and `even_factor` is the
+    factor without load-aware balancing.
     """
 
     factor: float
@@ -37,19 +38,19 @@ class Saturation:
 
 
 def saturation(stations: Stations, rates: np.ndarray) -> Saturation:
-    """Where the load `rates`, shape (sources,), meets the first station's capacity when it grows as a whole."""
+    """Return the saturation point when the source `rates`, of shape (sources,), are scaled together."""
     use = _use(stations.demands(), rates)
     factor = largest_factor(use, stations.capacity)
     steering = [
         number
         for number, channel in enumerate(stations.channels)
-        if stations.choices(channel) > 1 and not is_level(_pressure(stations, channel, use))
+        if stations.choices(channel) > 1 and not are_all_equal(_instance_utilizations(stations, channel, use))
     ]
-    full = () if factor == np.inf else _full(use * factor, stations.capacity, ROUNDING)
+    full = () if factor == np.inf else _saturated_stations(use * factor, stations.capacity, ROUNDING)
     even = Saturation(factor, factor, full, {})
     if not steering or not np.isfinite(factor) or factor == 0.0:
         return even
-    return _steered(stations, rates, steering, even)
+    return _load_aware_saturation(stations, rates, steering, even)
 
 
 def _use(demands: np.ndarray, rates: np.ndarray) -> np.ndarray:
@@ -57,43 +58,46 @@ def _use(demands: np.ndarray, rates: np.ndarray) -> np.ndarray:
         return np.asarray(np.where((demands == 0.0) | (rates == 0.0), 0.0, demands * rates).sum(axis=1))
 
 
-def _full(use: np.ndarray, capacity: np.ndarray, slack: float) -> tuple[int, ...]:
+def _saturated_stations(use: np.ndarray, capacity: np.ndarray, slack: float) -> tuple[int, ...]:
     with np.errstate(invalid="ignore"):
         return tuple(int(row) for row in np.flatnonzero((use >= capacity * (1.0 - slack)) | np.isnan(use)))
 
 
-def _pressure(stations: Stations, channel: Channel, use: np.ndarray) -> np.ndarray:
-    """Of each of the channel's instances: the utilization of its busiest station."""
+def _instance_utilizations(stations: Stations, channel: Channel, use: np.ndarray) -> np.ndarray:
+    """Return, for each instance of a channel, the utilization of its busiest station."""
     ratio = use / stations.capacity
-    found = np.zeros(len(stations.seating[channel.service].speed))
-    for places, amount in stations.seating[channel.service].loads(channel):
+    found = np.zeros(len(stations.by_service[channel.service].speed))
+    for places, amount in stations.by_service[channel.service].loads(channel):
         found = np.maximum(found, np.where((amount > 0.0).any(axis=0), ratio[places], 0.0))
     return found
 
 
-def _steered(stations: Stations, rates: np.ndarray, steering: list[int], even: Saturation) -> Saturation:
-    program = _Program(stations, rates, steering)
+def _load_aware_saturation(stations: Stations, rates: np.ndarray, steering: list[int], even: Saturation) -> Saturation:
+    program = _LinearProgram(stations, rates, steering)
     factor = program.largest_factor()
-    if factor <= even.factor * (1.0 + FULL):
+    if factor <= even.factor * (1.0 + SATURATED_SLACK):
         return even
     spread = program.most_even(factor)
     use = program.fixed * factor
     for number in steering:
         use += _use(stations.demands_of(stations.channels[number], spread[number]), rates) * factor
-    return Saturation(factor, even.factor, _full(use, stations.capacity, FULL), spread)
+    return Saturation(factor, even.factor, _saturated_stations(use, stations.capacity, SATURATED_SLACK), spread)
 
 
 Row = dict[int, float]
 """Coefficients by column."""
 
 
-class _Program:
-    """Columns: the factor, then for each steering channel its loads y, then t and s of each of its subset sizes."""
+class _LinearProgram:
+    """The linear program of the saturation load.
+
+    Its columns are the factor, then for each load-aware channel its loads y, and t and s for each subset size.
+    """
 
     def __init__(self, stations: Stations, rates: np.ndarray, steering: list[int]) -> None:
         self.stations = stations
         self.limits: list[tuple[float | None, float | None]] = [(0.0, None)]
-        """Of each column."""
+        """The bounds of each column."""
         self.at_most: list[tuple[Row, float]] = [({}, float(capacity)) for capacity in stations.capacity]
         self.equal: list[tuple[Row, float]] = []
         self.loads: dict[int, range] = {}
@@ -111,7 +115,7 @@ class _Program:
         return float(self._solve({0: -1.0})[0])
 
     def most_even(self, factor: float) -> dict[int, np.ndarray]:
-        """Of the spreads that carry this load, the one with the smallest sum of deviations from even ones."""
+        """Return the distributions that carry this load with the smallest total deviation from an even one."""
         self.limits[0] = (factor * (1.0 - ROUNDING), factor)
         costs: Row = {}
         for columns in self.loads.values():
@@ -148,7 +152,7 @@ class _Program:
         return coo_array((values, (at, columns)), shape=(len(rows), len(self.limits)))
 
     def _channel(self, number: int, channel: Channel, rates: np.ndarray) -> None:
-        seating, d = self.stations.seating[channel.service], self.stations.choices(channel)
+        seating, d = self.stations.by_service[channel.service], self.stations.choices(channel)
         n = len(seating.speed)
         loads = range(len(self.limits), len(self.limits) + n)
         self.loads[number] = loads
@@ -158,14 +162,14 @@ class _Program:
             for column, place, seconds in zip(loads, places, rates @ amount, strict=True):
                 if seconds > 0.0:
                     self.at_most[int(place)][0][column] = float(seconds)
-        repeats = may_repeat(channel.balance)
+        repeats = draws_with_replacement(channel.balance)
         first = 1 if repeats else d
         if first < n:
-            for k in np.unique(np.linspace(first, n - 1, min(MOST_SIZES, n - first)).astype(int)).tolist():
-                self._smallest(loads, k, least_share(k, d, n, repeats))
+            for k in np.unique(np.linspace(first, n - 1, min(MAX_SUBSET_SIZES, n - first)).astype(int)).tolist():
+                self._smallest(loads, k, minimum_share(k, d, n, repeats))
 
     def _smallest(self, loads: range, k: int, share: float) -> None:
-        """The k smallest loads are `share` of the factor or more."""
+        """Constrain the k smallest loads to sum to at least `share` of the factor."""
         t = self._new_column(None)
         slack = {column: self._new_column() for column in loads}
         self.at_most.append(({0: share, t: -float(k), **dict.fromkeys(slack.values(), 1.0)}, 0.0))

@@ -1,4 +1,4 @@
-"""What an explanation says in words: the verdict, and what was not counted."""
+"""The sentences of an explanation: its verdict, and the effects that it does not count."""
 
 from __future__ import annotations
 
@@ -22,28 +22,34 @@ from sim.systems.scaling import Autoscaling
 HOT_KEY = 0.05
 """A key with this share of the requests makes its partition noticeably busier than the others."""
 
-MOST_OF_A_KIND = 4
-"""Sentences of one kind; more of them help nobody."""
+MAX_OF_A_KIND = 4
+"""Maximum number of sentences of one kind."""
 
 
 def verdict(found: Explanation) -> tuple[str, ...]:
-    """Where the load ends, and what is remarkable on the way there."""
-    return (*_saturation(found), *_steering(found), *_peaks(found), *_slow(found), *_circular(found))
+    """Return the sentences on the bottleneck, the saturation load, and anything notable below it."""
+    return (
+        *_saturation(found),
+        *_steering(found),
+        *_peaks(found),
+        *_slow_without_contention(found),
+        *_deadlock_risks(found),
+    )
 
 
 def _saturation(found: Explanation) -> Iterator[str]:
     if math.isnan(found.factor):
-        yield "Requests go in circles for ever on average: no saturation load can be given."
+        yield "Requests recurse endlessly on average, so there is no saturation load."
     elif found.factor == math.inf:
         yield "Nothing limits the load: no request needs a core, and no pool of workers is bounded."
     elif found.factor == 0.0:
         yield f"{name_stations(found.bottleneck)} can carry no load for long: the mean demand is infinite."
     else:
-        yield _first_full(found)
-        yield from _flat(found)
+        yield _bottleneck_sentence(found)
+        yield from _saturation_rate_sentences(found)
 
 
-def _first_full(found: Explanation) -> str:
+def _bottleneck_sentence(found: Explanation) -> str:
     limiting = found.bottleneck
     busy = max(station.utilization for station in limiting)
     kind, capacity = limiting[0].kind, limiting[0].capacity
@@ -52,38 +58,38 @@ def _first_full(found: Explanation) -> str:
     subject = name_stations(limiting)
     are_closed = all(source.users is not None for source in found.sources)
     if are_closed and found.factor < 1.0 and not found.is_least:
-        return f"{subject} {verb} full: the declared users ask for more."
+        return f"{subject} {verb} saturated: the declared users demand more."
     if found.factor < 1.0:
         is_sure = found.most_factor < 1.0 or not found.is_least
         at_most = "at most " if found.is_least else ""
         return (
-            f"{subject} {verb if is_sure else 'may be'} overloaded: the declared load asks for "
+            f"{subject} {verb if is_sure else 'may be'} overloaded: the declared load demands "
             f"{at_most}{words.percentage(busy)} of {them}."
         )
     at_most = "at most " if found.is_steered or found.is_least else ""
-    return f"Bottleneck: {_lower(subject)}, {at_most}{words.percentage(busy)} utilization at the declared load."
+    return f"Bottleneck: {_lower_first(subject)}, {at_most}{words.percentage(busy)} utilization at the declared load."
 
 
-def _flat(found: Explanation) -> Iterator[str]:
+def _saturation_rate_sentences(found: Explanation) -> Iterator[str]:
     or_more = " or more" if found.is_least else ""
     opened = [source for source in found.sources if source.users is None and source.rate_per_s > 0.0]
     if len(opened) == 1 and len(found.sources) == 1:
         source = opened[0]
         yield (
-            f"Throughput flattens at {words.rate(source.saturation_per_s)}{or_more}, {words.factor(found.factor)} "
+            f"Throughput saturates at {words.rate(source.saturation_per_s)}{or_more}, {words.factor(found.factor)} "
             f"the declared {words.rate(source.rate_per_s)}."
         )
     elif opened:
         each = words.short_list([f"{source.name} at {words.rate(source.saturation_per_s)}" for source in opened])
         total = words.rate(sum(source.saturation_per_s for source in opened))
         times = f"{words.factor(found.factor)} the load{or_more}"
-        yield f"With all sources growing alike, throughput flattens at {total} in all, {times}: {each}."
+        yield f"With all sources growing alike, throughput saturates at {total} in all, {times}: {each}."
     for source in found.sources:
         if source.users is not None:
-            yield _closed(source, alone=len(found.sources) == 1)
+            yield _closed_users_sentence(source, alone=len(found.sources) == 1)
 
 
-def _closed(source: SourceLoad, alone: bool) -> str:
+def _closed_users_sentence(source: SourceLoad, alone: bool) -> str:
     assert source.users is not None and source.knee_users is not None
     users = "1 user asks" if source.users == 1 else f"{source.users:,} users ask"
     most = "the most that can be served" if alone else "its most, all sources growing alike"
@@ -97,7 +103,7 @@ def _closed(source: SourceLoad, alone: bool) -> str:
 def _steering(found: Explanation) -> Iterator[str]:
     if found.is_steered:
         yield (
-            "Balancers that look at the load send less to what is nearly full; without that, the first station would "
+            "Load-aware balancers send less to nearly saturated instances; without that, the first station would "
             f"saturate at {words.factor(found.even_factor)} the declared load."
         )
 
@@ -110,28 +116,29 @@ def _peaks(found: Explanation) -> Iterator[str]:
     when = words.short_list([f"{s.name} {s.what_peaks} ({words.rate(s.peak_per_s)})" for s in peaks])
     share = words.percentage(busiest.peak_utilization)
     after = ", so queues grow meanwhile" if busiest.peak_utilization >= 1.0 else ""
-    yield f"With {when}, {_lower(name_stations([busiest]))} would be at {share} utilization{after}."
+    yield f"With {when}, {_lower_first(name_stations([busiest]))} would be at {share} utilization{after}."
 
 
-def _slow(found: Explanation) -> Iterator[str]:
-    """Times that are too long even without contention."""
+def _slow_without_contention(found: Explanation) -> Iterator[str]:
+    """Yield a sentence for each latency that exceeds its objective or timeout even without contention."""
     for source in found.sources:
         if source.slo_latency_s is not None and source.latency_s > source.slo_latency_s:
             yield (
-                f"{source.name}: the mean latency is {declared_time(source.latency_s)} at no contention already, "
+                f"{source.name}: the mean latency is {declared_time(source.latency_s)} even without contention, "
                 f"above the objective of {declared_time(source.slo_latency_s)}."
             )
     slow = [c for c in found.calls if c.timeout_s is not None and c.attempt_s > c.timeout_s and c.calls_per_s > 0.0]
-    for call in slow[:MOST_OF_A_KIND]:
+    for call in slow[:MAX_OF_A_KIND]:
         assert call.timeout_s is not None
         yield (
-            f"{call.caller} → {call.callee}: an attempt takes {declared_time(call.attempt_s)} on average at no "
+            f"{call.caller} → {call.callee}: an attempt takes {declared_time(call.attempt_s)} on average without "
             f"contention, longer than its timeout of {declared_time(call.timeout_s)}."
         )
 
 
-def _circular(found: Explanation) -> Iterator[str]:
-    """Calls that may wait for themselves (`sim.engine.deadlocks`, `sim.engine.unanswered`)."""
+def _deadlock_risks(found: Explanation) -> Iterator[str]:
+    """Yield a sentence for each call that may deadlock by waiting for itself (`sim.engine.deadlocks`,
+    `sim.engine.unanswered`)."""
     callees: dict[str, list[str]] = {}
     for call in found.calls:
         callees.setdefault(call.caller, []).append(call.callee)
@@ -148,7 +155,7 @@ def _circular(found: Explanation) -> Iterator[str]:
             many = f"{workers[service]:,.0f}"
             yield (
                 f"{service}: a request holds one of its {many} workers while it waits for another one ({call.caller} → "
-                f"{inner[0]}). When {many} requests do so at once, all wait for ever. Only a timeout ends that."
+                f"{inner[0]}). When {many} requests do so at once, all wait forever. Only a timeout ends that."
             )
         if "cache: local" in call.filters and call.caller in reached:
             yield (
@@ -157,39 +164,47 @@ def _circular(found: Explanation) -> Iterator[str]:
             )
 
 
-def limits(
+def analysis_caveats(
     model: Model,
     found: Explanation,
     handlers: Mapping[EndpointName, HandlerDemand],
     endless: Mapping[str, Sequence[EndpointName]],
 ) -> tuple[str, ...]:
-    """What was not counted, or only approximately."""
+    """Return a sentence for each effect that the analysis ignores or only approximates."""
     return (
         "Queueing, timeouts, full queues and crashes, and the retries that they cause, are not counted.",
-        *_spare(model),
+        *_scaling_caveats(model),
         *_probes(model),
-        *_buckets(model),
+        *_limit_req_caveats(model),
         *_slowdowns(model),
         *_hot_partitions(model),
         *_quotas(model),
         *_failing(handlers),
         *_endless(model, endless),
-        *_handlers(handlers),
+        *_step_caveats(handlers),
         *_workers(found),
         *_policies(model),
         *_filters(found),
-        *(["Steering is taken as perfect: throughput flattens between the two loads."] if found.is_steered else []),
+        *(
+            ["Load-aware balancing is assumed perfect: throughput saturates between the two loads."]
+            if found.is_steered
+            else []
+        ),
         *_arrivals(model, found),
         *_network(model, handlers),
         *connections.caveats(model),
     )
 
 
-def _spare(model: Model) -> Iterator[str]:
-    if names := [i.name for of in model.services for i in of.instances[len(of.instances) - of.stoppable :]]:
-        yield f"All instances are counted that an autoscaler may start: {words.several(names)}."
+def _scaling_caveats(model: Model) -> Iterator[str]:
     if names := [
-        of.service for of in model.components if isinstance(of, Autoscaling) and of.scaler.params.get("min") == 0
+        i.name for service in model.services for i in service.instances[len(service.instances) - service.stoppable :]
+    ]:
+        yield f"All instances that an autoscaler may start are counted: {words.several(names)}."
+    if names := [
+        component.service
+        for component in model.components
+        if isinstance(component, Autoscaling) and component.scaler.params.get("min") == 0
     ]:
         yield f"The wait for a first instance is not counted: {words.several(names)} may have none."
     if names := [service.name for service in model.services if service.version is not None]:
@@ -222,14 +237,16 @@ def _probes(model: Model) -> Iterator[str]:
                     )
 
 
-def _buckets(model: Model) -> Iterator[str]:
-    if names := [of.name for of in model.services if any(limit.name == "limit_req" for limit in of.limits)]:
-        yield f"What limit_req refuses at {words.several(names)} is not counted."
+def _limit_req_caveats(model: Model) -> Iterator[str]:
+    if names := [
+        service.name for service in model.services if any(limit.name == "limit_req" for limit in service.limits)
+    ]:
+        yield f"Requests that limit_req rejects at {words.several(names)} are not counted."
 
 
 def _slowdowns(model: Model) -> Iterator[str]:
     if names := [service.name for service in model.services if service.slowdown]:
-        yield f"Slowdowns are not counted: {words.several(names)} may be full much earlier."
+        yield f"Slowdowns are not counted: {words.several(names)} may saturate much earlier."
 
 
 def _hot_partitions(model: Model) -> Iterator[str]:
@@ -241,7 +258,7 @@ def _hot_partitions(model: Model) -> Iterator[str]:
     ranges = (source.keys.ranges() for source in model.sources if groups and isinstance(source.keys, Keys))
     if (hottest := max((float((rows[:, 0] / rows[:, 2]).max()) for rows in ranges), default=0.0)) > HOT_KEY:
         yield (
-            f"Partitions are taken as equally loaded, but one key has {words.percentage(hottest)} of a source's "
+            f"Partitions are assumed to be equally loaded, but one key has {words.percentage(hottest)} of a source's "
             f"requests: a consumer of {words.several(groups)} may saturate much earlier. `dsim run` measures that."
         )
 
@@ -252,30 +269,30 @@ def _failing(handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
 
 
 def _endless(model: Model, endless: Mapping[str, Sequence[EndpointName]]) -> Iterator[str]:
-    for source, circle in endless.items():
-        names = words.several([".".join(name) for name in circle])
+    for source, cycle in endless.items():
+        names = words.several([".".join(name) for name in cycle])
         yield (
-            f"{source}: {names} call each other again at least once for each time, on average, until "
+            f"{source}: {names} call each other recursively, on average at least once per call, until "
             f"run.depth_limit ({model.run.depth_limit}); the source is left out."
         )
 
 
-def _handlers(handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
-    """What steps say of themselves, once for all handlers of which it is true."""
-    whose: dict[str, list[str]] = {}
+def _step_caveats(handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
+    """Yield each caveat that steps report, once for all handlers that it applies to."""
+    handlers_by_note: dict[str, list[str]] = {}
     for handler in handlers.values():
         for note in handler.notes:
-            whose.setdefault(note, []).append(handler.text)
-    for note, names in whose.items():
+            handlers_by_note.setdefault(note, []).append(handler.text)
+    for note, names in handlers_by_note.items():
         yield f"{words.several(names)}: {note}."
 
 
 def _workers(found: Explanation) -> Iterator[str]:
-    for kind, what in (("workers", "Workers"), ("pool", "Places in pools")):
+    for kind, noun in (("workers", "Workers"), ("pool", "Slots in pools")):
         if any(station.kind == kind for station in found.stations):
             fewer = any(station.kind == kind for station in found.bottleneck)
             end = "; they may saturate at a lower load than this" if fewer else ""
-            yield f"{what} are held while their requests wait elsewhere: their utilization is a lower bound{end}."
+            yield f"{noun} are held while their requests wait elsewhere: their utilization is a lower bound{end}."
 
 
 def _policies(model: Model) -> Iterator[str]:
@@ -284,30 +301,35 @@ def _policies(model: Model) -> Iterator[str]:
     unknown = sorted({p.balance.policy for p in policies if not is_known(p.balance)})
     if unknown:
         spread = "spreads" if len(unknown) == 1 else "spread"
-        yield f"How {listed(unknown)} {spread} requests is not known here; taken to be even."
+        yield f"How {listed(unknown)} {spread} requests is unknown; an even distribution is assumed."
 
 
 def _filters(found: Explanation) -> Iterator[str]:
     used = {name for call in found.calls for name in call.filters}
     hits = [f"{words.percentage(c.hits)} of the calls from {c.caller} to {c.callee}" for c in found.calls if c.hits]
     if hits:
-        yield f"Caches are taken as full: they answer {words.short_list(hits)}. Latencies are those of the other calls."
+        yield (
+            f"Caches are assumed to be warm: they serve {words.short_list(hits)}. "
+            f"Latencies are those of the other calls."
+        )
     if any(not call.hits and name.startswith("cache: ") for call in found.calls for name in call.filters):
         others = "The other caches" if hits else "Caches"
-        yield f"{others} are taken as empty: once they are full, the services behind them get fewer calls than this."
+        yield (
+            f"{others} are assumed to be empty: once they are warm, the services behind them get fewer calls than this."
+        )
     pools = [f"limit: {name}" for name, limit in FILTERS["limit"].items() if limit.queues]
     counted = "retry", "cache: ", "locality: envoy", *pools
     names = sorted(name for name in used if not name.startswith(counted))
     if names:
-        yield f"What {listed(names)} {'does' if len(names) == 1 else 'do'} with calls is not counted."
+        yield f"The effect of {listed(names)} on calls is not counted."
 
 
 def _arrivals(model: Model, found: Explanation) -> Iterator[str]:
     if any(source.users is not None for source in found.sources):
-        yield "The rate of closed users is their upper bound, users / (latency at no contention + think time)."
+        yield "The rate of closed users is their upper bound, users / (latency without contention + think time)."
     for source in model.sources:
         if isinstance(source.arrivals, Renewal) and math.isinf(source.arrivals.gap.mean()):
-            yield f"{source.name}: the gaps have an infinite mean, so the rate falls towards 0 for ever."
+            yield f"{source.name}: the gaps have an infinite mean, so the rate falls towards 0."
 
 
 def _network(model: Model, handlers: Mapping[EndpointName, HandlerDemand]) -> Iterator[str]:
@@ -315,25 +337,27 @@ def _network(model: Model, handlers: Mapping[EndpointName, HandlerDemand]) -> It
     if any(link.loss > 0.0 for link in links):
         yield "Messages that links lose, and the time until they are sent again, are not counted."
     if any(link.bandwidth_bps is not None for link in links):
-        yield "Of bandwidths, only messages are counted: no headers, acknowledgements or set-up of connections."
+        yield "Bandwidth use counts only messages: no headers, acknowledgements or connection setup."
     policies = [source.policy for source in model.sources]
     policies += [edge.policy for handler in handlers.values() for edge in handler.edges]
     tcps = [policy.transport for policy in policies if isinstance(policy.transport, Tcp)]
     if tcps:
-        yield "Of tcp, the set-up of connections and the growth of windows are not counted: latencies are lower bounds."
+        yield "TCP connection setup and window growth are not counted: latencies are lower bounds."
 
 
 def name_stations(stations: Sequence[StationLoad]) -> str:
-    """`The cores of db-1`."""
+    """Name some stations as the subject of a sentence, such as `The cores of db-1`."""
     kinds: dict[str, list[StationLoad]] = {}
     for station in stations:
         kinds.setdefault(station.kind, []).append(station)
-    parts = [f"{_what(same)} of {words.several([station.name for station in same])}" for same in kinds.values()]
+    parts = [
+        f"{_resource_name(same)} of {words.several([station.name for station in same])}" for same in kinds.values()
+    ]
     text = listed([f"the {part}" for part in parts])
     return text[:1].upper() + text[1:]
 
 
-def _what(stations: Sequence[StationLoad]) -> str:
+def _resource_name(stations: Sequence[StationLoad]) -> str:
     first, is_one = stations[0], len(stations) == 1
     match first.kind:
         case "event loop" | "disk" | "rate limit" | "pool":
@@ -348,5 +372,5 @@ def _what(stations: Sequence[StationLoad]) -> str:
     return f"{words.number(first.capacity)} cores" if first.kind == "instance" and is_one else "cores"
 
 
-def _lower(text: str) -> str:
+def _lower_first(text: str) -> str:
     return text[:1].lower() + text[1:]

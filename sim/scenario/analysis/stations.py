@@ -1,9 +1,9 @@
-"""Stations, what each request asks of them, and the load at which the first of them is full.
+"""The queueing stations of a model, and the demand of each request on them.
 
-A station has a capacity: the cores of a node, the cores that an instance may use where that is less, the workers of a
-thread pool, the calls that callers or the messages that consumers may have at once, the one message at a time of a
-disk's queue or a link. The utilization law (Denning & Buzen, ACM Computing Surveys 10(3), 1978) says how much of it a
-load keeps busy: the sum over sources of rate · demand, whatever the distributions and the order of service.
+A station has a capacity: the cores of a node, the cores that an instance may use if fewer, the workers of a thread
+pool, the concurrent calls of callers or messages of consumers, or the single slot of a disk or a link. The utilization
+law (Denning & Buzen, ACM Computing Surveys 10(3), 1978) gives the busy part of it: the sum over sources of rate ·
+demand, whatever the distributions and the service order.
 """
 
 from __future__ import annotations
@@ -24,16 +24,16 @@ from sim.scenario.analysis.latency import UncontendedLatency, cores_of, disk_ser
 from sim.scenario.analysis.link_demand import copies_of, link_demands
 from sim.scenario.analysis.load_spread import attempt_shares, execution_shares
 from sim.scenario.analysis.spread import choices, shares
-from sim.scenario.analysis.traffic import Traffic
+from sim.scenario.analysis.traffic import TrafficFlows
 
 NOWHERE = -1
 ROUNDING = 1e-9
-"""Relative difference below which two numbers are one, or a station full."""
+"""Relative tolerance within which two numbers are equal, or a station is saturated."""
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
-    """A station before anything is asked of it."""
+class Station:
+    """A queueing station with its capacity, without any demand."""
 
     kind: StationKind
     name: str
@@ -42,25 +42,26 @@ class Place:
 
 @dataclass(slots=True)
 class Channel:
-    """A balancer: what one client sends to one service with one policy, per request of each source."""
+    """The flow through one balancer: what one client sends to one service with one policy, per request of each
+    source."""
 
     service: str
     balance: Balance
     attempts: np.ndarray
-    """Shape (sources,)."""
+    """Attempts per request, with shape (sources,)."""
     core_s: np.ndarray
     """Core-seconds at speed 1, shape (sources,)."""
     held_s: np.ndarray
     """Worker-seconds on each instance if all went there, shape (sources, instances)."""
     disk_s: np.ndarray
-    """Seconds of the disk of each instance's node, likewise."""
+    """Disk-seconds on each instance's node if all went there, shape (sources, instances)."""
     routing: np.ndarray | None = None
-    """The share of each instance, shape (sources, instances), where callers prefer some; None: as the balancer says."""
+    """Each instance's share if callers prefer some, shape (sources, instances); None if only the balancer decides."""
 
 
 @dataclass(slots=True)
-class Seating:
-    """Where a service's instances stand: numbers of stations, arrays with an entry an instance; NOWHERE for none."""
+class InstanceStations:
+    """The station indices of a service's instances. Each array has one entry per instance, NOWHERE if it has none."""
 
     node: np.ndarray
     own: np.ndarray
@@ -70,7 +71,8 @@ class Seating:
     speed: np.ndarray
 
     def loads(self, channel: Channel) -> Iterator[tuple[np.ndarray, np.ndarray]]:
-        """(stations of shape (n,), seconds there per request if all went to that instance, shape (sources, n))."""
+        """Yield station indices, shape (n,), with the seconds there per request if all went to that instance, (sources,
+        n)."""
         cores = channel.core_s[:, None] / self.speed
         counted = np.repeat(channel.attempts[:, None], len(self.speed), axis=1)
         used = [(self.node, cores), (self.own, cores), (self.workers, channel.held_s), (self.disk, channel.disk_s)]
@@ -85,49 +87,52 @@ class Seating:
 class Stations:
     """All stations of a model, and the channels that lead to them."""
 
-    places: list[Place]
+    places: list[Station]
     channels: list[Channel]
-    seating: Mapping[str, Seating]
+    by_service: Mapping[str, InstanceStations]
     sources: int
     fixed: np.ndarray
-    """Seconds of each station per request of each source that no balancer moves, shape (stations, sources)."""
+    """The demand that no balancer affects, in seconds per request, with shape (stations, sources)."""
     capacity: np.ndarray = field(init=False)
 
     def __post_init__(self) -> None:
-        self.capacity = np.array([place.capacity for place in self.places])
+        self.capacity = np.array([station.capacity for station in self.places])
 
     def even_shares(self, channel: Channel) -> np.ndarray:
         if channel.routing is not None:
             return channel.routing
-        return shares(channel.balance, len(self.seating[channel.service].speed))
+        return shares(channel.balance, len(self.by_service[channel.service].speed))
 
     def demands(self) -> np.ndarray:
-        """Seconds of each station per request of each source, shape (stations, sources), spread as at low load."""
+        """Return each station's demand in seconds per request, with shape (stations, sources), balanced as at low
+        load."""
         found = self.fixed.copy()
         for channel in self.channels:
             found += self.demands_of(channel, self.even_shares(channel))
         return found
 
     def demands_of(self, channel: Channel, spread: np.ndarray) -> np.ndarray:
-        """Of one channel, with these shares of its instances."""
+        """Return the demands of one channel, given the shares of its instances."""
         found = np.zeros((len(self.places), self.sources))
-        for stations, amount in self.seating[channel.service].loads(channel):
+        for stations, amount in self.by_service[channel.service].loads(channel):
             np.add.at(found, stations, (amount * spread).T)
         return found
 
     def choices(self, channel: Channel) -> int:
-        return 1 if channel.routing is not None else choices(channel.balance, len(self.seating[channel.service].speed))
+        return (
+            1 if channel.routing is not None else choices(channel.balance, len(self.by_service[channel.service].speed))
+        )
 
 
-def stations(
-    model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: Traffic, times: UncontendedLatency
+def build_stations(
+    model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: TrafficFlows, times: UncontendedLatency
 ) -> Stations:
-    """The stations of a model under some traffic; sources without end (`traffic.endless`) ask for nothing."""
-    places = [Place("node", node.name, node.cores) for node in model.nodes]
-    number = {place.name: row for row, place in enumerate(places)}
+    """Return the stations of a model with their demands. Sources with endless recursion have no demand."""
+    places = [Station("node", node.name, node.cores) for node in model.nodes]
+    number = {station.name: row for row, station in enumerate(places)}
     disk = {node.name: len(places) + row for row, node in enumerate(n for n in model.nodes if n.disk is not None)}
-    places += [Place("disk", name, 1.0) for name in disk]
-    seating = {}
+    places += [Station("disk", name, 1.0) for name in disk]
+    by_service = {}
     for service in model.services:
         rows = []
         for instance in service.instances:
@@ -137,30 +142,32 @@ def stations(
             if cores < node.cores:
                 own = len(places)
                 kind: StationKind = "event loop" if isinstance(service.concurrency, EventLoop) else "instance"
-                places.append(Place(kind, instance.name, cores))
+                places.append(Station(kind, instance.name, cores))
             if isinstance(service.concurrency, Threads):
                 workers = len(places)
-                places.append(Place("workers", instance.name, service.concurrency.workers))
-            if most_per_s := [most for of in service.limits if (most := LIMITS[of.name].rate_per_s(of.params))]:
+                places.append(Station("workers", instance.name, service.concurrency.workers))
+            if most_per_s := [
+                most for limit in service.limits if (most := LIMITS[limit.name].rate_per_s(limit.params))
+            ]:
                 rate = len(places)
-                places.append(Place("rate limit", instance.name, min(most_per_s)))
+                places.append(Station("rate limit", instance.name, min(most_per_s)))
             rows.append((number[instance.node], own, workers, disk.get(instance.node, NOWHERE), rate, node.speed))
-        seating[service.name] = Seating(*(np.array(column) for column in zip(*rows, strict=True)))
-    given = [*_of_channels(model, handlers, traffic, times), *_of_queues(model, traffic, times)]
-    given += _of_pools(model, traffic, times)
-    given += [(Place("link", name, 1.0), seconds) for name, seconds in link_demands(model, traffic, times).items()]
+        by_service[service.name] = InstanceStations(*(np.array(column) for column in zip(*rows, strict=True)))
+    given = [*_channel_worker_stations(model, handlers, traffic, times), *_consumer_stations(model, traffic, times)]
+    given += _pool_stations(model, traffic, times)
+    given += [(Station("link", name, 1.0), seconds) for name, seconds in link_demands(model, traffic, times).items()]
     fixed = np.zeros((len(places) + len(given), len(model.sources)))
-    for place, seconds in given:
+    for station, seconds in given:
         fixed[len(places)] = seconds
-        places.append(place)
+        places.append(station)
     channels = _channels(model, handlers, traffic, times)
-    return Stations(places, channels, seating, len(model.sources), fixed)
+    return Stations(places, channels, by_service, len(model.sources), fixed)
 
 
-def _of_channels(
-    model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: Traffic, times: UncontendedLatency
-) -> list[tuple[Place, np.ndarray]]:
-    """Workers behind channels, with the seconds of them per request of each source; instances have equal parts."""
+def _channel_worker_stations(
+    model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: TrafficFlows, times: UncontendedLatency
+) -> list[tuple[Station, np.ndarray]]:
+    """Return the workers of Go channels as stations, with their seconds per request. Instances have equal shares."""
     found = []
     for service in model.services:
         for workers in service.workers:
@@ -170,29 +177,47 @@ def _of_channels(
                 sent = sum(reached for reached, case in handlers[name].work if case.channel in workers.channels)
                 visits = np.nan_to_num(traffic.visits[:, traffic.number[name]], nan=0.0)
                 seconds += visits * sent * times.held_s(service.name, workers.steps) / len(service.instances)
-            found += [(Place("workers", f"{i.name} {workers.name}", workers.count), seconds) for i in service.instances]
+            found += [
+                (Station("workers", f"{i.name} {workers.name}", workers.count), seconds) for i in service.instances
+            ]
     return found
 
 
-def _of_queues(model: Model, traffic: Traffic, times: UncontendedLatency) -> Iterator[tuple[Place, np.ndarray]]:
-    """The messages that consumers may have at once, with the time for which they have them per request of each source:
-    until the broker has heard that they are handled, or in a group, until they are."""
+def _consumer_stations(
+    model: Model, traffic: TrafficFlows, times: UncontendedLatency
+) -> Iterator[tuple[Station, np.ndarray]]:
+    """Yield each queue's consumer slots as a station, with their holding time per request of each source.
+
+    A slot is held until the broker receives the acknowledgement or, in a consumer group, until the message is handled.
+    """
     for queue, most in prefetch_of(model.services).items():
         held, (source, group) = np.zeros(len(model.sources)), Backlog.read(queue)
-        readers = {of.name: of for of in model.services if any(one.backlog(of.name) == queue for one in of.consumes)}
+        readers = {
+            service.name: service
+            for service in model.services
+            if any(one.backlog(service.name) == queue for one in service.consumes)
+        }
         for number, edge in enumerate(traffic.edges):
             if edge.caller == str(source) and edge.service in readers:
                 once_s = float(times.attempt(times.locations[edge.client], edge.callee, edge.policy).mean.mean())
                 if group:
-                    steps = next(of.steps for of in readers[edge.service].endpoints if of.name == edge.callee[1])
+                    steps = next(
+                        endpoint.steps
+                        for endpoint in readers[edge.service].endpoints
+                        if endpoint.name == edge.callee[1]
+                    )
                     once_s = times.held_s(edge.service, steps)
                 held += np.nan_to_num(traffic.per_request(number), nan=0.0) * once_s
-        yield Place("queue", queue, most), held
+        yield Station("queue", queue, most), held
 
 
-def _of_pools(model: Model, traffic: Traffic, times: UncontendedLatency) -> Iterator[tuple[Place, np.ndarray]]:
-    """What all instances of a client may ask of a service, with the calls, or their time, per request of each source.
-    Where each server has a pool of its own, it is that of the busiest server."""
+def _pool_stations(
+    model: Model, traffic: TrafficFlows, times: UncontendedLatency
+) -> Iterator[tuple[Station, np.ndarray]]:
+    """Yield each client's concurrency or rate limit towards a service as a station, with its demand per request.
+
+    If each server has its own pool, the station is that of the busiest server.
+    """
     asked: dict[tuple[str, int, Bound], np.ndarray] = {}
     for number, edge in enumerate(traffic.edges):
         tcp = edge.policy.transport if isinstance(edge.policy.transport, Tcp) else Tcp()
@@ -204,19 +229,19 @@ def _of_pools(model: Model, traffic: Traffic, times: UncontendedLatency) -> Iter
             spread = np.atleast_2d(
                 times.routing.shares(locations, edge.callee, times.locations[edge.service], edge.policy)
             )
-            flow = _times(np.nan_to_num(traffic.per_request(number), nan=0.0), once)
+            flow = _safe_product(np.nan_to_num(traffic.per_request(number), nan=0.0), once)
             client, count = (
                 (edge.client, len(locations.site)) if source is None else (source.name, len(source.client_groups))
             )
             key = f"{client} → {edge.service}", count, bound
-            asked[key] = asked.get(key, 0.0) + _times(spread.mean(axis=0)[:, None], flow)
+            asked[key] = asked.get(key, 0.0) + _safe_product(spread.mean(axis=0)[:, None], flow)
     for (name, clients, bound), by_server in asked.items():
         amount = by_server[by_server.sum(axis=1).argmax()] if bound.is_per_server else by_server.sum(axis=0)
-        yield Place("rate limit" if bound.is_rate else "pool", name, bound.most * clients), amount
+        yield Station("rate limit" if bound.is_rate else "pool", name, bound.most * clients), amount
 
 
 def _channels(
-    model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: Traffic, times: UncontendedLatency
+    model: Model, handlers: Mapping[EndpointName, HandlerDemand], traffic: TrafficFlows, times: UncontendedLatency
 ) -> list[Channel]:
     found: dict[tuple[str, ...], Channel] = {}
     is_even = all(times.routing.is_even(edge.callee, edge.policy) for edge in traffic.edges)
@@ -245,29 +270,29 @@ def _channels(
             nothing = np.zeros(sources), np.zeros(sources), np.zeros(each), np.zeros(each)
             found[key] = Channel(edge.service, edge.policy.balance, *nothing, reach(number))
         found[key].attempts += flow
-        found[key].core_s += _times(flow, handlers[edge.callee].cpu_s)
-        found[key].held_s += _times(flow[:, None], times.residence[edge.callee].mean)
+        found[key].core_s += _safe_product(flow, handlers[edge.callee].cpu_s)
+        found[key].held_s += _safe_product(flow[:, None], times.residence[edge.callee].mean)
         for reached, operation in handlers[edge.callee].disk:
             once = disk_service_time(operation, times.locations[edge.service].disks)
-            found[key].disk_s += _times(flow[:, None], reached * once.mean)
+            found[key].disk_s += _safe_product(flow[:, None], reached * once.mean)
         if edge.callee in copies:
             once_s = transfer_s(copies[edge.callee] * times.sizes[edge.callee][0], times.locations[edge.service].disks)
-            found[key].disk_s += _times(flow[:, None], once_s)
+            found[key].disk_s += _safe_product(flow[:, None], once_s)
     return list(found.values())
 
 
-def _times(flow: np.ndarray, amount: float | np.ndarray) -> np.ndarray:
-    """Their product, in which nothing times an infinite amount is nothing."""
+def _safe_product(flow: np.ndarray, amount: float | np.ndarray) -> np.ndarray:
+    """Return the product of flow and amount, with 0 · ∞ = 0."""
     with np.errstate(invalid="ignore"):
         return np.asarray(np.where(flow == 0.0, 0.0, flow * amount))
 
 
 def largest_factor(use: np.ndarray, capacity: np.ndarray) -> float:
-    """The largest factor on the load such that no station exceeds its capacity; inf where nothing is used."""
+    """Return the largest load factor at which no station exceeds its capacity, or infinity if none is used."""
     ratio = np.divide(use, capacity)
     return float(1.0 / ratio.max()) if ratio.max() > 0.0 else float("inf")
 
 
-def is_level(values: Sequence[float] | np.ndarray) -> bool:
+def are_all_equal(values: Sequence[float] | np.ndarray) -> bool:
     array = np.asarray(values)
     return bool(array.max() - array.min() <= ROUNDING * max(abs(array.max()), 1e-300))

@@ -1,4 +1,4 @@
-"""An explanation as a person reads it: sentences, then tables."""
+"""Print an explanation as sentences and tables."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ if TYPE_CHECKING:
 
 WIDTH = 120
 ROWS_SHOWN = 16
-"""Of each table; what is left out is counted below it."""
+"""Maximum number of rows per table. The rest are counted below it."""
 
 
 def as_text(found: Explanation) -> str:
-    """Without colours."""
+    """Return an explanation as plain text, without colours."""
     console = Console(width=WIDTH, color_system=None, force_terminal=False)
     with console.capture() as captured:
         print_explanation(found, console)
@@ -51,7 +51,7 @@ def print_explanation(found: Explanation, console: Console) -> None:
         for part in parts if grid.rows else ():
             console.print(to_rich(part, console.width))
     if found.directories:
-        console.print("\nWho knows where services are", highlight=False, style="italic")
+        console.print("\nService discovery", highlight=False, style="italic")
         _print_lines(console, found.directories)
     if found.faults:
         console.print("\nFaults, not analysed", highlight=False, style="italic")
@@ -60,7 +60,7 @@ def print_explanation(found: Explanation, console: Console) -> None:
         console.print(f"\nDrawn by chaos with seed {found.chaos_seed}, as failures", highlight=False, style="italic")
         for name, entry in found.drawn:
             console.print(f"  {name}: {entry}", highlight=False, markup=False, soft_wrap=True)
-    console.print("\nWhat these numbers are", highlight=False, style="italic")
+    console.print("\nLimits of this analysis", highlight=False, style="italic")
     _print_lines(console, found.limits)
 
 
@@ -68,44 +68,48 @@ def _traffic(found: Explanation) -> Grid:
     peaks = any(source.peak_per_s > source.rate_per_s for source in found.sources)
     several = len(found.sources) > 1 and not found.is_steered
 
-    def targets(of: Mapping[str, float]) -> str:
+    def targets(mix: Mapping[str, float]) -> str:
         return words.several(
-            [name if share == 1.0 else f"{words.percentage(share)} {name}" for name, share in of.items()]
+            [name if share == 1.0 else f"{words.percentage(share)} {name}" for name, share in mix.items()]
         )
 
     columns = {
-        "source": lambda of: of.name,
-        "arrivals": lambda of: of.arrivals + ("" if of.users is None else f" ({of.users:,})"),
-        "to": lambda of: targets(of.targets),
-        "declared": lambda of: words.rate(of.rate_per_s),
-        "peak": (lambda of: words.rate(of.peak_per_s)) if peaks else None,
-        "flattens at": lambda of: words.rate(of.saturation_per_s),
-        "if only it grows, at": (lambda of: words.rate(of.alone_per_s)) if several else None,
-        "latency at no contention": lambda of: declared_time(of.latency_s),
+        "source": lambda source: source.name,
+        "arrivals": lambda source: source.arrivals + ("" if source.users is None else f" ({source.users:,})"),
+        "to": lambda source: targets(source.targets),
+        "declared": lambda source: words.rate(source.rate_per_s),
+        "peak": (lambda source: words.rate(source.peak_per_s)) if peaks else None,
+        "saturates at": lambda source: words.rate(source.saturation_per_s),
+        "if only it grows, at": (lambda source: words.rate(source.alone_per_s)) if several else None,
+        "uncontended latency": lambda source: declared_time(source.latency_s),
     }
     return Grid.of("Traffic", found.sources, columns, names=3, most=ROWS_SHOWN, more="more sources")
 
 
 def _stations(found: Explanation) -> Grid:
-    """Alike stations share a row."""
+    """Return the table of stations. Stations with equal figures share a row."""
     single = found.sources[0].name if len(found.sources) == 1 else None
     peaks = any(station.peak_utilization > station.utilization for station in found.stations)
-    alike = [list(group) for _, group in groupby(found.stations, key=_look)]
+    alike = [list(group) for _, group in groupby(found.stations, key=_row_key)]
     columns = {
-        "of": lambda those: words.several([station.name for station in those]),
-        "station": lambda those: words.capacity(those[0].kind, those[0].name),
-        "capacity": lambda those: words.number(those[0].capacity),
-        "a request": (lambda those: _demand(those[0], single)) if single else None,
-        "busy": lambda those: words.percentage(those[0].utilization),
-        "at peak": (lambda those: words.percentage(those[0].peak_utilization)) if peaks else None,
-        "saturates at, if not steered" if found.is_steered else "saturates at": lambda those: _full_at(found, those[0]),
+        "on": lambda group: words.several([station.name for station in group]),
+        "station": lambda group: words.capacity(group[0].kind, group[0].name),
+        "capacity": lambda group: words.number(group[0].capacity),
+        "per request": (lambda group: _demand(group[0], single)) if single else None,
+        "utilization": lambda group: words.percentage(group[0].utilization),
+        "at peak": (lambda group: words.percentage(group[0].peak_utilization)) if peaks else None,
+        "saturates at, if balanced evenly" if found.is_steered else "saturates at": lambda group: (
+            _station_saturation_text(found, group[0])
+        ),
     }
-    grid = Grid.of("Stations, the busiest first", alike, columns, names=2, most=ROWS_SHOWN, more="more less busy")
-    return replace(grid, bold=[row for row, those in enumerate(alike) if those[0].limits])
+    grid = Grid.of(
+        "Stations, the busiest first", alike, columns, names=2, most=ROWS_SHOWN, more="more with lower utilization"
+    )
+    return replace(grid, bold=[row for row, group in enumerate(alike) if group[0].limits])
 
 
 def _demand(station: StationLoad, source: str) -> str:
-    """What a request asks of it: time, or as many of the requests that it takes."""
+    """Format a station's demand per request: a time, or a number of calls for a rate limit."""
     demand = station.demands_s[source]
     return words.number(demand) if station.kind == "rate limit" else declared_time(demand)
 
@@ -114,29 +118,29 @@ def _endpoints(found: Explanation) -> Grid:
     single = found.sources[0].name if len(found.sources) == 1 else None
     fails = any(endpoint.failing > 0.0 for endpoint in found.endpoints)
     columns = {
-        "endpoint": lambda of: of.name,
-        "executions": lambda of: words.rate(of.rate_per_s),
-        "a request": (lambda of: words.number(of.visits[single])) if single else None,
-        "core time": lambda of: declared_time(of.cpu_s),
-        "time at no contention": lambda of: declared_time(of.residence_s),
-        "fails": (lambda of: words.percentage(of.failing) if of.failing else "–") if fails else None,
+        "endpoint": lambda endpoint: endpoint.name,
+        "executions": lambda endpoint: words.rate(endpoint.rate_per_s),
+        "per request": (lambda endpoint: words.number(endpoint.visits[single])) if single else None,
+        "CPU time": lambda endpoint: declared_time(endpoint.cpu_s),
+        "uncontended time": lambda endpoint: declared_time(endpoint.residence_s),
+        "fails": (lambda endpoint: words.percentage(endpoint.failing) if endpoint.failing else "–") if fails else None,
     }
     return Grid.of("Endpoints", found.endpoints, columns, most=ROWS_SHOWN, more="more endpoints")
 
 
 def _calls(found: Explanation) -> Grid:
-    """With what a call meets on its way, from the left to the right."""
+    """Return the table of calls, with the filters of each in order."""
     has_filters = any(call.filters for call in found.calls)
     repeats = any(call.attempts_per_s != call.calls_per_s for call in found.calls)
     columns = {
-        "from": lambda of: of.caller,
-        "to": lambda of: of.callee,
-        "filters": (lambda of: " → ".join(of.filters) or "–") if has_filters else None,
-        "balanced by": lambda of: of.balance,
-        "calls": lambda of: words.rate(of.calls_per_s),
-        "attempts": (lambda of: words.rate(of.attempts_per_s)) if repeats else None,
-        "attempt at no contention": lambda of: declared_time(of.attempt_s),
-        "timeout": lambda of: "–" if of.timeout_s is None else declared_time(of.timeout_s),
+        "from": lambda call: call.caller,
+        "to": lambda call: call.callee,
+        "filters": (lambda call: " → ".join(call.filters) or "–") if has_filters else None,
+        "balanced by": lambda call: call.balance,
+        "calls": lambda call: words.rate(call.calls_per_s),
+        "attempts": (lambda call: words.rate(call.attempts_per_s)) if repeats else None,
+        "uncontended attempt": lambda call: declared_time(call.attempt_s),
+        "timeout": lambda call: "–" if call.timeout_s is None else declared_time(call.timeout_s),
     }
     return Grid.of("Calls", found.calls, columns, names=3 + has_filters, most=ROWS_SHOWN, more="more calls")
 
@@ -147,25 +151,25 @@ def _placement(found: Explanation) -> Grid:
         on.setdefault(placed.node, []).append(placed)
     counts = Counter(placed.service for placed in found.placement)
     columns = {
-        "node": lambda of: of.name,
-        "zone": lambda of: of.zone,
-        "instances (share, where uneven)": lambda of: (
-            ", ".join(_placed(placed, counts[placed.service]) for placed in on.get(of.name, ())) or "–"
+        "node": lambda node: node.name,
+        "zone": lambda node: node.zone,
+        "instances (share, where uneven)": lambda node: (
+            ", ".join(_instance_text(placed, counts[placed.service]) for placed in on.get(node.name, ())) or "–"
         ),
-        "cores": lambda of: words.number(of.cores),
-        "speed": lambda of: words.number(of.speed),
+        "cores": lambda node: words.number(node.cores),
+        "speed": lambda node: words.number(node.speed),
     }
     return Grid.of("Placement", found.nodes, columns, names=3, most=ROWS_SHOWN, more="more nodes")
 
 
 def _links(found: Explanation) -> Grid:
-    groups = list(_edges(found.links) if found.routed else _pairs(found.links))
+    groups = list(_graph_link_rows(found.links) if found.routed else _zone_link_rows(found.links))
     bandwidths, losses = (any(look[i] for _, look in groups) for i in (1, 2))
     columns = {
-        "link" if found.routed else "between": lambda of: of[0],
-        "latency": lambda of: declared_time(of[1][0]),
-        "bandwidth": (lambda of: "∞" if of[1][1] is None else format_bit_rate(of[1][1])) if bandwidths else None,
-        "loss": (lambda of: words.percentage(of[1][2])) if losses else None,
+        "link" if found.routed else "between": lambda row: row[0],
+        "latency": lambda row: declared_time(row[1][0]),
+        "bandwidth": (lambda row: "∞" if row[1][1] is None else format_bit_rate(row[1][1])) if bandwidths else None,
+        "loss": (lambda row: words.percentage(row[1][2])) if losses else None,
     }
     return Grid.of("Network, one way", groups, columns, most=ROWS_SHOWN, more="more pairs")
 
@@ -175,15 +179,15 @@ def _print_lines(console: Console, lines: Iterable[str]) -> None:
         console.print(line, highlight=False, markup=False)
 
 
-def _look(station: StationLoad) -> tuple[object, ...]:
-    """What makes two rows of the table alike."""
+def _row_key(station: StationLoad) -> tuple[object, ...]:
+    """Return the values that must be equal for two stations to share a table row."""
     times = tuple(declared_time(demand) for demand in station.demands_s.values())
     shares = words.percentage(station.utilization), words.percentage(station.peak_utilization)
     return station.kind, station.capacity, *times, *shares, station.limits
 
 
-def _full_at(found: Explanation, station: StationLoad) -> str:
-    """The load at which this station alone would be full: a rate of the only source, or a factor."""
+def _station_saturation_text(found: Explanation, station: StationLoad) -> str:
+    """Format the load at which this station alone would saturate: a rate of the only source, or a factor."""
     asking = [source for source in found.sources if station.demands_s[source.name] > 0.0 and source.rate_per_s > 0.0]
     demand = sum(station.demands_s[source.name] * source.rate_per_s for source in asking)
     if demand == 0.0 or math.isnan(found.factor):
@@ -194,26 +198,26 @@ def _full_at(found: Explanation, station: StationLoad) -> str:
     return f"{words.number(factor)} ×"
 
 
-def _placed(placed: InstancePlacement, instances: int) -> str:
+def _instance_text(placed: InstancePlacement, instances: int) -> str:
     low, full = words.percentage(placed.share), words.percentage(placed.saturated_share)
     if abs(placed.saturated_share - placed.share) > 5e-4:
-        return f"{placed.instance} ({low}, {full} when full)"
+        return f"{placed.instance} ({low}, {full} at saturation)"
     return f"{placed.instance} ({low})" if abs(placed.share * instances - 1.0) > 1e-6 else placed.instance
 
 
-Look = tuple[float, float | None, float]
-"""Of a link: latency, bandwidth, loss."""
+LinkProperties = tuple[float, float | None, float]
+"""The latency, bandwidth and loss of a link."""
 
 
-def _edges(links: Sequence[LinkSummary]) -> Iterator[tuple[str, Look]]:
-    """Links that are alike together, both ways of one as one."""
-    looks: dict[tuple[str, str], Look] = {}
+def _graph_link_rows(links: Sequence[LinkSummary]) -> Iterator[tuple[str, LinkProperties]]:
+    """Yield the table rows of a graph's links. Equal links share a row, and so do the two directions of one."""
+    looks: dict[tuple[str, str], LinkProperties] = {}
     for link in links:
         if link.sender is None:
-            yield "instances of one node", _look_of(link)
+            yield "instances of one node", _link_properties(link)
         else:
-            looks[str(link.sender), str(link.receiver)] = _look_of(link)
-    names: dict[Look, list[str]] = {}
+            looks[str(link.sender), str(link.receiver)] = _link_properties(link)
+    names: dict[LinkProperties, list[str]] = {}
     for (a, b), look in looks.items():
         both = looks.get((b, a)) == look
         if not both or a < b:
@@ -222,9 +226,10 @@ def _edges(links: Sequence[LinkSummary]) -> Iterator[tuple[str, Look]]:
         yield words.several(same), look
 
 
-def _pairs(links: Sequence[LinkSummary]) -> Iterator[tuple[str, Look]]:
-    """Both ways in one row where they are alike, all zones in one where those are."""
-    looks = {(link.sender, link.receiver): _look_of(link) for link in links}
+def _zone_link_rows(links: Sequence[LinkSummary]) -> Iterator[tuple[str, LinkProperties]]:
+    """Yield the table rows of the links between zones. Equal directions share a row, and so do zones that are all
+    alike."""
+    looks = {(link.sender, link.receiver): _link_properties(link) for link in links}
     within = {looks[pair] for pair in looks if pair[0] == pair[1] and pair[0] is not None}
     across = {looks[pair] for pair in looks if pair[0] != pair[1]}
     if (None, None) in looks:
@@ -247,5 +252,5 @@ def _pairs(links: Sequence[LinkSummary]) -> Iterator[tuple[str, Look]]:
             yield f"{sender} ↔ {receiver}", look
 
 
-def _look_of(link: LinkSummary) -> Look:
+def _link_properties(link: LinkSummary) -> LinkProperties:
     return link.latency_s, link.bandwidth_bps, link.loss

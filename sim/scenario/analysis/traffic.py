@@ -2,7 +2,7 @@
 
 With a the attempts that the source makes at each endpoint and P the attempts that one execution of an endpoint makes at
 another, the visits are V = a + V P (Jackson, Management Science 10(1), 1963; the forced-flow law of Denning & Buzen,
-ACM Computing Surveys 10(3), 1978). Calls may go in circles as long as a request makes fewer than one more round on
+ACM Computing Surveys 10(3), 1978). Calls may be cyclic as long as each round leads to less than one further round on
 average.
 """
 
@@ -16,12 +16,11 @@ from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.handlers import CallEdge, HandlerDemand
 
 ENDLESS = 1.0 - 1e-9
-"""A spectral radius from which on a request makes one more round for each round."""
+"""The spectral radius at or above which recursion never ends on average."""
 
 
-class Traffic:
-    """Visits and flows. `edges` are those of the sources, then those of the handlers; `caller_of` is, for each, the
-    number of its endpoint, or -1 for a source's."""
+class TrafficFlows:
+    """The solution of the traffic equations. `edges` lists those of the sources, then those of the handlers."""
 
     def __init__(
         self,
@@ -38,21 +37,21 @@ class Traffic:
             self.edges += handler.edges
             self._caller_of += [self.number[name]] * len(handler.edges)
         self.visits = np.zeros((len(names), len(handlers)))
-        """Per request, shape (sources, endpoints); nan for a source whose requests go round for ever."""
+        """Visits per request, with shape (sources, endpoints); NaN for a source whose requests recurse endlessly."""
         self.endless: dict[str, list[EndpointName]] = {}
-        """By source, the endpoints of such circles."""
+        """The endpoints on endless cycles, by source."""
         self._solve(len(handlers))
 
     def source_of(self, number: int) -> int | None:
-        """The number of the source that an edge begins at, None for a handler's."""
+        """Return the index of the source at which an edge begins, or None for a handler's edge."""
         return self._source_of[number] if self._caller_of[number] < 0 else None
 
     def per_request(self, number: int) -> np.ndarray:
-        """Attempts along an edge for one request of each source, shape (sources,)."""
+        """Return the attempts along an edge per request of each source, with shape (sources,)."""
         return self._along(number, self.edges[number].attempts)
 
     def calls_per_request(self, number: int) -> np.ndarray:
-        """Calls along an edge, each with one attempt or more."""
+        """Return the calls along an edge per request of each source. A call has one or more attempts."""
         return self._along(number, self.edges[number].calls)
 
     def _along(self, number: int, amount: float) -> np.ndarray:
@@ -73,14 +72,14 @@ class Traffic:
         for source, name in enumerate(self.source_names):
             reached = _reachable(entry[source] > 0.0, between > 0.0)
             inner = between[np.ix_(reached, reached)]
-            if _radius(inner) >= ENDLESS:
+            if _spectral_radius(inner) >= ENDLESS:
                 self.visits[source] = np.nan
-                self.endless[name] = self._circle(between, reached)
+                self.endless[name] = self._endpoints_on_cycles(between, reached)
             else:
                 self.visits[source, reached] = np.linalg.solve(np.eye(len(inner)) - inner.T, entry[source, reached])
 
-    def _circle(self, between: np.ndarray, reached: np.ndarray) -> list[EndpointName]:
-        """The endpoints that lead back to themselves."""
+    def _endpoints_on_cycles(self, between: np.ndarray, reached: np.ndarray) -> list[EndpointName]:
+        """Return the reached endpoints that lie on a cycle."""
         names = list(self.number)
         return [
             names[number]
@@ -90,17 +89,17 @@ class Traffic:
 
 
 def _reachable(start: np.ndarray, between: np.ndarray) -> np.ndarray:
-    """Mask of what can be reached from a mask, itself included."""
-    seen = start.copy()
+    """Return a mask of the nodes that are reachable from `start`, including those in it."""
+    reached = start.copy()
     while True:
-        grown = seen | between[seen].any(axis=0)
-        if (grown == seen).all():
-            return seen
-        seen = grown
+        grown = reached | between[reached].any(axis=0)
+        if (grown == reached).all():
+            return reached
+        reached = grown
 
 
-def _radius(between: np.ndarray) -> float:
-    """The spectral radius; exactly 0 where nothing goes in a circle."""
+def _spectral_radius(between: np.ndarray) -> float:
+    """Return the spectral radius, which is exactly 0 for an acyclic graph."""
     left = between
     while len(left):
         leads_on = (left > 0.0).any(axis=1)

@@ -1,4 +1,4 @@
-"""Names and schedules as sentences give them. Numbers are formatted by `sim.core.numbers`, and re-exported here."""
+"""Format names and schedules for sentences. Numbers are formatted by `sim.core.numbers`, and re-exported here."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from sim.core.units import format_duration
 from sim.core.words import first_few, listed
 from sim.model import Renewal, When
 
-MOST_NAMES, MOST_PARTS = 3, 4
+MAX_NAMES, MAX_PARTS = 3, 4
 CAPACITIES = {
     "node": "cores",
     "instance": "share of cores",
@@ -29,24 +29,24 @@ CAPACITIES = {
 
 
 def capacity(kind: str, name: str) -> str:
-    """What a station has only so much of."""
+    """Return the name of a station's limited resource, such as `cores`."""
     return "consumers" if kind == "queue" and Backlog.read(name).group else CAPACITIES[kind]
 
 
 def short_list(parts: Sequence[str]) -> str:
     """Return `a, b, c, d and 5 more`."""
-    return listed(first_few(parts, MOST_PARTS, least_hidden=2))
+    return listed(first_few(parts, MAX_PARTS, least_hidden=2))
 
 
 def several(names: Sequence[str]) -> str:
-    """`app-1…9 and db-1`; where that would be long, `app-1 and 5 more`."""
+    """List names compactly, as `app-1…9 and db-1`, or as `app-1 and 5 more` if that would be long."""
     kinds = groupby(names, key=lambda name: NumberedName.read(name).group)
     parts = [part for _, kind in kinds for part in _numbered(list(kind))]
-    return listed(parts) if len(parts) <= MOST_NAMES else f"{names[0]} and {len(names) - 1} more"
+    return listed(parts) if len(parts) <= MAX_NAMES else f"{names[0]} and {len(names) - 1} more"
 
 
 def _numbered(names: Sequence[str]) -> Sequence[str]:
-    """Three or more names whose numbers follow each other as one."""
+    """Collapse three or more names with consecutive numbers into one range."""
     numbers = [NumberedName.read(name).number for name in names]
     if len(names) < 3 or numbers[0] is None:
         return names
@@ -55,7 +55,7 @@ def _numbered(names: Sequence[str]) -> Sequence[str]:
 
 
 def when(schedule: When) -> str:
-    """`at 40s for 20s`, `at random: after 10min, for 30s, on average`."""
+    """Describe a schedule, as in `at 40s for 20s` or `at random: after 10min, for 30s, on average`."""
     if isinstance(schedule, Renewal):
         after_s, for_s = schedule.mtbf.mean(), schedule.mttr.mean()
         return f"at random: after {format_duration(after_s, 3)}, for {format_duration(for_s, 3)}, on average"

@@ -35,15 +35,15 @@ def said(found: Explanation) -> str:
 
 def test_who_is_full_first_and_when(shop: Explanation) -> None:
     assert shop.verdict[0] == "Bottleneck: the 8 workers of store-1, 50 % utilization at the declared load."
-    assert shop.verdict[1] == "Throughput flattens at 200/s, 2 times the declared 100/s."
+    assert shop.verdict[1] == "Throughput saturates at 200/s, 2 times the declared 100/s."
 
 
 def test_an_overload_is_one() -> None:
     scenario = load_text(SHOP, "shop.yaml")
     found = sim.explain(scenario, "more")
     assert found.variant == "more"
-    assert "The 8 workers of store-1 are overloaded: the declared load asks for 250 % of them." in found.verdict
-    assert "Throughput flattens at 200/s, 0.4 times the declared 500/s." in found.verdict
+    assert "The 8 workers of store-1 are overloaded: the declared load demands 250 % of them." in found.verdict
+    assert "Throughput saturates at 200/s, 0.4 times the declared 500/s." in found.verdict
 
 
 def test_one_worker_is_one() -> None:
@@ -51,7 +51,7 @@ def test_one_worker_is_one() -> None:
     text += "traffic: {users: {to: a, arrivals: poisson(RATE/s)}}"
     few, many = (explain(model_from(text.replace("RATE", rate))).verdict[0] for rate in ("50", "200"))
     assert few == "Bottleneck: the only worker of a-1, 50 % utilization at the declared load."
-    assert many == "The only worker of a-1 is overloaded: the declared load asks for 200 % of it."
+    assert many == "The only worker of a-1 is overloaded: the declared load demands 200 % of it."
 
 
 def test_times_that_no_load_would_mend(shop: Explanation) -> None:
@@ -119,7 +119,7 @@ def test_closed_users_in_words() -> None:
     text += "traffic: {users: {to: a, arrivals: {closed: {users: N, think: 90ms}}}}"
     few, many = (explain(model_from(text.replace("N", count))) for count in ("5", "30"))
     assert few.verdict[0] == "Bottleneck: the cores of a-host-1, 50 % utilization at the declared load."
-    assert many.verdict[0] == "The cores of a-host-1 are full: the declared users ask for more."
+    assert many.verdict[0] == "The cores of a-host-1 are saturated: the declared users demand more."
     assert few.verdict[1] == (
         "users: 5 users ask for at most 50/s; 100/s is the most that can be served. "
         "Beyond 10 users, more of them only wait longer."
@@ -130,7 +130,7 @@ def test_several_sources_grow_alike() -> None:
     traffic = "{b: {to: a, arrivals: poisson(100/s)}, c: {to: a, arrivals: poisson(300/s)}}"
     text = f"scenario: s\nservices: {{a: {{cpu: 1ms}}}}\ntraffic: {traffic}"
     assert explain(model_from(text)).verdict[1] == (
-        "With all sources growing alike, throughput flattens at 1,000/s in all, 2.5 times the load: b at 250/s and c "
+        "With all sources growing alike, throughput saturates at 1,000/s in all, 2.5 times the load: b at 250/s and c "
         "at 750/s."
     )
 
@@ -239,5 +239,5 @@ traffic: {{users: {{to: api, arrivals: poisson(50/s)}}}}
 {rollouts}
 """
     found = sim.explain(load_text(text, "scaled.yaml"))
-    assert "Throughput flattens at 500/s, 10 times the declared 50/s." in said(found)
-    assert "All instances are counted that an autoscaler may start: api-3…5." in said(found)
+    assert "Throughput saturates at 500/s, 10 times the declared 50/s." in said(found)
+    assert "All instances that an autoscaler may start are counted: api-3…5." in said(found)

@@ -11,7 +11,7 @@ import pytest
 from sim.model import Balance, Model
 from sim.model.balancing import POLICIES
 from sim.scenario.analysis import explain
-from sim.scenario.analysis.spread import least_share
+from sim.scenario.analysis.spread import minimum_share
 from tests.scenario.analysis.simulate import model_from
 
 UNEQUAL = """
@@ -55,7 +55,7 @@ def test_the_shortest_of_d_cannot_help_meeting_the_small(choices: int) -> None:
     """The smallest k of capacities μ have to take C(k, d) / C(n, d) of the load: it ends at the least
     Σμ · C(n, d) / C(k, d)."""
     capacities = [500.0, 500.0, 500.0, 2000.0]
-    bounds = [sum(capacities[:k]) / least_share(k, choices, 4) for k in range(choices, 5)]
+    bounds = [sum(capacities[:k]) / minimum_share(k, choices, 4) for k in range(choices, 5)]
     assert saturation(with_policy("power_of_two", choices=choices)) == pytest.approx(min(bounds), rel=1e-6)
 
 

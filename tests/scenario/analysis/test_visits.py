@@ -111,8 +111,8 @@ def test_a_race_that_is_stable_is_not_called_overloaded() -> None:
     [node] = [gauge for gauge in run_for(model, 200.0, 20.0).gauges if gauge.kind == "node"]
     assert node.utilization == pytest.approx(0.75, rel=0.03)
     found = explain(model)
-    assert "may be overloaded: the declared load asks for at most 150 % of them" in found.verdict[0]
-    assert "flattens at 66.7/s or more" in found.verdict[1]
+    assert "may be overloaded: the declared load demands at most 150 % of them" in found.verdict[0]
+    assert "saturates at 66.7/s or more" in found.verdict[1]
     assert found.factor < 1.0 < found.most_factor
 
 

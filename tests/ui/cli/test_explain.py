@@ -36,7 +36,7 @@ def test_the_baseline_in_full_and_the_others_in_short() -> None:
     result = dsim("shop.yaml")
     assert result.exit_code == 0, result.output
     assert "Bottleneck: the 4 workers of stock-1, 40 % utilization at the declared load." in result.stdout
-    assert "Throughput flattens at 500/s, 2.5 times the declared 200/s." in result.stdout
+    assert "Throughput saturates at 500/s, 2.5 times the declared 200/s." in result.stdout
     assert "busier: The 4 workers of stock-1 are overloaded" in result.stdout
     assert "\x1b" not in result.stdout
 
