@@ -81,7 +81,7 @@ def test_capacity_finds_where_it_reaches_its_limit() -> None:
 
 
 def test_no_claim_is_about_a_part_of_what_is_known_as_a_whole() -> None:
-    with pytest.raises(DsimError, match="known of the whole run only"):
+    with pytest.raises(DsimError, match="measured only over the whole run"):
         shop("{that: mishaps < 100, after: 10s}")
 
 

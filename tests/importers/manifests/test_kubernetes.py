@@ -185,7 +185,7 @@ def test_the_gateway_api_and_ingress(tmp_path) -> None:
         "istio": {"attempts": 2, "on": ["error", "refused", "reset"]}
     }
     ingress = thing("Ingress", "x", rules=[{"http": {"paths": [{"backend": {"serviceName": "web"}}]}}])
-    assert "nobody is known" not in fitted(tmp_path, *pair(), service("web"), ingress).text
+    assert "no known caller" not in fitted(tmp_path, *pair(), service("web"), ingress).text
 
 
 @pytest.mark.parametrize("kind", ["DEPLOYMENT", "CloneSet", None])

@@ -185,10 +185,10 @@ def test_beside_sampled_traces_they_give_the_rate_and_the_cpu(tmp_path) -> None:
     [
         ("# TYPE go_goroutines gauge\ngo_goroutines 7\n", "has only go_goroutines; must count requests"),
         (COUNT.format(0), "counted no request"),
-        (COUNT.format(1) + COUNT.format(2) + COUNT.format("1,5") + UP, "got0.txt:3: is no sample"),
-        (matrix({"interface": "eth0"}, [0.1, 0.2]), "nothing says that they count requests"),
+        (COUNT.format(1) + COUNT.format(2) + COUNT.format("1,5") + UP, "got0.txt:3: is not a valid sample"),
+        (matrix({"interface": "eth0"}, [0.1, 0.2]), "it is unknown whether they count requests"),
         (matrix({}, ["NaN"]), "has no series"),
-        (matrix({}, [1, 2])[:-9], "cut short"),
+        (matrix({}, [1, 2])[:-9], "truncated"),
         ('{"status": "error", "errorType": "bad_data", "error": "parse error"}', "the query failed"),
     ],
 )

@@ -91,9 +91,9 @@ def test_a_server_is_asked_for_the_time_that_it_has() -> None:
     [
         (lambda *_: (302, ""), "follows no redirect"),
         (lambda *_: (401, ""), "status 401"),
-        (lambda *_: (200, "<html>"), "does not answer as Prometheus"),
+        (lambda *_: (200, "<html>"), "does not respond like Prometheus"),
         (lambda *_: (200, '{"data": ["up"]}'), "counted no request"),
-        (lambda *_: (0, ""), "cannot be asked"),
+        (lambda *_: (0, ""), "cannot be queried"),
         (lambda *_: (time.sleep(0.7), ""), "no complete response in 0.5 s"),
     ],
 )
@@ -134,8 +134,8 @@ def test_a_server_with_a_trusted_certificate_is_asked_and_no_proxy(tmp_path, mon
 @pytest.mark.parametrize(
     "name, is_trusted, told",
     [
-        ("IP:127.0.0.1", False, r"certificate is refused \(self.signed.*set SSL_CERT_FILE"),
-        ("DNS:other.invalid", True, "certificate is refused .*give the name that the certificate has"),
+        ("IP:127.0.0.1", False, r"certificate was rejected \(self.signed.*set SSL_CERT_FILE"),
+        ("DNS:other.invalid", True, "certificate was rejected .*give the name that the certificate has"),
     ],
 )
 def test_a_bad_certificate_gets_no_password(tmp_path, monkeypatch, name: str, is_trusted: bool, told: str) -> None:

@@ -41,4 +41,4 @@ def test_times_are_means_over_calls_not_over_instances() -> None:
 
 def test_clients_of_a_database_do_not_know_all_instances() -> None:
     found = explain(model_from(SYSTEM.replace("shop.look: 50%", "orders.write: 50%")))
-    assert not any("for ever" in text for text in found.directories)
+    assert not any("static list of all instances" in text for text in found.directories)

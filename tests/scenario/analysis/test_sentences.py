@@ -102,7 +102,7 @@ def test_what_is_not_counted(shop: Explanation) -> None:
     assert "they may saturate at a lower load than this" in said(shop)
     assert "closed users" not in said(shop)
     assert "Steering" not in said(shop)
-    assert "Steering is taken as perfect" in said(explain(model_of("two_choices")))
+    assert "Load-aware balancing is assumed perfect" in said(explain(model_of("two_choices")))
 
 
 def test_python_is_not_looked_into() -> None:
@@ -111,7 +111,7 @@ def test_python_is_not_looked_into() -> None:
     assert (
         "orders.place: the work of shop:handle and how often it calls store.write is not known and not counted" in text
     )
-    assert "How rendezvous_hash and shortest_true_queue spread requests is not known here" in text
+    assert "How rendezvous_hash and shortest_true_queue spread requests is unknown" in text
 
 
 def test_closed_users_in_words() -> None:

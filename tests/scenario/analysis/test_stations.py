@@ -111,7 +111,7 @@ def test_a_plugins_policy_is_taken_to_spread_evenly(monkeypatch: pytest.MonkeyPa
     monkeypatch.setitem(POLICIES, "mine", type("Mine", (POLICIES["random"],), {"compares": None}))
     found = explain(with_policy("mine"))
     assert found.factor == pytest.approx(20.0)
-    assert any("How mine spreads requests is not known" in limit for limit in found.limits)
+    assert any("How mine spreads requests is unknown" in limit for limit in found.limits)
 
 
 def test_what_an_instance_may_use_is_a_station_where_it_is_less_than_the_node() -> None:

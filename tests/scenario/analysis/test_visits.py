@@ -41,7 +41,7 @@ def test_a_circle_without_end_is_told_and_left_out(weight: str, times: int) -> N
     """With two calls at every second visit, each round brings another one, or more."""
     found = explain(model_from(circle(weight, times)))
     assert math.isnan(found.factor)
-    assert "go in circles for ever" in found.verdict[0]
+    assert "recurse endlessly" in found.verdict[0]
     assert any("crawler.main and parser.main" in limit and "users" in limit for limit in found.limits)
     assert found.station("other-host-1").utilization == pytest.approx(0.01)
     assert found.station("parser-host-1").utilization == 0.0

@@ -49,7 +49,7 @@ def test_a_note_is_a_sentence() -> None:
         "No effect: c in zones of app, since app has only 2 nodes.",
         "No effect: start of web, since nothing stops or crashes.",
         f"No effect: response of web, since {sizes}.",
-        "No effect: stores.hot, since nobody uses it.",
+        "No effect: stores.hot, since no service uses it.",
     ]
 
 

@@ -119,7 +119,7 @@ def test_alias_bomb() -> None:
 
 
 def test_alias_within_itself() -> None:
-    assert "stands inside its own anchor" in refusal_of_text(f"{PLAIN}x: &x [*x]\n")
+    assert "is inside its own anchor" in refusal_of_text(f"{PLAIN}x: &x [*x]\n")
 
 
 @pytest.mark.parametrize("opening", ["[", "{a: ", "- ", "a:\n"])

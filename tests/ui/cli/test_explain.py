@@ -134,7 +134,5 @@ UNCOUNTED = ("locks", "registries", "registry-day")
 def test_every_scenario_of_the_gallery_can_be_explained(file: Path) -> None:
     result = dsim(str(file))
     assert result.exit_code == 0, result.output
-    verdicts = (
-        ("Nothing limits the load",) if file.stem in UNCOUNTED else ("Bottleneck: ", "overloaded", "ask for more")
-    )
+    verdicts = ("Nothing limits the load",) if file.stem in UNCOUNTED else ("Bottleneck: ", "overloaded", "demand more")
     assert any(verdict in result.stdout for verdict in verdicts)
