@@ -43,7 +43,7 @@ def test_pools_that_fill_are_an_alert_and_the_cure_ends_it() -> None:
 def test_a_race_that_no_request_lost_is_told() -> None:
     policy = "transport: {tcp: {idle_timeout: 60s}}"
     line = told(system(policy, "io: 1ms, keep_alive: 5s", "2s")).lines["Connections"]
-    assert "None was in these runs" in line and "keep_alive above" in line
+    assert "It did not happen in these runs" in line and "keep_alive above" in line
     assert kinds(system(policy, "io: 1ms, keep_alive: 61s")) == []
 
 

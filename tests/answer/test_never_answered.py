@@ -40,7 +40,7 @@ def test_users_who_are_stuck_are_not_served() -> None:
     results = run(USERS)
     assert results.estimates("baseline", "users")["availability"].value == pytest.approx(1 / 3, abs=0.01)
     assert results.availability().loc[("baseline", "source", "users"), "mttr_s"] == pytest.approx(40.0, abs=1.5)
-    assert answer(results, "baseline").alerts[0].startswith("40 calls a run from users to api wait for ever")
+    assert answer(results, "baseline").alerts[0].startswith("40 calls a run from users to api wait forever")
 
 
 def test_a_timeout_is_better_than_none() -> None:

@@ -138,7 +138,7 @@ def test_the_accounts_of_an_outage(outage: Results) -> None:
     assert users.up_share == 0.9
     assert (users.downtimes, users.causes) == (3, "stock dies ×3")
     assert users.worst_burn_rate == pytest.approx(100.0)
-    assert math.isnan(users.mtbf_s) and "on a schedule" in users.notes
+    assert math.isnan(users.mtbf_s) and "are scheduled" in users.notes
     robots = table.loc["baseline", "source", "robots"]
     assert (robots.availability, robots.downtimes) == (1.0, 0)
     assert math.isinf(robots.mtbf_s) and robots.mtbf_s_low == pytest.approx(300 / 2.9957, rel=1e-3)
@@ -207,7 +207,7 @@ def test_requests_that_never_end_are_told() -> None:
     )
     found = availability_reports(run_scenario(load_text(text, "silent.yaml"), replications=2))
     users = next(of for of in found if of.name == "users")
-    assert any("requests never ended" in note for note in users.notes)
+    assert any("requests never finished" in note for note in users.notes)
     assert users.availability.value < 0.97
 
 

@@ -168,7 +168,7 @@ def test_what_is_no_folder_of_results(tmp_path: Path) -> None:
     assert refused(tmp_path / "none").startswith(": there is no such folder; give a folder that `dsim run --out`")
     (tmp_path / "file").write_text("")
     assert refused(tmp_path / "file").startswith(": is a file; give a folder")
-    assert refused(tmp_path).startswith(": holds no manifest.json, so it is no folder of results")
+    assert refused(tmp_path).startswith(": holds no manifest.json, so it is not a results folder")
     (tmp_path / "inner").mkdir()
     assert refused(saved(tmp_path / "inner").parent).endswith(f", such as {tmp_path / 'inner'}")
 

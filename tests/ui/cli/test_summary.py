@@ -39,7 +39,7 @@ def test_the_answer_comes_first() -> None:
     assert lines[0].startswith("fake ") and lines[0].endswith("3 runs of 12 s")
     assert [line.split()[0] for line in lines[2:7]] == ["Load", "Latency", "Availability", "Bottleneck", "Failed"]
     assert lines[2].endswith("310/s") or "310 requests a second" in lines[2]
-    assert lines[3].endswith("of what was answered")  # 3 % failed, so that p99 is infinite
+    assert lines[3].endswith("of successful requests")  # 3 % failed, so that p99 is infinite
     assert "CPU of db: 90 % utilization" in lines[5]
     assert "3.2 %: 300 timed out" in lines[6]
 

@@ -108,7 +108,7 @@ def test_changes_without_effect_are_left_out() -> None:
         ("plain", STYLES["block"], "There is a variant plain already"),
         ("my variant", "", "The name of a variant: got 'my variant'"),
         ("mine", "expect: [p99 < 1s]\nvariants: {plain: {}}\n---\n", "was changed a moment ago"),
-        ("mine", STYLES["block"] + "expect: [{that: users.p99 < 1s}]\n", "the file would have a mistake"),
+        ("mine", STYLES["block"] + "expect: [{that: users.p99 < 1s}]\n", "the file would be invalid"),
     ],
 )
 def test_what_cannot_be_saved_is_a_sentence(name: str, text: str, sentence: str, tmp_path: Path) -> None:

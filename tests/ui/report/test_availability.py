@@ -50,8 +50,8 @@ def printed(what: Results) -> str:
 def test_the_summary_has_accounts_and_blast_radii(results: Results) -> None:
     text = printed(results)
     assert "Availability: good requests, and downtimes per replication" in text
-    assert "Blast radius: what an episode of each fault cost" in text
-    assert "Down: a window of 1s in which more than 10 % of the requests that ended were not good" in text
+    assert "Blast radius: the cost of one episode of each fault" in text
+    assert "Down: a window of 1s in which more than 10 % of the finished requests failed or were late" in text
     [accounts, blasts], _ = availability_grids(results)
     users = dict(zip(accounts.headers, accounts.rows[0], strict=True))
     assert users["of"] == "users" and users["downtimes"] == "2.00"
@@ -153,7 +153,7 @@ def test_faults_that_always_overlap_are_named() -> None:
     text = TEXT.replace("at: 30s, for: 5s", "at: 22s, for: 5s")
     _, sentences = availability_grids(run_scenario(load_text(text, "zones.yaml")))
     [told] = [sentence for sentence in sentences if sentence.startswith("Blast radius of")]
-    assert told.startswith("Blast radius of host dies and stalls: another fault was in force in every episode's time")
+    assert told.startswith("Blast radius of host dies and stalls: another fault was active during every episode")
 
 
 def test_faults_apart_are_not_said_to_overlap(results: Results) -> None:

@@ -117,7 +117,7 @@ def test_stale_seconds_are_the_coloured_area(made: Results) -> None:
 def test_pictures_are_offered_where_they_show_something(made: Results) -> None:
     assert variants_with_views(made) == ["base", "static"]
     assert variants_with_elections(made) == ["led"]
-    with pytest.raises(DsimError, match="nobody was elected"):
+    with pytest.raises(DsimError, match="has no elections"):
         elections(made, "base")
     with pytest.raises(DsimError, match="no client looks up a service"):
         views(made, "locks")
@@ -129,7 +129,7 @@ def test_pictures_are_offered_where_they_show_something(made: Results) -> None:
 
 def test_reigns_end_with_death_or_resignation(made: Results) -> None:
     found = leaderships(journal_of(made, "led", 0))
-    assert [(of.member, of.said, of.start_s, of.end_s) for of in found] == [
+    assert [(of.member, of.label, of.start_s, of.end_s) for of in found] == [
         ("api-1", "term 1", 0.0, 4.0),
         ("api-2", "term 2", 5.5, 9.0),
     ]

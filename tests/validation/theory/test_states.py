@@ -136,7 +136,7 @@ failures:
     for state, true in expected.items():
         assert abs(probability[state].value - true) <= 1.8 * probability[state].half_width
     assert len(found.notes) == 2
-    assert "“once” is not in the states: it strikes on a schedule" in found.notes[0]
+    assert "“once” is not in the states: it occurs on a schedule" in found.notes[0]
     assert "“limps” is not in the states: it takes down no instance that is known in advance" in found.notes[1]
 
 
