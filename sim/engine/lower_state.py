@@ -94,7 +94,7 @@ class LoweringState:
         self.deliveries[endpoint] = list(edges)
         return [str(Backlog.read(name).queue) for name in self.queue_row].index(endpoint)
 
-    def pipe(self, service: str, channel: str) -> int:
+    def go_channel(self, service: str, channel: str) -> int:
         return pipes_of(self.model.services[self.service_row[service]]).index(channel)
 
     def behaviour(self, handler: Any, entries: Sequence[int]) -> int:

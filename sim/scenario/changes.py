@@ -10,7 +10,7 @@ from typing import Any
 
 from sim.core.units import UnitError, parse_duration, parse_rate, parse_share, parse_size
 from sim.model import Model
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario.document import EVIDENCE, FILE_ONLY, ScenarioForm
 from sim.scenario.loader import Scenario
 from sim.scenario.patch import apply_variant, read_variants
@@ -27,7 +27,7 @@ class KeyChange:
     new: Any
 
     def __str__(self) -> str:
-        old, new = ("not set" if value is None else written(value) for value in (self.old, self.new))
+        old, new = ("not set" if value is None else to_inline_yaml(value) for value in (self.old, self.new))
         return f"{path_text(self.path)}: {old} → {new}"
 
     def parts(self, depth: int) -> Iterator[KeyChange]:

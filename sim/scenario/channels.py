@@ -9,7 +9,7 @@ from sim.core.words import listed
 from sim.model import Service, Workers
 from sim.model.forms import MistakesError, StepScope, unknown
 from sim.model.forms.base import InputProblem
-from sim.model.steps.send import name_of
+from sim.model.steps.send import channel_endpoint
 from sim.model.steps.step import EndpointName
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -79,7 +79,7 @@ class ChannelResolver:
 
 def channel_programs(services: Iterable[Service]) -> dict[EndpointName, Sequence[Any]]:
     """Return the steps that process the items of each channel, keyed as if the channels were endpoints."""
-    return {name_of(s.name, channel): w.steps for s in services for w in s.workers for channel in w.channels}
+    return {channel_endpoint(s.name, channel): w.steps for s in services for w in s.workers for channel in w.channels}
 
 
 def report_deadlock(form: ScenarioForm, cycle: Sequence[EndpointName], findings: Findings) -> None:

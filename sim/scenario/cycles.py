@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 from typing import Any
 
-from sim.model.steps.step import EndpointName, course_of
+from sim.model.steps.step import EndpointName, sequence_certain_calls
 
 Programs = Mapping[EndpointName, Sequence[Any]]
 
@@ -20,7 +20,7 @@ Programs = Mapping[EndpointName, Sequence[Any]]
 def certain_cycles(programs: Programs) -> list[tuple[EndpointName, ...]]:
     """Return each cycle of certain calls once, as its endpoints in call order, starting with the first in the file."""
     failing = _failing(programs)
-    calls = {name: course_of(steps, failing).calls for name, steps in programs.items()}
+    calls = {name: sequence_certain_calls(steps, failing).calls for name, steps in programs.items()}
     try:
         TopologicalSorter(calls).prepare()
     except CycleError:
@@ -45,7 +45,7 @@ def _failing(programs: Programs) -> frozenset[EndpointName]:
     """Return the endpoints that can fail by design, as a least fixed point."""
     failing: frozenset[EndpointName] = frozenset()
     while True:
-        grown = frozenset(name for name, steps in programs.items() if course_of(steps, failing).can_fail)
+        grown = frozenset(name for name, steps in programs.items() if sequence_certain_calls(steps, failing).can_fail)
         if grown == failing:
             return failing
         failing = grown

@@ -10,7 +10,7 @@ from typing import Any
 
 from yaml import ScalarEvent
 
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import syntax
 from sim.scenario.layout import STEP, TextSpan, entry_lines, indent_step, root_span, with_entries
 from sim.scenario.loader import Scenario
@@ -97,7 +97,7 @@ def _replaced(text: str, node: TextSpan, value: Any) -> str:
     gap = re.compile(r"\s*:[ \t]*").match(text, node.key_end)
     is_on_line = gap is not None and gap.end() < node.end and text[gap.end()] not in "\r\n#"
     lead = gap[0] if gap and is_on_line else ": "
-    return f"{text[: node.key_end]}{lead}{written(value)}{text[node.end :]}"
+    return f"{text[: node.key_end]}{lead}{to_inline_yaml(value)}{text[node.end :]}"
 
 
 def without_layout(text: str) -> str:
@@ -125,7 +125,7 @@ def relocated(scenario: Scenario, folder: Path) -> str:
             head, _, arguments = value.partition("(")
             new = f"{head}({_FILE_NAME.sub(lambda match: moved(match[0]), arguments)}"
         if new != value:
-            text = text[:start] + written(new) + text[end:]
+            text = text[:start] + to_inline_yaml(new) + text[end:]
     return text
 
 

@@ -21,8 +21,8 @@ from sim.model.forms import Form, MistakeError, MistakesError, inside, show, unk
 from sim.model.forms.base import read_as, resolve_name
 from sim.model.forms.fields import Duration, DurationOrZero, Identifier, Text, declare, read_by, require
 from sim.model.forms.parameters import IDENTIFIER, pattern_schema, quantity_pattern, read_value
-from sim.model.forms.schemas import part, schema_of
-from sim.model.forms.spellings import note, usual_of
+from sim.model.forms.schemas import schema_of, shared_schema
+from sim.model.forms.spellings import canonical_spelling, record_spelling
 from sim.scenario.reader import Problem
 from sim.scenario.tree import Map, Seq, locate
 
@@ -51,7 +51,7 @@ def _read_that(value: Any) -> str:
 class ExpectForm(Form):
     shape = "a claim such as availability >= 99.5%, or a mapping such as {variant: two_zones, that: p99 < 400ms}"
     alone = "that"
-    shorthand = part("Claim", lambda: claim_schema())
+    shorthand = shared_schema("Claim", lambda: claim_schema())
     later = frozenset({"over", "during"})
 
     variant: Identifier | None = declare("the variant that it is about", "two_zones", left_out="all")
@@ -78,7 +78,7 @@ def parse_claims(text: str) -> tuple[Claim, ...]:
     """Parse `[source.]metric < quantity and …`, where a quantity may be `50% of VARIANT`. Raises: MistakeError."""
     parts = _AND.split(text.strip())
     claims = tuple(map(_parse_claim, parts))
-    note(text, " and ".join(map(usual_of, parts)))
+    record_spelling(text, " and ".join(map(canonical_spelling, parts)))
     return claims
 
 
@@ -128,9 +128,10 @@ def _parse_claim(text: str) -> Claim:
     share_of = _SHARE_OF.fullmatch(quantity)
     limit, reference = (share_of[1], share_of[2]) if share_of else (quantity, None)
     number = read_value(_FACTOR if reference else CLAIMED[metric].limit, limit)
-    note(
+    record_spelling(
         text,
-        f"{f'{source}.' if source else ''}{metric} {op} {usual_of(limit)}{f' of {reference}' if reference else ''}",
+        f"{f'{source}.' if source else ''}{metric} {op} {canonical_spelling(limit)}"
+        f"{f' of {reference}' if reference else ''}",
     )
     return Claim(text, metric, cast(Op, op), number, reference, source)
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from sim.core.units import format_duration
 from sim.model import Chaos, Fault, Network, Once, Renewal, RunPlan, Service, Source, Tcp
 from sim.model.forms import MistakeError, MistakesError
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.model.steps.step import calls_in
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -92,7 +92,7 @@ def resolve_faults(
     seed = run.seed if form.chaos.seed is None else form.chaos.seed
     drawn = _draw_chaos(form, form.chaos, seed, run, system, declared, findings)
     more = tuple(strike.fault for one in drawn for strike in one.strikes)
-    return (*declared, *more), Chaos(seed, tuple((one.name, written(one.entry)) for one in drawn))
+    return (*declared, *more), Chaos(seed, tuple((one.name, to_inline_yaml(one.entry)) for one in drawn))
 
 
 def _draw_chaos(

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 from yaml import ScalarEvent
 
 from sim.core.errors import DsimError
-from sim.model.forms.spellings import Spellings, noting_spellings
+from sim.model.forms.spellings import Spellings, record_spellings
 from sim.scenario.loader import Scenario, load_text
 from sim.scenario.pasted import clean_pasted_text, unquoted, with_quoted_texts
 from sim.scenario.renames import RENAMES
@@ -39,7 +39,7 @@ def formatted(text: str, file: Path) -> tuple[str, list[str]]:
     def meaning(text: str) -> Any:
         return _meaning(load_text(text, str(file), folder=file.parent))
 
-    with noting_spellings() as noted:
+    with record_spellings() as noted:
         meant = meaning(text)
     noted |= {old[-1]: {new: None} for old, new in RENAMES.items()}
     tidy = _tidy(text, str(file))

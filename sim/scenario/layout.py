@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from yaml import MappingEndEvent, MappingStartEvent, NodeEvent, ScalarEvent, SequenceEndEvent, SequenceStartEvent
 
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import syntax
 
 WIDTH = 110
@@ -75,7 +75,7 @@ def with_entries(text: str, mapping: TextSpan, entries: Mapping[str, Any], step:
     newline = "\r\n" if "\r\n" in text else "\n"
     end = max(span.end for span in mapping.entries.values())
     if mapping.is_flow:
-        piece = written(entries)[1:-1]
+        piece = to_inline_yaml(entries)[1:-1]
         begin = text.rfind("\n", 0, end) + 1
         gap = " " if end - begin + len(piece) < WIDTH else newline + " " * mapping.column
         return f"{text[:end]},{gap}{piece}{text[end:]}"
@@ -87,10 +87,10 @@ def with_entries(text: str, mapping: TextSpan, entries: Mapping[str, Any], step:
 
 def entry_lines(key: str, value: Any, indent: int, step: int) -> list[str]:
     """Return the lines of a mapping's entry: a single line if that is short enough."""
-    line = f"{' ' * indent}{written(key)}: {written(value)}"
+    line = f"{' ' * indent}{to_inline_yaml(key)}: {to_inline_yaml(value)}"
     if len(line) <= WIDTH or not isinstance(value, Mapping | list | tuple) or not value:
         return [line]
-    lines = [f"{' ' * indent}{written(key)}:"]
+    lines = [f"{' ' * indent}{to_inline_yaml(key)}:"]
     if isinstance(value, Mapping):
         return lines + [line for below, item in value.items() for line in entry_lines(below, item, indent + step, step)]
     return lines + [line for item in value for line in _item_lines(item, indent + step, step)]
@@ -98,7 +98,7 @@ def entry_lines(key: str, value: Any, indent: int, step: int) -> list[str]:
 
 def _item_lines(value: Any, indent: int, step: int) -> list[str]:
     """Return the lines of a list item."""
-    line = f"{' ' * indent}- {written(value)}"
+    line = f"{' ' * indent}- {to_inline_yaml(value)}"
     if len(line) <= WIDTH or not isinstance(value, Mapping) or not value:
         return [line]
     lines = [line for key, item in value.items() for line in entry_lines(key, item, indent + 2, step)]

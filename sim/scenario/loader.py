@@ -16,7 +16,7 @@ from sim.model import Model
 from sim.model.claims import Expectation
 from sim.model.forms import unknown
 from sim.model.forms.named_files import record_named_files, restrict_files
-from sim.model.forms.spellings import is_noting
+from sim.model.forms.spellings import is_recording_spellings
 from sim.scenario.corners import Assignment, VariantDocument, judge_with, unknowns_with_errors
 from sim.scenario.document import EVIDENCE, FILE_ONLY, TEXTS, RecordedForm, ScenarioForm
 from sim.scenario.expectations import ClaimContext, read_expectations, with_spans
@@ -141,7 +141,7 @@ class Scenario:
     def changed(self, overrides: Overrides, variants: Collection[str] | None = None) -> Scenario:
         """Return the scenario with further overrides, optionally limited to some variants. Raises: ScenarioErrors."""
         assert self.file is not None
-        read = {} if self.named_files or is_noting() else self.forms  # a file may have changed since
+        read = {} if self.named_files or is_recording_spellings() else self.forms  # a file may have changed since
         with restrict_files(frozenset()) if self.file.is_foreign else nullcontext():
             return _build_scenario(self.file, (*self.overrides, *override_texts(overrides)), variants, read=read)
 

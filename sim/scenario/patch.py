@@ -11,7 +11,7 @@ from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model.forms import MistakeError, MistakesError, show, suggestion, unknown
 from sim.model.forms.fields import read_identifier
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario.kinds import SchemaNode, scenario_node
 from sim.scenario.reader import Problem, parse
 from sim.scenario.renames import rename_path
@@ -201,7 +201,7 @@ def override_texts(changes: Iterable[str] | Mapping[str, Any]) -> tuple[str, ...
     if not isinstance(changes, Mapping):
         return tuple(changes)
     return tuple(
-        f"{key}={written(value) if isinstance(value, bool | None) else value}" for key, value in changes.items()
+        f"{key}={to_inline_yaml(value) if isinstance(value, bool | None) else value}" for key, value in changes.items()
     )
 
 

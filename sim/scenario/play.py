@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from sim.core.errors import ScenarioErrors
 from sim.model.forms import MistakeError, show
 from sim.model.forms.fields import read_label
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario.patch import apply_override, read_overrides
 from sim.scenario.ranges import KeyRange, read_range
 from sim.scenario.reader import Problem
@@ -81,12 +81,12 @@ def _knob(name: str, value: Any, mark: Mark) -> Knob:
             raise MistakeError(f"got {show(value)}; must be a range, or one key with its range; write e.g. {EXAMPLE}")
         label = read_label(name)
         [(key, value)] = value.items()
-    given = [written(item) for item in value] if isinstance(value, Seq) else value
+    given = [to_inline_yaml(item) for item in value] if isinstance(value, Seq) else value
     try:
         read_overrides([f"{key}=1"])
     except ScenarioErrors as error:
         raise MistakeError(error.messages[0].partition(": ")[2]) from None
-    return Knob(label, read_range(key, written(given) if isinstance(given, Map) else given, fine=True), mark)
+    return Knob(label, read_range(key, to_inline_yaml(given) if isinstance(given, Map) else given, fine=True), mark)
 
 
 def validate_knobs(knobs: Sequence[Knob], documents: Mapping[str, Map], judge: Judge) -> list[Problem]:

@@ -14,13 +14,13 @@ from sim.model.forms import MistakeError, inside, suggestion
 from sim.model.forms.base import not_one_kind_message, resolve_name
 from sim.model.forms.fields import read_by
 from sim.model.forms.parameters import read_value, value_schema
-from sim.model.forms.schemas import any_of, choices_schema, one_key
+from sim.model.forms.schemas import any_of, choices_schema, one_key_schema
 from sim.model.forms.settings import settings_part
 from sim.model.forms.spellings import is_none
 from sim.model.machines import AWARE_OF_LIMITS, SCHEDULERS, Cgroup, EventLoop, Scheduler, Threads
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.cpu import Cpu
-from sim.model.steps.step import walk
+from sim.model.steps.step import walk_steps
 
 _CORES = Parameter("cores", above=0.0)
 _NAMES = tuple(dict.fromkeys([*(name.partition("@")[0] for name in SCHEDULERS), *SCHEDULERS]))
@@ -81,7 +81,7 @@ def with_default_scheduler(service: Service, nodes: Mapping[str, Node], *, has_l
     That is so for bursts shorter than a slice, and for regular ones of a few slices. With `has_lockstep`, regular
     bursts of any length get slices, because ideal sharing would keep users who start together in a convoy for ever.
     """
-    linux, steps = SCHEDULERS[DEFAULT_SCHEDULER], list(walk(service.steps))
+    linux, steps = SCHEDULERS[DEFAULT_SCHEDULER], list(walk_steps(service.steps))
     works = [step.work for step in steps if isinstance(step, Cpu)]
     if not works or isinstance(service.concurrency, EventLoop) or any(isinstance(step, Behaviour) for step in steps):
         return service
@@ -124,5 +124,5 @@ def _read_scheduler(value: Any) -> SchedulerChoice:
 
 
 _OWN = settings_part(Scheduler)
-_SCHEDULERS = any_of(choices_schema(*_NAMES, "none"), one_key(dict.fromkeys(_NAMES, _OWN)), _OWN)
+_SCHEDULERS = any_of(choices_schema(*_NAMES, "none"), one_key_schema(dict.fromkeys(_NAMES, _OWN)), _OWN)
 SchedulerField = Annotated[SchedulerChoice, *read_by(_read_scheduler, _SCHEDULERS)]

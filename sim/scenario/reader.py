@@ -25,7 +25,7 @@ from yaml import (
 from sim.core.errors import ScenarioErrors
 from sim.core.words import listed
 from sim.model.forms import show
-from sim.model.forms.scalar import PlacedText, resolve_scalar
+from sim.model.forms.scalar import IncludedText, resolve_scalar
 from sim.scenario.pasted import (
     FREE_TEXTS,
     TYPOGRAPHIC_QUOTES,
@@ -179,7 +179,7 @@ class _TreeBuilder:
             raise self._error(event, f"has an escape of {code}, which is not a valid text character; remove it")
         value = self._plain_scalar(event, path) if not event.style else event.value
         if isinstance(value, str) and self.included_from is not None:
-            return PlacedText(value, self.included_from)
+            return IncludedText(value, self.included_from)
         return value
 
     def _plain_scalar(self, event: ScalarEvent, path: Path) -> Any:

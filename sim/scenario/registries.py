@@ -13,7 +13,7 @@ from sim.model.machines import ReadinessProbe
 from sim.model.steps.guard import Guard
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import Lock, locks_in
-from sim.model.steps.step import calls_in, walk
+from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario.calls import CallPolicyResolver, calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -277,7 +277,7 @@ def _why_inapplicable(check: str, form: ScenarioForm, services: Sequence[Service
     if not able:
         kinds = [kind for kind, other in REGISTRIES.items() if check in other.checks and other.is_registry]
         return f"nothing in this scenario can violate it; write e.g. registry: {listed(kinds, 'or')}"
-    steps = [step for service in services for step in walk(service.steps)]
+    steps = [step for service in services for step in walk_steps(service.steps)]
     if check == "linearizable" and not any(isinstance(step, Lock | Leads) and step.store in able for step in steps):
         example = f"lock: {{store: {able[0]}, key: orders, steps: [{{cpu: 5ms}}]}}"
         return f"it checks locks, and no step takes a lock in {listed(able, 'or')}; write e.g. {example}"

@@ -12,7 +12,7 @@ from sim.kernel.state.codes import LOOP_DEPTH
 from sim.model import Accepting, Component, Endpoint, Model, Service, Source, Target
 from sim.model.forms import MistakeError, MistakesError, shares
 from sim.model.limits import bounded
-from sim.model.steps.step import loops_in
+from sim.model.steps.step import max_loop_depth
 from sim.scenario.calls import CallerScope, CallPolicyResolver, EndpointDirectory, shared_caches
 from sim.scenario.channels import channel_programs, report_deadlock
 from sim.scenario.cycles import certain_cycles
@@ -212,7 +212,7 @@ def _check_nesting(form: ScenarioForm, services: Iterable[Service], findings: Fi
         places = [("endpoints", endpoint.name, endpoint.steps) for endpoint in service.endpoints]
         places += [("workers", workers.name, workers.steps) for workers in service.workers]
         for section, name, steps in places:
-            depth = loops_in(steps)
+            depth = max_loop_depth(steps)
             if depth > LOOP_DEPTH:
                 text = f"got {depth} repeats inside each other; must be at most {LOOP_DEPTH}; put the inner ones"
                 location = ("services", service.name, section, name)

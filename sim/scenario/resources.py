@@ -8,7 +8,7 @@ from sim.core.units import format_size
 from sim.model import Node, Service
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.disk import DiskOperation
-from sim.model.steps.step import calls_in, walk
+from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
 from sim.scenario.placement import NOWHERE, Placement
@@ -32,7 +32,7 @@ def check_disks(form: ScenarioForm, services: Sequence[Service], placement: Plac
 
 
 def _disk_needs(service: Service) -> set[str]:
-    operations = [step for step in walk(service.steps) if isinstance(step, DiskOperation)]
+    operations = [step for step in walk_steps(service.steps) if isinstance(step, DiskOperation)]
     return {"bytes" for operation in operations if operation.bytes} | {
         "sync" for operation in operations if operation.sync
     }
@@ -116,7 +116,7 @@ def check_clocks(form: ScenarioForm, services: Sequence[Service], placement: Pla
     reading: set[str] = set()
     for service in services:
         groups = form.services[service.name].nodes or ()
-        if any(isinstance(step, Behaviour) for step in walk(service.steps)):
+        if any(isinstance(step, Behaviour) for step in walk_steps(service.steps)):
             reading.update(groups)
         policies = [call.policy for call in calls_in(service.steps)]
         if any(p.timeout_s is not None or p.deadline_s is not None or p.retry is not None for p in policies):

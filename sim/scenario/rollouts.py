@@ -16,7 +16,7 @@ from sim.model.forms import Form, MistakeError, show, suggestion
 from sim.model.forms.fields import DurationOrZero, Identifier, declare, read_by, require
 from sim.model.forms.hooked import read_use, uses_schema
 from sim.model.forms.parameters import READERS, ValueReader, read_value, value_schema
-from sim.model.forms.schemas import part, schema_of
+from sim.model.forms.schemas import schema_of, shared_schema
 from sim.scenario.expectations import parse_claims
 from sim.scenario.machines import MAX_NODES
 from sim.scenario.tree import Map, Mark
@@ -119,6 +119,6 @@ class RolloutForm(Form):
         VersionPatch(Map(Mark((), 0)), {}),
         left_out="nothing",
     )
-    by: Annotated[Use, *read_by(_read_strategy, part("Strategy", lambda: uses_schema(STRATEGIES)))] = declare(
+    by: Annotated[Use, *read_by(_read_strategy, shared_schema("Strategy", lambda: uses_schema(STRATEGIES)))] = declare(
         "how it replaces the old version", "{flagger: {while: errors < 1%, step: 10%}}", "kubernetes"
     )

@@ -48,7 +48,7 @@ from sim.model.forms.fields import (
 from sim.model.forms.hooked import use_field, uses_field
 from sim.model.forms.names import Names
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA, parameters_schema, read_parameters, read_value, value_schema
-from sim.model.forms.schemas import any_of, choices_schema, one_key, part, some_of
+from sim.model.forms.schemas import any_of, choices_schema, one_key_schema, shared_schema, some_of
 from sim.model.forms.settings import adopt, settings_field, settings_schema
 from sim.model.forms.steps import STEPS_SCHEMA, kinds_schema, read_steps
 from sim.model.limits import LIMITS, bounded
@@ -91,7 +91,7 @@ def _read_concurrency(value: Any) -> Concurrency:
     return threads
 
 
-_CONCURRENCIES = any_of(choices_schema(*UNBOUNDED), one_key({"threads": settings_schema(Threads)}))
+_CONCURRENCIES = any_of(choices_schema(*UNBOUNDED), one_key_schema({"threads": settings_schema(Threads)}))
 ConcurrencyField = Annotated[Concurrency, *read_by(_read_concurrency, _CONCURRENCIES)]
 
 
@@ -139,7 +139,9 @@ def _read_endpoint(value: Any, info: ValidationInfo) -> EndpointParts:
     return EndpointParts(form.steps, form.request, form.response)
 
 
-_ENDPOINT = part("Endpoint", lambda: any_of(STEPS_SCHEMA, EndpointForm.schema_part(), *kinds_schema(handlers=True)))
+_ENDPOINT = shared_schema(
+    "Endpoint", lambda: any_of(STEPS_SCHEMA, EndpointForm.schema_part(), *kinds_schema(handlers=True))
+)
 EndpointField = Annotated[EndpointParts, *read_by(_read_endpoint, _ENDPOINT)]
 ProbeField = Annotated[ContainerProbe | None, *field_of(Parameter("settings", of=ContainerProbe, words=NEVER))]
 ReadinessField = Annotated[ReadinessProbe | None, *field_of(Parameter("settings", of=ReadinessProbe, words=NEVER))]

@@ -16,7 +16,7 @@ from sim.model.forms.base import InputProblem, not_one_kind_message, read_as
 from sim.model.forms.fields import LABEL_SCHEMA, Identifier, count_field, declare, folder_in, read_by, require
 from sim.model.forms.named_files import named_file
 from sim.model.forms.names import read_vertex
-from sim.model.forms.schemas import Rules, one_key, only_one_of
+from sim.model.forms.schemas import Rules, one_key_schema, only_one_of
 from sim.model.network import EDGE_KEYS, VERTEX_KEYS, GraphError, fat_tree, leaf_spine, read_graph, ring, star
 from sim.model.network.graphs import check_simple, edges_of
 from sim.scenario.links import EdgeForm, LinkForm, LinkKeys, link_of
@@ -284,5 +284,5 @@ def _read_topology(value: Any, info: ValidationInfo) -> GeneratedForm | GraphFor
     return form
 
 
-_TOPOLOGY = one_key({name: form.schema_part() for name, form in TOPOLOGIES.items()})
+_TOPOLOGY = one_key_schema({name: form.schema_part() for name, form in TOPOLOGIES.items()})
 TopologyField = Annotated[GeneratedForm | GraphForm, *read_by(_read_topology, _TOPOLOGY)]

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from sim.model.forms import MistakeError, show, unknown
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario.kinds import scenario_node
 from sim.scenario.patch import NAMED_SECTIONS, UNREACHABLE
 from sim.scenario.reader import Problem
@@ -93,7 +93,7 @@ def _read_entry(key: str, entry: Any) -> Unknown:
                 raise MistakeError(f"got {show(value)} for {name}; must be a phrase on one line")
     if not isinstance(entry, Map) or not any(corner in entry for corner in CORNERS):
         raise MistakeError(f"got {show(entry)}; must have pessimistic, optimistic or both; write e.g. {ENTRY_EXAMPLE}")
-    pessimistic, optimistic = (written(entry[corner]) if corner in entry else None for corner in CORNERS)
+    pessimistic, optimistic = (to_inline_yaml(entry[corner]) if corner in entry else None for corner in CORNERS)
     return Unknown(key, pessimistic, optimistic, str(entry.get("about", "")), str(entry.get("narrow", "")), entry)
 
 

@@ -18,7 +18,7 @@ from sim.model.forms import CallPolicyForm
 from sim.model.steps.cached import Cached
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
-from sim.model.steps.step import calls_in, walk
+from sim.model.steps.step import calls_in, walk_steps
 from sim.scenario.calls import calls_of
 from sim.scenario.document import ScenarioForm
 from sim.scenario.findings import Findings
@@ -81,7 +81,7 @@ def _check_scales(form: ScenarioForm, services: Sequence[Service], findings: Fin
         for key, kind, kinds in (("cpu_scale", "cpu", Cpu), ("io_scale", "io", Io), ("cpu_share", "cpu or io", Cpu)):
             if key in written.given:
                 wanted = kinds if written.cpu_share is None else (Cpu, Io)
-                applies = any(isinstance(step, wanted) for step in walk(service.steps))
+                applies = any(isinstance(step, wanted) for step in walk_steps(service.steps))
                 text = f"{service.name} has no {kind} step; remove it"
                 findings.weigh(form, ("services", service.name, key), applies, text)
 
@@ -90,7 +90,7 @@ def _check_slowdowns(form: ScenarioForm, services: Sequence[Service], findings: 
     """Note `slowdown` in a service without CPU work, which is all that it slows."""
     for service in services:
         if service.slowdown:
-            computes = any(isinstance(step, Cpu) for step in walk(service.steps))
+            computes = any(isinstance(step, Cpu) for step in walk_steps(service.steps))
             text = f"{service.name} does no CPU work; remove it, or write e.g. cpu: 5ms"
             findings.weigh(form, ("services", service.name, "slowdown"), computes, text)
 
@@ -147,7 +147,7 @@ def _check_message_sizes(
     external_only = "only traffic without from calls it, which crosses no network; write from: {zone: …} in traffic"
     reached = {call.service for service in services for call in calls_in(service.steps)}
     reached |= {target.service for source in sources if source.sites for target in source.targets}
-    kept = {step.call.service for service in services for step in walk(service.steps) if isinstance(step, Cached)}
+    kept = {step.call.service for service in services for step in walk_steps(service.steps) if isinstance(step, Cached)}
     kept |= {callee for _, (callee, _), policy in calls_of(services, sources) if _has_sized_cache(policy)}
     for name, service in form.services.items():
         paths: list[tuple[str, ...]] = [(key,) for key in ("request", "response") if key in service.given]

@@ -23,7 +23,7 @@ from sim.model.forms.base import example_of, keys_of
 from sim.model.forms.fields import LEFT_OUT
 from sim.model.forms.parameters import written_default
 from sim.model.forms.policy import RETRY
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.rollouts import STRATEGIES
 from sim.systems.scaling import SCALERS
@@ -142,7 +142,7 @@ def _of_form(form: Any) -> dict[str, Key]:
         if info.is_required():
             return REQUIRED
         is_plain = isinstance(info.default, str | int | float) and info.default != ""
-        return str(info.json_schema_extra[LEFT_OUT] or (_code(written(info.default)) if is_plain else "none"))
+        return str(info.json_schema_extra[LEFT_OUT] or (_code(to_inline_yaml(info.default)) if is_plain else "none"))
 
     return {key: Key(str(info.description), default(info)) for key, info in keys_of(form).items()}
 

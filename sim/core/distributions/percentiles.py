@@ -100,7 +100,7 @@ class Percentiles(QuantileCurve):
     parameters: ClassVar[Parameters] = {
         _percentile_key(share): Parameter(
             "quantity",
-            f"{share:g}% of the values are at most this large",
+            f"the value that {share:g}% of the samples do not exceed",
             above=0.0,
             example="8ms",
             also=(f"{share:g}%", f"{share:g}th", f"p{share:g}".replace(".", ""), *(["median"] if share == 50 else [])),

@@ -8,10 +8,10 @@ from typing import NamedTuple
 from sim.importers.calibration import parameters
 from sim.importers.calibration.evaluation import Evaluator
 from sim.importers.calibration.parameters import CalibrationParameter
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.io import Io
-from sim.model.steps.step import walk
+from sim.model.steps.step import walk_steps
 from sim.scenario import Scenario
 from sim.scenario.analysis.latency import cores_of
 from sim.scenario.changes import ComparedVariant
@@ -43,15 +43,15 @@ class CandidateParameters:
             cpu_s = io_s = 0.0
             for endpoint in service.endpoints:
                 visits = evaluator.visits.get(f"{service.name}.{endpoint.name}", 0.0)
-                cpu_s += visits * sum(step.work.mean() for step in walk(endpoint.steps) if isinstance(step, Cpu))
-                io_s += visits * sum(step.wait.mean() for step in walk(endpoint.steps) if isinstance(step, Io))
+                cpu_s += visits * sum(step.work.mean() for step in walk_steps(endpoint.steps) if isinstance(step, Cpu))
+                io_s += visits * sum(step.wait.mean() for step in walk_steps(endpoint.steps) if isinstance(step, Io))
             if service.name in self.form.services and cpu_s + io_s > 0.0:
                 self.work[service.name] = SelfTime(cpu_s, io_s)
 
     def _value_in_file(self, key: str) -> str | None:
         section, _, rest = ".".join(key_path(key)).partition(".")
         value = value_of(self.tree[section], rest) if rest and section in self.tree else self.tree.get(section)
-        return None if value is None else written(value)
+        return None if value is None else to_inline_yaml(value)
 
     def _default(self, unknown: Unknown) -> float | None:
         """Return the number that applies to a key of a service where the file does not set it."""

@@ -8,8 +8,8 @@ from typing import Any
 import numpy as np
 
 from sim.importers.fitting.yaml_text import Commented, count_with_noun
-from sim.model.steps.parallel import MOST_TIMES
-from sim.model.steps.repeat import MOST_NUMBERS
+from sim.model.steps.parallel import MAX_TIMES
+from sim.model.steps.repeat import MAX_DISTINCT_COUNTS
 
 MAX_RANGES, MAX_WIDTHS = 6, 4
 MIN_CORRELATION = 0.25
@@ -52,7 +52,7 @@ def loop_counts(sizes: np.ndarray) -> Any:
     sizes = np.sort(sizes)
     if np.mean(sizes == sizes[len(sizes) // 2]) > 0.998:
         return int(sizes[len(sizes) // 2])
-    if np.ptp(sizes) >= MOST_NUMBERS:
+    if np.ptp(sizes) >= MAX_DISTINCT_COUNTS:
         parts = [np.full(len(part), round(part.mean())) for part in np.array_split(sizes, min(MAX_RANGES, len(sizes)))]
     else:
         parts = [sizes]
@@ -84,7 +84,7 @@ def _unevenness(sizes: np.ndarray) -> float:
 
 def fan_out_step(sizes: np.ndarray, step: Any, need: int) -> Commented:
     """Return a step with `sizes` parallel calls, of which the request waits for `need` (0 means all)."""
-    sizes = np.minimum(sizes, MOST_TIMES)
+    sizes = np.minimum(sizes, MAX_TIMES)
     widths, cases = np.unique(sizes, return_counts=True)
     if len(widths) > MAX_WIDTHS:
         parts = np.array_split(np.sort(sizes), MAX_WIDTHS)

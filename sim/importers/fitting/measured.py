@@ -21,7 +21,7 @@ from sim.importers.fitting.yaml_text import Commented
 from sim.importers.known import MeasuredLoad, ServiceLink, SystemPart
 from sim.importers.monitoring.latency import SIZE, FixedRandom
 from sim.importers.monitoring.loads import rate_or_count
-from sim.model.steps.parallel import MOST_TIMES
+from sim.model.steps.parallel import MAX_TIMES
 
 ROUNDING_TOLERANCE = 0.02
 """Relative tolerance within which a number of calls is rounded to an integer."""
@@ -119,7 +119,7 @@ class MetricsHandlerFitter:
             named = f"{link.callee}.{self.endpoints[link.callee][to][0]}"
             if each > 0.0:
                 steps = [Commented({"call": named}, link.why)] if to else self.call(link)
-                found.append(MeasuredCall(link, steps, min(each, MOST_TIMES - 1.0), *self.outcomes[link.callee, to]))
+                found.append(MeasuredCall(link, steps, min(each, MAX_TIMES - 1.0), *self.outcomes[link.callee, to]))
         return found
 
     def _distribute_calls(

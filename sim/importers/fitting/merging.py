@@ -16,7 +16,7 @@ from sim.importers.fitting.joining import best_supported
 from sim.importers.fitting.yaml_text import Commented, Path, count_with_noun, without_comments
 from sim.importers.known import Basis, Fact, FittedHandler, Keys, SystemFacts, SystemPart
 from sim.importers.manifests.calls import parse_manifest_duration
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 
 TIME_TOLERANCE = 0.15
 """Relative tolerance between an observed time and a configured one."""
@@ -71,7 +71,9 @@ class SettingsMerger:
             else:
                 is_open = seen is None or _values_agree(seen.value, _comparable_value(configured, key))
                 if seen and not is_open:
-                    self._disagree(service.name, f"{key}: {written(seen.value)}", written(fact.value), fact)
+                    self._disagree(
+                        service.name, f"{key}: {to_inline_yaml(seen.value)}", to_inline_yaml(fact.value), fact
+                    )
             if is_open and (key, fact.value) != ("instances", 1):
                 self._set(service.keys, ("services", service.name, key), fact, seen is not None)
                 service.unknowns.pop(key, None)
@@ -154,7 +156,7 @@ class SettingsMerger:
         elif _values_agree(seen, fact.value):
             return fact
         else:
-            conflict = f"{key}: {written(seen)}", written(fact.value)
+            conflict = f"{key}: {to_inline_yaml(seen)}", to_inline_yaml(fact.value)
         if fact.basis >= Basis.CONFIGURED:
             self._disagree(f"{caller.name} → {callee}", *conflict, fact)
         return None

@@ -20,7 +20,7 @@ from sim.importers.fitting import counts
 from sim.importers.fitting.limits import SIGNIFICANCE
 from sim.importers.fitting.self_time import CpuSplit
 from sim.importers.fitting.yaml_text import Commented, count_with_noun
-from sim.model.steps.parallel import MOST_TIMES
+from sim.model.steps.parallel import MAX_TIMES
 
 ORDER_TOLERANCE = 0.1
 """Share of the requests in which two calls may overlap or swap order and still count as sequential."""
@@ -191,7 +191,7 @@ class ControlFlowMiner:
         if np.mean(widths[sizes > 1] > 1) < ORDER_TOLERANCE:
             return self._loop([[[call] for call in calls] for calls in requests])
         width = int(np.quantile(widths, 0.99, method="lower"))
-        if np.mean(sizes > width) > 2.0 * ORDER_TOLERANCE and width <= MOST_TIMES:
+        if np.mean(sizes > width) > 2.0 * ORDER_TOLERANCE and width <= MAX_TIMES:
             found = self._loop([[[call] for call in lane] for request_lanes in lanes for lane in request_lanes])
             spent_s = np.maximum.reduceat(found.spent_s, np.cumsum(widths) - widths)
             branch = found.steps[0] if len(found.steps) == 1 else found.steps

@@ -8,7 +8,7 @@ from itertools import islice
 from typing import Any
 
 from sim.importers.known import Basis
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 
 WIDTH = 100
 """Maximum length of a line without its comment."""
@@ -56,7 +56,7 @@ def format_yaml(tree: dict[str, Any], above: list[str]) -> tuple[str, dict[Path,
     for key, value in tree.items():
         if isinstance(value, Commented) and value.is_block:
             lines.append("")
-        for path, text, comment in _lines(f"{written(key)}:", value, "", (key,)):
+        for path, text, comment in _lines(f"{to_inline_yaml(key)}:", value, "", (key,)):
             lines.append(text + (f"  # {_printable(comment)}" if comment else ""))
             places.setdefault(path, len(lines))
     return "\n".join(lines) + "\n", places
@@ -84,7 +84,7 @@ def _lines(head: str, value: Any, indent: str, path: Path) -> Iterator[tuple[Pat
     is_open = (commented.is_block or len(comments) > 2) and isinstance(inner, dict | list) and inner
     plain = None if is_open else without_comments(value)
     is_step = head == "-" and isinstance(plain, dict) and len(plain) == 1
-    line = f"{indent}{head} {written(plain)[1:-1] if is_step else written(plain)}"
+    line = f"{indent}{head} {to_inline_yaml(plain)[1:-1] if is_step else to_inline_yaml(plain)}"
     is_short = len(line) <= WIDTH and not commented.is_block
     is_short &= len(comments) < 2 or (
         len(comments) == 2 and head == "-" and len(line + "".join(comments)) < 1.2 * WIDTH
@@ -101,16 +101,18 @@ def _lines(head: str, value: Any, indent: str, path: Path) -> Iterator[tuple[Pat
         lines = [
             nested_line
             for key, item in inner.items()
-            for nested_line in _lines(f"{written(key)}:", item, indent + "  ", (*path, key))
+            for nested_line in _lines(f"{to_inline_yaml(key)}:", item, indent + "  ", (*path, key))
         ]
         yield path, f"{indent}- {lines[0][1].lstrip()}", "; ".join(filter(None, (commented.comment, lines[0][2])))
         yield from lines[1:]
     else:
         yield path, indent + head, commented.comment
         for key, item in inner.items() if isinstance(inner, dict) else enumerate(inner):
-            yield from _lines(f"{written(key)}:" if isinstance(inner, dict) else "-", item, indent + "  ", (*path, key))
+            yield from _lines(
+                f"{to_inline_yaml(key)}:" if isinstance(inner, dict) else "-", item, indent + "  ", (*path, key)
+            )
 
 
 def _is_flat(value: Any) -> bool:
     """Return whether a value, such as a distribution, is best kept on one line even if it is long."""
-    return "steps" not in (text := written(value)) and "call" not in text and len(text) < 1.6 * WIDTH
+    return "steps" not in (text := to_inline_yaml(value)) and "call" not in text and len(text) < 1.6 * WIDTH

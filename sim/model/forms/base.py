@@ -30,7 +30,7 @@ from sim.core.errors import Location as Location
 from sim.core.readings import matching_names
 from sim.core.words import MOST_LISTED, first_few, listed
 from sim.model.forms.schemas import Rules, Schema, schema_of
-from sim.model.forms.spellings import note
+from sim.model.forms.spellings import record_spelling
 
 ADVICE = ("write ", "did you mean ", "remove ", "put ", "keep ", "give ", "lower ", "add ")
 """Words that start the last clause of a message if it says how to fix the error."""
@@ -236,7 +236,7 @@ def resolve_name(name: str, known: Mapping[str, Any]) -> str:
     exact = next((full for full in known if name == full.partition("@")[0]), "")
     found = [exact] if exact else matching_names(name, aliases_of(known))
     if len(found) == 1 and not exact:
-        note(name, found[0] if "@" in name else found[0].partition("@")[0])
+        record_spelling(name, found[0] if "@" in name else found[0].partition("@")[0])
     return found[0] if len(found) == 1 else name
 
 
@@ -259,7 +259,7 @@ def rename_keys(given: Mapping[str, Any], known: Mapping[str, Collection[str]]) 
             raise MistakesError(
                 [InputProblem((old,), f"is another name of {new}, which is here too; remove one of the two")]
             )
-        note(old, new)
+        record_spelling(old, new)
         if hasattr(given, "rename"):
             given.rename(old, new)
         elif isinstance(given, dict):
@@ -355,8 +355,9 @@ def _value_error_message(cls: type[Form], detail: ErrorDetails, inner: Any) -> s
     key = str(_location(detail)[0])
     if isinstance(inner, MistakeError):
         return inner.with_example(key, example_of(cls, key))
-    requirements = {"dict_type": "be a mapping", "list_type": "be a list", "too_short": "have at least one entry"}
-    return f"got {show(detail['input'])}; must {requirements.get(detail['type'], 'be something else')}{_example_advice(cls, key)}"
+    needs = {"dict_type": "be a mapping", "list_type": "be a list", "too_short": "have at least one entry"}
+    need = needs.get(detail["type"], "be something else")
+    return f"got {show(detail['input'])}; must {need}{_example_advice(cls, key)}"
 
 
 def _location(detail: ErrorDetails) -> Location:

@@ -11,7 +11,7 @@ from sim.model import HealthCheck, Ideal, Tcp, Transport, Udp
 from sim.model.forms.base import MistakeError, inside, read_named, resolve_name, show, unknown
 from sim.model.forms.fields import field_of, read_by
 from sim.model.forms.parameters import READERS, ValueReader, read_parameters
-from sim.model.forms.schemas import Schema, named_schema, part
+from sim.model.forms.schemas import Schema, named_schema, shared_schema
 from sim.model.forms.settings import read_settings, settings_part
 from sim.model.forms.spellings import is_none
 
@@ -55,12 +55,14 @@ def _health_schema() -> Schema:
     return named_schema(dict.fromkeys(HealthCheck.versions, settings_part(HealthCheck)), "none")
 
 
-READERS["health"] = ValueReader("haproxy@2.6", _read_health, lambda rule: part("Health", _health_schema))
+READERS["health"] = ValueReader("haproxy@2.6", _read_health, lambda rule: shared_schema("Health", _health_schema))
 HealthField = Annotated[HealthCheck | None, *field_of(Parameter("health"))]
 TransportField = Annotated[
     Transport,
     *read_by(
         lambda value: read_named(value, "one transport such as tcp", _read_transport),
-        part("Transport", lambda: named_schema({name: settings_part(kind) for name, kind in TRANSPORTS.items()})),
+        shared_schema(
+            "Transport", lambda: named_schema({name: settings_part(kind) for name, kind in TRANSPORTS.items()})
+        ),
     ),
 ]

@@ -50,8 +50,8 @@ from sim.model.forms.parameters import (
     value_schema,
 )
 from sim.model.forms.scalar import folder_of, resolve_scalar
-from sim.model.forms.schemas import Schema, any_of, one_key, one_way_of, part
-from sim.model.forms.spellings import note, usual_of
+from sim.model.forms.schemas import Schema, any_of, one_key_schema, one_key_set_of, shared_schema
+from sim.model.forms.spellings import canonical_spelling, record_spelling
 
 _CALL = re.compile(r"\s*([A-Za-z_][A-Za-z0-9_-]*)\s*(?:\((.*)\)\s*)?", re.DOTALL)
 
@@ -153,10 +153,13 @@ def _from_text(family: ClassFamily, text: str, folder: Path | None) -> Any:
         raise MistakeError(f"got {show(text)}, without its parameters; write e.g. {short}")
     if given := _parse_arguments(cls, text, argument):
         found = _build(cls, given, folder)
-        note(text, _format_mapping(cls, {usual_of(key): usual_of(value) for key, value in given.items()}))
+        record_spelling(
+            text,
+            _format_mapping(cls, {canonical_spelling(key): canonical_spelling(value) for key, value in given.items()}),
+        )
         return found
     found = _build_from_single_value(cls, resolve_scalar(argument.strip()), folder_of(text, folder), ())
-    note(text, f"{cls.name}({usual_of(argument.strip())})")
+    record_spelling(text, f"{cls.name}({canonical_spelling(argument.strip())})")
     return found
 
 
@@ -285,7 +288,7 @@ def _schema(family: ClassFamily) -> Schema:
     lone = [quantity_pattern(_BOUND)] if family.lone else []
     short = pattern_schema(f"(?:{'|'.join(calls + lone)})", f"one {family.noun} such as {family.example}")
     nameless = [parameters_schema(family.nameless.parameters) | {"minProperties": 2}] if family.nameless else []
-    return any_of(short, one_key({name: _entry_schema(cls) for name, cls in family.entries.items()}), *nameless)
+    return any_of(short, one_key_schema({name: _entry_schema(cls) for name, cls in family.entries.items()}), *nameless)
 
 
 def _call_pattern(name: str, cls: type[Parameterized]) -> str:
@@ -299,12 +302,12 @@ def _call_pattern(name: str, cls: type[Parameterized]) -> str:
 
 def _entry_schema(cls: type[Parameterized]) -> Schema:
     """Return a class's JSON schema: a mapping that fits one signature, or the value of its `single` parameter."""
-    mapping = parameters_schema(cls.parameters) | one_way_of(*cls.forms)
+    mapping = parameters_schema(cls.parameters) | one_key_set_of(*cls.forms)
     return any_of(mapping, value_schema(cls.parameters[cls.single])) if cls.single else mapping
 
 
 def _field(family: ClassFamily, name: str) -> Any:
-    schema = part(name, lambda: _schema(family))
+    schema = shared_schema(name, lambda: _schema(family))
     return read_by(lambda value, info: read_declared(family, value, folder_in(info)), schema)
 
 
@@ -350,7 +353,7 @@ READERS["buckets"] = ValueReader(
 READERS["distribution"] = ValueReader(
     DISTRIBUTION.example,
     _read_distribution,
-    lambda rule: part("Distribution", lambda: _schema(DISTRIBUTION)),
+    lambda rule: shared_schema("Distribution", lambda: _schema(DISTRIBUTION)),
     lambda distribution: (
         format_duration(distribution.mean()) + ("" if distribution.variance() == 0.0 else " on average")
     ),

@@ -28,7 +28,16 @@ from sim.model.forms.base import (
 )
 from sim.model.forms.fields import read_by
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA, can_read, mapping_example, parameters_schema, read_parameters
-from sim.model.forms.schemas import Schema, also_alone, any_of, choices_schema, list_schema, one_key, only_one_of, part
+from sim.model.forms.schemas import (
+    Schema,
+    any_of,
+    choices_schema,
+    list_schema,
+    one_key_schema,
+    only_one_of,
+    shared_schema,
+    with_unversioned_names,
+)
 from sim.model.forms.spellings import is_none
 from sim.model.limits import LIMITS
 
@@ -97,7 +106,7 @@ def use_field(kinds: Mapping[str, type[Hooked]], noun: str) -> Any:
     def read(value: Any, info: ValidationInfo) -> Use | None:
         return None if is_none(value) else Use(*read_use(kinds, noun, value, info))
 
-    return read_by(read, part(noun.capitalize(), lambda: any_of(choices_schema("none"), uses_schema(kinds))))
+    return read_by(read, shared_schema(noun.capitalize(), lambda: any_of(choices_schema("none"), uses_schema(kinds))))
 
 
 def uses_field(kinds: Mapping[str, type[Hooked]], noun: str) -> Any:
@@ -115,18 +124,18 @@ def uses_field(kinds: Mapping[str, type[Hooked]], noun: str) -> Any:
     def schema() -> Schema:
         return any_of(choices_schema("none"), uses_schema(kinds), list_schema(uses_schema(kinds)))
 
-    return read_by(read, part(f"{noun.capitalize()}s", schema))
+    return read_by(read, shared_schema(f"{noun.capitalize()}s", schema))
 
 
 def uses_schema(kinds: Mapping[str, type[Hooked]]) -> Schema:
     """Return the JSON schema for the known classes, with or without a version. Any other name may be a plugin's."""
-    kinds = also_alone(kinds)
+    kinds = with_unversioned_names(kinds)
     another = {"pattern": IDENTIFIER_SCHEMA["pattern"], "not": choices_schema(*kinds)}
     return any_of(
         choices_schema(*(name for name, kind in kinds.items() if not _required_keys(kind))),
         {"type": "string", **another},
-        one_key({name: keys_schema(kind) for name, kind in kinds.items()}),
-        {**one_key({}), "propertyNames": another, "additionalProperties": {"type": "object"}},
+        one_key_schema({name: keys_schema(kind) for name, kind in kinds.items()}),
+        {**one_key_schema({}), "propertyNames": another, "additionalProperties": {"type": "object"}},
     )
 
 

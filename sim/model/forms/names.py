@@ -10,7 +10,7 @@ from sim.core.words import listed
 from sim.model.forms.base import Form, InputProblem, Location, MistakeError, inside
 from sim.model.forms.fields import LABEL_SCHEMA, field_of, read_by, read_identifier, read_label
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA, READERS, ValueReader
-from sim.model.forms.schemas import Rules, one_or_several, one_way_of
+from sim.model.forms.schemas import Rules, one_key_set_of, one_or_several
 
 
 def _read_names(value: Any, read: Any) -> tuple[str, ...]:
@@ -50,7 +50,7 @@ Vertices = Annotated[
 def ends_rules(both: str) -> Rules:
     """Return the JSON schema `rules` of an `EndsForm` whose pair of names is under the key `both`."""
     two = {"properties": {both: {"type": "array", "minItems": 2, "maxItems": 2}}}
-    return one_way_of(((both,), ()), (("from", "to"), ())), two
+    return one_key_set_of(((both,), ()), (("from", "to"), ())), two
 
 
 class EndsForm(Form):

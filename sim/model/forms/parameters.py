@@ -42,7 +42,7 @@ from sim.model.forms.base import (
 )
 from sim.model.forms.named_files import named_file
 from sim.model.forms.schemas import ALSO, Schema, any_of, choices_schema, list_schema
-from sim.model.forms.spellings import is_none, is_noting, note
+from sim.model.forms.spellings import is_none, is_recording_spellings, record_spelling
 
 _ALPHABETIC = "A-Za-z_À-ÖØ-öø-\u1fff\u3040-\ud7ff"
 IDENTIFIER = re.compile(f"(?:[0-9][0-9_-]*)?[{_ALPHABETIC}][{_ALPHABETIC}0-9-]*")
@@ -221,8 +221,8 @@ def _quantity_reader(kind: str, most: float = math.inf) -> ValueReader:
             number = measure.parse(str(value), rule.admits)
         except DsimError as error:
             raise MistakeError(str(error)) from None
-        if is_noting():
-            note(value, measure.usual_spelling(str(value), number))
+        if is_recording_spellings():
+            record_spelling(value, measure.usual_spelling(str(value), number))
         return float(_check_limits(rule, number, value, measure.noun, measure.show, most))
 
     def schema(rule: Parameter) -> Schema:
@@ -267,8 +267,10 @@ def _parse_number_text(rule: Parameter, text: str) -> float | None:
     for measure in _MEASURES_OF.get(rule.item_kind, (NUMBER,)):
         try:
             number = measure.parse(text, rule.admits)
-            if is_noting():
-                note(text, measure.usual_spelling(text, number) if "" not in measure.units else f"{number:.15g}")
+            if is_recording_spellings():
+                record_spelling(
+                    text, measure.usual_spelling(text, number) if "" not in measure.units else f"{number:.15g}"
+                )
             return number
         except AmbiguousQuantityError as error:
             raise MistakeError(str(error)) from None
@@ -298,7 +300,7 @@ def _read_integer(rule: Parameter, value: Any, folder: Path | None) -> int:
     if isinstance(number, bool) or not isinstance(number, int):
         raise MistakeError(f"got {show(value)}; must be {rule.allowed()}")
     if not re.fullmatch("[1-9][0-9_.]*[kMG]", str(value)):
-        note(value, str(number))
+        record_spelling(value, str(number))
     return int(_check_limits(rule, number, value, "an integer", plain_limit, LARGEST_COUNT))
 
 
@@ -313,7 +315,7 @@ def _read_flag(rule: Parameter, value: Any, folder: Path | None) -> bool:
     flag = _FLAGS.get(normalize_text(value).lower()) if isinstance(value, str) else value
     if not isinstance(flag, bool):
         raise MistakeError(f"got {show(value)}; must be true or false")
-    note(value, str(flag).lower())
+    record_spelling(value, str(flag).lower())
     return flag
 
 

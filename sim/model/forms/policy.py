@@ -52,7 +52,7 @@ from sim.model.forms.parameters import (
     read_value,
     value_schema,
 )
-from sim.model.forms.schemas import Schema, any_of, choices_schema, one_key, part
+from sim.model.forms.schemas import Schema, any_of, choices_schema, one_key_schema, shared_schema
 from sim.model.forms.spellings import is_none
 
 DEFAULT_BALANCE = "round_robin"
@@ -99,7 +99,9 @@ READERS["delay"] = ValueReader(
     lambda rule: any_of(value_schema(replace(rule, kind="duration")), PERCENTILE_SCHEMA),
     format_duration,
 )
-READERS["budget"] = ValueReader("envoy", _read_budget, lambda _: part("Budget", lambda: uses_schema(FILTERS["budget"])))
+READERS["budget"] = ValueReader(
+    "envoy", _read_budget, lambda _: shared_schema("Budget", lambda: uses_schema(FILTERS["budget"]))
+)
 
 
 def is_named(value: Any, keys: Mapping[str, Any]) -> bool:
@@ -164,7 +166,7 @@ def _read_retry_keys(value: Mapping[str, Any]) -> dict[str, Any]:
 
 def _retry_schema() -> Schema:
     keys = parameters_schema(RETRY)
-    return any_of(choices_schema("none", *CLIENTS), one_key(dict.fromkeys(CLIENTS, keys)), keys)
+    return any_of(choices_schema("none", *CLIENTS), one_key_schema(dict.fromkeys(CLIENTS, keys)), keys)
 
 
 def read_balance(value: Any, info: ValidationInfo) -> Balance:
@@ -229,7 +231,7 @@ def _stage_schema(stage: str) -> Schema:
 
 
 def _stage_field(stage: str) -> Any:
-    schema = part(stage.capitalize(), lambda: _stage_schema(stage))
+    schema = shared_schema(stage.capitalize(), lambda: _stage_schema(stage))
     meaning = MEANINGS.get(stage) or listed(FILTERS[stage], "or")
     return Annotated[tuple[Use, ...] | None, *read_by(_stage_reader(stage), schema)], declare(
         meaning, stage_example(stage)
@@ -269,10 +271,10 @@ def _read_mirror(value: Any, info: ValidationInfo) -> MirrorForm | None:
     return None if is_none(value) else read_as(MirrorForm, value, info.context)
 
 
-_FILTERS = part("Filters", lambda: any_of(NONE, {"type": "array", "items": uses_schema(FILTERS["filters"])}))
-BalanceField = Annotated[Balance, *read_by(read_balance, part("Balance", lambda: uses_schema(POLICIES)))]
+_FILTERS = shared_schema("Filters", lambda: any_of(NONE, {"type": "array", "items": uses_schema(FILTERS["filters"])}))
+BalanceField = Annotated[Balance, *read_by(read_balance, shared_schema("Balance", lambda: uses_schema(POLICIES)))]
 MirrorField = Annotated[MirrorForm | None, *read_by(_read_mirror, any_of(NONE, MirrorForm.schema_part()))]
-RetryField = Annotated[dict[str, Any] | None, *read_by(_read_retry, part("Retry", _retry_schema))]
+RetryField = Annotated[dict[str, Any] | None, *read_by(_read_retry, shared_schema("Retry", _retry_schema))]
 FiltersField = Annotated[tuple[Use, ...] | None, *read_by(_read_filters, _FILTERS)]
 
 

@@ -1,4 +1,4 @@
-"""Plain scalars of YAML 1.2: what `8`, `true`, `~` and `8ms` are. `on`, `yes` and `010` stay text. And back again."""
+"""Parse and write plain YAML 1.2 scalars such as `8`, `true`, `~` and `8ms`. `on`, `yes` and `010` remain strings."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any
 _INTEGER = re.compile(r"[-+]?(0|[1-9][0-9_]{0,29})")
 _FLOAT = re.compile(r"[-+]?([0-9][0-9_]*\.[0-9]*|\.[0-9]+|[0-9][0-9_]*(?=[eE]))([eE][-+]?[0-9]{1,4})?")
 _PLAIN = re.compile(r"(?:[\w.]|-(?=\w))[\w.%()@/ →…-]*")
-"""Text that needs no quotes, if it is nothing else."""
+"""Pattern of a string that needs no quotes, unless it would parse as another type."""
 _WORDS: dict[str, Any] = {
     "": None,
     "~": None,
@@ -24,24 +24,24 @@ _WORDS: dict[str, Any] = {
 }
 
 
-class PlacedText(str):
-    """Text of an included file: the files that it names are relative to `folder`."""
+class IncludedText(str):
+    """A string from an included file. File names in it are relative to `folder`."""
 
     folder: Path
 
-    def __new__(cls, text: str, folder: Path = Path()) -> PlacedText:
+    def __new__(cls, text: str, folder: Path = Path()) -> IncludedText:
         placed = super().__new__(cls, text)
         placed.folder = folder
         return placed
 
 
 def folder_of(text: str, otherwise: Path | None) -> Path:
-    """What a file name in this text is relative to."""
-    return text.folder if isinstance(text, PlacedText) else otherwise or Path()
+    """Return the folder that a file name is relative to: that of its included file, or else `otherwise`."""
+    return text.folder if isinstance(text, IncludedText) else otherwise or Path()
 
 
 def resolve_scalar(text: str) -> Any:
-    """None, bool, int, float, or the text itself."""
+    """Convert a plain YAML scalar to None, bool, int or float, or return the text unchanged."""
     if text in _WORDS:
         return _WORDS[text]
     if _INTEGER.fullmatch(text):
@@ -51,13 +51,15 @@ def resolve_scalar(text: str) -> Any:
     return text
 
 
-def written(value: Any) -> str:
-    """Plain data as YAML in one line: `{at: 40s, crash: {node: app-2}, for: 20s}`."""
+def to_inline_yaml(value: Any) -> str:
+    """Format plain data as one line of YAML: `{at: 40s, crash: {node: app-2}, for: 20s}`."""
     match value:
         case Mapping():
-            return "{" + ", ".join(f"{written(key)}: {written(item)}" for key, item in value.items()) + "}"
+            return (
+                "{" + ", ".join(f"{to_inline_yaml(key)}: {to_inline_yaml(item)}" for key, item in value.items()) + "}"
+            )
         case list() | tuple():
-            return "[" + ", ".join(map(written, value)) + "]"
+            return "[" + ", ".join(map(to_inline_yaml, value)) + "]"
         case str():
             is_plain = _PLAIN.fullmatch(value) and not value.endswith(" ") and resolve_scalar(value) is value
             return str(value) if is_plain else json.dumps(value, ensure_ascii=False)

@@ -1,4 +1,5 @@
-"""Pieces of the JSON schema. Each stands beside the reader of what it describes; `sim.scenario.schema` joins them."""
+"""Building blocks of the JSON schema. Each part is declared next to its parser, and `sim.scenario.schema` joins
+them."""
 
 from __future__ import annotations
 
@@ -7,29 +8,29 @@ from typing import Any
 
 Schema = dict[str, Any]
 Rules = Sequence[Mapping[str, Any]]
-"""What holds between the keys of a mapping."""
+"""JSON schema constraints between the keys of a mapping."""
 PARTS: dict[str, Callable[[], Schema]] = {}
-"""What the schema has once, by name. Each is made when it is asked for: by then the registries are full."""
+"""Factories of the schema's shared definitions, by name. They run on demand, after all classes are registered."""
 ALSO = "x-also"
-"""Of a key: its other names."""
+"""Schema keyword that lists a key's aliases."""
 ONLY_PATCHES = "x-only-patches"
-"""Marks a rule of a form that a file may break with a note. Patches go by it."""
+"""Schema keyword that marks a rule which only patches must obey. A file that breaks it gets a note."""
 WEIGHT = {"type": "number", "exclusiveMinimum": 0}
 
 
 def schema_of(name: str) -> Schema:
-    """A reference to a part."""
+    """Return a reference to the shared schema definition `name`."""
     return {"x-schema-of": name}
 
 
-def part(name: str, make: Callable[[], Schema]) -> Schema:
-    """Declare a part, and refer to it."""
+def shared_schema(name: str, make: Callable[[], Schema]) -> Schema:
+    """Register a shared schema definition, and return a reference to it."""
     PARTS[name] = make
     return schema_of(name)
 
 
-def any_of(*ways: Schema) -> Schema:
-    return {"anyOf": list(ways)}
+def any_of(*options: Schema) -> Schema:
+    return {"anyOf": list(options)}
 
 
 def choices_schema(*allowed: str) -> Schema:
@@ -37,7 +38,7 @@ def choices_schema(*allowed: str) -> Schema:
 
 
 def list_schema(items: Schema, **rules: Any) -> Schema:
-    """A list that is not empty."""
+    """Return the schema of a non-empty list."""
     return {"type": "array", "items": items, "minItems": 1, **rules}
 
 
@@ -45,42 +46,43 @@ def one_or_several(schema: Schema) -> Schema:
     return any_of(schema, list_schema(schema, uniqueItems=True))
 
 
-def some_keys(properties: Mapping[str, Any]) -> Schema:
-    """A mapping with at least one of some keys."""
+def some_keys_schema(properties: Mapping[str, Any]) -> Schema:
+    """Return the schema of a mapping with at least one of the given keys, and no others."""
     return {"type": "object", "properties": dict(properties), "additionalProperties": False, "minProperties": 1}
 
 
-def one_key(properties: Mapping[str, Any]) -> Schema:
-    """A mapping with one of some keys."""
-    return some_keys(properties) | {"maxProperties": 1}
+def one_key_schema(properties: Mapping[str, Any]) -> Schema:
+    """Return the schema of a mapping with exactly one of the given keys."""
+    return some_keys_schema(properties) | {"maxProperties": 1}
 
 
-def also_alone(kinds: Mapping[str, Any]) -> dict[str, Any]:
-    """By their names, with their version or without."""
+def with_unversioned_names(kinds: Mapping[str, Any]) -> dict[str, Any]:
+    """Return `kinds` with additional entries for the names without their `@version`."""
     return {**{name.partition("@")[0]: kind for name, kind in reversed(list(kinds.items()))}, **kinds}
 
 
 def named_schema(kinds: Mapping[str, Schema], *words: str) -> Schema:
-    """A name alone, or as a mapping to its keys; or one of some other words."""
-    return any_of(choices_schema(*words, *also_alone(kinds)), one_key(also_alone(kinds)))
+    """Return the schema of `name`, `{name: {keys}}`, or one of the additional `words`."""
+    return any_of(choices_schema(*words, *with_unversioned_names(kinds)), one_key_schema(with_unversioned_names(kinds)))
 
 
-def one_way_of(*ways: tuple[Sequence[str], Sequence[str]]) -> Schema:
-    """A rule between keys. Each way has keys that it needs, and keys that it may have; it has none of the others."""
-    keys = dict.fromkeys(key for needs, may in ways for key in (*needs, *may))
+def one_key_set_of(*options: tuple[Sequence[str], Sequence[str]]) -> Schema:
+    """Return a rule that a mapping matches exactly one (required keys, optional keys) option, with no keys of the
+    others."""
+    keys = dict.fromkeys(key for needs, may in options for key in (*needs, *may))
     return {
         "oneOf": [
             {"required": list(needs), "properties": {key: False for key in keys if key not in (*needs, *may)}}
-            for needs, may in ways
+            for needs, may in options
         ]
     }
 
 
 def some_of(*keys: str) -> Schema:
-    """A rule between keys: at least one of these."""
+    """Return a rule that requires at least one of the keys."""
     return any_of(*({"required": [key]} for key in keys))
 
 
 def only_one_of(*keys: str) -> Schema:
-    """A rule between keys: exactly one of these."""
+    """Return a rule that requires exactly one of the keys."""
     return {"oneOf": [{"required": [key]} for key in keys]}

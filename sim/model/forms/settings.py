@@ -1,4 +1,4 @@
-"""Classes of settings (`sim.core.parameters.Settings`) as a file gives them: alone, or one for each name."""
+"""Read `sim.core.parameters.Settings` classes from a scenario, either singly or as a mapping by name."""
 
 from __future__ import annotations
 
@@ -18,31 +18,32 @@ from sim.model.forms.parameters import (
     parameters_schema,
     read_parameters,
 )
-from sim.model.forms.schemas import Schema, part, some_of
+from sim.model.forms.schemas import Schema, shared_schema, some_of
 
 _Settings = TypeVar("_Settings", bound=Settings)
 _NAMES = {"type": "object", "propertyNames": IDENTIFIER_SCHEMA, "minProperties": 1}
 
 
 def adopt(kinds: Iterable[type[Settings]], given: Mapping[str, Any]) -> None:
-    """See `Settings.adopt`. Raises MistakesError."""
-    if isinstance(given, MutableMapping) and (found := [mistake for kind in kinds for mistake in kind.adopt(given)]):
+    """Run `Settings.adopt` of each class on the given keys. Raise MistakesError for the problems that they find."""
+    if isinstance(given, MutableMapping) and (found := [problem for kind in kinds for problem in kind.adopt(given)]):
         raise MistakesError(found)
 
 
 def read_settings(
     cls: type[_Settings], given: Mapping[str, Any], folder: Path | None, version: str = "", /, **others: Any
 ) -> _Settings:
-    """A version of a class with the keys that a file gives. Raises MistakesError."""
+    """Create a version of a settings class from the keys in a scenario. Raise MistakesError if they are invalid."""
     adopt([cls], given)
     values = read_parameters(cls.parameters, given, folder)
     missing = {key: example(cls.parameters[key]) for key in cls.required() if key not in given}
     found = [
-        InputProblem((key,), f"the key {key} is missing; write e.g. {key}: {of}", of) for key, of in missing.items()
+        InputProblem((key,), f"the key {key} is missing; write e.g. {key}: {sample}", sample)
+        for key, sample in missing.items()
     ]
     if cls.some_of and not any(key in given for key in cls.some_of):
-        ways = f"{listed(cls.some_of, 'or')}; write e.g. {cls.some_of[0]}: {example(cls.parameters[cls.some_of[0]])}"
-        found.append(InputProblem((), f"nothing is declared; must have {ways}"))
+        options = f"{listed(cls.some_of, 'or')}; write e.g. {cls.some_of[0]}: {example(cls.parameters[cls.some_of[0]])}"
+        found.append(InputProblem((), f"nothing is declared; must have {options}"))
     if not found:
         settings = cls.made(version, values, **others)
         found += settings.contradictions(given)
@@ -51,32 +52,34 @@ def read_settings(
     return settings
 
 
-def _settings(rule: Parameter, value: Any, folder: Path | None) -> Any:
+def _read_settings_value(rule: Parameter, value: Any, folder: Path | None) -> Any:
     if not isinstance(value, Mapping):
         raise MistakeError(f"got {show(value)}; must be a mapping such as {example(rule)}")
     return read_settings(rule.of, value, folder)
 
 
-def _named(rule: Parameter, value: Any, folder: Path | None) -> dict[str, Any]:
+def _read_named_settings(rule: Parameter, value: Any, folder: Path | None) -> dict[str, Any]:
     if not isinstance(value, Mapping) or not value:
         raise MistakeError(f"got {show(value)}; must be a mapping with at least one name; write e.g. {example(rule)}")
     read_each(value, lambda pair: read_identifier(pair[0]))
-    return dict(zip(value, read_each(value, lambda pair: _settings(rule, pair[1], folder)), strict=True))
+    return dict(zip(value, read_each(value, lambda pair: _read_settings_value(rule, pair[1], folder)), strict=True))
 
 
 def settings_schema(cls: type[Settings]) -> Schema:
-    ways = {"allOf": [some_of(*cls.some_of)]} if cls.some_of else {}
-    return parameters_schema(cls.parameters, cls.required()) | ways
+    rules = {"allOf": [some_of(*cls.some_of)]} if cls.some_of else {}
+    return parameters_schema(cls.parameters, cls.required()) | rules
 
 
 def settings_part(cls: type[Settings]) -> Schema:
-    """A reference to the keys of a class that has several names."""
-    return part(cls.__name__, lambda: settings_schema(cls))
+    """Return a reference to the shared schema of a settings class that is used under several names."""
+    return shared_schema(cls.__name__, lambda: settings_schema(cls))
 
 
 def settings_field(cls: type[Settings]) -> Any:
     return field_of(Parameter("settings", of=cls))
 
 
-READERS["settings"] = ValueReader("", _settings, lambda rule: settings_schema(rule.of))
-READERS["named"] = ValueReader("", _named, lambda rule: _NAMES | {"additionalProperties": settings_schema(rule.of)})
+READERS["settings"] = ValueReader("", _read_settings_value, lambda rule: settings_schema(rule.of))
+READERS["named"] = ValueReader(
+    "", _read_named_settings, lambda rule: _NAMES | {"additionalProperties": settings_schema(rule.of)}
+)

@@ -1,4 +1,4 @@
-"""What was read in another spelling than the usual one: for `dsim format`, and for `dsim explain`."""
+"""Record the non-canonical spellings found while reading a scenario, for `dsim format` and `dsim explain`."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from typing import Any
 from sim.core.readings import normalize_name
 
 Spellings = dict[str, dict[str, None]]
-"""By what was written: the usual spellings, as YAML. One text may mean several things in several places."""
+"""Canonical spellings, as YAML, for each text as written. One text can have different meanings in different places."""
 _noted: ContextVar[Spellings | None] = ContextVar("spellings", default=None)
 
 
 @contextmanager
-def noting_spellings() -> Iterator[Spellings]:
-    """Of all that is read meanwhile."""
+def record_spellings() -> Iterator[Spellings]:
+    """Collect the non-canonical spellings of everything that is read within the `with` block."""
     token = _noted.set(noted := Spellings())
     try:
         yield noted
@@ -24,25 +24,29 @@ def noting_spellings() -> Iterator[Spellings]:
         _noted.reset(token)
 
 
-def is_noting() -> bool:
+def is_recording_spellings() -> bool:
     return _noted.get() is not None
 
 
-def note(given: Any, usual: str) -> None:
+def record_spelling(given: Any, usual: str) -> None:
     text = str(given).lower() if isinstance(given, bool) else str(given)
     if (noted := _noted.get()) is not None and text != usual:
         noted.setdefault(text, {})[usual] = None
 
 
-def usual_of(given: Any) -> str:
-    """Of a value that has just been read."""
+def canonical_spelling(given: Any) -> str:
+    """Return the canonical spelling of a value that has just been read."""
     return next(reversed((_noted.get() or {}).get(str(given), {})), str(given))
 
 
 def is_none(value: Any, *, or_endless: bool = False) -> bool:
-    """Does a value switch something off? `or_endless` is for timeouts; of retries, unlimited is the opposite."""
+    """Return whether a value means "disabled".
+
+    With `or_endless`, words such as `unlimited` count too. That suits timeouts, but would mean the opposite for
+    retries.
+    """
     words = ("none", "off", "disabled", *(("never", "infinite", "infinity", "inf", "unlimited") if or_endless else ()))
     found = value is False or (isinstance(value, str) and normalize_name(value) in words)
     if found:
-        note(value, "none")
+        record_spelling(value, "none")
     return found

@@ -1,6 +1,7 @@
-"""The human side of steps: what each kind declares, and how lists of steps are read.
+"""Scenario syntax of handler steps: the base class of their forms, and the parsing of step lists.
 
-A kind's form subclasses StepForm in the kind's own file, which registers it; the key that names the kind is a field.
+Each kind of step subclasses StepForm in its own file, which registers it. The key that names the kind is a field of the
+form.
 """
 
 from __future__ import annotations
@@ -16,44 +17,45 @@ from sim.model import CallPolicy
 from sim.model.forms.base import Form, MistakeError, example_of, read_as, read_each, rename_keys, show, unknown
 from sim.model.forms.fields import read_by
 from sim.model.forms.policy import CallPolicyForm
-from sim.model.forms.schemas import Schema, any_of, list_schema, part
+from sim.model.forms.schemas import Schema, any_of, list_schema, shared_schema
 
 STEP_FORMS: dict[str, type[StepForm]] = {}
-"""By the key that names the kind."""
+"""Step form classes by the key that names their kind."""
 LATER = frozenset({"consume", "store", "sleep_until", "quorum"})
 
 
 class StepScope(Protocol):
-    """What a step may ask about its surroundings while it is resolved."""
+    """Interface through which a step form looks up the rest of the scenario while it is resolved."""
 
     def steps(self, forms: Sequence[StepForm]) -> tuple[Any, ...]:
-        """The machine form of some steps; mistakes are gathered, not raised."""
+        """Resolve nested steps. Errors are collected instead of raised."""
 
     def callee(self, reference: str) -> tuple[str, str]:
-        """(service, endpoint). Raises MistakeError for a name that stands for nothing."""
+        """Resolve a reference to (service, endpoint). Raise MistakeError if it is unknown."""
 
     def queue(self, reference: str) -> tuple[str, str]:
-        """(broker, queue). Raises MistakeError for what is no queue."""
+        """Resolve a reference to (broker, queue). Raise MistakeError if it is not a queue."""
 
     def channel(self, name: str) -> tuple[str, str, tuple[Any, ...]]:
-        """The service, one of its channels, and the steps of the workers that range over it. Raises MistakesError."""
+        """Return the service, the channel, and the steps of the workers that read it. Raise MistakesError if
+        unknown."""
 
     def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
-        """The caller's policy towards an endpoint. Raises MistakesError."""
+        """Return the caller's merged policy for an endpoint. Raise MistakesError if it is invalid."""
 
     def check_store(self, store: str) -> None:
-        """Raises MistakesError unless the scenario has such a store, or a registry that keeps keys of that name."""
+        """Raise MistakesError unless the scenario has a store, or a registry with a key-value store, of this name."""
 
     def check_function(self, function: str) -> None:
-        """Raises MistakeError unless a plugin that was loaded has it."""
+        """Raise MistakeError unless a loaded plugin defines this function."""
 
 
 class StepForm(Form, ABC):
-    """Base of the human forms of steps."""
+    """Base class of the forms that describe steps in a scenario."""
 
     kind: ClassVar[str]
     is_handler: ClassVar[bool] = False
-    """Is it a whole endpoint, rather than one step of a list?"""
+    """Whether the form is a whole endpoint rather than one step of a list."""
 
     @classmethod
     def __pydantic_init_subclass__(cls, **kwargs: Any) -> None:
@@ -63,7 +65,7 @@ class StepForm(Form, ABC):
 
     @abstractmethod
     def resolve(self, scope: StepScope) -> Any:
-        """The machine form. Raises MistakeError or MistakesError, located within this form."""
+        """Return the model's step for this form. Raise MistakeError or MistakesError, located within the form."""
 
 
 def read_step(value: Any, info: ValidationInfo) -> StepForm:
@@ -106,14 +108,14 @@ def _read_branches(value: Any, info: ValidationInfo) -> tuple[tuple[StepForm, ..
 
 
 def kinds_schema(*, handlers: bool) -> list[Schema]:
-    """Of the kinds that are steps of a list, or of those that are a whole handler."""
+    """Return the schemas of the whole-handler kinds if `handlers` is set, and otherwise of the ordinary steps."""
     return [form.schema_part(shorthand=False) for form in STEP_FORMS.values() if form.is_handler == handlers]
 
 
-_STEP = part("Step", lambda: any_of(*kinds_schema(handlers=False)))
+_STEP = shared_schema("Step", lambda: any_of(*kinds_schema(handlers=False)))
 STEPS_SCHEMA = {"type": "array", "items": _STEP}
 BRANCHES_SCHEMA = list_schema(any_of(_STEP, STEPS_SCHEMA))
 
 Steps = Annotated[tuple[StepForm, ...], *read_by(read_steps, STEPS_SCHEMA)]
 Branches = Annotated[tuple[tuple[StepForm, ...], ...], *read_by(_read_branches, BRANCHES_SCHEMA)]
-"""Of `parallel`: each branch is a step or a list of steps."""
+"""Field type for the branches of `parallel`, each of which is a step or a list of steps."""

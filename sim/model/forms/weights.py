@@ -1,4 +1,4 @@
-"""Weights of alternatives: percentages that add up to 100%, or any positive numbers. Priorities have them too."""
+"""Weights of alternatives and priorities: either percentages that add up to 100%, or any positive numbers."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from sim.model.forms.parameters import value_schema
 from sim.model.forms.schemas import WEIGHT, Schema, any_of
 
 SUM_TOLERANCE = 1e-6
-HIGHEST = 1000
-"""Of priorities."""
+MAX_PRIORITY = 1000
+"""Largest absolute value of a priority."""
 
 
 class Weight(NamedTuple):
@@ -37,7 +37,7 @@ def read_weight(value: Any) -> Weight:
 
 
 def shares(weights: Sequence[Weight]) -> tuple[float, ...]:
-    """The weights scaled to sum to 1. Raises MistakeError for percentages that do not add up."""
+    """Normalize weights to sum to 1. Raise MistakeError if percentages do not add up to 100%."""
     total = math.fsum(weight.value for weight in weights)
     percentages = sum(weight.is_percentage for weight in weights)
     if 0 < percentages < len(weights):
@@ -50,21 +50,21 @@ def shares(weights: Sequence[Weight]) -> tuple[float, ...]:
 
 
 def shares_schema(name: Schema) -> Schema:
-    """One name, or several with percentages or weights."""
+    """Return the schema of a single name, or of several names with percentages or weights."""
     several = {"type": "object", "propertyNames": {"pattern": name["pattern"]}, "minProperties": 1}
-    return any_of(name, *(several | {"additionalProperties": of} for of in (value_schema(PROBABILITY), WEIGHT)))
+    return any_of(name, *(several | {"additionalProperties": weight} for weight in (value_schema(PROBABILITY), WEIGHT)))
 
 
 def _read_priority(value: Any) -> int:
     value = int(value) if isinstance(value, str) and value.removeprefix("-").isdecimal() else value
-    if isinstance(value, bool) or not isinstance(value, int) or abs(value) > HIGHEST:
-        text = f"got {show(value)}; must be an integer from -{HIGHEST} to {HIGHEST}, higher for what is more important"
-        raise MistakeError(text)
+    if isinstance(value, bool) or not isinstance(value, int) or abs(value) > MAX_PRIORITY:
+        allowed = f"an integer from -{MAX_PRIORITY} to {MAX_PRIORITY}, higher for what is more important"
+        raise MistakeError(f"got {show(value)}; must be {allowed}")
     return value
 
 
 def _read_priorities(value: Any) -> tuple[tuple[int, float], ...]:
-    """Priorities with their shares, which sum to 1."""
+    """Read one priority, or a mapping of priorities to weights, as (priority, share) pairs."""
     if not isinstance(value, Mapping):
         return ((_read_priority(value), 1.0),)
     if not value:
@@ -80,7 +80,7 @@ def _read_priorities(value: Any) -> tuple[tuple[int, float], ...]:
 WEIGHT_SCHEMA = value_schema(Parameter("ratio", above=0.0))
 WeightField = Annotated[Weight, *read_by(read_weight, WEIGHT_SCHEMA)]
 _PRIORITIES = any_of(
-    {"type": "integer", "minimum": -HIGHEST, "maximum": HIGHEST},
+    {"type": "integer", "minimum": -MAX_PRIORITY, "maximum": MAX_PRIORITY},
     {
         "type": "object",
         "propertyNames": {"pattern": r"^-?[0-9]+$"},

@@ -1,4 +1,4 @@
-"""Limits at servers: which requests an instance takes, and in which order. Each file in this folder is one."""
+"""Server-side admission control and queue disciplines, one limit per file."""
 
 from sim.core.plugins import import_all
 from sim.model.limits.limit import DROP_OLDEST, LIMITS, REFUSE, TAKE, TAKE_NEWEST, Limit, bounded, register

@@ -17,7 +17,7 @@ class AdaptiveLifo(Limit):
 
     name = "adaptive_lifo"
     parameters = {
-        "threshold": Parameter("integer", "requests left in the queue from which on it is long", default=10, at_least=1)
+        "threshold": Parameter("integer", "queue length at which it switches to LIFO", default=10, at_least=1)
     }
 
     def next(client, waiting):

@@ -1,10 +1,10 @@
-"""`aimd`: a limit that grows while all goes well, and shrinks by a tenth when it does not."""
+"""`aimd`: a concurrency limit that grows by one while requests succeed, and shrinks by a tenth on a drop or timeout."""
 
 from __future__ import annotations
 
 from sim.core.parameters import Parameter
 from sim.model.limits.limit import REFUSE, TAKE, Limit, register
-from sim.model.limits.samples import LIMIT, SAMPLES, WINDOW, learns
+from sim.model.limits.samples import LIMIT, SAMPLE_FIELDS, WINDOW, add_latency_sample
 
 
 @register
@@ -19,18 +19,18 @@ class AIMD(Limit):
         "limit": LIMIT,
         "min": Parameter("integer", "smallest limit", default=20, at_least=1),
         "max": Parameter("integer", "largest limit", default=200, at_least=1),
-        "backoff": Parameter("ratio", "what it is multiplied with to shrink", default=0.9, at_least=0.5, at_most=0.99),
-        "timeout": Parameter("duration", "a request that takes longer makes it shrink", default=5.0, above=0.0),
+        "backoff": Parameter("ratio", "the factor by which the limit shrinks", default=0.9, at_least=0.5, at_most=0.99),
+        "timeout": Parameter("duration", "a slower request makes the limit shrink", default=5.0, above=0.0),
         "window": WINDOW,
     }
     rising = ("min", "limit", "max")
-    client_state = SAMPLES
+    client_state = SAMPLE_FIELDS
 
     def on_arrival(client, present):
         return TAKE if present < client.limit else REFUSE
 
     def on_done(client, now, sojourn_s, present, outcome):
-        if not learns(client, now, sojourn_s, present, outcome):
+        if not add_latency_sample(client, now, sojourn_s, present, outcome):
             return
         if client.dropped or client.rtt_s > client.timeout:
             client.limit = int(client.limit * client.backoff)

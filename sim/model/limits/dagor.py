@@ -1,4 +1,4 @@
-"""`dagor`: while requests wait too long, the server refuses those of least priority."""
+"""`dagor`: while requests wait too long, the server rejects those with the lowest priority."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ HOUR_S = 3600.0
 
 
 @kernel()
-def level_of(priority, key, now):
-    """How important a request is: by its priority, and among equal ones by what it is about."""
+def admission_level(priority, key, now):
+    """Return a request's admission level: by its priority, and within that by an hourly hash of its key."""
     user = int(uniform(derive(key, np.uint64(now // HOUR_S)), 0) * USERS)
     return min(max(priority, 0), PRIORITIES - 1) * USERS + user
 
@@ -37,15 +37,21 @@ class Dagor(Limit):
     name = "dagor"
     parameters = {
         "target": Parameter("duration", "acceptable mean wait", default=0.02, above=0.0),
-        "interval": Parameter("duration", "time between two looks", default=1.0, above=0.0),
-        "requests": Parameter("integer", "requests after which it looks earlier", default=2000, at_least=1),
-        "less": Parameter("percentage", "how much less it takes under overload", default=0.05, above=0.0, at_most=1.0),
-        "more": Parameter("percentage", "how much more it takes otherwise", default=0.01, above=0.0, at_most=1.0),
+        "interval": Parameter("duration", "interval between adjustments", default=1.0, above=0.0),
+        "requests": Parameter(
+            "integer", "number of requests that triggers an earlier adjustment", default=2000, at_least=1
+        ),
+        "less": Parameter(
+            "percentage", "share by which admissions fall under overload", default=0.05, above=0.0, at_most=1.0
+        ),
+        "more": Parameter(
+            "percentage", "share by which admissions rise otherwise", default=0.01, above=0.0, at_most=1.0
+        ),
     }
     client_state = {
-        "level": "i8",  # the least that it takes
-        "looks": "f8",  # time of the next look
-        "waited": "f8",  # s, all that have started since the last look
+        "level": "i8",  # lowest level that is admitted
+        "looks": "f8",  # time of the next adjustment
+        "waited": "f8",  # s, total wait of the requests started since the last adjustment
         "started": "i8",
         "arrived": "i8",
         "taken": "i8",
@@ -68,7 +74,7 @@ class Dagor(Limit):
             client.waited = 0.0
             client.started = client.arrived = client.taken = 0
             client.count[:] = 0
-        level = level_of(priority, key, now)
+        level = admission_level(priority, key, now)
         client.arrived += 1
         client.count[level] += 1
         if level < client.level:

@@ -15,7 +15,9 @@ class Deadline(Limit):
 
     name = "deadline"
     parameters = {
-        "needs": Parameter("duration", "time that an answer takes at least", default=0.0, at_least=0.0, example="5ms")
+        "needs": Parameter(
+            "duration", "the minimum time needed to serve a request", default=0.0, at_least=0.0, example="5ms"
+        )
     }
 
     def on_arrival(client, now, deadline):

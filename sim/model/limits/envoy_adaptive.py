@@ -1,4 +1,4 @@
-"""`envoy_adaptive`: a limit that grows while requests take hardly longer than they do when few are there."""
+"""`envoy_adaptive`: a concurrency limit that grows while latency stays close to its no-load minimum."""
 
 from __future__ import annotations
 
@@ -12,14 +12,15 @@ from sim.model.limits.limit import REFUSE, TAKE, Limit, register
 
 DECADES = 9
 BINS = 90 * DECADES
+"""Number of histogram bins (libcircllhist): two significant digits of the latency in µs, up to 1,000 s."""
 JITTER = 0.15
-"""Of the histogram (libcircllhist): by two digits of the microseconds that a request took, up to 1,000 s."""
+"""Maximum random extension of the interval between measurements, as a share of it."""
 
 
 @kernel()
-def left_of(place):
-    """Where a bin begins, in µs."""
-    return (10 + place % 90) * 10.0 ** (place // 90 - 1)
+def bin_start(index):
+    """Return the lower bound of a histogram bin, in µs."""
+    return (10 + index % 90) * 10.0 ** (index // 90 - 1)
 
 
 @kernel()
@@ -32,27 +33,27 @@ def add_sample(client, sojourn_s):
 
 @kernel()
 def take_median(client):
-    """The median of the samples, in whole µs, between the bounds of its bin; the histogram is empty afterwards."""
+    """Return the samples' median in whole µs, interpolated within its bin, and clear the histogram."""
     wanted = 0.5 * client.samples
     found, below = 0.0, 0
-    for place in range(BINS):
-        count = client.bins[place]
-        client.bins[place] = 0
+    for index in range(BINS):
+        count = client.bins[index]
+        client.bins[index] = 0
         if count and found == 0.0 and below + count >= wanted:
-            found = left_of(place) + (wanted - below) / count * 10.0 ** (place // 90 - 1)
+            found = bin_start(index) + (wanted - below) / count * 10.0 ** (index // 90 - 1)
         below += count
     client.samples = 0
     return max(math.floor(found), 1.0)
 
 
 @kernel()
-def catch_up(client, now):
-    """Do what Envoy's two timers would have done by now. Nothing happens between requests that depends on them."""
+def run_due_timers(client, now):
+    """Run Envoy's two timers up to `now`. Running them lazily is exact, since only requests depend on them."""
     while client.is_measured and min(client.next_update, client.next_measure) <= now:
         if client.next_measure <= client.next_update:
             client.is_measured, client.epoch, client.at_min = 0, client.next_measure, 0
-            for place in range(BINS):
-                client.bins[place] = 0
+            for index in range(BINS):
+                client.bins[index] = 0
             client.samples = 0
             return
         if client.samples:
@@ -78,9 +79,9 @@ class EnvoyAdaptive(Limit):
 
     name = "envoy_adaptive"
     parameters = {
-        "interval": Parameter("duration", "time after which the limit changes", default=0.1, above=0.0),
-        "measure": Parameter("duration", "time after which it measures the shortest time anew", 60.0, above=0.0),
-        "requests": Parameter("integer", "requests of a measurement", default=50, at_least=1),
+        "interval": Parameter("duration", "interval between updates of the limit", default=0.1, above=0.0),
+        "measure": Parameter("duration", "interval between measurements of the minimum latency", 60.0, above=0.0),
+        "requests": Parameter("integer", "requests in each measurement", default=50, at_least=1),
         "min": Parameter("integer", "smallest limit, also that of measurements", default=3, at_least=1),
         "max": Parameter("integer", "largest limit", default=1000, at_least=1),
         "buffer": Parameter("percentage", "how much longer requests may take", default=0.25, at_most=1.0),
@@ -99,11 +100,11 @@ class EnvoyAdaptive(Limit):
     }
 
     def on_arrival(client, now, present):
-        catch_up(client, now)
+        run_due_timers(client, now)
         return TAKE if present < (client.limit if client.is_measured else client.min) else REFUSE
 
     def on_done(client, now, sojourn_s, outcome, seed):
-        catch_up(client, now)
+        run_due_timers(client, now)
         if outcome == CANCELLED or now - sojourn_s < client.epoch:
             return
         add_sample(client, sojourn_s)

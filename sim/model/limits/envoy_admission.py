@@ -1,4 +1,4 @@
-"""`envoy_admission`: refuses the more requests, the more have failed lately."""
+"""`envoy_admission`: rejects requests with a probability that grows with the recent failure rate."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from sim.kernel.state.codes import CANCELLED, OK
 from sim.model.limits.limit import REFUSE, TAKE, Limit, register
 
 SLOTS = 300
-"""Seconds of the largest window."""
+"""Maximum length of the sliding window, in one-second slots."""
 
 
 @kernel()
-def turn_page(client, now):
-    """Forget the seconds that lie too far back, and begin a new one where the newest is over."""
+def advance_window(client, now):
+    """Expire the slots that have left the window, and start a new slot if the newest is a second old."""
     while client.first < client.end and now - client.since[client.first % SLOTS] >= client.window:
         client.requests -= client.requests_in[client.first % SLOTS]
         client.good -= client.good_in[client.first % SLOTS]
@@ -28,7 +28,7 @@ def turn_page(client, now):
 @register
 class EnvoyAdmission(Limit):
     """Envoy's admission control (source/extensions/filters/http/admission_control), after the client throttle of
-    the SRE book (chapter 21). Of n requests in the `window`, s went well: it refuses one with probability
+    the SRE book (chapter 21). Of n requests in the `window`, s succeeded: it rejects one with probability
     ((n − s/`success`)/(n + 1))^(1/`aggression`).
 
     It does not count the requests that it refused, nor cancelled ones. Those that get no place at the server failed.
@@ -36,10 +36,12 @@ class EnvoyAdmission(Limit):
 
     name = "envoy_admission"
     parameters = {
-        "success": Parameter("percentage", "share of good answers that it wants", default=0.95, above=0.0, at_most=1.0),
-        "window": Parameter("duration", "how far back it counts", default=30.0, at_least=1.0, at_most=float(SLOTS)),
-        "aggression": Parameter("number", "above 1, it refuses more at once", default=1.0, at_least=1.0),
-        "most": Parameter("percentage", "largest share that it refuses", default=0.8, at_least=0.0, at_most=1.0),
+        "success": Parameter("percentage", "the target success rate", default=0.95, above=0.0, at_most=1.0),
+        "window": Parameter(
+            "duration", "length of the sliding window", default=30.0, at_least=1.0, at_most=float(SLOTS)
+        ),
+        "aggression": Parameter("number", "above 1, the rejection rate rises faster", default=1.0, at_least=1.0),
+        "most": Parameter("percentage", "the maximum rejection rate", default=0.8, at_least=0.0, at_most=1.0),
     }
     client_state = {
         "requests": "i8",  # in the window
@@ -52,14 +54,14 @@ class EnvoyAdmission(Limit):
     }
 
     def on_arrival(client, now, seed):
-        turn_page(client, now)
+        advance_window(client, now)
         refused = max(client.requests - client.good / client.success, 0.0) / (client.requests + 1.0)
         return REFUSE if uniform(seed, 0) < min(refused ** (1.0 / client.aggression), client.most) else TAKE
 
     def on_done(client, now, outcome):
         if outcome == CANCELLED:
             return
-        turn_page(client, now)
+        advance_window(client, now)
         slot = (client.end - 1) % SLOTS
         client.requests += 1
         client.requests_in[slot] += 1

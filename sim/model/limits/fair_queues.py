@@ -1,4 +1,4 @@
-"""`fair_queues`: clients take turns, so that one with many requests does not hold up the others."""
+"""`fair_queues`: serves clients in turn, so that one with many requests does not delay the others."""
 
 from __future__ import annotations
 
@@ -9,20 +9,20 @@ from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.model.limits.limit import REFUSE, TAKE, Limit, register
 
-MOST_QUEUES, MOST_HAND = 512, 16
+MAX_QUEUES, MAX_HAND_SIZE = 512, 16
 
 
 @kernel()
-def queue_of(client, caller, key):
-    """The shortest of the queues that a client may use."""
-    who = derive(key if client.by_key else np.uint64(caller), np.uint64(client.hand))
+def shortest_queue_in_hand(client, caller, key):
+    """Deal a client's hand of queues by shuffle sharding, and return the shortest."""
+    flow_key = derive(key if client.by_key else np.uint64(caller), np.uint64(client.hand))
     shortest = -1
-    for place in range(min(client.hand, client.queues)):
-        queue = int(uniform(who, place) * (client.queues - place))
-        for other in range(place):  # skip those that were dealt before
+    for position in range(min(client.hand, client.queues)):
+        queue = int(uniform(flow_key, position) * (client.queues - position))
+        for other in range(position):  # skip those that were dealt before
             if queue >= client.dealt[other]:
                 queue += 1
-        at = place
+        at = position
         while at > 0 and client.dealt[at - 1] > queue:
             client.dealt[at] = client.dealt[at - 1]
             at -= 1
@@ -46,33 +46,33 @@ class FairQueues(Limit):
 
     name = "fair_queues"
     parameters = {
-        "queues": Parameter("integer", "how many there are", default=64, at_least=1, at_most=MOST_QUEUES),
-        "hand": Parameter("integer", "queues that each client may use", default=8, at_least=1, at_most=MOST_HAND),
+        "queues": Parameter("integer", "the number of queues", default=64, at_least=1, at_most=MAX_QUEUES),
+        "hand": Parameter("integer", "queues that each client may use", default=8, at_least=1, at_most=MAX_HAND_SIZE),
         "length": Parameter("integer", "waiting requests in a queue at most", default=50, at_least=1),
-        "by_key": Parameter("flag", "does each key count as a client?", default=False),
+        "by_key": Parameter("flag", "treat each request key as a client", default=False),
     }
     client_state = {
         "round": "i8",  # of the last request that a worker took out of a queue
-        "waiting": f"{MOST_QUEUES}i8",  # by queue
-        "last": f"{MOST_QUEUES}i8",  # round in which a queue's newest request will be served
-        "dealt": f"{MOST_HAND}i8",  # the queues of the client that is looked at, in order
+        "waiting": f"{MAX_QUEUES}i8",  # by queue
+        "last": f"{MAX_QUEUES}i8",  # round in which a queue's newest request will be served
+        "dealt": f"{MAX_HAND_SIZE}i8",  # the queues of the client that is looked at, in order
     }
 
     def on_arrival(client, caller, key):
-        return REFUSE if client.waiting[queue_of(client, caller, key)] >= client.length else TAKE
+        return REFUSE if client.waiting[shortest_queue_in_hand(client, caller, key)] >= client.length else TAKE
 
     def rank(client, caller, key):
-        queue = queue_of(client, caller, key)
+        queue = shortest_queue_in_hand(client, caller, key)
         served = max(client.round, client.last[queue] + 1)
         client.last[queue] = served
         client.waiting[queue] += 1
-        return -1.0 * (served * MOST_QUEUES + queue)
+        return -1.0 * (served * MAX_QUEUES + queue)
 
     def on_start(client, rank):
         if rank < 0.0:
-            client.round = int(-rank) // MOST_QUEUES
-            client.waiting[int(-rank) % MOST_QUEUES] -= 1
+            client.round = int(-rank) // MAX_QUEUES
+            client.waiting[int(-rank) % MAX_QUEUES] -= 1
 
     def on_done(client, rank):
         if rank < 0.0:  # it never started
-            client.waiting[int(-rank) % MOST_QUEUES] -= 1
+            client.waiting[int(-rank) % MAX_QUEUES] -= 1

@@ -1,4 +1,4 @@
-"""`fixed`: so many requests in service, so many that wait, and no more."""
+"""`fixed`: limits the number of requests in service and the number that may wait."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from sim.model.machines import Concurrency, EventLoop, LimitedLoop, Threads
 
 
 @register
-class Fixed(Limit):
+class FixedLimit(Limit):
     """A semaphore with a bounded queue. Each request holds its place until it is answered, also while it waits for
     others. So this is a pool of `concurrent` workers, whatever else serves the requests (M/M/c/K).
     """

@@ -9,7 +9,7 @@ from sim.model.limits.limit import DROP_OLDEST, TAKE, Limit, register
 
 @kernel()
 def is_too_old(client, now, waited_s):
-    """Shall a request that has waited so long be dropped?"""
+    """Update the overload state with a request's wait, and return whether the request should be dropped."""
     if now > client.ends:
         client.overloaded = client.shortest > client.target
         client.ends = now + client.interval

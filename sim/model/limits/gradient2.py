@@ -6,10 +6,10 @@ from dataclasses import replace
 
 from sim.core.parameters import Parameter
 from sim.model.limits.limit import REFUSE, TAKE, Limit, register
-from sim.model.limits.samples import LIMIT, SAMPLES, WINDOW, learns
+from sim.model.limits.samples import LIMIT, SAMPLE_FIELDS, WINDOW, add_latency_sample
 
-FIRST, LONG = 10, 600
-"""Samples whose plain mean begins the long average, and those that it then has."""
+WARMUP_SAMPLES, LONG_WINDOW = 10, 600
+"""Number of samples whose plain mean initializes the long-term average, and the length of that average in samples."""
 SMOOTHING = 0.2
 """Share of each new estimate in the limit."""
 
@@ -35,20 +35,20 @@ class Gradient2(Limit):
         "limit": "f8",
         "usual_s": "f8",
         "samples": "i8",
-        **SAMPLES,
+        **SAMPLE_FIELDS,
     }
 
     def on_arrival(client, present):
         return TAKE if present < int(client.limit) else REFUSE
 
     def on_done(client, now, sojourn_s, present, outcome):
-        if not learns(client, now, sojourn_s, present, outcome):
+        if not add_latency_sample(client, now, sojourn_s, present, outcome):
             return
-        client.samples = min(client.samples + 1, FIRST + 1)
-        share = 1.0 / client.samples if client.samples <= FIRST else 2.0 / (LONG + 1)
+        client.samples = min(client.samples + 1, WARMUP_SAMPLES + 1)
+        share = 1.0 / client.samples if client.samples <= WARMUP_SAMPLES else 2.0 / (LONG_WINDOW + 1)
         client.usual_s += share * (client.rtt_s - client.usual_s)
         usual_s = client.usual_s
-        if usual_s > 2.0 * client.rtt_s and client.samples >= FIRST:
+        if usual_s > 2.0 * client.rtt_s and client.samples >= WARMUP_SAMPLES:
             client.usual_s *= 0.95
         if client.in_flight < client.limit / 2.0:
             return

@@ -1,4 +1,5 @@
-"""`leaky_bucket`: lets requests through at an even rate. Some of those that come too soon wait, others are refused."""
+"""`leaky_bucket`: admits requests at an even rate. Early requests wait up to a burst size, and the rest are
+rejected."""
 
 from __future__ import annotations
 
@@ -9,7 +10,7 @@ from sim.core.parameters import Parameter
 from sim.model.limits.limit import REFUSE, TAKE, Limit, register
 
 REQUEST = 1000
-"""nginx counts in thousandths of a request, and in whole milliseconds."""
+"""One request in nginx's unit, which is a thousandth of a request."""
 
 ALL = 10**9
 

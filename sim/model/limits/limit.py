@@ -1,4 +1,4 @@
-"""What a limit at a server is, and where limits are registered."""
+"""The base class of server-side limits, and their registry."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ __all__ = ["DROP_OLDEST", "LIMITS", "REFUSE", "TAKE", "TAKE_NEWEST", "Limit", "r
 
 LIMITS: dict[str, type[Limit]] = {}
 
-ABOUT = "client", "now", *REQUEST_ARGUMENTS, "caller", "present", "waiting"
-"""What every hook may ask for."""
+LIMIT_ARGUMENTS = "client", "now", *REQUEST_ARGUMENTS, "caller", "present", "waiting"
+"""Parameters that every hook of a limit may use."""
 
 
 class Limit(Hooked):
-    """A limit of one instance. `client` is the instance's record (`client_state`); it dies with the process.
+    """Base class of server-side limits. `client` is the instance's record (`client_state`), which a crash resets.
 
-    Each hook takes what it needs of the names behind it and of `ABOUT`, in any order: what the request carries (`key`,
+    Each hook takes any of its listed parameters and `LIMIT_ARGUMENTS`, in any order: what the request carries (`key`,
     `priority`, `labels`, `deadline`), a number for its `caller` (an instance, or clients of a source who know the
     same), and how many other requests are `present`, of which so many are `waiting` for a worker.
 
@@ -46,12 +46,12 @@ class Limit(Hooked):
 
     noun = "limit"
     hooks = {
-        "on_arrival": Hook(int, (*ABOUT, "seed")),
-        "delay": Hook(float, ABOUT),
-        "rank": Hook(float, ABOUT),
-        "next": Hook(int, (*ABOUT, "oldest_s", "newest_s")),
-        "on_start": Hook(None, (*ABOUT, "waited_s", "rank")),
-        "on_done": Hook(None, (*ABOUT, "seed", "sojourn_s", "outcome", "rank")),
+        "on_arrival": Hook(int, (*LIMIT_ARGUMENTS, "seed")),
+        "delay": Hook(float, LIMIT_ARGUMENTS),
+        "rank": Hook(float, LIMIT_ARGUMENTS),
+        "next": Hook(int, (*LIMIT_ARGUMENTS, "oldest_s", "newest_s")),
+        "on_start": Hook(None, (*LIMIT_ARGUMENTS, "waited_s", "rank")),
+        "on_done": Hook(None, (*LIMIT_ARGUMENTS, "seed", "sojourn_s", "outcome", "rank")),
     }
     request = "S.task[row]"
     found = COMMON_ARGUMENTS | {
@@ -76,36 +76,36 @@ class Limit(Hooked):
 
     @classmethod
     def bounded(cls, concurrency: Concurrency, params: Mapping[str, Any]) -> Concurrency:
-        """How an instance serves its requests under this limit."""
+        """Return the instance's concurrency model as restricted by this limit."""
         return concurrency
 
     @classmethod
     def rate_per_s(cls, params: Mapping[str, Any]) -> float | None:
-        """The most requests a second that an instance takes for long; None: this limit does not count them."""
+        """Return the sustained request rate that one instance admits, or None if this is not a rate limit."""
         return None
 
     @classmethod
     def needs_queue(cls) -> bool:
-        """Does it need waiting requests?"""
+        """Return whether the limit only has an effect if requests can queue for a worker."""
         measures = cls.on_start is not None and "waited_s" in cls.on_start.__code__.co_varnames
         return bool(cls.rank or measures or not (cls.on_arrival or cls.delay or cls.on_done))
 
     @classmethod
     def orders(cls) -> bool:
-        """Does it choose which waiting request is served next? Only one of a server's limits can."""
+        """Return whether the limit decides the order of the queue. Only one of a server's limits may."""
         takes_newest = cls.next is not None and "TAKE_NEWEST" in cls.next.__code__.co_names
         return cls.rank is not None or takes_newest
 
 
 def bounded(concurrency: Concurrency, limits: Iterable[Use]) -> Concurrency:
-    """How an instance with these limits serves its requests."""
+    """Return an instance's concurrency model as restricted by all of its limits."""
     for limit in limits:
         concurrency = LIMITS[limit.name].bounded(concurrency, limit.params)
     return concurrency
 
 
 def register(kind: type[Limit]) -> type[Limit]:
-    """Make a limit known by its name. Raises PluginError where the class is not a usable limit."""
+    """Register a limit under its name. Raise PluginError if the class is invalid."""
     if kind.rank and kind.next:
         raise PluginError(f"limit {kind.__name__}: has both rank and next, which both choose; remove one of them")
     return register_hooked(kind, LIMITS)

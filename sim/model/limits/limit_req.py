@@ -8,7 +8,7 @@ from sim.model.limits.limit import REFUSE, TAKE, Limit, register
 
 KEY, CLIENT = 0, 1
 SETS, WAYS = 1021, 8
-"""A zone has about as many buckets as one of 1 MB. A key has its bucket in one set, of so many."""
+"""Number of sets, and of buckets per set, in the table of keys. It holds about as many as a 1 MB nginx zone."""
 
 
 @register
@@ -23,7 +23,7 @@ class LimitReq(Limit):
         **LeakyBucket.parameters,
         "per": Parameter(
             "word",
-            "who has a bucket: each `key` of the traffic, such as a user, or each calling instance and source",
+            "what gets a bucket: each `key` of the traffic, such as a user, or each calling instance and source",
             KEY,
             words={"key": KEY, "client": CLIENT},
             example="key",
@@ -44,12 +44,12 @@ class LimitReq(Limit):
         owner = int(caller) if client.per == CLIENT else int(key) & (2**62 - 1)
         now_ms, first = int(now * 1000.0 + 1e-6), owner % SETS * WAYS
         at, is_known = first, False
-        for way in range(first, first + WAYS):
-            if client.used[way] and client.owner[way] == owner:
-                at, is_known = way, True
+        for slot in range(first, first + WAYS):
+            if client.used[slot] and client.owner[slot] == owner:
+                at, is_known = slot, True
                 break
-            if client.used[way] < client.used[at]:
-                at = way
+            if client.used[slot] < client.used[at]:
+                at = slot
         client.asked += 1
         client.used[at], excess = client.asked, 0
         if is_known:

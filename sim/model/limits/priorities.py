@@ -17,7 +17,7 @@ class Priorities(Limit):
     """
 
     name = "priorities"
-    parameters = {"preempt": Parameter("flag", "does a more important request interrupt others?", default=False)}
+    parameters = {"preempt": Parameter("flag", "let a higher priority preempt running requests", default=False)}
 
     def rank(priority):
         return 1.0 * priority

@@ -1,4 +1,4 @@
-"""What Netflix' adaptive limits learn from: how long requests took, one by one or averaged over a while."""
+"""Latency sampling for Netflix's adaptive concurrency limits, per request or averaged over a window."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.kernel.state.codes import CANCELLED
 
-SHORTEST_S = 1e-4
-FEWEST = 10
+MIN_SAMPLE_S = 1e-4
+MIN_SAMPLES = 10
 
-LIMIT = Parameter("integer", "the limit at first", default=20, at_least=1)
+LIMIT = Parameter("integer", "the initial limit", default=20, at_least=1)
 WINDOW = Parameter(
     "duration",
     "time over which it averages; none: it decides by each single request",
@@ -18,27 +18,29 @@ WINDOW = Parameter(
     words={"none": 0.0},
     example="1s",
 )
-SAMPLES = {
+SAMPLE_FIELDS = {
     "window_end": "f8",
-    "count": "i8",  # samples in the window so far; so the next three
+    "count": "i8",  # this and the next three fields cover the current window
     "sum_s": "f8",
     "most": "i8",
     "drops": "i8",
-    "rtt_s": "f8",  # what the limit decides by: the mean time that requests took
-    "in_flight": "i8",  # the most that were there
-    "dropped": "i8",  # 1: a caller gave one up
+    "rtt_s": "f8",  # mean latency of the last window, on which the limit decides
+    "in_flight": "i8",  # peak concurrency of the last window
+    "dropped": "i8",  # 1: a request was cancelled in it
 }
 
 
 @kernel()
-def learns(client, now, sojourn_s, present, outcome):
-    """Take a sample. Is it time to decide? By each request; or as `WindowedLimit` of concurrency-limits 0.5.4 has it,
-    once in a `window` with 10 samples of at least 100 µs. As its gRPC interceptor, it takes a cancelled request for a
-    drop, and a failed one for a normal sample.
+def add_latency_sample(client, now, sojourn_s, present, outcome):
+    """Record a finished request, and return whether the limit should be updated now.
 
-    The library counts the requests in flight when one begins, this when one ends. Both are distributed alike.
+    Without a `window`, that is after each request. With one, it is once per window with at least 10 samples of at least
+    100 µs, as in `WindowedLimit` of concurrency-limits 0.5.4. Like its gRPC interceptor, this counts a cancelled
+    request as a drop and a failed one as a normal sample.
+
+    The library samples the requests in flight when one starts, and this when one ends. Both have the same distribution.
     """
-    if sojourn_s < (SHORTEST_S if client.window > 0.0 else 1e-9):
+    if sojourn_s < (MIN_SAMPLE_S if client.window > 0.0 else 1e-9):
         return False
     client.count += 1
     client.sum_s += sojourn_s
@@ -46,7 +48,7 @@ def learns(client, now, sojourn_s, present, outcome):
     client.drops += outcome == CANCELLED
     if now <= client.window_end:
         return False
-    is_enough = client.count >= FEWEST or client.window == 0.0
+    is_enough = client.count >= MIN_SAMPLES or client.window == 0.0
     client.rtt_s, client.in_flight, client.dropped = client.sum_s / client.count, client.most, client.drops > 0
     client.count, client.sum_s, client.most, client.drops = 0, 0.0, 0, 0
     client.window_end = now + client.window if client.window > 0.0 else 0.0

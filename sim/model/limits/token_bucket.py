@@ -1,4 +1,4 @@
-"""`token_bucket`: takes so many requests a second, and a burst."""
+"""`token_bucket`: admits requests at a fixed rate, plus a burst."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from sim.core.parameters import Parameter
 from sim.model.limits.limit import REFUSE, TAKE, Limit, register
 
 ROUNDING = 1e-9
-"""So that requests that come exactly at the rate find their token."""
+"""Rounding tolerance, so that requests arriving exactly at the rate find a token."""
 
 
 @register
@@ -21,8 +21,10 @@ class TokenBucket(Limit):
 
     name = "token_bucket"
     parameters = {
-        "rate": Parameter("rate", "requests a second that it takes for long", above=0.0, example="100/s"),
-        "burst": Parameter("integer", "requests that it takes at once after a pause", default=1, at_least=1),
+        "rate": Parameter("rate", "the sustained rate that it admits", above=0.0, example="100/s"),
+        "burst": Parameter(
+            "integer", "the bucket size: requests admitted at once after a pause", default=1, at_least=1
+        ),
     }
     client_state = {"used": "f8", "last": "f8"}
 

@@ -1,4 +1,4 @@
-"""`vegas`: estimates from the shortest time that it has seen how many requests queue, and keeps that between bounds."""
+"""`vegas`: estimates the queue length from the minimum latency seen, and keeps it within bounds."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import math
 from sim.core.compiled.draws import uniform
 from sim.core.parameters import Parameter
 from sim.model.limits.limit import REFUSE, TAKE, Limit, register
-from sim.model.limits.samples import LIMIT, SAMPLES, WINDOW, learns
+from sim.model.limits.samples import LIMIT, SAMPLE_FIELDS, WINDOW, add_latency_sample
 
 PROBES = 30
 
@@ -30,14 +30,14 @@ class Vegas(Limit):
         "shortest_s": "f8",
         "samples": "i8",  # since the shortest time was forgotten
         "jitter": "f8",  # 0.5…1, drawn anew each time
-        **SAMPLES,
+        **SAMPLE_FIELDS,
     }
 
     def on_arrival(client, present):
         return TAKE if present < client.limit else REFUSE
 
     def on_done(client, now, sojourn_s, present, outcome, seed):
-        if not learns(client, now, sojourn_s, present, outcome):
+        if not add_latency_sample(client, now, sojourn_s, present, outcome):
             return
         if client.jitter == 0.0:
             client.jitter = 0.5 + 0.5 * uniform(seed, 0)

@@ -1,4 +1,4 @@
-"""Networks as graphs: generators by name, files, graphs of networkx, and the shortest ways through them.
+"""Networks as graphs: generators by name, files, graphs of networkx, and shortest-path routing.
 
 A scenario names a generator or a file under `network.topology`. From Python, any graph of networkx:
 

@@ -1,7 +1,7 @@
-"""Graphs of networkx and graph files, as the scenario language writes them.
+"""Convert networkx graphs and graph files to the topology syntax of scenarios.
 
-An edge's attributes are the keys of a link in a scenario (`latency: 1ms`, `bandwidth: 10Gbps` …), a vertex's its `zone`
-and its `rack`. Others are left alone: files carry labels and positions.
+Edge attributes are the keys of a link (`latency: 1ms`, `bandwidth: 10Gbps` …), and vertex attributes are `zone` and
+`rack`. Other attributes, such as labels and positions, are ignored.
 """
 
 from __future__ import annotations
@@ -25,11 +25,12 @@ _ENDS = frozenset((("from", "to"), ("source", "target"), ("src", "dst"), ("sourc
 
 
 class GraphError(DsimError):
-    """A graph that cannot be read, or that is no network."""
+    """A graph that cannot be read, or that is not a valid network."""
 
 
 def read_graph(path: Path) -> nx.Graph:
-    """A graph or a digraph from a GraphML, GML or edge list file, with names of vertices as text. Raises GraphError."""
+    """Read a graph or digraph from a GraphML, GML or edge list file, with string vertex names. Raise GraphError if
+    invalid."""
     if not os.path.isfile(path):  # False for a name that is too long, too
         raise GraphError(f"{path}: there is no such file; give the path of a GraphML, GML or edge list file")
     suffix = path.suffix.lower()
@@ -48,13 +49,13 @@ def read_graph(path: Path) -> nx.Graph:
 
 
 def _read_edges(path: Path) -> nx.Graph:
-    """An edge list: a line `a b` or `a b {'latency': '1ms'}` an edge, or a table of edges, perhaps with a header."""
+    """Read an edge list with lines `a b` or `a b {'latency': '1ms'}`, or a table of edges with an optional header."""
     import networkx as nx
 
     data = path.read_bytes()
     lines = [line.partition("#")[0].strip() for line in data.decode(encoding_of(data)).splitlines()]
     edges = [line for line in lines if line]
-    separator = next((sign for sign in ",;|\t" if edges and all(_separates(sign, line) for line in edges)), None)
+    separator = next((sign for sign in ",;|\t" if edges and all(_is_separator(sign, line) for line in edges)), None)
     for number, line in enumerate(lines, 1):
         if line and len(line.split(separator)) < 2:
             raise ValueError(f"line {number}: got {line}; must have the two ends of an edge")
@@ -70,27 +71,29 @@ def _read_edges(path: Path) -> nx.Graph:
     )
 
 
-def _separates(sign: str, line: str) -> bool:
-    """Does it stand between the ends of an edge, and is no part of a name?"""
+def _is_separator(sign: str, line: str) -> bool:
+    """Return whether `sign` separates the two ends of an edge on this line, rather than being part of a name."""
     before = line.partition("{")[0]
     return sign in before and (len(before.split()) != 2 or f"{sign} " in before or sign == "\t")
 
 
 def from_graph(graph: nx.Graph) -> dict[str, Any]:
-    """What to write under `network.topology` for a graph of networkx.
+    """Return the value of `network.topology` for a networkx graph.
 
     An edge of an undirected graph is a link in both directions. Attributes of edges are those of a link as a scenario
     writes them, with units: `latency="1ms"`, `bandwidth="10Gbps"`; attributes of vertices `zone` and `rack`.
     Raises: GraphError for parallel edges.
     """
     check_simple(graph)
-    links = [{**_ends(graph, a, b), **attributes} for a, b, attributes in edges_of(graph)]
-    vertices = {str(name): found for name, data in graph.nodes(data=True) if (found := _known(data, VERTEX_KEYS))}
+    links = [{**_link_ends(graph, a, b), **attributes} for a, b, attributes in edges_of(graph)]
+    vertices = {
+        str(name): found for name, data in graph.nodes(data=True) if (found := _select_attributes(data, VERTEX_KEYS))
+    }
     return {"graph": {"links": links} | ({"vertices": vertices} if vertices else {})}
 
 
 def check_simple(graph: nx.Graph) -> None:
-    """Raises GraphError where two edges lead the same way, or one back to where it starts."""
+    """Raise GraphError if the graph has parallel edges or a self-loop."""
     if graph.is_multigraph():
         for a, b, _ in graph.edges(keys=True):
             if graph.number_of_edges(a, b) > 1:
@@ -101,14 +104,14 @@ def check_simple(graph: nx.Graph) -> None:
 
 
 def edges_of(graph: nx.Graph) -> Iterator[tuple[str, str, dict[str, Any]]]:
-    """Names of the ends of each edge, and its attributes that are keys of a link."""
+    """Yield the two vertex names of each edge, with those of its attributes that are link keys."""
     for a, b, attributes in graph.edges(data=True):
-        yield str(a), str(b), _known(attributes, EDGE_KEYS)
+        yield str(a), str(b), _select_attributes(attributes, EDGE_KEYS)
 
 
-def _ends(graph: nx.Graph, a: str, b: str) -> dict[str, Any]:
+def _link_ends(graph: nx.Graph, a: str, b: str) -> dict[str, Any]:
     return {"from": a, "to": b} if graph.is_directed() else {"between": [a, b]}
 
 
-def _known(attributes: Mapping[str, Any], keys: tuple[str, ...]) -> dict[str, Any]:
+def _select_attributes(attributes: Mapping[str, Any], keys: tuple[str, ...]) -> dict[str, Any]:
     return {key: attributes[key] for key in keys if key in attributes}

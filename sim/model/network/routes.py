@@ -1,4 +1,4 @@
-"""Shortest ways through a network of links (Dijkstra, Numerische Mathematik 1, 1959), as tables of next hops."""
+"""Shortest-path routing tables of next hops (Dijkstra, Numerische Mathematik 1, 1959)."""
 
 from __future__ import annotations
 
@@ -12,20 +12,14 @@ _EXACT = 2.0**53
 
 
 def next_hops(sites: Sequence[str], links: Mapping[tuple[str, str], float]) -> np.ndarray:
-    """Where a message goes next, on the way of least latency.
+    """Return the next-hop table for lowest-latency routes, as int32 of shape (sites, sites).
 
-    Among ways of the same latency it takes one of those with the fewest links; among these, at each site, the
-    neighbour whose name comes first. So the ways do not depend on the order of `sites` or `links`.
+    `links` holds the finite, non-negative mean latency in seconds of each working link, by (sender, receiver). Entry
+    [s, t] is the index of the site after s on the route to t; it is t for s = t, and -1 if there is no route.
 
-    Args:
-        sites: all places, by name.
-        links: mean latency in seconds, finite and not negative, of each link that is up, by (sender, receiver).
-    Returns:
-        int32, shape (sites, sites): in row s and column t the number of the site that follows s on the way to t; t
-        itself in row t, -1 where there is no way.
-
-    Latencies are rounded to a power of ten of a second, at most a 10^-14th of the longest way that there could be, so
-    that 0.1 ms + 0.2 ms and 0.3 ms are the same.
+    Ties go to the route with the fewest links, and then to the neighbour whose name sorts first, so the result does not
+    depend on the order of `sites` or `links`. Latencies are rounded to a power of ten that is at most 10^-14 of the
+    longest possible route, so that 0.1 ms + 0.2 ms equals 0.3 ms.
     """
     number = {site: position for position, site in enumerate(sites)}
     between = {(number[a], number[b]): latency_s for (a, b), latency_s in links.items() if a != b}
@@ -40,13 +34,13 @@ def next_hops(sites: Sequence[str], links: Mapping[tuple[str, str], float]) -> n
     rank = np.argsort(np.argsort(np.array(sites)))
     for link in np.argsort(-rank[ends[:, 1]], kind="stable"):
         sender, neighbour = ends[link]
-        on_the_way = (distance[sender] == weight[link] + distance[neighbour]) & np.isfinite(distance[sender])
-        hops[sender, on_the_way] = neighbour
+        is_on_route = (distance[sender] == weight[link] + distance[neighbour]) & np.isfinite(distance[sender])
+        hops[sender, is_on_route] = neighbour
     return hops
 
 
 def _weights(latency_s: np.ndarray, count: int) -> np.ndarray:
-    """Whole numbers that order ways by latency first and by the number of links second."""
+    """Return integer link weights that order routes by latency first, and by number of links second."""
     assert np.isfinite(latency_s).all(), "a link without a finite mean latency has no place in a route"
     longest_s = max(float(latency_s.max()), 1e-300) * count * (count + 1)
     unit_s = 10.0 ** np.ceil(np.log10(longest_s / (_EXACT / 2)))

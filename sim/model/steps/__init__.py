@@ -1,6 +1,6 @@
-"""The kinds of step. A kind is one file: its machine form, its human form, its lowering, its kernel function.
+"""The kinds of handler step. Each file has one kind's model class, scenario form, lowering and kernel function.
 
-A new kind is one file, one entry of KINDS and one line of `run_task`, the kernel's dispatcher.
+To add a kind, add a file, an entry in KINDS, and a branch in `run_task`, the kernel's dispatcher.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from sim.model.steps import (
     send,
 )
 from sim.model.steps.hooked import HookedStep, register
-from sim.model.steps.program import END_CODE, ERRAND_CODE, JUMP_CODE, KINDS, Program, lower_step  # noqa: F401 (re-exported)
+from sim.model.steps.program import END_CODE, IO_JOB_CODE, JUMP_CODE, KINDS, Program, lower_step  # noqa: F401 (re-exported)
 
 __all__ = ["KINDS", "STEP_FORMS", "HookedStep", "lower_step", "register", "run_task"]
 
@@ -86,7 +86,7 @@ def run_task(S, row):
         if kind == disk.CODE:
             disk.enter(S, row)
             return
-        if kind == ERRAND_CODE:
+        if kind == IO_JOB_CODE:
             finish_io_job(S, row)
             return
         if kind == replicate.CODE:
@@ -107,8 +107,8 @@ def run_task(S, row):
             choose.enter(S, row)
         elif kind == repeat.CODE:
             repeat.enter(S, row)
-        elif kind == repeat.TURN_CODE:
-            repeat.turn(S, row)
+        elif kind == repeat.LOOP_END_CODE:
+            repeat.end_iteration(S, row)
         elif kind == fail.CODE:
             fail.enter(S, row)
         elif kind == publish.CODE:

@@ -16,12 +16,12 @@ from sim.model.forms.base import read_each
 from sim.model.forms.fields import FunctionName, Size
 from sim.model.steps.call import Call, CallForm
 from sim.model.steps.program import Program
-from sim.model.steps.step import Demand, Step
+from sim.model.steps.step import DemandCollector, Step
 
 
 @dataclass(frozen=True, slots=True)
 class Behaviour(Step):
-    """`function` is `module:function`; `calls` are the calls that it may make, in the order declared."""
+    """A handler written in Python. `function` is `module:function`, and `calls` lists the calls that it may make."""
 
     function: str
     calls: tuple[Call, ...] = ()
@@ -31,7 +31,7 @@ class Behaviour(Step):
 
     can_fail = True
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         called = listed([".".join(call.callee) for call in self.calls])
         besides = f" and how often it calls {called}" if called else ""
         to.note(f"the work of {self.function}{besides} is not known and not counted")
@@ -57,7 +57,8 @@ CODE = 10
 
 
 def lower(step: Behaviour, program: Program, path: str, level: int) -> None:
-    """Row field a: the generator's number. Each call that it may make is a branch's program of its own."""
+    """Emit the step's row, with the generator's number in field a. Each declared call becomes a separate branch
+    program."""
     row = program.emit(CODE, path)
 
     def calls() -> None:

@@ -1,4 +1,4 @@
-"""A call with a shared cache in front: ask the cache, call on a miss, store the answer."""
+"""A call with a shared cache in front (cache-aside): read the cache, call on a miss, and store the response."""
 
 from __future__ import annotations
 
@@ -13,29 +13,37 @@ from sim.kernel.state.tables import STATE
 from sim.model.steps import call
 from sim.model.steps.call import Call
 from sim.model.steps.program import Program
-from sim.model.steps.step import Course, Demand, EndpointName, Failing, FailingOf, Place, Step
+from sim.model.steps.step import (
+    CertainCalls,
+    DemandCollector,
+    EndpointName,
+    FailureRate,
+    FailureRates,
+    LatencyModel,
+    Step,
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Cached(Step):
-    """`ask` and `keep` go to the cache, and never fail the handler."""
+    """A call through a shared cache. `ask` reads the cache and `keep` writes it; neither can fail the handler."""
 
     ask: Call
     call: Call
     keep: Call
     ttl_s: float | None
-    """None: for ever."""
+    """Time to live of an entry in seconds, or None for no expiry."""
 
     def parts(self) -> tuple[Sequence[Step], ...]:
         return (self.ask,), (self.call,), (self.keep,)
 
-    def failing(self, of: FailingOf) -> Failing:
-        return self.call.failing(of)
+    def failing(self, failures: FailureRates) -> FailureRate:
+        return self.call.failing(failures)
 
-    def course(self, failing: frozenset[EndpointName]) -> Course:
-        return Course((self.ask.callee,), self.call.course(failing).can_fail)
+    def course(self, failing: frozenset[EndpointName]) -> CertainCalls:
+        return CertainCalls((self.ask.callee,), self.call.course(failing).can_fail)
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         store, called, missed = self.ask.service, ".".join(self.call.callee), to.missed(self.call)
         if missed == 1.0:
             to.note(
@@ -44,7 +52,7 @@ class Cached(Step):
         to.steps((self.ask, self.call), reached)
         to.steps((self.keep,), reached * missed)
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         return at.steps((self.ask, self.call, self.keep))
 
 
@@ -53,7 +61,10 @@ FOUND, FAILED = range(2)
 
 
 def lower(step: Cached, program: Program, path: str, level: int) -> None:
-    """Row fields of a decision: a where to go on where it is so, b the edge of the question, c is what so?"""
+    """Emit the cache read, the call and the cache write, with conditional jumps between them.
+
+    Fields of a jump row: a is the target, b the edge of the cache read, and c the condition (FOUND or FAILED).
+    """
     names, caller = program.names, program.endpoint
     called = names.edge(step.call, caller)
     asked = names.edge(step.ask, caller, about=called, asks=True)

@@ -15,12 +15,22 @@ from sim.model import CallPolicy
 from sim.model.forms import CallPolicyForm, Reference, StepForm, StepScope, inside
 from sim.model.forms.fields import REFERENCE_SCHEMA, Flag
 from sim.model.steps.program import Program
-from sim.model.steps.step import SAFE, Course, Demand, EndpointName, Failing, FailingOf, Place, Step, rounds
+from sim.model.steps.step import (
+    NEVER_FAILS,
+    CertainCalls,
+    DemandCollector,
+    EndpointName,
+    FailureRate,
+    FailureRates,
+    LatencyModel,
+    Step,
+    mean_rounds,
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Call(Step):
-    """The callee and the caller's policy towards it, all precedence resolved."""
+    """A call to an endpoint, with the caller's fully merged policy."""
 
     service: str
     endpoint: str
@@ -34,40 +44,42 @@ class Call(Step):
     def calls_made(self) -> tuple[Call, ...]:
         return (self,)
 
-    def failing(self, of: FailingOf) -> Failing:
-        return SAFE if self.optional else tries(of[self.callee], self.policy).failing
+    def failing(self, failures: FailureRates) -> FailureRate:
+        return NEVER_FAILS if self.optional else with_retries(failures[self.callee], self.policy).failing
 
-    def course(self, failing: frozenset[EndpointName]) -> Course:
-        return Course((self.callee,), not self.optional and self.callee in failing)
+    def course(self, failing: frozenset[EndpointName]) -> CertainCalls:
+        return CertainCalls((self.callee,), not self.optional and self.callee in failing)
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         to.call(self, reached)
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         return at.call(self)
 
 
-class Tries(NamedTuple):
-    """One call: the mean number of its attempts, and how it fails after the last of them."""
+class RetriedCall(NamedTuple):
+    """Analytic summary of one call: its mean number of attempts, and its failure rate after the last."""
 
     attempts: float
-    failing: Failing
+    failing: FailureRate
 
 
-def tries(callee: Failing, policy: CallPolicy) -> Tries:
-    """A call to something that fails so, with the caller's retries."""
+def with_retries(callee: FailureRate, policy: CallPolicy) -> RetriedCall:
+    """Return the mean attempts and failure rate of a call, given the callee's failure rate and the retry policy."""
     most = policy.retry.attempts if policy.retry and "error" in policy.retry.on else 1
     q = callee.passing
-    return Tries(attempts(callee, most), Failing(callee.lasting + (1.0 - callee.lasting) * q**most, callee.lasting))
+    return RetriedCall(
+        mean_attempts(callee, most), FailureRate(callee.lasting + (1.0 - callee.lasting) * q**most, callee.lasting)
+    )
 
 
-def attempts(callee: Failing, most: int) -> float:
-    """The mean number, at most `most`, at something that fails so, until one succeeds."""
-    return callee.lasting * most + (1.0 - callee.lasting) * rounds(callee.passing, most)
+def mean_attempts(callee: FailureRate, most: int) -> float:
+    """Return the mean number of attempts until a success, up to `most`, given the callee's failure rate."""
+    return callee.lasting * most + (1.0 - callee.lasting) * mean_rounds(callee.passing, most)
 
 
 class CallForm(StepForm, CallPolicyForm):
-    """The keys of a call policy may stand beside `call`; they are the narrowest layer."""
+    """Form of a `call` step. Call policy keys may be written next to `call`, where they override all wider policies."""
 
     kind = "call"
     alone = "call"

@@ -15,12 +15,22 @@ from sim.model.forms import Form, StepForm, Steps, StepScope, WeightField, insid
 from sim.model.forms.fields import Draw, NonEmpty
 from sim.model.steps.draws import draw_branch
 from sim.model.steps.program import Program
-from sim.model.steps.step import Course, Demand, EndpointName, Failing, FailingOf, Place, Step, course_of, failing_steps
+from sim.model.steps.step import (
+    CertainCalls,
+    DemandCollector,
+    EndpointName,
+    FailureRate,
+    FailureRates,
+    LatencyModel,
+    Step,
+    sequence_certain_calls,
+    sequence_failure_rate,
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Choose(Step):
-    """`weights` are positive and sum to 1; a branch may be empty."""
+    """A step that runs one random branch. `weights` are positive and sum to 1, and a branch may be empty."""
 
     weights: tuple[float, ...]
     branches: tuple[tuple[Any, ...], ...]
@@ -29,25 +39,25 @@ class Choose(Step):
     def parts(self) -> tuple[Sequence[Step], ...]:
         return self.branches
 
-    def failing(self, of: FailingOf) -> Failing:
-        branches = [failing_steps(branch, of) for branch in self.branches]
+    def failing(self, failures: FailureRates) -> FailureRate:
+        branches = [sequence_failure_rate(branch, failures) for branch in self.branches]
         share = sum(w * branch.share for w, branch in zip(self.weights, branches, strict=True))
         if self.draw == "request":
             lasting = sum(w * branch.lasting for w, branch in zip(self.weights, branches, strict=True))
         else:  # the next attempt may draw another branch: only what fails in all of them lasts
             lasting = math.prod(branch.lasting for branch in branches)
-        return Failing(min(share, 1.0), min(lasting, share, 1.0))
+        return FailureRate(min(share, 1.0), min(lasting, share, 1.0))
 
-    def course(self, failing: frozenset[EndpointName]) -> Course:
-        branches = [course_of(branch, failing) for branch in self.branches]
+    def course(self, failing: frozenset[EndpointName]) -> CertainCalls:
+        branches = [sequence_certain_calls(branch, failing) for branch in self.branches]
         common = [call for call in branches[0].calls if all(call in other.calls for other in branches)]
-        return Course(tuple(common), any(branch.can_fail for branch in branches))
+        return CertainCalls(tuple(common), any(branch.can_fail for branch in branches))
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         for weight, branch in zip(self.weights, self.branches, strict=True):
             to.steps(branch, reached * weight)
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         return at.one_of(self.weights, [at.steps(branch) for branch in self.branches])
 
 
@@ -84,7 +94,7 @@ CODE = 6
 
 
 def lower(step: Choose, program: Program, path: str, level: int) -> None:
-    """Row fields: a first branch, c branches. A branch jumps back behind the step."""
+    """Emit the step's row (a: first branch row, c: number of branches). Each branch jumps back to the next step."""
     first = program.reserve_branches(step.weights)
     row = program.emit(CODE, path, a=first, c=len(step.branches), kept=step.draw == "request")
 

@@ -16,20 +16,21 @@ from sim.model.forms import DistributionField, StepForm, StepScope
 from sim.model.forms.fields import Draw
 from sim.model.steps.draws import draw_step
 from sim.model.steps.program import Program
-from sim.model.steps.step import Demand, Place, Step
+from sim.model.steps.step import DemandCollector, LatencyModel, Step
 
 
 @dataclass(frozen=True, slots=True)
 class Cpu(Step):
-    """Core-seconds of work at speed 1. `draw`: does a retry draw new work (`attempt`) or repeat it (`request`)?"""
+    """A CPU burst, in core-seconds at speed 1. With `draw: attempt` a retry draws new work; with `request` it repeats
+    it."""
 
     work: Distribution
     draw: str = "attempt"
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         to.cpu(self.work, reached)
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         return at.burst(self.work)
 
 

@@ -1,9 +1,9 @@
-"""`disk`: an operation of the node's disk.
+"""`disk`: an operation on the node's disk.
 
-Operations of all processes on the node stand in one queue, first come, first served. One takes as long as an access of
-the disk, the transfer of its bytes and, with `sync`, a flush take together: what a write followed by fsync(2) waits for
-(POSIX.1-2017, fsync; etcd's write-ahead log waits so for each batch of entries). Without `sync` bytes are read, or
-written past the page cache: what stays in the cache takes no step.
+All processes on a node share one FIFO disk queue. An operation takes the access time plus the transfer time of its
+bytes, and with `sync` a flush as well, like a write followed by fsync(2) (POSIX.1-2017, fsync; etcd's write-ahead log
+does this for each batch of entries). Without `sync`, it is a read, or a write that bypasses the page cache. Operations
+served by the page cache need no step.
 """
 
 from __future__ import annotations
@@ -26,21 +26,21 @@ from sim.model.forms.fields import Draw, Flag, Size
 from sim.model.forms.parameters import value_schema
 from sim.model.steps.draws import draw_key
 from sim.model.steps.program import Program
-from sim.model.steps.step import Demand, Place, Step
+from sim.model.steps.step import DemandCollector, LatencyModel, Step
 
 
 @dataclass(frozen=True, slots=True)
 class DiskOperation(Step):
-    """`bytes` are moved, if any, after an access; with `sync` a flush follows."""
+    """A disk operation that transfers `bytes`, if any, and then flushes if `sync` is set."""
 
     bytes: float
     sync: bool
     draw: str = "attempt"
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         to.disk(self, reached)
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         return at.disk(self)
 
 
@@ -79,7 +79,7 @@ CODE = 11
 
 
 def lower(step: DiskOperation, program: Program, path: str, level: int) -> None:
-    """Row fields: x bytes, b with a flush."""
+    """Emit the step's row (x: bytes, b: whether to flush)."""
     program.emit(CODE, path, x=step.bytes, b=step.sync, kept=step.draw == "request")
 
 

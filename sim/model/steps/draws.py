@@ -1,4 +1,4 @@
-"""Draws of a step: keyed by the handler's key, the step's name and the visit."""
+"""Random draws of a step, keyed by the handler's key, the step's path and the loop iteration."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def draw_step(S, row):
 
 @kernel(i8, STATE, i8, i8, i8, inline=True)
 def draw_branch(S, row, first, count):
-    """One of so many rows of the branch table, by their weights."""
+    """Return one of `count` rows of the branch table, starting at `first`, drawn by weight."""
     share = uniform(draw_key(S, row), 0)
     chosen = first
     while chosen < first + count - 1 and S.branch[chosen].cumulative <= share:

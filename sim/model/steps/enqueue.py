@@ -1,4 +1,4 @@
-"""A broker takes a message. The publisher's request waits until the broker's rules confirm it
+"""The step in which a broker accepts a message. The publisher waits for confirmation
 (`sim.kernel.messaging.queues`)."""
 
 from __future__ import annotations
@@ -9,17 +9,19 @@ from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.codes import IN_IO, PUBLISH
 from sim.kernel.state.hooks import call_unit
 from sim.kernel.state.tables import STATE
-from sim.model.steps.call import Call, attempts
+from sim.model.steps.call import Call, mean_attempts
 from sim.model.steps.program import Program
-from sim.model.steps.step import Demand, Step
+from sim.model.steps.step import DemandCollector, Step
 
 
 @dataclass(frozen=True, slots=True)
 class Enqueue(Step):
-    """`deliveries`: the calls by which consumers get the message, each with the share of messages that takes it, and
-    the most deliveries of one that fails. `uncounted`: what `explain` leaves out of the broker's work, as a note.
-    `copies`: where the broker's own rules carry each message over links, so many of its instances write it to their
-    disks."""
+    """The broker's step that puts a message into a queue.
+
+    `deliveries` holds, for each consumer, its call, its share of the messages, and the maximum deliveries of a failing
+    message. `uncounted` is a note on the broker's work that `explain` omits. `copies` is the number of instances that
+    write each message to disk, if the broker's own rules carry messages over links.
+    """
 
     deliveries: tuple[tuple[Call, float, int], ...] = ()
     uncounted: str = ""
@@ -28,18 +30,18 @@ class Enqueue(Step):
     def calls_made(self) -> tuple[Call, ...]:
         return tuple(call for call, *_ in self.deliveries)
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         if self.uncounted:
             to.note(self.uncounted)
         for call, share, most in self.deliveries:
-            to.call(call, reached * share * attempts(to.failing[call.callee], most))
+            to.call(call, reached * share * mean_attempts(to.failing[call.callee], most))
 
 
 CODE = 15
 
 
 def lower(step: Enqueue, program: Program, path: str, level: int) -> None:
-    """Row field a: the queue."""
+    """Emit the step's row, with the queue in field a."""
     edges = [program.names.edge(call, program.endpoint) for call in step.calls_made()]
     program.emit(CODE, path, a=program.names.queue(program.endpoint, edges))
 

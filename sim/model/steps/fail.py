@@ -14,7 +14,7 @@ from sim.model.forms import StepForm, StepScope
 from sim.model.forms.fields import Draw, Probability
 from sim.model.steps.draws import draw_key
 from sim.model.steps.program import Program
-from sim.model.steps.step import Course, EndpointName, Failing, FailingOf, Step
+from sim.model.steps.step import CertainCalls, EndpointName, FailureRate, FailureRates, Step
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,12 +22,12 @@ class Fail(Step):
     probability: float
     draw: str = "attempt"
 
-    def failing(self, of: FailingOf) -> Failing:
+    def failing(self, failures: FailureRates) -> FailureRate:
         lasts = self.draw == "request" or self.probability == 1.0
-        return Failing(self.probability, self.probability if lasts else 0.0)
+        return FailureRate(self.probability, self.probability if lasts else 0.0)
 
-    def course(self, failing: frozenset[EndpointName]) -> Course:
-        return Course((), self.probability > 0)
+    def course(self, failing: frozenset[EndpointName]) -> CertainCalls:
+        return CertainCalls((), self.probability > 0)
 
 
 class FailForm(StepForm):

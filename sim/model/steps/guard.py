@@ -1,10 +1,9 @@
-"""`guard`: a write to a resource protected by a lock; with fencing, late writes by former holders are refused.
+"""`guard`: a write to a resource protected by a lock; with fencing, late writes by former holders are rejected.
 
-With `fencing` it keeps the highest token that it has seen and refuses older ones (Kleppmann 2016, "How to do
-distributed locking"; Burrows 2006, "The Chubby lock service", section 2.4: sequencers). Without, or where the store
-gives no tokens, it takes every write; that of a holder that is one no longer, after a newer one's, is `stale`: it may
-have destroyed what the newer one wrote. What a resource has seen is on disk: it survives crashes, and all instances of
-a service know it.
+With `fencing`, the resource keeps the highest token that it has seen and rejects older ones (Kleppmann 2016, "How to do
+distributed locking"; Burrows 2006, "The Chubby lock service", section 2.4: sequencers). Without it, or if the store
+issues no tokens, it accepts every write. A former holder's write after a newer holder's is `stale`, and may have
+overwritten newer data. The highest token is on disk: it survives crashes and is shared by all instances of a service.
 """
 
 from __future__ import annotations
@@ -31,10 +30,10 @@ class Guard(Step):
     can_fail = True
 
     def handle(self, request: Any) -> Generator[Any, Any, None]:
-        """Take the write that the request is, or refuse it. What comes without a token, no holder's, is refused."""
+        """Accept or reject the request's write. A request that holds no lock is always rejected."""
         yield from ()
         cluster, holding = request.cluster, request.held
-        newest = cluster.components.setdefault(f"resource {self.resource}", Seen())
+        newest = cluster.components.setdefault(f"resource {self.resource}", HighestToken())
         if holding is None:
             cluster.record(self.resource, "unlocked", request.instance)
             request.fail()
@@ -49,7 +48,7 @@ class Guard(Step):
 
 
 @dataclass(slots=True)
-class Seen:
+class HighestToken:
     """The highest token that a resource has seen."""
 
     order: int = 0
@@ -72,5 +71,5 @@ class GuardForm(StepForm):
 
 
 def lower(step: Guard, program: Program, path: str, level: int) -> None:
-    """Row field a: the generator's number."""
+    """Emit the step's row, with the generator's number in field a."""
     program.emit(behaviour.CODE, path, a=program.names.behaviour(step, []))

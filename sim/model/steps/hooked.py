@@ -1,4 +1,4 @@
-"""Steps that are registered classes with one compiled function, of plugins above all, and records at each instance."""
+"""Custom steps, mainly for plugins: registered classes with one compiled hook and a state record per instance."""
 
 from __future__ import annotations
 
@@ -20,39 +20,42 @@ from sim.model.forms.fields import form_with
 from sim.model.forms.hooked import canonical_example, read_use
 from sim.model.steps.draws import draw_key
 from sim.model.steps.program import Program
-from sim.model.steps.step import Demand, Step
+from sim.model.steps.step import DemandCollector, Step
 
 STEPS: dict[str, type[HookedStep]] = {}
 
 
 class HookedStep(hooked.Hooked):
-    """A step that says how long it waits, from what its instance remembers.
+    """Base class of custom steps that compute their duration from per-instance state.
 
-    `enter(client, now, key, priority, labels, deadline, seed) -> float`, with those that it needs: seconds until the
-    handler goes on; negative: the step fails. `client` is a record of the instance (`client_state`), new in each
-    replication and after each crash. `uniform(seed, k)`, k = 0, 1 …, are the step's own draws, the others what the
-    request carries (`sim.kernel.rpc.hooked.REQUEST_ARGUMENTS`).
+    `enter(client, now, key, priority, labels, deadline, seed) -> float` takes any subset of these parameters. It
+    returns the seconds until the handler continues, or a negative number to fail the step. `client` is the instance's
+    record (`client_state`), which is reset in each replication and after each crash. `uniform(seed, k)`, k = 0, 1 …,
+    gives the step's random draws. The other parameters describe the request
+    (`sim.kernel.rpc.hooked.REQUEST_ARGUMENTS`).
     """
 
     noun = "step"
     hooks = {"enter": hooked.Hook(float, ("client", "now", *hooked.REQUEST_ARGUMENTS, "seed"))}
     request = "S.task[row]"
     record: ClassVar[str] = ""
-    """Steps of one service that name the same here share one record, that of the first. Their fields are the same."""
+    """Name of a shared record. A service's steps with the same name share the first one's record, and need the same
+    fields."""
     takes_time: ClassVar[bool] = True
 
     enter: ClassVar[Callable[..., Any]]
 
 
 class HookedForm(StepForm):
-    """Base of the forms that `register` makes; the one field has the step's name and holds its parameters."""
+    """Base class of the forms that `register` creates. Their only field is named after the step and holds its
+    parameters."""
 
     def resolve(self, scope: StepScope) -> Hooked:
         return Hooked(self.kind, getattr(self, self.kind))
 
 
 def register(kind: type[HookedStep]) -> type[HookedStep]:
-    """Make a step known: from now on `{name: {parameters}}` may stand in a list of steps."""
+    """Register a custom step, so that `{name: {parameters}}` can be used in a list of steps."""
     hooked.register_hooked(kind, STEPS)
 
     def read(value: Any, info: ValidationInfo) -> dict[str, Any]:
@@ -72,7 +75,7 @@ class Hooked(Step):
 
     can_fail = True
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         if STEPS[self.step].takes_time:
             to.note(f"the time of {self.step} is not known and not counted")
 
@@ -81,14 +84,14 @@ CODE = 14
 
 
 def lower(step: Hooked, program: Program, path: str, level: int) -> None:
-    """Row fields: a cell of the instance, the address of the step's function."""
+    """Emit the step's row (a: ordinal of the instance's cell, hook: address of the step's function)."""
     kind = STEPS[step.step]
     program.emit(CODE, path, a=program.names.cell(kind, step.params), hook=hooked.addresses(kind)["enter"])
 
 
 @kernel(i8, STATE, i8, inline=True)
 def enter(S, row):
-    """Returns 1 where the task waits."""
+    """Run a custom step's hook. Return 1 if the task now waits, and otherwise 0."""
     task = S.task[row]
     step = S.step[task.pc]
     cell = S.instance[task.instance].cells + step.a

@@ -16,20 +16,20 @@ from sim.model.forms import DistributionField, StepForm, StepScope
 from sim.model.forms.fields import Draw
 from sim.model.steps.draws import draw_step
 from sim.model.steps.program import Program
-from sim.model.steps.step import Demand, Place, Step
+from sim.model.steps.step import DemandCollector, LatencyModel, Step
 
 
 @dataclass(frozen=True, slots=True)
 class Io(Step):
-    """Seconds of waiting."""
+    """A step that waits for a random number of seconds without using CPU."""
 
     wait: Distribution
     draw: str = "attempt"
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         to.io(self.wait, reached)
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         return at.wait(self.wait)
 
 

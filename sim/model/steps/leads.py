@@ -1,7 +1,8 @@
-"""What stands before the steps of a service that elects a leader: only the instance that believes to lead goes on.
+"""The leader check that precedes the steps of a service with leader election.
 
-The others answer `error`, as a standby says that it is not the leader. Who leads does so under a lock of a store, and
-what its steps call carries that lock's fencing token (`guard`). What has begun goes on when the lead is lost.
+Only the instance that believes it is the leader continues; the others respond with `error`, as a standby would. The
+leader holds a lock in a store, and its calls carry that lock's fencing token (`guard`). A request that has started
+continues even if leadership is lost.
 """
 
 from __future__ import annotations
@@ -12,12 +13,13 @@ from typing import Any
 
 from sim.model.steps import behaviour
 from sim.model.steps.program import Program
-from sim.model.steps.step import Demand, Step
+from sim.model.steps.step import DemandCollector, Step
 
 
 @dataclass(frozen=True, slots=True)
 class Leads(Step):
-    """`key`: of the lock, the service's name; `election`: the component that campaigns for it."""
+    """A leader check. `key` is the lock's key (the service's name), and `election` is the component that campaigns for
+    it."""
 
     store: str
     key: str
@@ -26,11 +28,11 @@ class Leads(Step):
 
     can_fail = True
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         to.note("only the leader runs it, but its load is counted as if all instances shared it")
 
     def handle(self, request: Any) -> Generator[Any, Any, None]:
-        """Go on where this process believes that it leads."""
+        """Continue if this process believes that it is the leader, and otherwise fail the request."""
         yield from ()
         holding = request.cluster.component(self.election)[request.instance].holding
         if holding is None:
@@ -39,5 +41,5 @@ class Leads(Step):
 
 
 def lower(step: Leads, program: Program, path: str, level: int) -> None:
-    """Row field a: the generator's number."""
+    """Emit the step's row, with the generator's number in field a."""
     program.emit(behaviour.CODE, path, a=program.names.behaviour(step, []))

@@ -20,7 +20,15 @@ from sim.model.forms.fields import Duration, Identifier
 from sim.model.steps import behaviour
 from sim.model.steps.leads import Leads
 from sim.model.steps.program import END_CODE, Program
-from sim.model.steps.step import Demand, Failing, FailingOf, Place, Step, failing_steps, walk
+from sim.model.steps.step import (
+    DemandCollector,
+    FailureRate,
+    FailureRates,
+    LatencyModel,
+    Step,
+    sequence_failure_rate,
+    walk_steps,
+)
 
 LEASE_S = 60.0
 """The time to live of a session in etcd's concurrency package."""
@@ -28,7 +36,7 @@ LEASE_S = 60.0
 
 @dataclass(frozen=True, slots=True)
 class Lock(Step):
-    """`wait_s`: after which the step fails (None: never)."""
+    """A step that runs `steps` while holding a lock. It fails after waiting `wait_s` for the lock; None means never."""
 
     store: str
     key: str
@@ -43,18 +51,19 @@ class Lock(Step):
     def parts(self) -> tuple[Sequence[Step], ...]:
         return (self.steps,)
 
-    def failing(self, of: FailingOf) -> Failing:
-        return failing_steps(self.steps, of)
+    def failing(self, failures: FailureRates) -> FailureRate:
+        return sequence_failure_rate(self.steps, failures)
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         to.note(f"the wait for the lock {self.key} and the store's round trips are not counted")
         to.steps(self.steps, reached)
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         return at.steps(self.steps)
 
     def handle(self, request: Any) -> Generator[Any, Any, None]:
-        """Acquire, run the steps, release: by the store's own rules (`sim.systems.registries.locks`)."""
+        """Acquire the lock, run the steps and release it, following the store's rules
+        (`sim.systems.registries.locks`)."""
         locks = request.cluster.component(self.store).locks
         holding = yield from locks.acquire(request.instance, self.key, self.lease_s, self.wait_s)
         if holding is None:
@@ -99,7 +108,7 @@ class LockForm(StepForm):
 
 
 def lower(step: Lock, program: Program, path: str, level: int) -> None:
-    """Row field a: the generator's number. Its body is a program of its own, in a branch of the task."""
+    """Emit the step's row, with the generator's number in field a. Its body is a separate program, run as a branch."""
     row = program.emit(behaviour.CODE, path)
 
     def body() -> None:
@@ -111,5 +120,5 @@ def lower(step: Lock, program: Program, path: str, level: int) -> None:
 
 
 def locks_in(steps: Iterable[Step]) -> list[Lock | Leads]:
-    """All steps that need a lock."""
-    return [step for step in walk(steps) if isinstance(step, Lock | Leads)]
+    """Return all steps, including nested ones, that need a lock."""
+    return [step for step in walk_steps(steps) if isinstance(step, Lock | Leads)]

@@ -19,22 +19,23 @@ from sim.model.forms.fields import Count, Flag, Rest, count_field
 from sim.model.forms.steps import BRANCHES_SCHEMA
 from sim.model.steps.program import Program
 from sim.model.steps.step import (
-    SAFE,
-    Course,
-    Demand,
+    NEVER_FAILS,
+    CertainCalls,
+    DemandCollector,
     EndpointName,
-    Failing,
-    FailingOf,
-    Place,
+    FailureRate,
+    FailureRates,
+    LatencyModel,
     Step,
-    course_of,
-    failing_steps,
+    sequence_certain_calls,
+    sequence_failure_rate,
 )
 
 
 @dataclass(frozen=True, slots=True)
 class Parallel(Step):
-    """Branches are lists of steps. `need` of them must succeed; `cancel`: are the rest cancelled once decided?"""
+    """A step that runs branches concurrently until `need` of them succeed. With `cancel`, the rest are then
+    cancelled."""
 
     branches: tuple[tuple[Any, ...], ...]
     need: int
@@ -46,40 +47,41 @@ class Parallel(Step):
     def parts(self) -> tuple[Sequence[Step], ...]:
         return self.branches
 
-    def failing(self, of: FailingOf) -> Failing:
-        """It fails where fewer than `need` branches succeed."""
+    def failing(self, failures: FailureRates) -> FailureRate:
+        """Return the probability that fewer than `need` branches succeed."""
         if self.optional:
-            return SAFE
-        branches = [failing_steps(branch, of) for branch in self.branches]
-        return Failing(
-            1.0 - _at_least(self.need, [1.0 - branch.share for branch in branches]),
-            1.0 - _at_least(self.need, [1.0 - branch.lasting for branch in branches]),
+            return NEVER_FAILS
+        branches = [sequence_failure_rate(branch, failures) for branch in self.branches]
+        return FailureRate(
+            1.0 - _probability_of_at_least(self.need, [1.0 - branch.share for branch in branches]),
+            1.0 - _probability_of_at_least(self.need, [1.0 - branch.lasting for branch in branches]),
         )
 
-    def course(self, failing: frozenset[EndpointName]) -> Course:
-        """All branches start at once; a decided join may cancel the rest before they call."""
-        branches = [course_of(branch, failing) for branch in self.branches]
+    def course(self, failing: frozenset[EndpointName]) -> CertainCalls:
+        """Return the calls that are certain to happen. All branches start at once, but may be cancelled before they
+        call."""
+        branches = [sequence_certain_calls(branch, failing) for branch in self.branches]
         safe = sum(not branch.can_fail for branch in branches)
         decided_early = self.need < len(branches) or safe < len(branches)
         calls = () if self.cancel and decided_early else tuple(call for branch in branches for call in branch.calls)
-        return Course(calls, not self.optional and safe < self.need)
+        return CertainCalls(calls, not self.optional and safe < self.need)
 
-    def may_cancel(self, of: FailingOf) -> bool:
-        can_fail = any(failing_steps(branch, of).share > 0.0 for branch in self.branches)
+    def may_cancel(self, failures: FailureRates) -> bool:
+        can_fail = any(sequence_failure_rate(branch, failures).share > 0.0 for branch in self.branches)
         return self.cancel and (can_fail or self.need < len(self.branches))
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         if self.may_cancel(to.failing):
             to.note("branches that are cancelled are counted in full; the true saturation load may be higher")
         for branch in self.branches:
             to.steps(branch, reached)
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         return at.join([at.steps(branch) for branch in self.branches], self.need)
 
 
-def _at_least(need: int, probabilities: Sequence[float]) -> float:
-    """Of independent events with these probabilities, `need` or more happen."""
+def _probability_of_at_least(need: int, probabilities: Sequence[float]) -> float:
+    """Return the probability that at least `need` of these independent events happen."""
     counts = [1.0] + [0.0] * len(probabilities)
     for p in probabilities:
         for happened in range(len(counts) - 1, 0, -1):
@@ -88,7 +90,7 @@ def _at_least(need: int, probabilities: Sequence[float]) -> float:
     return min(sum(counts[need:]), 1.0)
 
 
-MOST_TIMES = 1000
+MAX_TIMES = 1000
 
 
 class BranchingForm(Form):
@@ -97,7 +99,7 @@ class BranchingForm(Form):
     shorthand = BRANCHES_SCHEMA
 
     of: Branches = Field(examples=["[{call: cart}, {call: price}]"])
-    times: Annotated[int, *count_field(1, MOST_TIMES)] = Field(1, examples=[100])
+    times: Annotated[int, *count_field(1, MAX_TIMES)] = Field(1, examples=[100])
     need: Count | None = Field(None, examples=[1])
     rest: Rest = Field("continue", examples=["cancel"])
 
@@ -127,7 +129,7 @@ CODE = 5
 
 
 def lower(step: Parallel, program: Program, path: str, level: int) -> None:
-    """Row fields: a first branch, b are the rest cancelled, c branches, d successes needed."""
+    """Emit the step's row (a: first branch row, b: cancel the rest, c: number of branches, d: successes needed)."""
     count = len(step.branches)
     first = program.reserve_branches([0.0] * count)
     program.emit(CODE, path, a=first, b=step.cancel, c=count, d=step.need, optional=step.optional)

@@ -1,8 +1,8 @@
-"""From a handler's tree of steps to rows of the kernel's step table.
+"""Compile a handler's tree of steps into rows of the kernel's step table.
 
-A sequence is consecutive rows, closed by an end row; branches stand after the sequence that they belong to. A step's
-`lower` emits its rows; `later` puts off what must stand elsewhere. Row 0 fails a handler or branch, row 1 ends it well,
-rows 2 to 6 end errands: of a task, of a packet, of the control plane, of a member of a group, of a broker.
+A sequence is a run of consecutive rows closed by an end row, and its branches follow it. A step's `lower` emits its
+rows, and `later` defers rows that belong elsewhere. Row 0 fails a handler or branch, and row 1 ends it successfully.
+Rows 2 to 6 end the I/O job of a task, a packet, the control plane, a replica and a broker.
 """
 
 from __future__ import annotations
@@ -15,49 +15,54 @@ from sim.core.distributions import Distribution
 from sim.kernel.rpc.hooked import Hooked
 
 JUMP_CODE, END_CODE = 0, 1
-ERRAND_CODE = 12
+IO_JOB_CODE = 12
 
 KINDS: dict[type, Any] = {}
 """The module that lowers each class of step. `sim.model.steps` fills it."""
 
 
-class Names(Protocol):
-    """What lowering needs to know about the rest of the model."""
+class ModelLookup(Protocol):
+    """Interface through which step lowering gets the row numbers of other parts of the model."""
 
     def distribution(self, distribution: Distribution) -> int:
-        """The row of a distribution."""
+        """Return the row of a distribution."""
 
     def edge(self, call: Any, caller: str, **cached: Any) -> int:
-        """The row of the edge from an endpoint ("service.endpoint") along a `Call`. `cached`: what a call to a shared
-        cache means (`sim.engine.lowered.Edge`)."""
+        """Return the row of the edge for a `Call` made by `caller` ("service.endpoint").
+
+        `cached` describes a call to a shared cache (`sim.engine.lowered.Edge`).
+        """
 
     def cell(self, kind: type[Hooked], params: Mapping[str, Any]) -> int:
-        """The ordinal, among the cells of an instance, of that for a step's records."""
+        """Return the ordinal, among an instance's cells, of the cell for a custom step's record."""
 
     def queue(self, endpoint: str, edges: Sequence[int]) -> int:
-        """The row of the queue that an endpoint ("broker.queue") fills; its messages are delivered along `edges`."""
+        """Return the row of the queue behind an endpoint ("broker.queue"), whose messages are delivered along
+        `edges`."""
 
-    def pipe(self, service: str, channel: str) -> int:
-        """The ordinal, among the pipes of an instance, of that for a channel."""
+    def go_channel(self, service: str, channel: str) -> int:
+        """Return the ordinal of a Go channel among an instance's channels."""
 
     def behaviour(self, handler: Any, entries: Sequence[int]) -> int:
-        """The number of a generator: a user's, by its name, which may run the calls at the given program rows; or that
-        of a step whose `handle` makes one, with the bodies that it may run."""
+        """Return the number of a generator, given a user function's name or a step with a `handle` method.
+
+        `entries` are the program rows of the calls or bodies that it may run.
+        """
 
 
 class Program:
-    """Rows under construction: `rows` for the step table, `branches` for the branch table."""
+    """Builder of the kernel's program: `rows` for the step table, and `branches` for the branch table."""
 
-    def __init__(self, names: Names) -> None:
+    def __init__(self, names: ModelLookup) -> None:
         self.names = names
         self.rows: list[dict[str, Any]] = [
             {"kind": END_CODE, "a": 0},
             {"kind": END_CODE, "a": 1},
-            {"kind": ERRAND_CODE, "a": 0},
-            {"kind": ERRAND_CODE, "a": 1},
-            {"kind": ERRAND_CODE, "a": 0},
-            {"kind": ERRAND_CODE, "a": 0},
-            {"kind": ERRAND_CODE, "a": 0},
+            {"kind": IO_JOB_CODE, "a": 0},
+            {"kind": IO_JOB_CODE, "a": 1},
+            {"kind": IO_JOB_CODE, "a": 0},
+            {"kind": IO_JOB_CODE, "a": 0},
+            {"kind": IO_JOB_CODE, "a": 0},
         ]
         self.branches: list[tuple[int, float]] = []
         self.endpoint = ""
@@ -90,7 +95,7 @@ class Program:
         return entry
 
     def closed_sequence(self, steps: Sequence[Any], path: str, level: int, back_to: int | None = None) -> int:
-        """A sequence that ends its handler or branch, or jumps to the row `back_to`."""
+        """Emit a sequence that ends its handler or branch, or jumps to row `back_to`. Return its first row."""
         entry = self.sequence(steps, path, level)
         if back_to is None:
             self.emit(END_CODE, a=1)
@@ -99,7 +104,7 @@ class Program:
         return entry
 
     def reserve_branches(self, weights: Sequence[float]) -> int:
-        """Room for branches whose entries are set later; returns the first row."""
+        """Reserve rows in the branch table, whose entries are set later, and return the first."""
         first = len(self.branches)
         total = 0.0
         for weight in weights:

@@ -1,7 +1,7 @@
 """`publish`: a message for a queue. The handler waits until the broker has confirmed it, unless `confirm: false`.
 
 It is a call to the broker, with the policy that `calls` gives it. One that is repeated after a timeout may leave two
-messages. Without confirmation, nobody hears of a message that is lost.
+messages. Without confirmation, the publisher does not notice a lost message.
 """
 
 from __future__ import annotations
@@ -21,22 +21,22 @@ from sim.model.forms.base import InputProblem
 from sim.model.forms.fields import REFERENCE_SCHEMA, Flag
 from sim.model.steps.call import Call
 from sim.model.steps.program import Program
-from sim.model.steps.step import Demand, Step
+from sim.model.steps.step import DemandCollector, Step
 
-GIVES_UP_S = 60.0
-"""The heartbeat's time: when a client has heard nothing for so long, its connection is gone, and what it sent."""
+HEARTBEAT_TIMEOUT_S = 60.0
+"""Heartbeat timeout in seconds, after which a client's connection and its unconfirmed messages are lost."""
 
 
 @dataclass(frozen=True, slots=True)
 class SendOff(Step):
-    """A message that nobody asks about: `call` carries it."""
+    """A step that publishes a message through `call` without waiting for confirmation."""
 
     call: Call
 
     def calls_made(self) -> tuple[Call, ...]:
         return (self.call,)
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         to.call(self.call, reached)
 
 
@@ -58,20 +58,20 @@ class PublishForm(StepForm):
         policy = scope.policy(broker, queue, CallPolicyForm())
         if self.confirm:
             return Call(broker, queue, policy, self.optional)
-        return SendOff(Call(broker, queue, CallPolicy(policy.balance, GIVES_UP_S, transport=policy.transport)))
+        return SendOff(Call(broker, queue, CallPolicy(policy.balance, HEARTBEAT_TIMEOUT_S, transport=policy.transport)))
 
 
 CODE = 16
 
 
 def lower(step: SendOff, program: Program, path: str, level: int) -> None:
-    """Row field a: the edge to the broker."""
+    """Emit the step's row, with the edge to the broker in field a."""
     program.emit(CODE, path, a=program.names.edge(step.call, program.endpoint))
 
 
 @kernel(i8, STATE, i8)
 def broker_of(S, edge):
-    """The row of the broker that an edge leads to."""
+    """Return the row of the broker that an edge leads to."""
     b = 0
     while S.instance[S.broker[b].instance].service != S.edge[edge].service:
         b += 1
@@ -80,8 +80,11 @@ def broker_of(S, edge):
 
 @kernel(b1, STATE, i8, inline=True)
 def enter(S, row):
-    """Returns whether the task waits. A client library may block it, so that first gets SEND_OFF with the task, and
-    1 + its own row as value."""
+    """Publish without confirmation, and return whether the task must wait.
+
+    A client library may block the task, so its rules first get PUBLISH_ASYNC with the task as row and 1 + the broker's
+    row as value.
+    """
     edge = S.step[S.task[row].pc].a
     by_library = S.edge[edge].route == BY_LIBRARY
     if by_library:

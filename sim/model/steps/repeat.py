@@ -22,63 +22,64 @@ from sim.model.forms.weights import WEIGHT_SCHEMA, read_weight
 from sim.model.steps.draws import draw_branch
 from sim.model.steps.program import Program
 from sim.model.steps.step import (
-    Course,
-    Demand,
+    CertainCalls,
+    DemandCollector,
     EndpointName,
-    Failing,
-    FailingOf,
-    Place,
+    FailureRate,
+    FailureRates,
+    LatencyModel,
     Step,
-    course_of,
-    failing_steps,
-    rounds,
+    mean_rounds,
+    sequence_certain_calls,
+    sequence_failure_rate,
 )
 
-MOST_NUMBERS = 1000
-"""Different numbers of turns that one step may draw."""
+MAX_DISTINCT_COUNTS = 1000
+"""Maximum number of distinct iteration counts that one step may draw from."""
 _RANGE = r"\s*([0-9]{1,9})\s*\.\.\s*([0-9]{1,9})\s*"
 _COUNT = Parameter("integer", at_least=1)
-Turns = tuple[tuple[int, float], ...]
-"""Numbers of turns, each with its share."""
+IterationCounts = tuple[tuple[int, float], ...]
+"""Distribution of the number of iterations, as (count, probability) pairs."""
 
 
 @dataclass(frozen=True, slots=True)
 class Repeat(Step):
-    """`times` is the most; where there are `turns`, the number is drawn from them."""
+    """A loop over `steps`. It runs `times` iterations, or a number drawn from `turns`, of which `times` is the
+    largest."""
 
     times: int
     steps: tuple[Any, ...]
-    turns: Turns = ()
+    turns: IterationCounts = ()
 
     loops: ClassVar[bool] = True
 
     @property
-    def _turns(self) -> Turns:
+    def _turns(self) -> IterationCounts:
         return self.turns or ((self.times, 1.0),)
 
     def parts(self) -> tuple[Sequence[Step], ...]:
         return (self.steps,)
 
-    def failing(self, of: FailingOf) -> Failing:
-        body = failing_steps(self.steps, of)
+    def failing(self, failures: FailureRates) -> FailureRate:
+        body = sequence_failure_rate(self.steps, failures)
         share = sum(weight * (1.0 - (1.0 - body.share) ** times) for times, weight in self._turns)
-        return Failing(min(share, 1.0), min(1.0 - (1.0 - body.lasting) ** self._turns[0][0], share))
+        return FailureRate(min(share, 1.0), min(1.0 - (1.0 - body.lasting) ** self._turns[0][0], share))
 
-    def course(self, failing: frozenset[EndpointName]) -> Course:
-        return course_of(self.steps, failing)
+    def course(self, failing: frozenset[EndpointName]) -> CertainCalls:
+        return sequence_certain_calls(self.steps, failing)
 
-    def demand(self, to: Demand, reached: float) -> None:
-        goes_on = 1.0 - failing_steps(self.steps, to.failing).share
-        to.steps(self.steps, reached * sum(weight * rounds(goes_on, times) for times, weight in self._turns))
+    def demand(self, to: DemandCollector, reached: float) -> None:
+        goes_on = 1.0 - sequence_failure_rate(self.steps, to.failing).share
+        to.steps(self.steps, reached * sum(weight * mean_rounds(goes_on, times) for times, weight in self._turns))
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         if not self.turns:
             return at.turns(self.steps, self.times)
         return at.one_of([weight for _, weight in self.turns], [at.turns(self.steps, times) for times, _ in self.turns])
 
 
-def _numbers(value: Any) -> range:
-    """Of `3` or `2..8`."""
+def _read_count_range(value: Any) -> range:
+    """Read `3` or `2..8` as a range of iteration counts."""
     ends = re.fullmatch(_RANGE, value) if isinstance(value, str) else None
     low, high = (read_value(_COUNT, end) for end in (map(int, ends.groups()) if ends else (value, value)))
     if high < low:
@@ -86,22 +87,24 @@ def _numbers(value: Any) -> range:
     return range(low, high + 1)
 
 
-def read_turns(value: Any) -> Turns:
-    """`3`; `2..8`, all equally likely; or such with weights: `{1: 70%, 2..8: 30%}`."""
+def read_iteration_counts(value: Any) -> IterationCounts:
+    """Read iteration counts: `3`, a uniform range `2..8`, or weighted entries such as `{1: 70%, 2..8: 30%}`."""
     if isinstance(value, Mapping) and value:
-        ranges, weights = zip(*read_each(value, lambda item: (_numbers(item[0]), read_weight(item[1]))), strict=True)
+        ranges, weights = zip(
+            *read_each(value, lambda item: (_read_count_range(item[0]), read_weight(item[1]))), strict=True
+        )
         parts = list(zip(ranges, shares(weights), strict=True))
     else:
-        parts = [(_numbers(value), 1.0)]
-    if (count := sum(len(numbers) for numbers, _ in parts)) > MOST_NUMBERS:
-        raise MistakeError(f"got {count:,} different numbers; must be at most {MOST_NUMBERS:,}")
+        parts = [(_read_count_range(value), 1.0)]
+    if (count := sum(len(numbers) for numbers, _ in parts)) > MAX_DISTINCT_COUNTS:
+        raise MistakeError(f"got {count:,} different numbers; must be at most {MAX_DISTINCT_COUNTS:,}")
     found: dict[int, float] = {}
     for numbers, share in parts:
         found |= {times: found.get(times, 0.0) + share / len(numbers) for times in numbers}
     return tuple(sorted(found.items()))
 
 
-TURNS_SCHEMA = {
+ITERATIONS_SCHEMA = {
     "anyOf": [
         value_schema(_COUNT),
         {"type": "string", "pattern": f"^{_RANGE}$"},
@@ -113,7 +116,9 @@ TURNS_SCHEMA = {
 class TurnsForm(Form):
     shape = "a mapping such as {times: 3, steps: [{io: 5ms}]}"
 
-    times: Annotated[Turns, PlainValidator(read_turns), WithJsonSchema(TURNS_SCHEMA)] = Field(examples=[3])
+    times: Annotated[IterationCounts, PlainValidator(read_iteration_counts), WithJsonSchema(ITERATIONS_SCHEMA)] = Field(
+        examples=[3]
+    )
     steps: Steps = Field(examples=["[{io: 5ms}]"])
 
     rules = ({"properties": {"steps": {"minItems": 1}}},)
@@ -135,13 +140,16 @@ class RepeatForm(StepForm):
         return Repeat(turns[-1][0], scope.steps(self.repeat.steps), turns if len(turns) > 1 else ())
 
 
-CODE, TURN_CODE = 7, 8
+CODE, LOOP_END_CODE = 7, 8
 ONE = np.uint64(1)
 
 
 def lower(step: Repeat, program: Program, path: str, level: int) -> None:
-    """Row fields: a nesting level, b times (first row) or the body's first row (last row). Where the number is drawn,
-    the first row has c branches from b on, which hold numbers of turns instead of rows."""
+    """Emit a loop: a start row, the body, and an end row. Field a of both rows is the nesting level.
+
+    In the start row, b is the iteration count; if that is random, c branch rows from b hold the possible counts. In the
+    end row, b is the body's first row.
+    """
     if level >= LOOP_DEPTH:
         raise DsimError(
             f"{path}: repeats nested {level + 1} deep; at most {LOOP_DEPTH}; move the inner ones to a service"
@@ -151,7 +159,7 @@ def lower(step: Repeat, program: Program, path: str, level: int) -> None:
         program.set_branch(first + number, times)
     program.emit(CODE, path, a=level, b=first if step.turns else step.times, c=len(step.turns))
     entry = program.sequence(step.steps, f"{path}/repeat", level + 1)
-    program.emit(TURN_CODE, a=level, b=entry)
+    program.emit(LOOP_END_CODE, a=level, b=entry)
 
 
 @kernel(void, STATE, i8, inline=True)
@@ -163,8 +171,8 @@ def enter(S, row):
 
 
 @kernel(void, STATE, i8, inline=True)
-def turn(S, row):
-    """The body's end: once more, or on."""
+def end_iteration(S, row):
+    """Finish one iteration of a loop: jump back to its body, or continue after it."""
     task = S.task[row]
     step = S.step[task.pc]
     task.turn[step.a] -= 1

@@ -1,11 +1,11 @@
-"""`replicate`: a write that a quorum of the service's members has on its disk before the handler goes on; or a
-linearizable read, which waits until the leader has made sure that it still leads.
+"""`replicate`: a write that waits until a quorum of members has it on disk, or a linearizable read, which waits until
+the leader has confirmed its leadership.
 
-A write is proposed to the leader (forwarded where the instance is not it), and answered where it was made once it is
-known there to be committed: etcd's `processInternalRaftRequestOnce`. It fails after the group's patience, without
-word of whether it will be committed yet (etcd: ErrTimeout). Without a leader it waits for one. Reads go by rounds, one
-at a time for each member (`linearizableReadLoop`); a round that still waits when another leader comes fails
-(ErrLeaderChanged). See `sim.kernel.replication.log`.
+A write is proposed at the leader, forwarded if necessary, and answered by its own member once that knows it is
+committed (etcd's `processInternalRaftRequestOnce`). Without a leader it waits for one. After the request timeout it
+fails, although it may still be committed (etcd: ErrTimeout). Each member serves reads in batches, one at a time
+(`linearizableReadLoop`); a waiting batch fails if the leader changes (ErrLeaderChanged). See
+`sim.kernel.replication.log`.
 """
 
 from __future__ import annotations
@@ -17,16 +17,16 @@ from sim.kernel.state.codes import IN_IO, PROPOSE, READ_INDEX
 from sim.kernel.state.hooks import call_group
 from sim.kernel.state.tables import STATE
 from sim.model.steps.program import Program
-from sim.model.steps.step import Demand, Step
+from sim.model.steps.step import DemandCollector, Step
 
 
 @dataclass(frozen=True, slots=True)
 class Replicate(Step):
-    """A write of so many `bytes`; None: a linearizable read. Only in services that have a `log`."""
+    """A replicated write of `bytes`, or a linearizable read if that is None. The service must have a `log`."""
 
     bytes: float | None
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         to.note("writes and reads of the replicated log are not counted")
 
 
@@ -34,7 +34,7 @@ CODE = 13
 
 
 def lower(step: Replicate, program: Program, path: str, level: int) -> None:
-    """Row fields: x bytes, b a read."""
+    """Emit the step's row (x: bytes, b: whether it is a read)."""
     program.emit(CODE, path, x=step.bytes or 0.0, b=step.bytes is None)
 
 

@@ -1,7 +1,7 @@
-"""`select`: a send that does not wait for ever, or that takes whichever of several channels has room.
+"""`select`: a send with a timeout or fallback, or to whichever of several channels has room.
 
-Go's `select` with sends as cases: of those that are ready one is chosen at random. Without `timeout`, `else` is the
-`default` case: what is done at once if no channel is ready. With it, it is the case `<-time.After(timeout)`.
+This is Go's `select` over sends: one of the ready cases is chosen at random. Without `timeout`, `else` is the `default`
+case, which runs immediately if no channel is ready. With it, `else` is the case `<-time.After(timeout)`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""`send`: work for the workers behind one of the service's channels (`channels:`), as in Go: `jobs <- job`.
+"""`send`: passes work to the workers of one of the service's `channels:`, like `jobs <- job` in Go.
 
-The task waits until the channel takes the work; `sim.kernel.messaging.go_channels` has the rules. With `reply` it then
-waits until the work is done, with all that the workers sent on meanwhile: a reply channel, or a WaitGroup's `Wait`.
+The task blocks until the channel accepts the work (`sim.kernel.messaging.go_channels`). With `reply`, it then waits
+until the work is done, including any that the workers send on, like a reply channel or a WaitGroup's `Wait`.
 """
 
 from __future__ import annotations
@@ -23,22 +23,23 @@ from sim.model.steps.choose import Choose
 from sim.model.steps.parallel import Parallel
 from sim.model.steps.program import Program
 from sim.model.steps.step import (
-    SAFE,
-    Course,
-    Demand,
+    NEVER_FAILS,
+    CertainCalls,
+    DemandCollector,
     EndpointName,
-    Failing,
-    FailingOf,
-    Place,
+    FailureRate,
+    FailureRates,
+    LatencyModel,
     Step,
-    course_of,
-    failing_steps,
+    sequence_certain_calls,
+    sequence_failure_rate,
 )
 
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """A channel of the service, and what is done with work from it; nothing where it leads back to where it began."""
+    """One case of a send: a channel, and the steps that its workers run. `work` is empty if the channel closes a
+    cycle."""
 
     service: str
     channel: str
@@ -46,17 +47,17 @@ class Case:
 
     @property
     def name(self) -> EndpointName:
-        """What stands for the workers' steps where endpoints are looked at."""
-        return name_of(self.service, self.channel)
+        """The pseudo-endpoint name that stands for the workers' steps in analyses."""
+        return channel_endpoint(self.service, self.channel)
 
 
-def name_of(service: str, channel: str) -> EndpointName:
+def channel_endpoint(service: str, channel: str) -> EndpointName:
     return service, f"channel {channel}"
 
 
 @dataclass(frozen=True, slots=True)
 class Send(Step):
-    """Into the first of some channels that takes it. After `patience_s` (None: never) the task does `other`."""
+    """A send to the first ready channel of `cases`. After `patience_s` (None: never), the task runs `other` instead."""
 
     cases: tuple[Case, ...]
     reply: bool = False
@@ -66,37 +67,42 @@ class Send(Step):
     def parts(self) -> tuple[Sequence[Step], ...]:
         return (self.other,)
 
-    def failing(self, of: FailingOf) -> Failing:
-        """As far as the work fails; whether a channel takes it depends on the load."""
+    def failing(self, failures: FailureRates) -> FailureRate:
+        """Return the failure rate of the awaited work. Timeouts depend on the load and are not included."""
         if not self.reply:
-            return SAFE
-        failing = [failing_steps(whole(case.work), of) for case in self.cases]
-        return Failing(*(sum(part) / len(failing) for part in zip(*failing, strict=True)))
+            return NEVER_FAILS
+        failing = [sequence_failure_rate(steps_awaited_by_reply(case.work), failures) for case in self.cases]
+        return FailureRate(*(sum(part) / len(failing) for part in zip(*failing, strict=True)))
 
-    def course(self, failing: frozenset[EndpointName]) -> Course:
-        """Certain is only a send into one channel that waits for as long as it takes."""
+    def course(self, failing: frozenset[EndpointName]) -> CertainCalls:
+        """Return the certain calls. Only a send to a single channel without a timeout is certain to happen."""
         can_fail = self.reply and any(case.name in failing for case in self.cases)
         is_certain = len(self.cases) == 1 and self.patience_s is None
-        return Course((self.cases[0].name,) if is_certain else (), can_fail or course_of(self.other, failing).can_fail)
+        return CertainCalls(
+            (self.cases[0].name,) if is_certain else (),
+            can_fail or sequence_certain_calls(self.other, failing).can_fail,
+        )
 
-    def demand(self, to: Demand, reached: float) -> None:
+    def demand(self, to: DemandCollector, reached: float) -> None:
         to.note("workers that a full channel blocks are not counted as busy; the true saturation load may be lower")
         for case in self.cases:
             to.work(case, reached / len(self.cases))
 
-    def time(self, at: Place) -> Any:
+    def time(self, at: LatencyModel) -> Any:
         if not self.reply:
             return at.nothing()
-        return at.one_of([1.0 / len(self.cases)] * len(self.cases), [at.steps(whole(c.work)) for c in self.cases])
+        return at.one_of(
+            [1.0 / len(self.cases)] * len(self.cases), [at.steps(steps_awaited_by_reply(c.work)) for c in self.cases]
+        )
 
 
-def whole(work: tuple[Any, ...]) -> tuple[Any, ...]:
-    """What a reply waits for: the steps, and beside the rest of them the work that they send on."""
+def steps_awaited_by_reply(work: tuple[Any, ...]) -> tuple[Any, ...]:
+    """Return the steps that a reply waits for, with forwarded work running in parallel to the remaining steps."""
     for number, step in enumerate(work):
         if isinstance(step, Send) and not step.reply:
-            sent = tuple(whole(case.work) for case in step.cases)
+            sent = tuple(steps_awaited_by_reply(case.work) for case in step.cases)
             both = sent[:1] if len(sent) == 1 else ((Choose((1.0 / len(sent),) * len(sent), sent),),)
-            return (*work[:number], Parallel((*both, whole(work[number + 1 :])), 2))
+            return (*work[:number], Parallel((*both, steps_awaited_by_reply(work[number + 1 :])), 2))
     return work
 
 
@@ -115,11 +121,14 @@ CODE = 17
 
 
 def lower(step: Send, program: Program, path: str, level: int) -> None:
-    """Row fields: a first branch (a pipe for each case, then the entry of `other`), c cases, b waits for the reply,
-    x patience in s; -1: without end, d the row that its clock runs."""
+    """Emit the step's row.
+
+    a is the first branch row (one channel per case, then the entry of `other`), b whether to wait for the reply, c the
+    number of cases, d the timer's program row, and x the timeout in seconds, or -1 for none.
+    """
     first = program.reserve_branches([0.0] * (len(step.cases) + 1))
     for number, case in enumerate(step.cases):
-        program.set_branch(first + number, program.names.pipe(case.service, case.channel))
+        program.set_branch(first + number, program.names.go_channel(case.service, case.channel))
     patience_s = -1.0 if step.patience_s is None else step.patience_s
     row = program.emit(CODE, path, a=first, b=step.reply, c=len(step.cases), x=patience_s)
 

@@ -1,4 +1,4 @@
-"""What every kind of step says of itself. All that looks at handlers asks their steps, and knows no kind by name."""
+"""The base class of steps, and the interfaces through which analyses query them without knowing their kinds."""
 
 from __future__ import annotations
 
@@ -9,176 +9,181 @@ from typing import Any, ClassVar, NamedTuple, Protocol
 from sim.core.distributions import Distribution
 
 EndpointName = tuple[str, str]
-"""(service, endpoint)."""
+"""An endpoint's name, as (service, endpoint)."""
 
 
-class Failing(NamedTuple):
-    """`share` of the executions fail. `lasting` of them because of draws that a retry repeats (`draw: request`): no
-    retry mends those. The others fail independently, attempt by attempt."""
+class FailureRate(NamedTuple):
+    """Probability that an execution fails (`share`), and the part of it that a retry cannot fix (`lasting`).
+
+    Lasting failures come from draws that a retry repeats (`draw: request`). The others are independent for each
+    attempt.
+    """
 
     share: float = 0.0
     lasting: float = 0.0
 
     @property
     def passing(self) -> float:
-        """The share of failures among executions whose repeated draws are fine."""
+        """Probability of a transient failure, given that there is no lasting one."""
         return (self.share - self.lasting) / (1.0 - self.lasting) if self.lasting < 1.0 else 1.0
 
 
-SAFE = Failing()
-FailingOf = Mapping[EndpointName, Failing]
+NEVER_FAILS = FailureRate()
+FailureRates = Mapping[EndpointName, FailureRate]
 
 
-class Course(NamedTuple):
-    """What steps do for certain: the endpoints that they call, and whether they can end the handler."""
+class CertainCalls(NamedTuple):
+    """The endpoints that some steps are certain to call, and whether these steps can fail the handler."""
 
     calls: tuple[EndpointName, ...] = ()
     can_fail: bool = False
 
 
-class Demand(Protocol):
-    """Adds up what a handler asks for. `reached` is how often a step runs, per execution of the handler."""
+class DemandCollector(Protocol):
+    """Interface that adds up a handler's resource demand. `reached` is a step's mean executions per handler run."""
 
-    failing: FailingOf
+    failing: FailureRates
 
     def steps(self, steps: Sequence[Step], reached: float) -> None:
-        """Steps inside the step."""
+        """Add the demand of nested steps."""
 
     def cpu(self, work: Distribution, reached: float) -> None:
-        """Core-seconds."""
+        """Add CPU work, in core-seconds."""
 
     def io(self, wait: Distribution, reached: float) -> None:
-        """Seconds of waiting."""
+        """Add a wait, in seconds."""
 
     def disk(self, operation: Any, reached: float) -> None:
-        """An operation of the node's disk."""
+        """Add an operation on the node's disk."""
 
     def call(self, call: Any, reached: float) -> None:
-        """A call, with its retries."""
+        """Add a call, including its retries."""
 
     def missed(self, call: Any) -> float:
-        """The share of such calls that no cache of theirs answers."""
+        """Return the share of these calls that miss their cache."""
 
     def work(self, case: Any, reached: float) -> None:
-        """What workers behind a channel do."""
+        """Add the work of the workers behind a channel."""
 
-    def note(self, what: str) -> None:
-        """A sentence about what the sums do not tell, without its subject and its full stop."""
+    def note(self, text: str) -> None:
+        """Record a caveat about the totals, as a sentence without a subject or final full stop."""
 
 
-class Place(Protocol):
-    """Where a handler runs when nothing else does. Each method returns times of one kind, which the others take."""
+class LatencyModel(Protocol):
+    """Interface that computes a handler's latency on an idle system. Its methods return and combine one type of
+    time."""
 
     def nothing(self) -> Any:
-        """No time."""
+        """Return a time of zero."""
 
     def steps(self, steps: Sequence[Step]) -> Any:
-        """Steps one after the other."""
+        """Return the time of steps that run in sequence."""
 
     def burst(self, work: Distribution) -> Any:
-        """CPU work on this place's cores."""
+        """Return the time of a CPU burst."""
 
     def wait(self, wait: Distribution) -> Any:
-        """A wait."""
+        """Return the time of a wait."""
 
     def disk(self, operation: Any) -> Any:
-        """An operation of this place's disk."""
+        """Return the time of a disk operation."""
 
     def call(self, call: Any) -> Any:
-        """A call from here, with its retries."""
+        """Return the time of a call, including its retries."""
 
     def join(self, branches: Sequence[Any], need: int) -> Any:
-        """Until so many of several things that start together have ended."""
+        """Return the time until `need` of several concurrent branches have ended."""
 
     def one_of(self, weights: Sequence[float], branches: Sequence[Any]) -> Any:
-        """One of several things, by weight."""
+        """Return the time of one branch chosen at random by weight."""
 
     def turns(self, steps: Sequence[Step], most: int) -> Any:
-        """The same steps again and again, until they fail."""
+        """Return the time of up to `most` repetitions of the steps, stopping at a failure."""
 
 
 class Step:
-    """Base of the machine forms of steps. The defaults are those of a step that takes no time and cannot fail."""
+    """Base class of the model's steps. The defaults describe a step that takes no time and cannot fail."""
 
     __slots__ = ()
     starts_tasks: ClassVar[bool] = False
-    """Do the steps inside it run as tasks of their own?"""
+    """Whether its nested steps run as separate tasks."""
     loops: ClassVar[bool] = False
-    """Does it run the steps inside it several times in a row?"""
+    """Whether it runs its nested steps repeatedly."""
     can_fail: ClassVar[bool] = False
-    """May it end the handler, so that nothing behind it happens for certain?"""
+    """Whether it may fail the handler, so that later steps are not certain to run."""
     shares_draw: ClassVar[bool] = False
     """Whether the step uses the random numbers of the step before it."""
 
     def parts(self) -> tuple[Sequence[Step], ...]:
-        """The lists of steps inside it."""
+        """Return the lists of steps nested in this one."""
         return ()
 
     def calls_made(self) -> tuple[Any, ...]:
-        """The calls that it may make itself."""
+        """Return the calls that this step itself may make."""
         return ()
 
-    def failing(self, of: FailingOf) -> Failing:
-        """How often it fails by design; `of` says it of the endpoints that it may call."""
-        return SAFE
+    def failing(self, failures: FailureRates) -> FailureRate:
+        """Return the step's failure rate without overload or faults, given the `failures` of the endpoints that it
+        calls."""
+        return NEVER_FAILS
 
-    def course(self, failing: frozenset[EndpointName]) -> Course:
-        """What it does for certain, where these endpoints can fail."""
-        return Course((), self.can_fail)
+    def course(self, failing: frozenset[EndpointName]) -> CertainCalls:
+        """Return the calls that the step is certain to make, given the endpoints that can fail."""
+        return CertainCalls((), self.can_fail)
 
-    def may_cancel(self, of: FailingOf) -> bool:
-        """Does it stop some of its parts when the others have decided?"""
+    def may_cancel(self, failures: FailureRates) -> bool:
+        """Return whether the step may cancel some of its branches."""
         return False
 
-    def demand(self, to: Demand, reached: float) -> None:
-        """Tell what it asks for."""
+    def demand(self, to: DemandCollector, reached: float) -> None:
+        """Add the step's resource demand to the collector `to`."""
 
-    def time(self, at: Place) -> Any:
-        """How long it takes when nobody waits."""
+    def time(self, at: LatencyModel) -> Any:
+        """Return the step's duration on an idle system."""
         return at.nothing()
 
 
-def walk(steps: Iterable[Step]) -> Iterator[Step]:
-    """All steps, those inside others too."""
+def walk_steps(steps: Iterable[Step]) -> Iterator[Step]:
+    """Yield all steps, including nested ones."""
     for step in steps:
         yield step
         for part in step.parts():
-            yield from walk(part)
+            yield from walk_steps(part)
 
 
 def calls_in(steps: Iterable[Step]) -> Iterator[Any]:
-    return (call for step in walk(steps) for call in step.calls_made())
+    return (call for step in walk_steps(steps) for call in step.calls_made())
 
 
-def loops_in(steps: Iterable[Step], around: int = 0) -> int:
-    """How many loops stand inside each other at most; a task of its own begins anew."""
-    inner = [loops_in(p, 0 if step.starts_tasks else around + step.loops) for step in steps for p in step.parts()]
+def max_loop_depth(steps: Iterable[Step], around: int = 0) -> int:
+    """Return the maximum nesting depth of loops. Counting restarts in a step that runs as a separate task."""
+    inner = [max_loop_depth(p, 0 if step.starts_tasks else around + step.loops) for step in steps for p in step.parts()]
     return max([around, *inner])
 
 
-def rounds(again: float, most: int) -> float:
-    """The mean number of rounds, at most `most`, of which each is followed by another with probability `again`."""
+def mean_rounds(again: float, most: int) -> float:
+    """Return the mean number of rounds, up to `most`, if each is followed by another with probability `again`."""
     if again in (0.0, 1.0):
         return float(most) if again else 1.0
     return -math.expm1(most * math.log(again)) / (1.0 - again)
 
 
-def failing_steps(steps: Sequence[Step], of: FailingOf) -> Failing:
-    """Steps one after the other."""
-    well = mendable = 1.0
+def sequence_failure_rate(steps: Sequence[Step], failures: FailureRates) -> FailureRate:
+    """Return the failure rate of steps that run in sequence."""
+    succeeds = not_lasting = 1.0
     for step in steps:
-        part = step.failing(of)
-        well *= 1.0 - part.share
-        mendable *= 1.0 - part.lasting
-    return Failing(1.0 - well, 1.0 - mendable)
+        part = step.failing(failures)
+        succeeds *= 1.0 - part.share
+        not_lasting *= 1.0 - part.lasting
+    return FailureRate(1.0 - succeeds, 1.0 - not_lasting)
 
 
-def course_of(steps: Sequence[Step], failing: frozenset[EndpointName]) -> Course:
-    """Steps one after the other, up to the first that can fail."""
+def sequence_certain_calls(steps: Sequence[Step], failing: frozenset[EndpointName]) -> CertainCalls:
+    """Return the certain calls of a sequence of steps, up to and including the first step that can fail."""
     calls: list[EndpointName] = []
     for step in steps:
-        course = step.course(failing)
-        calls += course.calls
-        if course.can_fail:
-            return Course(tuple(calls), True)
-    return Course(tuple(calls), False)
+        certain = step.course(failing)
+        calls += certain.calls
+        if certain.can_fail:
+            return CertainCalls(tuple(calls), True)
+    return CertainCalls(tuple(calls), False)

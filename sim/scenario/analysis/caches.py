@@ -9,7 +9,7 @@ import numpy as np
 from sim.core.traffic import Keys
 from sim.model import Model
 from sim.model.steps.cached import Cached
-from sim.model.steps.step import EndpointName, walk
+from sim.model.steps.step import EndpointName, walk_steps
 from sim.scenario.analysis.handlers import Hits
 from sim.scenario.analysis.traffic import TrafficFlows
 from sim.systems.stores import CacheStore
@@ -70,7 +70,7 @@ def _shared_caches(model: Model) -> dict[tuple[str, EndpointName], CacheSize]:
         )
         for service in model.services
         for endpoint in service.endpoints
-        for step in walk(endpoint.steps)
+        for step in walk_steps(endpoint.steps)
         if isinstance(step, Cached)
     }
 

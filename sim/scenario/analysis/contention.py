@@ -20,7 +20,7 @@ import numpy as np
 from sim.model import EventLoop, Service, Threads
 from sim.model.steps.call import Call
 from sim.model.steps.cpu import Cpu
-from sim.model.steps.step import EndpointName, walk
+from sim.model.steps.step import EndpointName, walk_steps
 from sim.scenario.analysis.latency import cores_of
 from sim.scenario.analysis.operational import OperationalAnalysis
 from sim.scenario.analysis.stations import NOWHERE
@@ -97,7 +97,8 @@ class _Network:
         self.utilization = self.load / analysis.stations.capacity
         self.steps = {(s.name, e.name): e.steps for s in analysis.model.services for e in s.endpoints}
         self.awaited = {
-            name: {step.callee for step in walk(steps) if isinstance(step, Call)} for name, steps in self.steps.items()
+            name: {step.callee for step in walk_steps(steps) if isinstance(step, Call)}
+            for name, steps in self.steps.items()
         }
 
     def held(self, service: Service) -> float:
@@ -159,7 +160,9 @@ class _Network:
         weighted = total = 0.0
         for name, rate in rates.items():
             service, load = self.services[name[0]], rate * self.analysis.handlers[name].cpu_s
-            bursts = [step.work for step in walk(self.steps[name]) if isinstance(step, Cpu) and step.work.mean() > 0.0]
+            bursts = [
+                step.work for step in walk_steps(self.steps[name]) if isinstance(step, Cpu) and step.work.mean() > 0.0
+            ]
             scheduler, factor = service.instances[0].scheduler, 1.0
             slice_s = math.inf if isinstance(service.concurrency, EventLoop) else scheduler and scheduler.slice_s
             if bursts and slice_s and all(burst.mean() < slice_s for burst in bursts):

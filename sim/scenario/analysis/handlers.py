@@ -12,10 +12,18 @@ from dataclasses import dataclass, field
 
 from sim.core.distributions import Distribution
 from sim.model import CallPolicy, Model
-from sim.model.steps.call import Call, tries
+from sim.model.steps.call import Call, with_retries
 from sim.model.steps.disk import DiskOperation
 from sim.model.steps.send import Case
-from sim.model.steps.step import SAFE, EndpointName, Failing, FailingOf, Step, failing_steps, walk
+from sim.model.steps.step import (
+    NEVER_FAILS,
+    EndpointName,
+    FailureRate,
+    FailureRates,
+    Step,
+    sequence_failure_rate,
+    walk_steps,
+)
 
 MAX_ROUNDS = 10_000
 Hits = Mapping[tuple[str, EndpointName], float]
@@ -48,7 +56,7 @@ class HandlerDemand:
     """The mean demand of a handler per execution, including failed executions."""
 
     name: EndpointName
-    failing: Failing
+    failing: FailureRate
     cpu_s: float = 0.0
     """Core-seconds at speed 1."""
     disk: list[tuple[float, DiskOperation]] = field(default_factory=list)
@@ -64,29 +72,29 @@ class HandlerDemand:
         return ".".join(self.name)
 
 
-def failing_endpoints(model: Model) -> dict[EndpointName, Failing]:
+def failing_endpoints(model: Model) -> dict[EndpointName, FailureRate]:
     """Return the probability that each endpoint fails by design, as a least fixed point if calls are cyclic.
 
     Only declared `fail` probabilities count: timeouts, full queues and crashes depend on the load or the time.
     """
     programs = {(s.name, e.name): e.steps for s in model.services for e in s.endpoints}
-    found = dict.fromkeys(programs, SAFE)
+    found = dict.fromkeys(programs, NEVER_FAILS)
     for _ in range(MAX_ROUNDS):
         before = dict(found)
         for name, steps in programs.items():
-            found[name] = failing_steps(steps, found)
+            found[name] = sequence_failure_rate(steps, found)
         if all(abs(found[name].share - before[name].share) <= CONVERGENCE_TOLERANCE for name in found):
             break
     return found
 
 
-def may_cancel_branches(model: Model, failing: FailingOf) -> bool:
+def may_cancel_branches(model: Model, failing: FailureRates) -> bool:
     """Return whether any step may cancel parallel branches."""
-    return any(step.may_cancel(failing) for service in model.services for step in walk(service.steps))
+    return any(step.may_cancel(failing) for service in model.services for step in walk_steps(service.steps))
 
 
 def handler_demands(
-    model: Model, failing: FailingOf, hits: Hits, counts_cancelled: bool = True
+    model: Model, failing: FailureRates, hits: Hits, counts_cancelled: bool = True
 ) -> dict[EndpointName, HandlerDemand]:
     """Return the demand of every endpoint. `counts_cancelled` counts cancellable branches in full, or else not at
     all."""
@@ -101,11 +109,13 @@ def handler_demands(
 
 
 def source_edges(
-    name: str, mix: Mapping[EndpointName, float], policy: CallPolicy, failing: FailingOf, hits: Hits
+    name: str, mix: Mapping[EndpointName, float], policy: CallPolicy, failing: FailureRates, hits: Hits
 ) -> list[CallEdge]:
     """Return the edges of a source, with calls and attempts per request."""
     edges = [
-        CallEdge(name, f"source {name}", *target, policy, share, missed * tries(failing[target], policy).attempts)
+        CallEdge(
+            name, f"source {name}", *target, policy, share, missed * with_retries(failing[target], policy).attempts
+        )
         for target, share in mix.items()
         for missed in [share * (1.0 - hits.get((name, target), 0.0))]
     ]
@@ -119,7 +129,7 @@ def source_edges(
 class _DemandAccumulator:
     """Adds up a handler's steps; `reached` is how often a step is executed, per execution of the handler."""
 
-    def __init__(self, handler: HandlerDemand, failing: FailingOf, hits: Hits, counts_cancelled: bool) -> None:
+    def __init__(self, handler: HandlerDemand, failing: FailureRates, hits: Hits, counts_cancelled: bool) -> None:
         self.handler = handler
         self.hits = hits
         self.failing = failing
@@ -145,7 +155,7 @@ class _DemandAccumulator:
     def call(self, call: Call, reached: float) -> None:
         edge = self._edge(call)
         edge.calls += reached
-        edge.attempts += reached * self.missed(call) * tries(self.failing[edge.callee], call.policy).attempts
+        edge.attempts += reached * self.missed(call) * with_retries(self.failing[edge.callee], call.policy).attempts
         mirror = call.policy.mirror
         if mirror is not None:
             self.call(Call(mirror.service, mirror.endpoint, mirror.policy), reached * mirror.share)

@@ -20,7 +20,7 @@ from sim.core.distributions import Distribution
 from sim.model import CallPolicy, Disk, EventLoop, Model, Retry, Service, Source
 from sim.model.steps.call import Call
 from sim.model.steps.disk import DiskOperation
-from sim.model.steps.step import EndpointName, FailingOf, Step, failing_steps, walk
+from sim.model.steps.step import EndpointName, FailureRates, Step, sequence_failure_rate, walk_steps
 from sim.scenario.analysis.locality import InstanceRouting
 from sim.scenario.analysis.moments import Moments, mixture, order_statistic
 from sim.scenario.analysis.network_latency import NetworkPaths
@@ -41,7 +41,7 @@ class UncontendedLatency:
     `residence` holds, for each endpoint, the moments of its handler's time on each instance of its service.
     """
 
-    def __init__(self, model: Model, failing: FailingOf) -> None:
+    def __init__(self, model: Model, failing: FailureRates) -> None:
         self.failing = failing
         self.paths = NetworkPaths(model)
         self.routing = InstanceRouting(model, self.paths)
@@ -141,7 +141,8 @@ class UncontendedLatency:
 
 @dataclass(frozen=True, slots=True)
 class _StepTimer:
-    """Computes the uncontended durations of steps on the instances of one service (`sim.model.steps.step.Place`)."""
+    """Computes the uncontended durations of steps on the instances of one service
+    (`sim.model.steps.step.LatencyModel`)."""
 
     times: UncontendedLatency
     locations: InstanceLocations
@@ -174,7 +175,9 @@ class _StepTimer:
         return mixture(weights, branches)
 
     def turns(self, steps: Sequence[Step], most: int) -> Moments:
-        return _repeated_time(self.steps(steps), None, 1.0 - failing_steps(steps, self.times.failing).share, most)
+        return _repeated_time(
+            self.steps(steps), None, 1.0 - sequence_failure_rate(steps, self.times.failing).share, most
+        )
 
 
 def disk_service_time(step: DiskOperation, disks: Sequence[Disk | None]) -> Moments:
@@ -255,7 +258,7 @@ def _callees_first(programs: Mapping[EndpointName, Sequence[Step]]) -> list[Endp
 
     Calls made by behaviours do not count, since they may not happen.
     """
-    calls = {name: [s.callee for s in walk(steps) if isinstance(s, Call)] for name, steps in programs.items()}
+    calls = {name: [s.callee for s in walk_steps(steps) if isinstance(s, Call)] for name, steps in programs.items()}
     try:
         return list(TopologicalSorter(calls).static_order())
     except CycleError:

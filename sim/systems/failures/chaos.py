@@ -16,7 +16,7 @@ from sim.model.forms import Form, MistakeError, MistakesError, inside, show, sug
 from sim.model.forms.base import InputProblem, read_as, unknown
 from sim.model.forms.declared import PositiveDistribution
 from sim.model.forms.fields import Seed, declare, read_by, read_number, require
-from sim.model.forms.schemas import WEIGHT, any_of, choices_schema, part, some_keys
+from sim.model.forms.schemas import WEIGHT, any_of, choices_schema, shared_schema, some_keys_schema
 from sim.systems.failures.form import FAULT_FORMS, FaultForm, Strike
 from sim.systems.failures.overlaps import Dead
 from sim.systems.failures.random_draws import Dice, Places, draws
@@ -89,7 +89,9 @@ def _read_mix(value: Any) -> Mix:
     return Mix("", weights)
 
 
-_MIX = part("FaultMix", lambda: any_of(choices_schema(*MIXES), some_keys(dict.fromkeys(drawable(), WEIGHT))))
+_MIX = shared_schema(
+    "FaultMix", lambda: any_of(choices_schema(*MIXES), some_keys_schema(dict.fromkeys(drawable(), WEIGHT)))
+)
 MixField = Annotated[Mix, *read_by(_read_mix, _MIX)]
 
 

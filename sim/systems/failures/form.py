@@ -30,7 +30,7 @@ from sim.model.forms.fields import (
     read_by,
     require,
 )
-from sim.model.forms.schemas import Rules, any_of, one_way_of, part, some_of
+from sim.model.forms.schemas import Rules, any_of, one_key_set_of, shared_schema, some_of
 from sim.systems.failures.common_cause import split
 from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.random_draws import Dice, Places
@@ -101,7 +101,7 @@ class FaultForm(Form, ABC):
 class RandomFaultForm(FaultForm):
     """Strikes on a schedule or at random."""
 
-    rules: ClassVar[Rules] = (one_way_of((("at",), ("for",)), (("mtbf", "mttr"), ())),)
+    rules: ClassVar[Rules] = (one_key_set_of((("at",), ("for",)), (("mtbf", "mttr"), ())),)
 
     mtbf: PositiveDistribution | None = declare(
         "a distribution: from the end of one episode to the next", "exponential(10min)"
@@ -282,6 +282,6 @@ def _without_kind(value: Mapping[str, Any]) -> InputProblem:
     )
 
 
-_FAULT = part("Fault", lambda: any_of(*(form.schema_part() for form in FAULT_FORMS.values())))
+_FAULT = shared_schema("Fault", lambda: any_of(*(form.schema_part() for form in FAULT_FORMS.values())))
 Faults = Annotated[FaultForm, *read_by(_read_fault, _FAULT)]
 """One entry of the section `failures`."""

@@ -13,7 +13,7 @@ from sim.model.forms.base import not_one_kind_message, read_each
 from sim.model.forms.fields import read_by, read_identifier
 from sim.model.forms.names import VERTEX_SCHEMA, read_vertex
 from sim.model.forms.parameters import IDENTIFIER_SCHEMA
-from sim.model.forms.schemas import Schema, any_of, list_schema, one_key, one_or_several, part
+from sim.model.forms.schemas import Schema, any_of, list_schema, one_key_schema, one_or_several, shared_schema
 from sim.systems.failures.form import TargetsForm
 from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.system import AREAS, GROUP_KINDS, Group, GroupName, LeaderName, System, TargetName
@@ -94,17 +94,17 @@ def read_groups(value: Any) -> tuple[Group, ...]:
 
 
 def _targets_field(name: str, *kinds: str) -> Any:
-    one = any_of(IDENTIFIER_SCHEMA, one_key(dict.fromkeys((*kinds, "leader"), IDENTIFIER_SCHEMA)))
-    return read_by(list_of(_read_target, "node or instance"), part(name, lambda: one_or_several(one)))
+    one = any_of(IDENTIFIER_SCHEMA, one_key_schema(dict.fromkeys((*kinds, "leader"), IDENTIFIER_SCHEMA)))
+    return read_by(list_of(_read_target, "node or instance"), shared_schema(name, lambda: one_or_several(one)))
 
 
 def _group_schema() -> Schema:
     names = {str(of): one_or_several(VERTEX_SCHEMA if of == "vertex" else IDENTIFIER_SCHEMA) for of in GROUP_KINDS}
-    return any_of(one_key(names), list_schema(_GROUP))
+    return any_of(one_key_schema(names), list_schema(_GROUP))
 
 
-_GROUP = part("Group", _group_schema)
-_AREAS = one_or_several(one_key(dict.fromkeys(AREAS, IDENTIFIER_SCHEMA)))
+_GROUP = shared_schema("Group", _group_schema)
+_AREAS = one_or_several(one_key_schema(dict.fromkeys(AREAS, IDENTIFIER_SCHEMA)))
 GROUPS_SCHEMA = list_schema(_GROUP, minItems=2, maxItems=MOST_GROUPS)
 TargetsField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Targets", "node", "instance")]
 NodesField = Annotated[tuple[TargetName | LeaderName, ...], *_targets_field("Nodes", "node")]

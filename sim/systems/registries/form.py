@@ -19,9 +19,9 @@ from sim.model import Balance, CallPolicy, Component, Endpoint, Probe, Service
 from sim.model.forms import MistakeError, MistakesError, unknown
 from sim.model.forms.base import InputProblem, read_named, resolve_name
 from sim.model.forms.fields import read_by
-from sim.model.forms.schemas import Schema, any_of, choices_schema, one_key, part
+from sim.model.forms.schemas import Schema, any_of, choices_schema, one_key_schema, shared_schema
 from sim.model.forms.settings import read_settings, settings_part
-from sim.model.forms.spellings import note
+from sim.model.forms.spellings import record_spelling
 from sim.model.machines import ReadinessProbe
 from sim.model.steps.leads import Leads
 from sim.model.steps.lock import locks_in
@@ -247,7 +247,7 @@ def _read(
         and (minor := re.fullmatch(r"(\d+\.\d+)\.(\d+|x)", version))
         and minor[1] in cls.versions
     ):
-        note(name, f"{kind}@{minor[1]}")
+        record_spelling(name, f"{kind}@{minor[1]}")
         name, version = f"{kind}@{minor[1]}", minor[1]
     if name not in cls.names():
         raise MistakeError(unknown("version", name, cls.names()))
@@ -259,8 +259,8 @@ def _schema(kinds: Mapping[str, type[Registry]]) -> Schema:
     """A kind or a version of it, alone or with its keys."""
     alone = [name for kind in kinds.values() if not kind.required() for name in kind.names()]
     named = {name: settings_part(kind) for kind in kinds.values() for name in kind.names()}
-    return any_of(choices_schema(*alone), one_key(named))
+    return any_of(choices_schema(*alone), one_key_schema(named))
 
 
-RegistryField = Annotated[Registry, *read_by(read_registry, part("Registry", lambda: _schema(REGISTRIES)))]
-StoreField = Annotated[Registry, *read_by(read_store, part("Store", lambda: _schema(STORES)))]
+RegistryField = Annotated[Registry, *read_by(read_registry, shared_schema("Registry", lambda: _schema(REGISTRIES)))]
+StoreField = Annotated[Registry, *read_by(read_store, shared_schema("Store", lambda: _schema(STORES)))]

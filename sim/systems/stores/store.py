@@ -12,7 +12,7 @@ from sim.core.units import format_size
 from sim.model import Endpoint, Service
 from sim.model.messaging import Consume, Consuming
 from sim.model.steps.cached import Cached
-from sim.model.steps.step import Step, walk
+from sim.model.steps.step import Step, walk_steps
 from sim.systems.registries.form import STORES, Registry
 
 SHORT = 50.0
@@ -93,7 +93,7 @@ class CacheStore(Store):
         return f"calls: {{db: {{cache: {{shared: {{in: {self.name}}}}}}}}}"
 
     def objections(self, services: Sequence[Service]) -> Iterator[str]:
-        steps = [step for service in services for step in walk(service.steps)]
+        steps = [step for service in services for step in walk_steps(service.steps)]
         kept = {step.call.callee for step in steps if isinstance(step, Cached) and step.ask.service == self.name}
         most_bytes, key = self.largest()
         for service in services:

@@ -94,9 +94,9 @@ def _print(scenario: Scenario, name: str, others: bool, console: Console) -> Non
 
 def _spellings(scenario: Scenario) -> dict[str, str]:
     """Return how each value with a non-standard spelling was interpreted."""
-    from sim.model.forms.spellings import noting_spellings
+    from sim.model.forms.spellings import record_spellings
 
-    with noting_spellings() as noted:
+    with record_spellings() as noted:
         scenario.changed(())
     texts = " ".join([*scenario.files.values(), *scenario.overrides])
 

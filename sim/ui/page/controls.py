@@ -16,7 +16,7 @@ from sim.core.traffic import Closed, Diurnal, Spike
 from sim.core.traffic.simple import Steady
 from sim.model import Model
 from sim.model.forms.policy import DEFAULT_BALANCE
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
 from sim.scenario.document import TEXTS
 from sim.scenario.patch import value_of
@@ -116,7 +116,7 @@ def own_value(scenario: Scenario, variant: str, key: str) -> str:
     found = value_of(tree, key)
     if found is None and key.startswith("services.") and ".calls." in key:
         found = value_of(tree, f"defaults.calls.{key.rpartition('.')[2]}")
-    return _default(key) or AS_IT_IS if found is None else written(found)
+    return _default(key) or AS_IT_IS if found is None else to_inline_yaml(found)
 
 
 def _default(key: str) -> str | None:
@@ -193,7 +193,7 @@ def _differences(scenario: Scenario, variant: str) -> Iterator[KeyRange]:
     for path, found in _differing_paths([scenario.forms[name].given for name in names], ()):
         key = ".".join(path)
         missing = _default(key) or (AS_IT_IS if found[names.index(variant)] is None else "null")
-        values = list(dict.fromkeys(missing if value is None else written(value) for value in found))
+        values = list(dict.fromkeys(missing if value is None else to_inline_yaml(value) for value in found))
         if all(amount_in_unit(value, "") is not None for value in values):
             values.sort(key=float)
         if len(values) > 1:

@@ -14,7 +14,7 @@ from sim.core.units import format_duration
 from sim.model import Model, Source
 from sim.model.forms import unknown
 from sim.model.forms.named_files import restrict_files
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
 from sim.scenario.analysis.words import several
 from sim.scenario.patch import OPTION
@@ -111,7 +111,7 @@ def _fault_overrides(scenario: Scenario, state: State) -> dict[str, str]:
         time = {"at": format_duration(round(act["at_s"], 3))}
         if act.get("for_s") is not None:
             time["for"] = format_duration(round(act["for_s"], 3))
-        changes[f"failures.{name}"] = written({**time, **entry})
+        changes[f"failures.{name}"] = to_inline_yaml({**time, **entry})
     return changes
 
 

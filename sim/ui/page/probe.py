@@ -18,7 +18,7 @@ from sim.core.units import format_duration
 from sim.engine.observed.run import Run
 from sim.model import Model, Once
 from sim.model.forms.policy import RETRY
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
 from sim.scenario.ranges import KeyRange, amount_in_unit, read_range
 from sim.ui.page.controls import LOAD, MAX_KNOBS, Knob, knob_of, knobs, overlaps_any, own_value
@@ -151,7 +151,7 @@ def _call_policy_candidates(scenario: Scenario, variant: str, prefix: str) -> It
         )
     own = plain_value(own_value(scenario, variant, f"{prefix}.retry"))
     details = own if isinstance(own, dict) and RETRY.keys() & own else {}
-    tries = ("none", *(written({**details, "attempts": count}) for count in range(2, 7)))
+    tries = ("none", *(to_inline_yaml({**details, "attempts": count}) for count in range(2, 7)))
     if timeout or details:
         numbers = tuple(map(float, range(1, 7)))
         yield ProbeCandidate(KeyRange(f"{prefix}.retry", tries, numbers), "none" if details else tries[2])

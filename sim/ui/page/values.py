@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from sim.scenario import Scenario
 from sim.scenario.document import TEXTS
 from sim.scenario.ranges import KeyRange, read_range
@@ -38,7 +38,7 @@ class EditableNumber:
         """Return the whole value with this number replaced, in `--set` syntax."""
         text, (start, end) = self.found.string, self.found.span(1)
         other = text[:start] + amount + text[end:]
-        return other if self.found[0] == text else written(other)
+        return other if self.found[0] == text else to_inline_yaml(other)
 
     def to_dict(self) -> dict[str, Any]:
         return {"key": self.key, "place": self.place, "label": self.label, "value": value_label("", self.found[0])}
@@ -108,7 +108,8 @@ def edits(before: Any, now: Any, path: tuple[str, ...] = ()) -> Iterator[str]:
         yield f"{key} is different"
     else:
         texts = [
-            "null" if value is None else value if isinstance(value, str) else written(value) for value in (before, now)
+            "null" if value is None else value if isinstance(value, str) else to_inline_yaml(value)
+            for value in (before, now)
         ]
         labels = ["not set" if text == "null" else value_label(key, text) for text in texts]
         yield f"{label_of(key)}: {' → '.join(texts if labels[0] == labels[1] else labels)}"

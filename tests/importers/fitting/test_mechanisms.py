@@ -13,7 +13,7 @@ import yaml
 import sim
 from sim.core.units import parse_duration
 from sim.importers.fitting.distributions import fit_distribution
-from sim.model.forms.scalar import written
+from sim.model.forms.scalar import to_inline_yaml
 from tests.importers.fitting.recorded import SERVER, Span, fit, scenario, simulated, tree, without
 
 NETWORK = "network: {same_zone: {latency: 0.3ms}}\n"
@@ -257,7 +257,7 @@ DRAWS = np.random.default_rng(1)
     ],
 )
 def test_a_law_has_the_mean_and_the_tail_of_its_sample(sample: np.ndarray, begins: str) -> None:
-    text = written(fit_distribution(sample))
+    text = to_inline_yaml(fit_distribution(sample))
     truth = scenario(f"services: {{a: {{io: {text}}}}}\ntraffic: {{u: {{to: a, arrivals: constant(2000/s)}}}}", "30s")
     drawn = sim.run(truth, replications=1, workers=1).runs[0].scope("endpoint", "a.main").latency
     assert text.startswith(begins)

@@ -49,7 +49,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         buckets.test_a_leaky_bucket_lets_requests_through_at_an_even_rate,
     ),
     "keys of one set share a bucket": (
-        Mutant("sim.model.limits.limit_req", "LimitReq.on_arrival", " and client.owner[way] == owner", ""),
+        Mutant("sim.model.limits.limit_req", "LimitReq.on_arrival", " and client.owner[slot] == owner", ""),
         buckets.test_each_key_or_client_has_a_bucket_of_its_own,
     ),
     "the bucket has a clock of its own": (
@@ -61,11 +61,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         lambda: netflix.test_aimd(20, 0.1, 9, OK, 20),
     ),
     "drops do not count": (
-        Mutant("sim.model.limits.samples", "learns", "outcome == CANCELLED", "0"),
+        Mutant("sim.model.limits.samples", "add_latency_sample", "outcome == CANCELLED", "0"),
         lambda: netflix.test_aimd(30, 0.1, 1, CANCELLED, 27),
     ),
     "windows are too short": (
-        Mutant("sim.model.limits.samples", "learns", "now + client.window", "now + 0.5 * client.window"),
+        Mutant("sim.model.limits.samples", "add_latency_sample", "now + client.window", "now + 0.5 * client.window"),
         netflix.test_a_window_gives_one_value_a_second_of_ten_samples_or_more,
     ),
     "a queue of 6 is too long": (
@@ -81,7 +81,7 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         rests,
     ),
     "the limit has no headroom": (
-        Mutant(ADAPTIVE, "catch_up", " + math.sqrt(limit)", ""),
+        Mutant(ADAPTIVE, "run_due_timers", " + math.sqrt(limit)", ""),
         envoy.test_the_limit_grows_by_a_quarter_and_its_root_while_times_stay,
     ),
     "requests from before the measurement count": (
@@ -89,11 +89,11 @@ MUTANTS: dict[str, tuple[Mutant, Callable[[], None]]] = {
         envoy.test_it_measures_the_shortest_time_anew_at_a_limit_of_3,
     ),
     "it stays at the smallest limit": (
-        Mutant(ADAPTIVE, "catch_up", "client.at_min >= 5", "False"),
+        Mutant(ADAPTIVE, "run_due_timers", "client.at_min >= 5", "False"),
         envoy.test_after_five_intervals_at_the_smallest_limit_it_measures_anew,
     ),
     "failures are never forgotten": (
-        Mutant(ADMISSION, "turn_page", "client.first < client.end and", "False and"),
+        Mutant(ADMISSION, "advance_window", "client.first < client.end and", "False and"),
         looks_back,
     ),
     "it wants all to go well": (

@@ -8,13 +8,13 @@ import pytest
 
 from sim.core.distributions import Constant
 from sim.model import Balance, CallPolicy, Outcome, Retry
-from sim.model.steps.call import Call, tries
+from sim.model.steps.call import Call, with_retries
 from sim.model.steps.choose import Choose
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.fail import Fail
 from sim.model.steps.parallel import Parallel
 from sim.model.steps.repeat import Repeat
-from sim.model.steps.step import SAFE, Failing, failing_steps, rounds
+from sim.model.steps.step import NEVER_FAILS, FailureRate, mean_rounds, sequence_failure_rate
 from sim.scenario.analysis.handlers import failing_endpoints
 from tests.scenario.analysis.simulate import model_from
 
@@ -25,35 +25,35 @@ def policy(attempts: int = 3, on: tuple[Outcome, ...] = ("error",)) -> CallPolic
     return CallPolicy(Balance("random"), retry=Retry(attempts, 0.01, 2.0, 1.0, "none", on))
 
 
-def failing(*steps: Any, callee: Failing = SAFE) -> Failing:
-    return failing_steps(steps, {CALLEE: callee})
+def failing(*steps: Any, callee: FailureRate = NEVER_FAILS) -> FailureRate:
+    return sequence_failure_rate(steps, {CALLEE: callee})
 
 
 def test_rounds_are_a_truncated_geometric_series() -> None:
-    assert rounds(0.5, 3) == pytest.approx(1.75)
-    assert (rounds(0.0, 3), rounds(1.0, 3)) == (1.0, 3.0)
-    assert rounds(1.0 - 1e-14, 1000) == pytest.approx(1000.0)
+    assert mean_rounds(0.5, 3) == pytest.approx(1.75)
+    assert (mean_rounds(0.0, 3), mean_rounds(1.0, 3)) == (1.0, 3.0)
+    assert mean_rounds(1.0 - 1e-14, 1000) == pytest.approx(1000.0)
 
 
 def test_attempts_until_one_succeeds() -> None:
-    attempts, left = tries(Failing(0.1), policy())
+    attempts, left = with_retries(FailureRate(0.1), policy())
     assert attempts == pytest.approx(1.11)
     assert left.share == pytest.approx(0.001)
 
 
 def test_only_what_is_retried_is_tried_again() -> None:
-    assert tries(Failing(0.1), policy(on=("timeout",))) == (1.0, Failing(0.1))
-    assert tries(Failing(0.1), CallPolicy(Balance("random"))) == (1.0, Failing(0.1))
+    assert with_retries(FailureRate(0.1), policy(on=("timeout",))) == (1.0, FailureRate(0.1))
+    assert with_retries(FailureRate(0.1), CallPolicy(Balance("random"))) == (1.0, FailureRate(0.1))
 
 
 def test_a_failure_that_is_drawn_once_a_request_lasts() -> None:
-    attempts, left = tries(failing(Fail(0.1, "request")), policy())
+    attempts, left = with_retries(failing(Fail(0.1, "request")), policy())
     assert attempts == pytest.approx(0.9 + 0.1 * 3)
     assert left.share == pytest.approx(0.1)
 
 
 def test_certain_failure_needs_every_attempt() -> None:
-    assert tries(failing(Fail(1.0)), policy()) == (3.0, Failing(1.0, 1.0))
+    assert with_retries(failing(Fail(1.0)), policy()) == (3.0, FailureRate(1.0, 1.0))
 
 
 @pytest.mark.parametrize(
@@ -72,7 +72,7 @@ def test_certain_failure_needs_every_attempt() -> None:
     ],
 )
 def test_a_step_fails_as_often_as_its_meaning_says(step: Any, share: float) -> None:
-    assert failing(step, callee=Failing(0.2)).share == pytest.approx(share)
+    assert failing(step, callee=FailureRate(0.2)).share == pytest.approx(share)
 
 
 def test_steps_in_a_row_all_have_to_succeed() -> None:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from sim.model.steps.guard import Seen
+from sim.model.steps.guard import HighestToken
 from sim.systems.registries.etcd.locks import EtcdAttempt
 from sim.systems.registries.etcd.state import Create, Result, Store
 from sim.systems.registries.locks import SessionHolding
@@ -157,7 +157,7 @@ def never_watches(self: EtcdAttempt, before: object, revision: int) -> None:
     self._acquire()
 
 
-class Forgetful(Seen):
+class Forgetful(HighestToken):
     """A resource that never saw anything."""
 
     @property  # type: ignore[override]
@@ -187,7 +187,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], No
         test_a_handler_that_is_cancelled_releases_what_it_held,
     ),
     "the fencing check is skipped": (
-        lambda patch: patch.setattr("sim.model.steps.guard.Seen", Forgetful),
+        lambda patch: patch.setattr("sim.model.steps.guard.HighestToken", Forgetful),
         test_its_token_gives_it_away,
     ),
     "tokens stay at home": (

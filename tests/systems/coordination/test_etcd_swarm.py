@@ -11,7 +11,7 @@ import pytest
 
 from sim.engine import Simulation
 from sim.engine.observed.run import Run
-from sim.model.steps.guard import Seen
+from sim.model.steps.guard import HighestToken
 from sim.scenario import load_text
 from sim.systems.registries.etcd.locks import EtcdAttempt
 from sim.systems.registries.etcd.state import Lessor
@@ -76,7 +76,7 @@ def early(self: Lessor, now_s: float) -> list[str]:
 ends = Lessor.expired
 
 
-class Forgetful(Seen):
+class Forgetful(HighestToken):
     """A resource that never saw anything."""
 
     @property  # type: ignore[override]
@@ -95,7 +95,10 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], str]] = {
         lambda patch: patch.setattr(EtcdAttempt, "_wait_for", lambda self, before, revision: self._acquire()),
         "linearizable",
     ),
-    "the fencing check is skipped": (lambda patch: patch.setattr("sim.model.steps.guard.Seen", Forgetful), "fencing"),
+    "the fencing check is skipped": (
+        lambda patch: patch.setattr("sim.model.steps.guard.HighestToken", Forgetful),
+        "fencing",
+    ),
 }
 
 

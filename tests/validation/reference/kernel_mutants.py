@@ -89,7 +89,7 @@ MUTANTS = {
     ),
     "kept draws are fresh": Mutant("sim.kernel.rpc.calls", "send_attempt", "derive(call.kept, _ZERO)", "attempt_key"),
     "loop turns repeat their draws": Mutant(
-        "sim.model.steps.repeat", "turn", "task.visit += ONE", "task.visit += ONE * 0"
+        "sim.model.steps.repeat", "end_iteration", "task.visit += ONE", "task.visit += ONE * 0"
     ),
     "a balancer survives its client": Mutant(
         "sim.kernel.rpc.servers", "crash_instance", "reset_channel(S, channel)", "pass"
