@@ -239,7 +239,7 @@ def load(path: str | Path, overrides: Overrides = (), *, plugins: Iterable[str |
         return load_text(text, str(file), overrides, folder=file.parent)
     except ScenarioErrors:
         if kind := manifest_kind(text):
-            raise ScenarioErrors([f"{file}: is {kind}, not a scenario; dsim fit {file} makes one of it"]) from None
+            raise ScenarioErrors([f"{file}: is {kind}, not a scenario; dsim fit {file} converts it"]) from None
         raise
 
 

@@ -242,7 +242,8 @@ def test_secrets_stay_where_they_are(tmp_path) -> None:
 
 
 @pytest.mark.parametrize(
-    "text, what", [(yaml.safe_dump_all(pair()), "a manifest"), ("services:\n  a:\n    image: b", "a Compose file")]
+    "text, what",
+    [(yaml.safe_dump_all(pair()), "a Kubernetes manifest"), ("services:\n  a:\n    image: b", "a Compose file")],
 )
 def test_they_are_no_scenarios(tmp_path, text: str, what: str) -> None:
     (tmp_path / "a.yaml").write_text(text)
