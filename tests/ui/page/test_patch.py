@@ -118,7 +118,7 @@ def test_what_cannot_be_saved_is_a_sentence(name: str, text: str, sentence: str,
     if "---" in text:
         path.write_text(SYSTEM)
     before = path.read_text()
-    changes = {"run.replications": "9"} if "mistake" in sentence else {"run.load": "50%"}
+    changes = {"run.replications": "9"} if "invalid" in sentence else {"run.load": "50%"}
     with pytest.raises(DsimError, match=sentence):
         save(scenario, state(scenario, **changes), name)
     assert path.read_text() == before
