@@ -17,23 +17,23 @@ from sim.kernel.state.rows import new_call
 from sim.kernel.state.tables import STATE
 from sim.kernel.state.traces import REQUESTED
 
-FAR = np.inf
+NEVER = np.inf
 
 
 @kernel(i8, STATE, i8, i8, u8)
-def choose_crowd(S, source_row, user, key):
-    """The row of the clients who send a request: a user is always one of the same."""
+def choose_client_group(S, source_row, user, key):
+    """Return the source row of the client group that sends a request. A user always stays in the same group."""
     source, data = S.source[source_row], data_of(S)
-    who = key if user == NONE else derive(source.key, np.uint64(user - source.first_user))
-    share, crowd = uniform(who, CLIENT_GROUP_WORD), 0
-    while crowd < source.client_groups - 1 and data[source.group_shares_start + crowd] <= share:
-        crowd += 1
-    return source_row if crowd == 0 else source.other_groups + crowd - 1
+    client_key = key if user == NONE else derive(source.key, np.uint64(user - source.first_user))
+    share, group = uniform(client_key, CLIENT_GROUP_WORD), 0
+    while group < source.client_groups - 1 and data[source.group_shares_start + group] <= share:
+        group += 1
+    return source_row if group == 0 else source.other_groups + group - 1
 
 
 @kernel(i8, STATE, i8, i8, u8, inline=True)
 def choose_target(S, source_row, number, key):
-    """The branch row of the request's endpoint: the trace's, or one of the mix."""
+    """Return the branch row of the request's endpoint, taken from the trace or drawn from the traffic mix."""
     source = S.source[source_row]
     if source.scripted >= 0:
         return source.targets + int(data_of(S)[source.scripted + number])
@@ -50,10 +50,10 @@ def choose_target(S, source_row, number, key):
 @kernel(void, STATE, i8, i8, i8, u8)
 def issue(S, source_row, user, index, key):
     source = S.source[source_row]
-    crowd = source_row if source.client_groups < 2 else choose_crowd(S, source_row, user, key)
-    target = choose_target(S, crowd, source.issued, key)
+    group = source_row if source.client_groups < 2 else choose_client_group(S, source_row, user, key)
+    target = choose_target(S, group, source.issued, key)
     measured = 1 if S.cohort_start <= S.now <= S.cohort_end else 0
-    call_row = new_call(S, NONE, crowd, S.branch[target].pc)
+    call_row = new_call(S, NONE, group, S.branch[target].pc)
     call = S.call[call_row]
     call.user = user
     call.measured = measured
@@ -73,16 +73,16 @@ def issue(S, source_row, user, index, key):
 
 @kernel(void, STATE, i8)
 def schedule_arrival(S, row):
-    """Let a source's next request arrive when its arrival process says."""
+    """Schedule the next arrival of a source."""
     source = S.source[row]
     time = next_arrival(source.arrival, S.distribution[source.arrival.gap], data_of(S))
-    if time < FAR:
+    if time < NEVER:
         schedule(S, max(time, S.now), DATA, codes.ARRIVE, row, 0)
 
 
 @kernel(void, STATE, i8, inline=True)
 def arrive(S, row):
-    """A request of an open source arrives."""
+    """Handle an arrival at an open-loop source."""
     source = S.source[row]
     issue(S, row, NONE, source.issued, derive(source.key, np.uint64(source.issued)))
     schedule_arrival(S, row)
@@ -90,7 +90,7 @@ def arrive(S, row):
 
 @kernel(void, STATE, i8, inline=True)
 def end_thinking(S, row):
-    """A closed user issues a request."""
+    """Issue the next request of a closed-loop user."""
     user = S.user[row]
     source = S.source[user.source]
     number = row - source.first_user
@@ -100,7 +100,7 @@ def end_thinking(S, row):
 
 @kernel(void, STATE, i8, i8, i8, i8, u8, inline=True)
 def probe(S, edge_row, client, number, endpoint, key):
-    """A request of the control plane's sets out, to one instance; no traffic's, so nobody's cohort."""
+    """Send a control-plane request to one instance. It belongs to no traffic class and is not measured."""
     call_row = new_call(S, max(client, NONE), NONE if client >= 0 else -1 - client, edge_row)
     call = S.call[call_row]
     call.ticket = number

@@ -26,7 +26,7 @@ from sim.core.compiled.draws import draw
 from sim.core.compiled.keys import USER_WORDS
 from sim.core.errors import DsimError, PluginError
 from sim.engine import loop
-from sim.engine.brokers import record_news
+from sim.engine.brokers import record_broker_event
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
 from sim.engine.lowered import Lowered
@@ -36,31 +36,31 @@ from sim.kernel.state.requests import key_of, priority_of
 
 Handler = Callable[["Request"], Generator[simpy.Event, Any, Any]]
 BODY = "body"
-"""The name of a built-in handler's own steps, among what it may run."""
+"""The name under which a built-in handler finds its nested steps."""
 VISITS = 1 << 20
 OPERATIONS = 64
-"""Numbers of operations that one visit of a step has to itself, for the draws of what it runs."""
+"""Operation numbers reserved for each visit of a step; they key the random draws of its operations."""
 REMEMBERED = 100_000
-"""Requests whose tokens are kept after their senders have gone."""
-Sent = tuple[int, int, int]
-"""A request by its source and number there, and the instance that sent it."""
+"""Maximum number of requests whose tokens are remembered after their senders have ended."""
+RequestId = tuple[int, int, int]
+"""Identifies a request by its source, its number in that source, and the instance that sent it."""
 
 
-class Holdings:
-    """What requests carry with them: the lock that somebody holds on whose behalf they run, with its token.
+class LockTokens:
+    """The lock tokens that requests carry.
 
-    A token travels as a header does: from the handler that holds to what it calls, and on to what that calls. A request
-    whose caller is gone (it gave up, or died) still has the one that its caller's process sent it with.
+    A token propagates like a header: from the handler that holds the lock to its callees, and on to theirs. A request
+    whose caller has given up or died keeps the token that it was sent with.
     """
 
     def __init__(self, tables: Lowered) -> None:
         self._tables = tables
         self._held: dict[int, tuple[int, Any]] = {}
-        """By row: the generation of the task that stood there last and held something, and what."""
-        self._sent: OrderedDict[Sent, Any] = OrderedDict()
+        """By task row: the generation of the last task that held a token there, and the token."""
+        self._sent: OrderedDict[RequestId, Any] = OrderedDict()
 
     def put(self, task: int, generation: int, holding: Any) -> Any:
-        """From now on the task holds this; None: nothing. Returns what it held. A task that has ended holds nothing."""
+        """Set the token of a task, or clear it with None, and return the previous one. An ended task holds nothing."""
         tasks = self._tables.tasks
         if tasks is None:  # the run is over, and a generator that it left is closed
             return None
@@ -75,8 +75,8 @@ class Holdings:
             self._sent.popitem(last=False)
         return before
 
-    def of(self, task: int) -> Any:
-        """What the nearest task holds on whose behalf this one runs; None: none does."""
+    def token_of(self, task: int) -> Any:
+        """Return the token of the task or of its nearest caller that has one, or None."""
         first = self._tables.state["task"][task]
         sent = int(first["source"]), int(first["index"]), int(first["client_instance"])
         while task != codes.NONE:
@@ -112,34 +112,34 @@ class Request:
 
     @property
     def state(self) -> dict[Any, Any]:
-        """What this process remembers from one request to the next; a crash forgets it. Module-level variables would
-        remember other replications too."""
+        """A dictionary that this process keeps between requests and loses in a crash. Use it instead of module-level
+        variables, which would carry over between replications."""
         row = self._owner.env.tables.state["instance"][self._instance]
         life = self._instance, int(row["deaths"]), int(row["silent_deaths"])
         return self._owner.states.setdefault(life, {})
 
     @property
     def key(self) -> int:
-        """What the request is about (traffic's `key:`)."""
+        """The key of the request (`key:` of its traffic class)."""
         row = self._owner.env.tables.state["task"][self._task]
         return int(key_of(self._owner.env.tables.state, int(row["source"]), int(row["index"])))
 
     @property
     def priority(self) -> int:
-        """How important it is: higher is more (traffic's `priority:`)."""
+        """The priority of the request (`priority:` of its traffic class); higher is more important."""
         row = self._owner.env.tables.state["task"][self._task]
         return int(priority_of(self._owner.env.tables.state, int(row["source"]), int(row["index"])))
 
     @property
     def labels(self) -> tuple[str, ...]:
-        """The names that its traffic gives it (`labels:`)."""
+        """The labels of the request (`labels:` of its traffic class)."""
         source = int(self._owner.env.tables.state["task"][self._task]["source"])
         tables = self._owner.env.tables
         return () if source == codes.NONE else tables.model.sources[tables.client_groups[source][1]].labels
 
     @property
     def deadline(self) -> float:
-        """The simulated time at which its caller gives up; inf: never."""
+        """The simulated time at which the caller gives up, or inf."""
         return float(self._owner.env.tables.state["task"][self._task]["due"])
 
     @property
@@ -155,7 +155,7 @@ class Request:
         return self._owner.cluster.clock(tables.model.nodes[node].name)
 
     def timeout(self, wait_s: float) -> simpy.Event:
-        """Happens after some time."""
+        """Return an event that fires after `wait_s` seconds."""
         return self.env.timeout(wait_s)
 
     def uniform(self, k: int) -> float:
@@ -165,13 +165,13 @@ class Request:
         return draw(self._key, k)
 
     def cpu(self, work_s: float) -> simpy.Event:
-        """Happens when `work_s` core-seconds have been given to this task."""
+        """Return an event that fires when this task has received `work_s` core-seconds."""
         if not work_s >= 0.0:
             raise DsimError(f"request.cpu: got {work_s!r}; must be a number of core-seconds of at least 0")
         return self._start(loop.BURST, codes.OK_PC, work_s)
 
     def call(self, target: str) -> simpy.Event:
-        """Happens when the call has ended, with its outcome's name as value."""
+        """Call an endpoint. The returned event fires when the call ends; its value is the name of the outcome."""
         if target not in self._calls:
             known = ", ".join(self._calls) or "none"
             raise DsimError(
@@ -180,10 +180,10 @@ class Request:
         return self._start(loop.CALL, self._calls[target], 0.0)
 
     def fail(self) -> None:
-        """Answer error."""
+        """End the handler with an error response."""
         raise _Failed
 
-    # What built-in handlers may do besides
+    # For built-in handlers
 
     @property
     def cluster(self) -> Cluster:
@@ -191,21 +191,21 @@ class Request:
 
     @property
     def instance(self) -> str:
-        """The process that it runs in."""
+        """The name of the instance that runs the handler."""
         return self._owner.instances[self._instance]
 
     def run_body(self) -> simpy.Event:
-        """Happens when the step's own steps have ended, with `ok` or how they failed."""
+        """Run the nested steps. The returned event fires when they end; its value is `ok` or the failure."""
         return self._start(loop.CALL, self._calls[BODY], 0.0)
 
     def hold(self, holding: Any) -> Any:
-        """What all that it runs from now on carries with it; None: nothing more. Returns what that was before."""
+        """Attach a token to all later operations of this task, or detach it with None. Return the previous token."""
         return self._owner.holdings.put(self._task, self._generation, holding)
 
     @property
     def held(self) -> Any:
-        """What the nearest of those on whose behalf it runs holds; None: none of them does."""
-        return self._owner.holdings.of(self._task)
+        """The token of this task or of its nearest caller that has one, or None."""
+        return self._owner.holdings.token_of(self._task)
 
     def _start(self, act: int, pc: int, amount: float) -> simpy.Event:
         event = self.env.event()
@@ -223,20 +223,20 @@ class Behaviours:
         self.env = env
         self.cluster = cluster
         self.waiting: dict[tuple[int, int], dict[int, simpy.Event]] = {}
-        """By task: the operations under way."""
+        """The pending operations of each task."""
         self.processes: dict[tuple[int, int], simpy.Process] = {}
         self.states: dict[tuple[int, int, int], dict[Any, Any]] = {}
-        """By instance and how often it has died: what behaviours keep there."""
-        self.holdings = Holdings(env.tables)
+        """The handlers' persistent state, by instance and number of crashes."""
+        self.holdings = LockTokens(env.tables)
         self.instances = list(env.tables.instance_row)
         self.handlers = list(self._declared())
         env.on_signals = self.read_signals
 
     def _declared(self) -> Iterator[tuple[Handler, str, dict[str, int]]]:
-        """Each generator, its name, and what it may run."""
+        """Yield each handler with its name and the calls that it may make."""
         for handler, entries in self.env.tables.behaviours:
             if isinstance(handler, str):
-                yield find(handler), f"behaviour {handler}", self._calls(entries)
+                yield find_handler(handler), f"behaviour {handler}", self._calls(entries)
             else:
                 yield handler.handle, f"step {type(handler).__name__.lower()}", dict(zip([BODY], entries, strict=False))
 
@@ -266,7 +266,7 @@ class Behaviours:
             elif kind == codes.SIGNAL_FULL:
                 self.env.on_full_memory(task)
             elif kind == codes.SIGNAL_NEWS:
-                record_news(self.cluster, task, generation, operation, outcome)
+                record_broker_event(self.cluster, task, generation, operation, outcome)
             elif kind >= codes.SIGNAL_COMMAND:
                 self.cluster.groups.hear(kind, task, generation, operation, outcome)
             else:
@@ -298,7 +298,7 @@ class Behaviours:
 
 
 def _checked(generator: Any) -> Generator[simpy.Event, Any, None]:
-    """Drive a user's generator, which must be one, and must yield events."""
+    """Run a user's handler, checking that it is a generator and that it yields events."""
     if not isinstance(generator, Generator):
         raise DsimError(
             "must be a generator: a function that yields what the request does, e.g. yield request.cpu(0.001)"
@@ -320,8 +320,8 @@ def _checked(generator: Any) -> Generator[simpy.Event, Any, None]:
             resume = partial(generator.throw, error)
 
 
-def find(function: str) -> Handler:
-    """The generator function `module:function` of a loaded plugin."""
+def find_handler(function: str) -> Handler:
+    """Return the generator function `module:function` of a loaded plugin."""
     module, _, name = function.partition(":")
     if module not in sys.modules:
         raise PluginError(

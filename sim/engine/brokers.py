@@ -18,9 +18,14 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 
-def add_places(S: Any, model: Model) -> dict[str, int]:
-    """A row of the instance table for each queue, which counts its messages; rows by the queue's name."""
-    names = [name for of in model.services if of.broker is not None for name in of.broker.backlogs(of.name)]
+def add_queue_gauges(S: Any, model: Model) -> dict[str, int]:
+    """Add an instance row for each queue, which counts its messages. Return the rows by queue name."""
+    names = [
+        name
+        for service in model.services
+        if service.broker is not None
+        for name in service.broker.backlogs(service.name)
+    ]
     rows = {name: add_device(S, add_node(S, 1.0), GOROUTINES, 1.0) for name in names}
     S.instances += len(rows)
     return rows
@@ -35,8 +40,11 @@ def add_brokers(
     stats: int,
     edge_count: int,
 ) -> dict[str, Any]:
-    """`deliveries`: the edges by which messages of each queue reach its consumers; `stats`: the stat row of the first
-    source's requests once all is done, behind which those of the queues stand. Returns the brokers' own tables."""
+    """Write the brokers, queues and consumers into the tables, and return each broker's own tables.
+
+    `deliveries` has the edges from each queue to its consumers. `stats` is the first of the stat rows for end-to-end
+    completion, one per source; the rows of the queues follow them.
+    """
     kept: dict[str, Any] = {}
     if not places:
         return kept
@@ -68,16 +76,16 @@ def add_brokers(
     return kept
 
 
-def record_news(cluster: Cluster, row: int, what: int, subject: int, detail: int) -> None:
-    """Write into the journal what a broker tells."""
+def record_broker_event(cluster: Cluster, row: int, event: int, subject: int, detail: int) -> None:
+    """Record a broker's event in the journal."""
     tables = cluster.env.tables
     name = [service.name for service in tables.model.services if service.broker is not None][row]
     rules, own = tables.broker(name)
-    cluster.record(name, *rules.news(own, what, subject, detail, list(tables.instance_row)))
+    cluster.record(name, *rules.news(own, event, subject, detail, list(tables.instance_row)))
 
 
 def _add_consumers(S: Any, model: Model, queue: str, number: int, edge: int) -> None:
-    """All instances of a service that consumes a queue."""
+    """Add a consumer row for each instance of the service that consumes a queue."""
     service = model.services[int(S.edge[edge].service)]
     how = next((one.how for one in service.consumes if one.backlog(service.name) == queue), None)
     if how is None:  # it is in another group
@@ -96,35 +104,35 @@ def _add_consumers(S: Any, model: Model, queue: str, number: int, edge: int) -> 
 # Channels between workers -------------------------------------------------------------------------------------------
 
 
-def pipes_of(service: Service) -> list[str]:
-    """Its channels in the order of an instance's pipes: those of the same workers stand together."""
+def go_channels_of(service: Service) -> list[str]:
+    """Return the Go channels of a service in table order: those of the same workers are adjacent."""
     return [channel for workers in service.workers for channel in workers.channels]
 
 
-def add_pipes(S: Any, model: Model, entries: Mapping[tuple[str, str], int]) -> None:
+def add_go_channels(S: Any, model: Model, entries: Mapping[tuple[str, str], int]) -> None:
     """Fill the tables of all services with channels; `entries` are the first rows of the workers' programs."""
     if not any(service.workers for service in model.services):
         return
     S.go_channels = GO_CHANNELS.address(handle_go_channels)
-    node, next_pipe, instance = add_node(S, 0.0), 0, 0
+    node, next_channel, instance = add_node(S, 0.0), 0, 0
     for number, service in enumerate(model.services):
-        S.service[number].go_channel_count = len(pipes_of(service))
+        S.service[number].go_channel_count = len(go_channels_of(service))
         for _ in service.all_instances:
-            S.instance[instance].go_channels = next_pipe
+            S.instance[instance].go_channels = next_channel
             instance += 1
             for workers in service.workers:
-                _add_workers(S, node, next_pipe, workers, service.buffers, entries[service.name, workers.name])
-                next_pipe += len(workers.channels)
+                _add_workers(S, node, next_channel, workers, service.buffers, entries[service.name, workers.name])
+                next_channel += len(workers.channels)
 
 
 def _add_workers(S: Any, node: int, first: int, workers: Workers, buffers: Mapping[str, int], entry: int) -> None:
-    """The workers of one kind in one instance: a row by which they are measured, as a disk is, and their pipes."""
+    """Add one worker pool of one instance: an instance row that measures it, and the rows of its channels."""
     row = add_device(S, node, GOROUTINES, 0.0)
     S.instances += 1
     S.instance[row].workers = workers.count
     check_room("go_channel", first + len(workers.channels))
-    for pipe, channel in enumerate(workers.channels, first):
-        to = S.go_channel[pipe]
+    for channel_row, channel in enumerate(workers.channels, first):
+        to = S.go_channel[channel_row]
         to.workers, to.first, to.count, to.entry = row, first, len(workers.channels), entry
         to.buffer = buffers[channel]
         to.head = to.tail = to.parked = NONE

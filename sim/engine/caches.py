@@ -22,16 +22,16 @@ from sim.model.filters.eviction import EVICTIONS
 from sim.model.filters.stick import Cookie
 
 MOST_ENTRIES, MOST_COOKIES = 1 << 26, 1_000_000
-"""Of all caches together, which take 3 GB when all are used; and sessions of users with cookies."""
+"""Maximum entries of all caches together (3 GB when all are used), and maximum number of cookie sessions."""
 LEAST_BYTES = 40.0
-"""What an entry of a shared cache takes beside its answer, at least."""
+"""Minimum overhead of an entry in a shared cache, in bytes."""
 
 
 def lower_caches(S: Any, edges: Sequence[Edge], model: Model) -> tuple[np.ndarray, np.ndarray]:
-    """One cache for each process, or for a source's clients in a region, for each endpoint that they call, and each way
-    to keep answers; and those that others ask.
+    """Add the caches to the tables: shared caches, and a local one per process (or client group), endpoint and policy.
 
-    Returns the room for all entries, and for all buckets; the caller keeps them alive."""
+    Return the arrays of entries and hash buckets, which the caller must keep alive.
+    """
     known: dict[tuple[str, str, str, str], int] = {}
     sources, rows = model.sources, {service.name: row for row, service in enumerate(model.services)}
     entries = 1
@@ -42,9 +42,9 @@ def lower_caches(S: Any, edges: Sequence[Edge], model: Model) -> tuple[np.ndarra
             key = (owner, edge.service, edge.endpoint, repr(use))
             if key not in known:
                 known[key] = int(S.caches)
-                room = use.params["entries"] or _most_answers(use.params["memory"], S.edge[row].response_bytes, sources)
+                room = use.params["entries"] or _max_entries(use.params["memory"], S.edge[row].response_bytes, sources)
                 service = S.service[rows[edge.client]] if edge.client in rows else None
-                entries = _add(S, service, use.params, entries, room)
+                entries = _add_caches(S, service, use.params, entries, room)
             S.edge[row].cache = known[key]
     for service in model.services:
         if service.cache_bytes is not None:
@@ -52,8 +52,8 @@ def lower_caches(S: Any, edges: Sequence[Edge], model: Model) -> tuple[np.ndarra
             to.cache = S.caches
             stores = (row for row, edge in enumerate(edges) if (edge.service, edge.endpoint) == (service.name, "set"))
             sizes = [S.edge[row].request_bytes + LEAST_BYTES for row in stores]
-            room = _most_answers(service.cache_bytes, min(sizes, default=inf), sources)
-            entries = _add(S, to, {"entries": 0, "memory": inf, "ttl": 0.0, "evict": "lru"}, entries, room)
+            room = _max_entries(service.cache_bytes, min(sizes, default=inf), sources)
+            entries = _add_caches(S, to, {"entries": 0, "memory": inf, "ttl": 0.0, "evict": "lru"}, entries, room)
     if known:
         S["leader"][:] = NONE
     entries = _add_sessions(S, edges, model, rows, entries)
@@ -64,8 +64,8 @@ def lower_caches(S: Any, edges: Sequence[Edge], model: Model) -> tuple[np.ndarra
 
 
 def _add_sessions(S: Any, edges: Sequence[Edge], model: Model, rows: Mapping[str, int], first: int) -> int:
-    """The caches in which filters of the stage `stick` remember sessions: one for each instance, or one for all that
-    get the same cookies. Returns where the entries of the next one begin."""
+    """Add the session tables of `stick` filters: one per instance, or one for all instances that see the same cookies.
+    Return the index of the next free entry."""
     known = set()
     for row, edge in enumerate(edges):
         for use in edge.policy.filters.get("stick", ()):
@@ -77,32 +77,32 @@ def _add_sessions(S: Any, edges: Sequence[Edge], model: Model, rows: Mapping[str
             service = S.service[rows[edge.client]] if edge.client in rows else None
             if service is None:
                 names = [f"source:{model.sources[number].name}" for _, number in model.client_groups]
-                hosts = [S.source[crowd] for crowd, name in enumerate(names) if name == edge.client]
+                hosts = [S.source[group] for group, name in enumerate(names) if name == edge.client]
             else:
                 hosts = [S.instance[service.first_instance + number] for number in range(service.instance_count)]
             owner = None if use.name == Cookie.name else service
             room = use.params.get("size", MOST_COOKIES)
             for number, host in enumerate(hosts):
                 S.cell[host.cells + cell].table = S.caches + (0 if owner is None else number)
-            first = _add(S, owner, {"entries": room, "ttl": use.params["expire"], "evict": "lru"}, first, room)
+            first = _add_caches(S, owner, {"entries": room, "ttl": use.params["expire"], "evict": "lru"}, first, room)
     return first
 
 
-def _most_answers(memory_bytes: float, usual_bytes: float, sources: Sequence[Source]) -> int:
-    """How many answers fit: of the usual size, and of the smallest of each trace, which has only so many."""
+def _max_entries(memory_bytes: float, usual_bytes: float, sources: Sequence[Source]) -> int:
+    """Return an upper bound on the responses that fit into a cache, given their usual size and the sizes in traces."""
     traces = [source.arrivals for source in sources if isinstance(source.arrivals, Trace)]
     sizes = [trace.sizes_bytes for trace in traces if trace.sizes_bytes is not None]
-    most = [min(len(of), memory_bytes // max(of.min(), 1.0)) for of in sizes]
+    most = [min(len(trace_sizes), memory_bytes // max(trace_sizes.min(), 1.0)) for trace_sizes in sizes]
     return int(memory_bytes // usual_bytes + sum(most)) + 1
 
 
-def _add(S: Any, service: Any, params: Mapping[str, Any], first: int, room: int) -> int:
-    """Add the caches of a service's instances, or that of a source (None), with `room` entries each from the first on.
-    Returns where the next ones begin."""
+def _add_caches(S: Any, service: Any, params: Mapping[str, Any], first: int, room: int) -> int:
+    """Add a cache with `room` entries for each instance of a service, or one for a source if `service` is None. Return
+    the index of the next free entry."""
     count = 1 if service is None else int(service.instance_count)
     check_room("cache", int(S.caches) + count)
     if first + count * room > MOST_ENTRIES:
-        text = f"caches have room for {first - 1 + count * room:,} answers together; must be at most {MOST_ENTRIES:,}"
+        text = f"caches have room for {first - 1 + count * room:,} entries together; must be at most {MOST_ENTRIES:,}"
         raise DsimError(f"{text}; make them smaller, or have fewer instances")
     for number in range(count):
         to = S.cache[S.caches]

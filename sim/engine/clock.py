@@ -1,4 +1,4 @@
-"""The joined clock: SimPy's events and the kernel's in one order of time."""
+"""The simulation clock, which merges SimPy's events and the kernel's into one time order."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ from sim.engine.lowered import Lowered
 from sim.kernel.state.codes import DUE, OUTBOX, RECALLED, SLICE, SPOOL
 
 SLICE_EVENTS = 1 << 20
-"""Events between two looks at the world outside at most."""
+"""Maximum number of kernel events before control returns to Python."""
 STANDSTILL_EVENTS = 20_000_000
-"""Events at one and the same time after which a run is given up."""
+"""Number of events without progress in time after which a run is aborted."""
 LOOK_EVERY_S = 0.1
-"""Wall time between two looks at the world outside (progress, Ctrl-C)."""
+"""Wall-clock interval between checks for progress reports and Ctrl-C."""
 
 
 class Environment(simpy.Environment):
@@ -46,75 +46,78 @@ class Environment(simpy.Environment):
         self.on_full_memory: Callable[[int], None] = lambda instance: None
         self.on_look: Callable[[], None] = lambda: None
         self.on_life: Callable[[int, int], None] = lambda act, row: None
-        """Told of every act by which hosts and processes die, come back, stand still and go on."""
+        """Called whenever a host or process crashes, restarts, pauses or resumes."""
         self._begun: dict[int, Callable[[str], None]] = {}
         self._begun_count = 0
         self._agenda: list[tuple[float, int, int, int, Callable[..., object], tuple[Any, ...]]] = []
         """The control plane's events, a heap: (time in s, rank, number, count, function, arguments)."""
         self._here: tuple[Any, ...] = (0.0, -1)
-        """The event that happens now, or when the kernel last came back: how far the agenda has been worked off."""
+        """The position of the clock in the agenda's order: the current event, or the kernel's last return."""
         self._called_off: set[int] = set()
-        """Events of the agenda that are not needed any more, by count."""
+        """Ids of cancelled events that are still in the agenda."""
         self.is_in_past = False
-        """True while exchanges that rested live through their last rounds."""
+        """True while the last rounds of fast-forwarded exchanges are replayed."""
         self.look_every_s, self._next_look_s = LOOK_EVERY_S, 0.0
         self._slice_at_s, self._still = -1.0, 0
         self.standstill: str | None = None
-        """The sentence that says why time does not go on; it ends `run()` with the status SLICE."""
+        """The message that explains why time does not advance; `run()` then ends with the status SLICE."""
 
     @property
     def now(self) -> float:
         return float(self._now)
 
     def next_number(self) -> int:
-        """Numbers order what happens at the same time and place."""
+        """Return the next sequence number, which orders events of the same time and rank."""
         return next(self._eid)
 
     def plan(
         self, time_s: float, rank: int, number: int, function: Callable[..., object], arguments: tuple[Any, ...]
     ) -> int:
-        """Call a function at an absolute time. At equal times SimPy's events come first, then these by rank (where they
-        happen) and number. So their order does not depend on when they were planned. Returns what `call_off` takes."""
+        """Schedule a call at an absolute time, and return an id for `cancel`.
+
+        At equal times SimPy's events come first, then these by rank (their host) and number. So their order does not
+        depend on when they were scheduled.
+        """
         event = next(self._eid)
         heappush(self._agenda, (time_s, rank, number, event, function, arguments))
         return event
 
     def call_at(self, time_s: float, rank: int, function: Callable[..., object], *arguments: Any) -> int:
-        """`plan`, behind all that has been planned for the same time and rank."""
+        """Schedule a call after all others with the same time and rank."""
         number = next(self._eid)
         heappush(self._agenda, (time_s, rank, number, number, function, arguments))
         return number
 
-    def call_off(self, event: int) -> None:
-        """Cancel a planned event that would find nothing to do, so that the kernel does not stop for it."""
+    def cancel_call(self, event: int) -> None:
+        """Cancel a scheduled call that would have no effect, so that the kernel need not stop for it."""
         self._called_off.add(event)
 
     def call_later(self, delay_s: float, function: Callable[..., object], *arguments: Any) -> None:
         self.call_at(self._now + delay_s, 0, function, *arguments)
 
     def has_passed(self, time_s: float, rank: int, number: int) -> bool:
-        """Would an event of this time, rank and number have happened by now?"""
+        """Return whether an event with this time, rank and number would have happened by now."""
         return (time_s, rank, number) < self._here
 
-    def live_through(self, resting: Iterable[Callable[[], object]]) -> None:
-        """Let each of these functions plan events in the past, and let those events happen.
+    def replay_past(self, schedulers: Iterable[Callable[[], object]]) -> None:
+        """Let each function schedule events in the past, and then run those events.
 
-        The present event may have planned others for its own time, at hosts of a lower rank. They are still to come.
+        The current event may have scheduled others for its own time at hosts of a lower rank. Those stay pending.
         """
         agenda, now_s, here = self._agenda, self._now, self._here
-        to_come = []
+        pending = []
         while agenda and agenda[0] < here:
-            to_come.append(heappop(agenda))
-        for live_again in resting:
-            live_again()
+            pending.append(heappop(agenda))
+        for schedule_past in schedulers:
+            schedule_past()
         self.is_in_past = True
         while agenda and agenda[0] < here:
-            self._happen()
+            self._run_next_call()
         self._now, self._here, self.is_in_past = now_s, here, False
-        for event in to_come:
+        for event in pending:
             heappush(agenda, event)
 
-    def _happen(self) -> None:
+    def _run_next_call(self) -> None:
         event = self._here = heappop(self._agenda)
         self._now = event[0]
         event[4](*event[5])
@@ -134,14 +137,14 @@ class Environment(simpy.Environment):
             self._here = (due_s, -1)
             super().step()
         else:
-            self._happen()
+            self._run_next_call()
         if time.perf_counter() > self._next_look_s:
             self.on_look()
             self._next_look_s = time.perf_counter() + self.look_every_s
 
     @contextmanager
-    def looking(self) -> Iterator[None]:
-        """Call the kernel back now and then, however long its events take. No result depends on it."""
+    def periodic_interrupts(self) -> Iterator[None]:
+        """Interrupt the kernel periodically for progress reports and Ctrl-C. This affects no result."""
         recalled, ended = self.tables.recalled, Event()
 
         def recall() -> None:
@@ -157,10 +160,11 @@ class Environment(simpy.Environment):
             thread.join()
 
     def run_kernel(self, horizon: float) -> bool:
-        """Run the kernel up to `horizon` (s). False: it came back before, with what may have made an event."""
+        """Run the kernel up to `horizon` seconds. Return False if it stopped earlier, which may have scheduled
+        events."""
         status = self._advance(self.tables.entry, horizon, self.slice_events)
         if raised:
-            self._tell_what_was_raised()
+            self._raise_hook_error()
         if status == DUE:
             if horizon == Infinity:
                 raise EmptySchedule
@@ -180,18 +184,18 @@ class Environment(simpy.Environment):
             raise StopSimulation(status)
         return False
 
-    def _tell_what_was_raised(self) -> None:
-        what = "; ".join(dict.fromkeys(raised))
+    def _raise_hook_error(self) -> None:
+        errors = "; ".join(dict.fromkeys(raised))
         raised.clear()
-        raise PluginError(f"a balancing policy failed at {self._now:.6g} s: {what}; mend the hook that raised it")
+        raise PluginError(f"a balancing policy failed at {self._now:.6g} s: {errors}; fix the hook that raised it")
 
     def _check_progress(self) -> None:
-        """End a loop that takes no time."""
+        """Abort the run if many events pass without time advancing."""
         self._still = self._still + self.slice_events if self._now == self._slice_at_s else 0
         self._slice_at_s = self._now
         if self._still >= STANDSTILL_EVENTS:
             why = (
-                f"time stands still, {self._still:,} events without progress; something loops and takes no time "
+                f"time stands still, {self._still:,} events without progress; a loop takes no time "
                 "(users who do not think, a service without cpu, io or latency); give it some"
             )
             self.standstill = str(EarlyStop(f"at {self._now:.9g} s", why))
@@ -200,13 +204,13 @@ class Environment(simpy.Environment):
     def control(
         self, act: int, row: int, generation: int = 0, pc: int = 0, operation: int = 0, amount: float = 0.0
     ) -> bool:
-        """One act on the kernel, now. False: the task that it was meant for is gone."""
-        assert not self.is_in_past, "an exchange that rests may not act on the kernel"
+        """Apply one control action to the kernel now. Return False if its target task no longer exists."""
+        assert not self.is_in_past, "a replayed exchange must not act on the kernel"
         tables = self.tables
         tables.now[()] = self._now
         done = self._control(tables.entry, act, int(row), int(generation), int(pc), int(operation), amount)
         if raised:
-            self._tell_what_was_raised()
+            self._raise_hook_error()
         if loop.CRASH_INSTANCE <= act <= loop.RESUME_NODE:
             self.on_life(act, row)
         if tables.signal_count.item():
@@ -218,8 +222,7 @@ class Environment(simpy.Environment):
     def begin(
         self, act: int, row: int, key: int, then: Callable[[str], None], pc: int = 0, amount: float = 0.0
     ) -> None:
-        """Begin something in the kernel (PROBE, WRITE) whose outcome, a word of `sim.kernel.state.codes`, goes to
-        `then`."""
+        """Start a kernel operation (PROBE or WRITE). `then` receives the name of its outcome."""
         number = self._begun_count
         self._begun_count = (number + 1) & 0x7FFFFFFF
         self._begun[number] = then
@@ -229,7 +232,7 @@ class Environment(simpy.Environment):
         self._begun.pop(number)(outcome)
 
     def at(self, time_s: float) -> simpy.Event:
-        """An event that happens at an absolute time (now, if that has passed)."""
+        """Return an event that fires at an absolute time, or now if that has passed."""
         return self.timeout(max(time_s - self._now, 0.0))
 
 

@@ -13,7 +13,7 @@ from sim.core.compiled.draws import stream_key
 from sim.core.names import SOURCE
 from sim.engine import loop
 from sim.engine.clock import Environment
-from sim.engine.control_messages import Mail
+from sim.engine.control_messages import ControlNetwork
 from sim.engine.daemons import Daemon, operation_key
 from sim.engine.fault_injection import FaultInjector, InForce, _known  # noqa: F401 (re-exported)
 from sim.engine.groups import Groups
@@ -30,8 +30,8 @@ from sim.model.checks import CHECKS
 from sim.model.checks.events import Event, PublishedView
 
 
-class Route(NamedTuple):
-    """Where requests of the control plane go, of one client to one endpoint and instance, as the kernel knows it."""
+class ProbeRoute(NamedTuple):
+    """The kernel's rows and random stream for control-plane requests from one client to one endpoint and instance."""
 
     edge: int
     caller: int
@@ -41,46 +41,48 @@ class Route(NamedTuple):
 
 
 class Cluster(FaultInjector):
-    """What failures, registries and a user's own processes may do to the running system. Acts happen at once. Those
-    that give an `Undo` last until it is called, and may overlap."""
+    """The operations that faults, registries and plugins can apply to the running system.
+
+    They take effect immediately. Those that return an `Undo` last until it is called, and may overlap.
+    """
 
     def __init__(self, env: Environment) -> None:
         super().__init__(env)
         self.groups = Groups(env)
-        """What members of replicated logs are told: `cluster.groups.leads("etcd-1", term=3)`."""
-        self._routes: dict[tuple[str, str, str | None], Route] = {}
+        """Controls the members of replicated logs, e.g. `cluster.groups.leads("etcd-1", term=3)`."""
+        self._routes: dict[tuple[str, str, str | None], ProbeRoute] = {}
         self._monitors: dict[str, Monitor] = {}
         self.calm = Calm(env, lambda: self.mail.trace is not None)
-        """Exchanges between daemons that rest."""
+        """Tracks the quiescent exchanges between daemons, which are fast-forwarded."""
         self.components: dict[str, Any] = {}
-        """What the model's components run as, by their names."""
+        """The running objects of the model's components, by name."""
         self.daemons: dict[str, Daemon] = {}
-        """By address."""
+        """All daemons, by address."""
         self.checks = [CHECKS[name]() for name in env.tables.model.checks]
-        """Safety checkers that watch the run. Where there are none, nobody need make events for them."""
+        """The safety checkers of this run. If there are none, callers can skip creating events for them."""
         self.journal: list[Line] = []
-        """What the control plane did: (time in s, component, event, subject, detail)."""
+        """The log of control-plane events: (time in s, component, event, subject, detail)."""
         self._published: dict[tuple[str, str], tuple[str, ...]] = {}
         self._left_out: dict[tuple[str, str], frozenset[str]] = {}
 
     @cached_property
     def hosts(self) -> Hosts:
-        """Where daemons run."""
+        """The hosts on which daemons run."""
         return Hosts(self.env, self.clock, self.record)
 
     @cached_property
-    def mail(self) -> Mail:
-        """Carries the daemons' messages."""
-        return Mail(self.env, self._network)
+    def mail(self) -> ControlNetwork:
+        """The network for the daemons' messages."""
+        return ControlNetwork(self.env, self._network)
 
     @cached_property
     def stops(self) -> Stops:
-        """Ends instances as pods end."""
+        """Terminates instances gracefully, as Kubernetes terminates pods."""
         return Stops(self, self._restarts.restart)
 
     @cached_property
     def pods(self) -> Pods:
-        """Finds nodes for instances, where nodes are drained or added."""
+        """Schedules instances onto nodes, where nodes are drained or added."""
         return Pods(self)
 
     @cached_property
@@ -88,8 +90,8 @@ class Cluster(FaultInjector):
         return Views(self.env)
 
     def start_components(self) -> None:
-        """Let the control plane begin: every component makes its daemons, then all of them start. From now on the
-        journal tells who lives, whether daemons run there or not."""
+        """Start the control plane: every component creates its daemons, and then all daemons start. From then on the
+        journal records every crash and restart."""
         self.spares = Spares(self)
         """Instances that may be started and stopped."""
         self.env.on_life = self._follow
@@ -97,7 +99,7 @@ class Cluster(FaultInjector):
             component.start(self)
         for client, services in self._tables.clients.items() if self._tables.reserve else ():
             for service in services:
-                self._show(client, service)
+                self._update_view(client, service)
         for daemon in list(self.daemons.values()):
             if daemon.is_up:
                 daemon.started()
@@ -108,14 +110,14 @@ class Cluster(FaultInjector):
         self.spares.look()
 
     def component(self, name: str) -> Any:
-        """What a component of the model runs as."""
+        """Return the running object of a component."""
         return self.components[_known(self.components, name, "component")]
 
     def daemon(self, address: str) -> Daemon:
         return self.daemons[_known(self.daemons, address, "daemon")]
 
     def record(self, component: str, event: str, subject: str, detail: str = "", at_s: float | None = None) -> None:
-        """Add a line to the control plane's journal; of `at_s`, where only now it can be said what happened then."""
+        """Add an entry to the journal. Give `at_s` to record an event that happened earlier."""
         line = Line(self.env.now if at_s is None else at_s, component, event, subject, detail)
         place = len(self.journal)
         while place and self.journal[place - 1].time_s > line.time_s:
@@ -123,7 +125,7 @@ class Cluster(FaultInjector):
         self.journal.insert(place, line)
 
     def observe(self, event: Event) -> None:
-        """Tell the run's safety checkers what has happened."""
+        """Pass an event to the safety checkers."""
         for check in self.checks:
             check.observe(event)
 
@@ -131,26 +133,26 @@ class Cluster(FaultInjector):
         return [f"{check.name}: {sentence}" for check in self.checks for sentence in check.violations()]
 
     def publish(self, client: str, service: str, members: Sequence[str]) -> None:
-        """From now on a client (an instance, or `source:NAME`) balances its calls to a service over exactly these
-        instances, in this order. Of none: its calls end `unavailable`."""
+        """Set the instances, in order, over which a client (an instance, or `source:NAME`) balances its calls to a
+        service. With none, its calls end `unavailable`."""
         self._published[client, service] = tuple(members)
-        self._show(client, service)
+        self._update_view(client, service)
 
     def published(self, client: str, service: str) -> tuple[str, ...]:
-        """The instances of a service that a client was told of, those among them that it leaves out."""
-        told = self._published.get((client, service))
-        return tuple(self.instances_of(service_of(service), spare=False)) if told is None else told
+        """Return the instances of a service that were published to a client, including those that it excludes."""
+        published = self._published.get((client, service))
+        return tuple(self.instances_of(service_of(service), spare=False)) if published is None else published
 
     def cut_sessions(self, client: str, service: str, member: str) -> None:
-        """Close a client's connections to an instance of a service. What waits there for an answer is `reset`."""
+        """Close a client's connections to an instance of a service. Pending calls on them end as `reset`."""
         self._views.cut_sessions(client, service, member)
 
     def leave_out(self, client: str, service: str, members: Collection[str]) -> None:
-        """Of all that it is told of, a client does not call these: exactly these, from now on."""
+        """Set the published instances of a service that a client excludes from balancing."""
         self._left_out[client, service] = frozenset(members)
-        self._show(client, service)
+        self._update_view(client, service)
 
-    def _show(self, client: str, service: str) -> None:
+    def _update_view(self, client: str, service: str) -> None:
         listed = self.published(client, service)
         left_out = self._left_out.get((client, service), frozenset())
         members = [member for member in listed if member not in left_out]
@@ -167,24 +169,25 @@ class Cluster(FaultInjector):
             self.observe(PublishedView(self.env.now, client, service, tuple(members)))
 
     def in_use(self, healthy: list[str]) -> list[str]:
-        """Of instances that somebody believes to be healthy, those in reserve only if there are no others."""
+        """Return the healthy instances that take traffic: reserve instances only if there are no others."""
         reserve = self._tables.reserve
         return [name for name in healthy if name not in reserve] or healthy if reserve else healthy
 
     def view(self, client: str, service: str) -> tuple[str, ...]:
-        """The instances of a service that a client knows."""
+        """Return the instances of a service that a client knows."""
         return self._views.known(client, service)
 
     def views_of(self, client: str, service: str) -> list[str]:
-        """What a client is told of a service: of all its instances, of those with a role (`db/replica`), or both."""
+        """Return the names of a client's views of a service: all its instances, those with a role (`db/replica`), or
+        both."""
         return [view for view in self._tables.clients.get(client, ()) if service_of(view) == service]
 
     def clients_of(self, service: str) -> list[str]:
-        """Who calls a service: instances, and sources as `source:NAME`."""
+        """Return the clients of a service: instances, and sources as `source:NAME`."""
         return [client for client, services in self._tables.clients.items() if service in services]
 
     def instances_of(self, service: str, *, spare: bool = True) -> list[str]:
-        """All that may ever run; without the `spare` ones, those that run from the start."""
+        """Return all instances of a service; with `spare=False`, only those that run from the start."""
         found = next(known for known in self._tables.model.services if known.name == service)
         return [instance.name for instance in (found.all_instances if spare else found.instances)]
 
@@ -192,11 +195,11 @@ class Cluster(FaultInjector):
         return self._tables.model.nodes[int(self._tables.state["instance"][self._instance(instance)]["node"])].name
 
     def is_up(self, instance: str) -> bool:
-        """Does a process live? For records only: no protocol may ask it."""
+        """Return whether a process is running. For records only: protocols must not use this knowledge."""
         return self.hosts.find(instance).up
 
     def boot_s(self, name: str) -> float:
-        """How long an instance booted before it was up."""
+        """Return the duration of an instance's last boot, in seconds."""
         return self.starts.boot_s.get(name, 0.0)
 
     def start_instance(self, name: str) -> None:
@@ -208,27 +211,27 @@ class Cluster(FaultInjector):
         self.spares.stop(name)
 
     def route(self, service: str, share: float, labels: int = 0) -> None:
-        """From now on all clients send this share of their requests to a service's canaries, and those with one of some
-        labels (a bit for each). A mesh tells its proxies; that takes no time."""
+        """Route a share of all requests, and those with one of the `labels` (a bit mask), to a service's canaries. The
+        change reaches all clients immediately."""
         row = self._service(service)
         row.canary_share, row.canary_labels = share, labels
 
     def hold_requests(self, service: str, for_s: float) -> Any:
-        """From now on an attempt waits for up to so long while its client knows no instance of a service. Returns the
-        service's row, whose `held_area` adds these waits up."""
+        """Let attempts wait up to `for_s` seconds while their client knows no instance of the service. Return the
+        service's row, whose `held_area` accumulates these waits."""
         row = self._service(service)
         row.holds_for = for_s
         return row
 
     def load(self, service: str) -> dict[str, Load]:
-        """What a monitor knows of the instances of a service: those that answered it last, and how long ago that was.
-        It begins to ask them with the first call."""
+        """Return the last load that a monitor scraped from each instance of a service, with its age. The first call
+        starts the monitor."""
         if service not in self._monitors:
             self._monitors[service] = Monitor(self.env, self.hosts, service, self.instances_of(service))
         return self._monitors[service].loads()
 
     def terminate_instance(self, name: str) -> None:
-        """Ask a process to end (SIGTERM): its daemons say good-bye. Whoever asks ends it later."""
+        """Send SIGTERM to a process, so that its daemons deregister. The caller must stop the process later."""
         self.calm.disturb()
         self.record("truth", "stopping", name)
         self.signal_instance(name, self.hosts.find(name).daemons)
@@ -259,11 +262,11 @@ class Cluster(FaultInjector):
         key = operation_key(stream, next(numbers))
         self.env.begin(loop.PROBE, edge, key, then, pc=caller, amount=ordinal)
 
-    def _find_route(self, client: str, to: str, instance: str | None) -> Route:
+    def _find_route(self, client: str, to: str, instance: str | None) -> ProbeRoute:
         tables, state = self._tables, self._tables.state
         if client.startswith(SOURCE):
             row, source = next(
-                (-1 - n, of) for n, (crowd, of) in enumerate(tables.client_groups) if crowd.name == client
+                (-1 - n, number) for n, (group, number) in enumerate(tables.client_groups) if group.name == client
             )
             caller = SOURCE + tables.model.sources[source].name
         else:
@@ -275,4 +278,4 @@ class Cluster(FaultInjector):
         first = int(state["service"][int(state["edge"][edge]["service"])]["first_instance"])
         ordinal = NONE if instance is None else self._instance(instance) - first
         key = stream_key(tables.model.run.seed, tables.replication, f"probe/{client}/{to}/{instance}")
-        return Route(edge, row, ordinal, key, count())
+        return ProbeRoute(edge, row, ordinal, key, count())

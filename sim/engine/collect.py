@@ -1,4 +1,4 @@
-"""From the kernel's counters to the measurements of a run."""
+"""Convert the kernel's counters into the measurements of a run."""
 
 from __future__ import annotations
 
@@ -19,17 +19,19 @@ CLIENT_CODES = range(OUTCOMES.index("killed"))
 SERVER_CODES = [OUTCOMES.index(name) for name in ("ok", "error", "shed", "refused", "lost", "killed", "cancelled")]
 CALL_KINDS = ("source", "request", "call")
 CLIENT_KINDS = (*CALL_KINDS, "done")
-INSIDE = ("call", "endpoint", "service", "instance", "node")
-OF_EDGES = ("attempt", "started", "cause", "hits", "joined")
+INTERNAL_KINDS = ("call", "endpoint", "service", "instance", "node")
+EDGE_COUNTERS = ("attempt", "started", "cause", "hits", "joined")
 
 
 def scopes(tables: Lowered, observer: Observer, *, is_brief: bool = False) -> list[Scope]:
-    """Everything that was measured, kind by kind. `is_brief`: without histograms of what is inside the system."""
+    """Return all measured scopes, by kind. With `is_brief`, omit the histograms of scopes inside the system."""
     histograms = Histograms(tables.bins)
     return [
         scope
         for grouping in observer.stat_groupings
-        for scope in _scopes(tables, grouping, observer, None if is_brief and grouping.kind in INSIDE else histograms)
+        for scope in _scopes(
+            tables, grouping, observer, None if is_brief and grouping.kind in INTERNAL_KINDS else histograms
+        )
     ]
 
 
@@ -40,33 +42,37 @@ def _scopes(tables: Lowered, grouping: Grouping, observer: Observer, histograms:
     is_client = grouping.kind in CLIENT_KINDS
     counters = {name: grouping.add_up(stats[name]).tolist() for name in ("offered", "good", "outcome")}
     latencies = _latencies(stats, grouping, histograms)
-    edges, of_edges = tables.state["edge"][: len(tables.edges)], replace(grouping, group=grouping.group[served:])
-    own = {name: of_edges.add_up(edges[name].astype(np.int64)).tolist() for name in OF_EDGES} if is_client else {}
+    edges, edge_grouping = tables.state["edge"][: len(tables.edges)], replace(grouping, group=grouping.group[served:])
+    own = (
+        {name: edge_grouping.add_up(edges[name].astype(np.int64)).tolist() for name in EDGE_COUNTERS}
+        if is_client
+        else {}
+    )
     is_call = grouping.kind in CALL_KINDS
-    has_cache = of_edges.largest((edges["cache"] >= 0) | (edges["asks"] > 0)) > 0 if is_call else None
+    has_cache = edge_grouping.largest((edges["cache"] >= 0) | (edges["asks"] > 0)) > 0 if is_call else None
     return [
         Scope(
             grouping.kind,
             name,
-            _counts(counters, thing, COHORT, is_client),
-            _counts(counters, thing, ALL, is_client),
-            latencies[thing],
-            float(flow["ok"][thing]),
-            float(flow["good"][thing]),
+            _counts(counters, index, COHORT, is_client),
+            _counts(counters, index, ALL, is_client),
+            latencies[index],
+            float(flow["ok"][index]),
+            float(flow["good"][index]),
             _deliveries(tables, name)
             if grouping.kind == "queue"
-            else _attempts(own["started"][thing], own["attempt"][thing])
+            else _attempts(own["started"][index], own["attempt"][index])
             if is_client
             else {},
-            {key: own[key][thing] for key in ("hits", "joined")} if has_cache is not None and has_cache[thing] else {},
-            causes={key: n for key, n in zip(CAUSES, own["cause"][thing], strict=True) if n} if is_call else {},
+            {key: own[key][index] for key in ("hits", "joined")} if has_cache is not None and has_cache[index] else {},
+            causes={key: n for key, n in zip(CAUSES, own["cause"][index], strict=True) if n} if is_call else {},
         )
-        for thing, name in enumerate(grouping.names)
+        for index, name in enumerate(grouping.names)
     ]
 
 
 def _flow(grouping: Grouping, before: Totals, after: Totals) -> dict[str, np.ndarray]:
-    """Rates per second over the measured interval."""
+    """Return throughput and goodput per second over the measured interval."""
     elapsed = after.time_s - before.time_s
     scale = 1.0 / elapsed if elapsed > 0.0 else np.nan
     ok = (after.flow["outcome"] - before.flow["outcome"])[:, OK]
@@ -74,16 +80,17 @@ def _flow(grouping: Grouping, before: Totals, after: Totals) -> dict[str, np.nda
     return {"ok": grouping.add_up(ok) * scale, "good": grouping.add_up(good) * scale}
 
 
-def _counts(counters: dict[str, Any], thing: int, whose: int, is_client: bool) -> Counts:
-    offered = counters["offered"][thing][whose]
-    by_code = [of[whose] for of in counters["outcome"][thing]]
+def _counts(counters: dict[str, Any], index: int, population: int, is_client: bool) -> Counts:
+    offered = counters["offered"][index][population]
+    by_code = [outcome_counts[population] for outcome_counts in counters["outcome"][index]]
     outcomes = {OUTCOMES[code]: by_code[code] for code in (CLIENT_CODES if is_client else SERVER_CODES)}
     assert sum(outcomes.values()) == sum(by_code), "an outcome that this kind of scope cannot have"
-    return Counts(offered, outcomes, offered - sum(by_code), counters["good"][thing][whose])
+    return Counts(offered, outcomes, offered - sum(by_code), counters["good"][index][population])
 
 
 def _latencies(stats: Any, grouping: Grouping, histograms: Histograms | None) -> list[Latency]:
-    """Of each thing the exact moments of its rows taken together (Chan, Golub & LeVeque 1983), and their histogram."""
+    """Return the latency of each scope: its histogram, and the pooled moments of its rows (Chan, Golub & LeVeque
+    1983)."""
     n = stats["outcome"][:, OK, COHORT]
     used = n > 0
     offset = np.divide(stats["total"], n, out=np.zeros(len(n)), where=used)
@@ -97,11 +104,11 @@ def _latencies(stats: Any, grouping: Grouping, histograms: Histograms | None) ->
     minimum = -grouping.largest(np.where(used, -stats["minimum"], -np.inf))
     maximum = grouping.largest(np.where(used, stats["maximum"], -np.inf))
     found = []
-    for thing, things_rows in enumerate(grouping.rows()):
-        bins, bin_counts = histograms.add_up(things_rows) if histograms else NO_BINS
-        total = int(count[thing])
-        variance = squares[thing] / (total - 1) if total > 1 else np.nan
-        moments = (mean[thing], variance, minimum[thing], maximum[thing]) if total else [np.nan] * 4
+    for index, scope_rows in enumerate(grouping.rows()):
+        bins, bin_counts = histograms.add_up(scope_rows) if histograms else NO_BINS
+        total = int(count[index])
+        variance = squares[index] / (total - 1) if total > 1 else np.nan
+        moments = (mean[index], variance, minimum[index], maximum[index]) if total else [np.nan] * 4
         mean_s, variance_s2, min_s, max_s = map(float, moments)
         found.append(Latency(total, mean_s, variance_s2, min_s, max_s, bins, bin_counts))
     return found
@@ -126,11 +133,11 @@ def gauges(observer: Observer) -> list[Gauge]:
     for places, cores in observer.place_groupings:
         grown = {name: places.add_up(after.areas[name] - before.areas[name]) for name in after.areas}
         mean = {name: area / elapsed if elapsed > 0.0 else area * np.nan for name, area in grown.items()}
-        for thing, name in enumerate(places.names):
+        for index, name in enumerate(places.names):
             kind: Any = places.kind
-            in_system, queue, busy = (float(mean[area][thing]) for area in ("in_system", "queue", "busy"))
-            if kind == "queue":  # its third area is the age of the oldest message, which the windows tell
+            in_system, queue, busy = (float(mean[area][index]) for area in ("in_system", "queue", "busy"))
+            if kind == "queue":  # a queue's third integral is the age of its oldest message
                 busy = in_system - queue
-            throttled = float(mean["throttled"][thing]) if kind == "instance" and elapsed > 0.0 else 0.0
-            found.append(Gauge(kind, name, in_system, queue, busy, busy / float(cores[thing]), throttled))
+            throttled = float(mean["throttled"][index]) if kind == "instance" and elapsed > 0.0 else 0.0
+            found.append(Gauge(kind, name, in_system, queue, busy, busy / float(cores[index]), throttled))
     return found

@@ -1,4 +1,4 @@
-"""What the control plane has written to one replicated log, in the order in which it was committed."""
+"""The control-plane commands of one replicated log, in commit order."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from sim.kernel.state.codes import NONE
 
 
 @dataclass(frozen=True, slots=True)
-class Command:
+class LogCommand:
     index: int
-    """Of its entry."""
+    """The index of the command's log entry."""
     number: int
-    """The member that asked for the command knows it by this number; -1: nobody waits for it."""
+    """The id by which the proposing member knows the command, or -1 if no one waits for it."""
     data: Any
 
 
@@ -27,26 +27,26 @@ class Checkpoint:
     state: Any
 
 
-class Commands:
+class CommandLog:
     """Committed commands are the same at all members, so they are kept once. Epochs (`sim.kernel.replication.epochs`)
     tell apart what different leaders have appended."""
 
     def __init__(self, tables: Any) -> None:
         self._tables = tables
-        self._appended: dict[int, dict[int, Command]] = {}
-        """By epoch and index, in the order of both: what is not known to be committed."""
+        self._appended: dict[int, dict[int, LogCommand]] = {}
+        """Commands that are not known to be committed, by epoch and index, in ascending order."""
         self._epoch, self._index = NONE, 0
-        self.committed: list[Command] = []
+        self.committed: list[LogCommand] = []
         self.discarded = 0
-        """How many commands were dropped before these."""
+        """Number of commands removed by compaction."""
         self.checkpoint = Checkpoint(0, 0, None)
-        """For members that have not applied all that were dropped."""
+        """The snapshot for members that have not applied all removed commands."""
 
-    def append(self, epoch: int, command: Command) -> None:
+    def append(self, epoch: int, command: LogCommand) -> None:
         self._appended.setdefault(epoch, {})[command.index] = command
 
     def commit(self, epoch: int, index: int) -> None:
-        """An entry is committed, and with it all entries before it in its log."""
+        """Commit an entry, and all entries before it in its log."""
         if index <= self._index:
             return
         parts = [(epoch, index)]
@@ -61,8 +61,8 @@ class Commands:
         for old in [part for part in self._appended if part < self._epoch]:
             del self._appended[old]
 
-    def between(self, position: int, index: int) -> Iterator[Command]:
-        """The commands after the first `position`, up to entry `index`."""
+    def between(self, position: int, index: int) -> Iterator[LogCommand]:
+        """Yield the commands after the first `position`, up to log entry `index`."""
         place = position - self.discarded
         while place < len(self.committed) and self.committed[place].index <= index:
             yield self.committed[place]

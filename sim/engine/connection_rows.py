@@ -12,13 +12,20 @@ if TYPE_CHECKING:
     from sim.engine.lowered import Lowered
 
 
-def most_open(tables: Lowered) -> dict[str, int]:
-    """By instance that bounds its connections and has had some: the most at one time."""
-    doors = tables.state["listener"]
+def peak_open_connections(tables: Lowered) -> dict[str, int]:
+    """Return the peak number of open connections of each instance that has a connection limit and was connected to."""
+    listeners = tables.state["listener"]
     bounded = (
-        of for service in tables.model.services if service.accepting.max_connections for of in service.all_instances
+        instance
+        for service in tables.model.services
+        if service.accepting.max_connections
+        for instance in service.all_instances
     )
-    return {of.name: peak for of in bounded if (peak := int(doors["peak"][tables.instance_row[of.name]]))}
+    return {
+        instance.name: peak
+        for instance in bounded
+        if (peak := int(listeners["peak"][tables.instance_row[instance.name]]))
+    }
 
 
 def add_resolver(tables: Lowered, client: str, service: str, servers: Sequence[str], **rules: float) -> None:

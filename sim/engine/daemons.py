@@ -1,4 +1,4 @@
-"""Daemons: the control plane's processes, which run protocols at hosts and know only what messages tell them."""
+"""Daemons: control-plane processes that run protocols on hosts and communicate only by messages."""
 
 from __future__ import annotations
 
@@ -17,29 +17,29 @@ if TYPE_CHECKING:
     import numpy as np
 
     from sim.engine.cluster import Cluster
-    from sim.engine.control_messages import Letter
+    from sim.engine.control_messages import MessageRecord
 
 MESSAGE_BYTES = 200.0
 RESET_BYTES = 40.0
 BROKEN_AFTER_S = 15.0
-"""Linux's tcp_retries2 allows more; servers' own timeouts, such as the 5 s of etcd 3.4's rafthttp and the 10 s of
-yamux, less."""
+"""Seconds without progress after which a stream breaks. Linux's tcp_retries2 allows more; application timeouts, such as
+the 5 s of etcd 3.4's rafthttp and the 10 s of yamux, allow less."""
 Outcome = Literal["ok", "refused", "reset", "timeout"]
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
-    """How a question ended. `refused`: nobody listens there; `reset`: the process died meanwhile, on a living host."""
+class AskResult:
+    """The result of `Daemon.ask`. `refused`: no process listens there; `reset`: the process died but its host is up."""
 
     outcome: Outcome
     message: Any = None
 
 
-TIMED_OUT = Answer("timeout")
+TIMED_OUT = AskResult("timeout")
 
 
 def operation_key(stream: np.uint64, number: int) -> int:
-    """The key of the draws of something that the control plane begins in the kernel, by its number in a stream."""
+    """Return the random key of a kernel operation that the control plane starts, given its number in a stream."""
     return int(draw(stream, number) * 2.0**52)
 
 
@@ -52,9 +52,10 @@ class Daemon:
     """
 
     broken_after_s = BROKEN_AFTER_S
-    """A stream on which nothing gets through for so long is given up."""
+    """Seconds without progress after which a stream is closed."""
     is_of_pod = False
-    """Does it stand for the pod, and hear of its end before the process does (`sim.engine.stops`)?"""
+    """Whether the daemon represents the pod, and so learns of its termination before the process
+    (`sim.engine.stops`)."""
 
     def __init__(self, cluster: Cluster, host: str, name: str) -> None:
         self.cluster = cluster
@@ -62,8 +63,8 @@ class Daemon:
         self.address = f"{host}/{name}"
         self.kept: dict[str, Any] = {}
         self._at = cluster.hosts.find(host)
-        self._asks: dict[int, tuple[Callable[[Answer], None], int]] = {}
-        """By the number of each open question: the function that takes the answer, and the event of its timeout."""
+        self._asks: dict[int, tuple[Callable[[AskResult], None], int]] = {}
+        """For each pending request: the callback for its result, and its timeout event."""
         self._serves: dict[tuple[str, int], Daemon] = {}
         self._streams: dict[str, Stream] = {}
         self._incoming: list[Stream] = []
@@ -75,33 +76,33 @@ class Daemon:
         cluster.daemons[self.address] = self
         self._at.daemons.append(self)
 
-    # What it hears of
+    # Callbacks
 
     def started(self) -> None:
-        """The process runs, from the beginning or again; nothing is left of an earlier life but `kept`."""
+        """Called when the process starts or restarts. Only `kept` survives a restart."""
 
     def crashed(self) -> None:
-        """The process is gone. For records only: it cannot do anything any more."""
+        """Called when the process has died. For records only: it can no longer act."""
 
     def stopping(self) -> None:
-        """The process was asked to end (SIGTERM), and will, a little later."""
+        """Called when the process receives SIGTERM, shortly before it ends."""
 
     def received(self, sender: str, message: Any) -> None:
-        """A message has come."""
+        """Called when a message arrives."""
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
-        """A question has come; `reply` answers it, now or later."""
+        """Called when a request arrives. Call `reply` to respond, now or later."""
 
-    # What it may do
+    # Operations
 
     @property
     def now(self) -> float:
-        """True time in s: for records, not for protocols."""
+        """The true simulated time in seconds. Use it for records, not in protocols."""
         return self.cluster.env.now
 
     @property
     def clock_s(self) -> float:
-        """What the node's monotonic clock says."""
+        """The reading of the node's monotonic clock, in seconds."""
         return self._at.clock.monotonic()
 
     @property
@@ -110,11 +111,11 @@ class Daemon:
 
     @property
     def is_old(self) -> bool:
-        """Does the run begin in the middle of this life? Then all that takes a while has happened long ago."""
+        """Whether the process was already running when the run began. If so, it should start in its steady state."""
         return self.now == 0.0
 
     def uniform(self) -> float:
-        """The next number of this daemon's own stream, in (0, 1)."""
+        """Return the next uniform random number in (0, 1) from this daemon's own stream."""
         self._drawn += 1
         return draw(self._key, self._drawn - 1)
 
@@ -141,8 +142,8 @@ class Daemon:
         first_s: float | None = None,
         due: Callable[[], float] | None = None,
     ) -> Beat:
-        """Call a function at first_s (default: period_s) from now, and whenever another period_s has passed. `due` is
-        for one that only looks whether something is due: see `Beat`."""
+        """Call a function after `first_s` (default: `period_s`), and then every `period_s`. `due` lets the timer skip
+        ticks that have no work; see `PeriodicTimer`."""
         if not period_s > 0.0:
             raise DsimError(f"{self.address}: every({period_s!r}, …): the period must be more than 0 seconds")
         offset_s = period_s if first_s is None else first_s
@@ -157,26 +158,26 @@ class Daemon:
         resume: Callable[[int, int], int],
         due: Callable[[], float] | None = None,
     ) -> Exchange:
-        """As `every`, for a question whose answers change nothing while the system is undisturbed: see `Exchange`."""
+        """Like `every`, for a periodic request that changes nothing while the system is quiescent; see `Exchange`."""
         return Exchange(self.cluster.calm, self._at, function, period_s, first_s, until, resume, due)
 
     def send(self, to: str, message: Any, size_bytes: float = MESSAGE_BYTES) -> None:
-        """A datagram: it arrives once, or not at all."""
+        """Send a datagram, which arrives at most once."""
         if not self._at.up:
             return
-        receiver, mail = self.cluster.daemon(to), self.cluster.mail
-        letter = mail.letter(self.address, to, message)
+        receiver, network = self.cluster.daemon(to), self.cluster.mail
+        record = network.record(self.address, to, message)
 
         def arrive() -> None:
             if receiver.is_up:
-                if letter is not None:
-                    letter.arrived_s = self.now
-                receiver._hear(receiver.received, self.address, message)
+                if record is not None:
+                    record.arrived_s = self.now
+                receiver._deliver(receiver.received, self.address, message)
 
-        mail.carry(self._at, receiver._at, size_bytes, arrive)
+        network.carry(self._at, receiver._at, size_bytes, arrive)
 
     def tell(self, to: str, message: Any, size_bytes: float = MESSAGE_BYTES) -> None:
-        """A message on a stream (TCP): in order, and sent again when it is lost, until the stream breaks."""
+        """Send a message on a stream (TCP): in order, with retransmissions, until the stream breaks."""
         if not self._at.up:
             return
         if to not in self._streams or self._streams[to].is_broken:
@@ -187,39 +188,38 @@ class Daemon:
         self,
         to: str,
         message: Any,
-        then: Callable[[Answer], None],
+        then: Callable[[AskResult], None],
         timeout_s: float,
         size_bytes: float = MESSAGE_BYTES,
         answer_bytes: float = MESSAGE_BYTES,
     ) -> None:
-        """A question over TCP. `then` gets the answer, or how it ended without one, after `timeout_s` at the latest."""
+        """Send a request over TCP. `then` receives the reply or the failure, after `timeout_s` at the latest."""
         if not self._at.up:
             return
         number = self._asked
         self._asked += 1
-        receiver, mail = self.cluster.daemon(to), self.cluster.mail
-        letter = mail.letter(self.address, to, message)
+        receiver, network = self.cluster.daemon(to), self.cluster.mail
+        record = network.record(self.address, to, message)
 
         def arrive() -> None:
             if not receiver.is_up:
-                self._return(number, receiver, Answer("refused"), MESSAGE_BYTES)
+                self._send_reply(number, receiver, AskResult("refused"), MESSAGE_BYTES)
                 return
-            if letter is not None:
-                letter.arrived_s = self.now
+            if record is not None:
+                record.arrived_s = self.now
             receiver._serves[self.address, number] = self
-            receiver._hear(receiver.asked, self.address, message, reply)
+            receiver._deliver(receiver.asked, self.address, message, reply)
 
         def reply(answer: Any) -> None:
             if receiver._serves.pop((self.address, number), None) is not None:
-                self._return(number, receiver, Answer("ok", answer), answer_bytes)
+                self._send_reply(number, receiver, AskResult("ok", answer), answer_bytes)
 
-        mail.carry(self._at, receiver._at, size_bytes, arrive, lambda _: number in self._asks)
+        network.carry(self._at, receiver._at, size_bytes, arrive, lambda _: number in self._asks)
         wait_s = self._at.clock.true_s(max(timeout_s, 0.0))
         self._asks[number] = then, self._call_at(self.now + wait_s, self._answered, number, TIMED_OUT)
 
     def flush(self, size_bytes: float, then: Callable[[], None]) -> None:
-        """Write bytes to the node's disk and wait for them to be there (fsync). `then` does not happen if the host dies
-        before."""
+        """Write bytes to the node's disk and fsync them, then call `then`, unless the host dies first."""
         if not self._at.up:
             return
         env, incarnation = self.cluster.env, self._at.incarnation
@@ -247,10 +247,11 @@ class Daemon:
 
         self.cluster.issue(self.host, to, ended, instance)
 
-    # How it works
+    # Internals
 
     def died(self) -> None:
-        """The host is down: it waits for nothing any more, and who waits for it hears of it if the machine lives."""
+        """Handle the death of the process: drop its pending requests, and reset its peers if the machine is still
+        up."""
         self._asks, self._streams = {}, {}
         serves, self._serves = self._serves, {}
         incoming, self._incoming = self._incoming, []
@@ -258,29 +259,29 @@ class Daemon:
             for stream in incoming:
                 stream.reset()
             for (_, number), asker in serves.items():
-                asker._return(number, self, Answer("reset"), MESSAGE_BYTES)
+                asker._send_reply(number, self, AskResult("reset"), MESSAGE_BYTES)
         self.crashed()
 
-    def _return(self, number: int, receiver: Daemon, answer: Answer, size_bytes: float) -> None:
-        """An answer travels back."""
+    def _send_reply(self, number: int, receiver: Daemon, answer: AskResult, size_bytes: float) -> None:
+        """Send a reply back to the requester."""
         incarnation = self._at.incarnation
-        letter = self.cluster.mail.letter(receiver.address, self.address, answer)
+        record = self.cluster.mail.record(receiver.address, self.address, answer)
 
         def arrive() -> None:
-            if letter is not None:
-                letter.arrived_s = self.now
+            if record is not None:
+                record.arrived_s = self.now
             self._at.when_running(self._answered, incarnation, number, answer)
 
         self.cluster.mail.carry(receiver._at, self._at, size_bytes, arrive, lambda _: number in self._asks)
 
-    def _answered(self, number: int, answer: Answer) -> None:
+    def _answered(self, number: int, answer: AskResult) -> None:
         if number in self._asks:
             then, timeout = self._asks.pop(number)
             if answer is not TIMED_OUT:
-                self.cluster.env.call_off(timeout)
+                self.cluster.env.cancel_call(timeout)
             then(answer)
 
-    def _hear(self, act: Callable[..., None], *arguments: Any) -> None:
+    def _deliver(self, act: Callable[..., None], *arguments: Any) -> None:
         self._at.when_running(act, self._at.incarnation, *arguments)
 
     def _call_at(self, time_s: float, act: Callable[..., object], *arguments: Any) -> int:
@@ -289,10 +290,10 @@ class Daemon:
 
 
 class Stream:
-    """Messages from one life of a daemon to one of another, in order: one that is lost holds up those behind it.
+    """An ordered stream of messages between two incarnations of daemons. A lost message blocks those behind it.
 
-    It is broken when its sender gives it up, or hears a reset: of a machine whose process has ended, at once; of one
-    that has died and is back, in answer to a message that its next life does not know.
+    It breaks when the sender gives up or receives a reset. The reset comes immediately if only the receiving process
+    died, and in response to the next message if its machine died and came back.
     """
 
     def __init__(self, sender: Daemon, receiver: Daemon) -> None:
@@ -300,7 +301,7 @@ class Stream:
         self.is_broken = False
         self._lives = sender._at.incarnation, receiver._at.incarnation
         self._put = self._delivered = 0
-        self._early: dict[int, tuple[Any, Letter | None]] = {}
+        self._early: dict[int, tuple[Any, MessageRecord | None]] = {}
         receiver._incoming = [*(stream for stream in receiver._incoming if stream.lives), self]
 
     @property
@@ -309,14 +310,14 @@ class Stream:
 
     def put(self, message: Any, size_bytes: float) -> None:
         sender, receiver = self.sender, self.receiver
-        mail, number = sender.cluster.mail, self._put
+        network, number = sender.cluster.mail, self._put
         self._put += 1
-        letter = mail.letter(sender.address, receiver.address, message)
-        arrive = partial(self._arrive, number, message, letter)
-        mail.carry(sender._at, receiver._at, size_bytes, arrive, self._is_wanted)
+        record = network.record(sender.address, receiver.address, message)
+        arrive = partial(self._arrive, number, message, record)
+        network.carry(sender._at, receiver._at, size_bytes, arrive, self._is_wanted)
 
     def reset(self) -> None:
-        """The receiver's machine says that nobody is there."""
+        """Send a TCP reset from the receiver's machine."""
         self.sender.cluster.mail.carry(self.receiver._at, self.sender._at, RESET_BYTES, self._break)
 
     def _break(self) -> None:
@@ -326,17 +327,17 @@ class Stream:
         self.is_broken = self.is_broken or self.sender.now - since_s > self.sender.broken_after_s
         return self.lives
 
-    def _arrive(self, number: int, message: Any, letter: Letter | None) -> None:
+    def _arrive(self, number: int, message: Any, record: MessageRecord | None) -> None:
         receiver = self.receiver
         if not receiver.is_up or receiver._at.incarnation != self._lives[1]:
             self.reset()
             return
         if self.is_broken:
             return
-        self._early[number] = message, letter
+        self._early[number] = message, record
         while self._delivered in self._early:
-            message, letter = self._early.pop(self._delivered)
+            message, record = self._early.pop(self._delivered)
             self._delivered += 1
-            if letter is not None:
-                letter.arrived_s = self.sender.now
-            receiver._hear(receiver.received, self.sender.address, message)
+            if record is not None:
+                record.arrived_s = self.sender.now
+            receiver._deliver(receiver.received, self.sender.address, message)

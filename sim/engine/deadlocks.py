@@ -1,8 +1,8 @@
-"""Calls that wait for each other for ever.
+"""Detect calls that wait for each other forever.
 
-Calls of a process that miss the same key share one call to the servers. If the work for that call comes back to the
-same process, it waits for itself. Go's `singleflight` has this deadlock too, and so have servers with `groupcache` that
-ask each other for a key. Only a timeout or a deadline ends it.
+Calls of one process that miss the same cache key share one request. If serving that request calls back into the same
+process, it waits for itself. Go's `singleflight` and peers of `groupcache` have this deadlock too. Only a timeout or a
+deadline ends it.
 """
 
 from __future__ import annotations
@@ -18,8 +18,8 @@ from sim.kernel.rpc.caches import LEADS
 from sim.kernel.state.codes import NONE
 
 
-def deadlock(tables: Lowered) -> list[str]:
-    """The calls of one cycle, such as `shop.main → stock.main`; nothing if there is none."""
+def find_deadlock(tables: Lowered) -> list[str]:
+    """Return the calls of one deadlock cycle, such as `shop.main → stock.main`, or an empty list."""
     S = tables.state
     calls, flights = S["call"], S["flight"]
     before: dict[int, set[int]] = {}
@@ -27,7 +27,7 @@ def deadlock(tables: Lowered) -> list[str]:
     for leader in np.flatnonzero(flights["role"][: int(S["calls"]["length"])] == LEADS).tolist():
         waiting = int(flights["after"][leader])
         while waiting != leader:
-            for call in _served(S, waiting):
+            for call in _blocked_leaders(S, waiting):
                 before.setdefault(call, set()).add(leader)
             waiting = int(flights["after"][waiting])
     try:
@@ -38,8 +38,8 @@ def deadlock(tables: Lowered) -> list[str]:
     return []
 
 
-def _served(S: Any, call: int) -> list[int]:
-    """The leading calls that wait until this one ends, up to the first with a limit of time."""
+def _blocked_leaders(S: Any, call: int) -> list[int]:
+    """Return the leading calls that wait for this call, up to the first that has a timeout or deadline."""
     calls, tasks, found = S["call"], S["task"], []
     while calls["due"][call] == np.inf and (task := int(calls["task"][call])) != NONE:
         while tasks["parent"][task] != NONE:

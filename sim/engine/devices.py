@@ -1,7 +1,7 @@
-"""Rows of the tables that are no process of the model: disks, and neighbours that take cores away.
+"""Instance rows that are not services: disks, and noisy neighbours that take cores away.
 
-A device is an instance without a service, so that the same processors serve it. A disk stands on a node row of its own,
-whose speed is the disk's; a neighbour stands on the node whose cores it wants, and always has more bursts than cores.
+A device is an instance without a service, so the same processor code serves it. A disk has its own node row, with the
+disk's speed. A neighbour is on the node whose cores it takes, and always has more bursts than cores.
 """
 
 from __future__ import annotations
@@ -19,17 +19,17 @@ from sim.kernel.state.tables import CAPACITY
 from sim.model import Instance, Memory, Node
 
 ENDLESS = 1 << 30
-"""Bursts of a neighbour: it asks for as many cores as it may."""
+"""Number of bursts of a noisy neighbour, so that it always uses all the cores that it may."""
 
 
 def check_room(table: str, count: int) -> None:
-    """Raises DsimError where a table has fewer rows than so many."""
+    """Raise DsimError if a table has fewer than `count` rows."""
     if count > CAPACITY[table]:
         raise DsimError(f"the model needs {count:,} rows of the kernel's table `{table}`; at most {CAPACITY[table]:,}")
 
 
 def add_node(S: Any, cores: float) -> int:
-    """A row of the node table on which no service runs."""
+    """Add a node row on which no service runs, and return its index."""
     row = int(S.node_rows)
     check_room("node", row + 1)
     S.node_rows = row + 1
@@ -40,7 +40,7 @@ def add_node(S: Any, cores: float) -> int:
 
 
 def add_device(S: Any, node_row: int, model: int, cores: float) -> int:
-    """An instance row without a service on a row of the node table."""
+    """Add an instance row without a service to a node, and return its index."""
     row = int(S.instance_rows)
     check_room("instance", row + 1)
     S.instance_rows = row + 1
@@ -57,30 +57,34 @@ def add_device(S: Any, node_row: int, model: int, cores: float) -> int:
     return row
 
 
-def add_turns(S: Any, row: int, instance: Instance, node: Node, phase: float) -> None:
-    """Give an instance its weight, its quota and its slice. `phase` is the share of the first period that is left."""
-    own, turns, cgroup = S["instance"][row], S["scheduler"][row], instance.cgroup
+def add_cpu_scheduling(S: Any, row: int, instance: Instance, node: Node, phase: float) -> None:
+    """Set the CPU weight, quota and time slice of an instance. `phase` is the remaining share of the first period."""
+    own, scheduler, cgroup = S["instance"][row], S["scheduler"][row], instance.cgroup
     if instance.scheduler is not None:
-        own["scheduled"], own["burst_slots"], turns["slice"] = 1, instance.scheduler.at_once, instance.scheduler.slice_s
-        turns["tick"] = instance.scheduler.tick_s
+        own["scheduled"], own["burst_slots"], scheduler["slice"] = (
+            1,
+            instance.scheduler.at_once,
+            instance.scheduler.slice_s,
+        )
+        scheduler["tick"] = instance.scheduler.tick_s
     if cgroup is not None:
         own["weight"] = cgroup.requested
         width = min(1.0, node.cores) if own["model"] == EVENT_LOOP else node.cores
         if instance.cores < width:
-            own["scheduled"], own["cores"], turns["width"] = 1, width, width
-            turns["quota"], turns["period"] = instance.cores * cgroup.period_s, cgroup.period_s
-            turns["period_end"] = phase * cgroup.period_s
+            own["scheduled"], own["cores"], scheduler["width"] = 1, width, width
+            scheduler["quota"], scheduler["period"] = instance.cores * cgroup.period_s, cgroup.period_s
+            scheduler["period_end"] = phase * cgroup.period_s
 
 
 def add_neighbour(S: Any, node_row: int) -> int:
-    """Somebody on a node who wants none of its cores yet."""
+    """Add a noisy neighbour to a node, initially without cores."""
     row = add_device(S, node_row, GOROUTINES, 0.0)
     S.instance[row].running = ENDLESS
     return row
 
 
-def add_disks(S: Any, nodes: Iterable[Node], laws: DistributionTable) -> dict[str, int]:
-    """The disks of the nodes that have one; instance rows by the node's name."""
+def add_disks(S: Any, nodes: Iterable[Node], distributions: DistributionTable) -> dict[str, int]:
+    """Add the disks of all nodes, and return their instance rows by node name."""
     rows = {}
     for number, node in enumerate(nodes):
         if node.disk is None:
@@ -88,14 +92,14 @@ def add_disks(S: Any, nodes: Iterable[Node], laws: DistributionTable) -> dict[st
         rows[node.name] = add_device(S, add_node(S, 1.0), EVENT_LOOP, 1.0)
         to = S.node[number]
         to.disk = rows[node.name]
-        to.disk_access, to.disk_fsync = laws.add(node.disk.access), laws.add(node.disk.fsync)
+        to.disk_access, to.disk_fsync = distributions.add(node.disk.access), distributions.add(node.disk.fsync)
         to.disk_byte = 0.0 if node.disk.bytes_per_s is None else 1.0 / node.disk.bytes_per_s
     S.instances += len(rows)
     return rows
 
 
-def store(S: Any, words: np.ndarray) -> int:
-    """Put words into the arena; returns where they begin."""
+def store_in_arena(S: Any, words: np.ndarray) -> int:
+    """Copy words into the arena and return their start index."""
     start = max(int(S.arena_used), 1)
     check_room("arena", start + words.size)
     S.arena[start : start + words.size] = words
@@ -103,8 +107,8 @@ def store(S: Any, words: np.ndarray) -> int:
     return start
 
 
-def memory_of(memory: Memory | None, node: Node) -> dict[str, float]:
-    """What an instance holds, and how much it may: fields of its row."""
+def memory_fields(memory: Memory | None, node: Node) -> dict[str, float]:
+    """Return the fields of an instance's row for its memory use and limit."""
     found = {"memory_limit": inf}
     if memory is not None:
         if memory.limit_bytes is not None:

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from sim.engine.devices import check_room, store
+from sim.engine.devices import check_room, store_in_arena
 from sim.engine.lowered import Edge
 from sim.kernel.rpc.filters import (
     ADMITS,
@@ -130,7 +130,7 @@ class Template(NamedTuple):
         located = next((field for field in LOCATED if field in kind.server_state), "")
         shares = next((field for field in SHARES if located == "cluster_zone" and field in kind.client_state), "")
         words = kind.client_type().itemsize // 8
-        return cls(store(S, image), words, server_count, image.size, service, located, shares)
+        return cls(store_in_arena(S, image), words, server_count, image.size, service, located, shares)
 
     def seen_from(self, S: Any, client: str, localities: Localities) -> Template:
         """The same for one client, where its servers' records depend on it."""
@@ -142,7 +142,7 @@ class Template(NamedTuple):
         if self.shares:
             own = localities.cluster(client, self.shares)
             image[: len(own)] = own
-        return self._replace(start=store(S, image))
+        return self._replace(start=store_in_arena(S, image))
 
 
 Host = tuple[str, str, Any]
@@ -191,7 +191,7 @@ def lower_filters(
         for shared in needed.get(client, ()):
             template = shared.seen_from(S, name, localities)
             check_room("cell", used + 1)
-            own = store(S, S.arena[template.start : template.start + template.words].copy())
+            own = store_in_arena(S, S.arena[template.start : template.start + template.words].copy())
             records = own, own + template.client_words, template.server_count, template.start, template.words
             S.cell[used] = (*records, NONE, NONE, 0, 0, 0)
             used += 1

@@ -9,7 +9,7 @@ from sim.core.compiled.draws import stream_key
 from sim.core.errors import DsimError
 from sim.engine import loop
 from sim.engine.clock import Environment
-from sim.engine.commands import Command, Commands
+from sim.engine.commands import CommandLog, LogCommand
 from sim.engine.devices import check_room
 from sim.kernel.state.codes import (
     COMMAND,
@@ -112,7 +112,7 @@ class Groups:
         self._names = [instance.name for service in groups for instance in service.instances]
         self._rows = {name: row for row, name in enumerate(self._names)}
         self._group = [number for number, service in enumerate(groups) for _ in service.instances]
-        self._commands = [Commands(env.tables) for _ in groups]
+        self._commands = [CommandLog(env.tables) for _ in groups]
         self._members: dict[int, Member] = {}
         self._proposed: dict[int, Any] = {}
         """By number: commands that are in no log yet."""
@@ -146,7 +146,7 @@ class Groups:
 
     # What the control plane writes and reads
 
-    def join(self, instance: str, member: Member) -> Commands:
+    def join(self, instance: str, member: Member) -> CommandLog:
         """Tell `member` from now on what happens to an instance's log. Returns what the group has committed."""
         self._members[self._replica(instance)] = member
         return self._commands[self._group[self._replica(instance)]]
@@ -168,7 +168,7 @@ class Groups:
         peers["told_commit"] = group.commanded = last
         group.committed.epoch, group.committed.index = epoch, last
         for index, data in enumerate(commands, start=2):
-            self._commands[row].append(epoch, Command(index, NONE, data))
+            self._commands[row].append(epoch, LogCommand(index, NONE, data))
         self._commands[row].commit(epoch, last)
 
     def number(self) -> int:
@@ -190,7 +190,7 @@ class Groups:
         if kind == SIGNAL_COMMAND:
             data = self._proposed.pop(value)
             if other != NONE:
-                self._commands[self._group[replica]].append(other, Command(outcome, value, data))
+                self._commands[self._group[replica]].append(other, LogCommand(outcome, value, data))
             return
         member = self._members.get(replica)
         if member is None:

@@ -10,7 +10,16 @@ import numpy as np
 
 from sim.core.compiled.addresses import address_of, invoke
 from sim.core.compiled.jit import KERNEL, b1, f8, i8, kernel, u8
-from sim.engine.arrivals import FAR, arrive, choose_crowd, choose_target, end_thinking, issue, probe, schedule_arrival  # noqa: F401 (re-exported)
+from sim.engine.arrivals import (  # noqa: F401 (re-exported)
+    NEVER,
+    arrive,
+    choose_client_group,
+    choose_target,
+    end_thinking,
+    issue,
+    probe,
+    schedule_arrival,
+)
 from sim.engine.dispatch import handle, receive, run_out, sever, strike, time_out  # noqa: F401 (re-exported)
 from sim.kernel.metrics.measure import flush_pending_bins
 from sim.kernel.metrics.windows import close_window, next_window_end, time_series_at
@@ -102,7 +111,7 @@ def handle_events(S, until, budget):
                 S.events += handled
                 return status
         # The earliest of three: the heap's head, the processors' next end, and what is due at once.
-        time, order, queue = FAR, 0, 0
+        time, order, queue = NEVER, 0, 0
         if S.heap_length > 0:
             head = S.heap[0]
             time, order, queue = head.time, head.order, 1
@@ -122,7 +131,7 @@ def handle_events(S, until, budget):
                 S.recalled = 0
                 S.goes_on = 1
                 return codes.RECALLED
-            S.now = max(S.now, until) if until < FAR else S.now
+            S.now = max(S.now, until) if until < NEVER else S.now
             return codes.DUE
         handled += 1
         S.unchecked -= 1

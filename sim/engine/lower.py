@@ -8,7 +8,7 @@ from typing import Any
 from sim.core.compiled.addresses import address_in_python
 from sim.core.compiled.draws import stream_key
 from sim.core.names import Backlog, CallerName, client_of
-from sim.engine.brokers import add_brokers, add_pipes
+from sim.engine.brokers import add_brokers, add_go_channels
 from sim.engine.caches import lower_caches
 from sim.engine.devices import check_room as _check
 from sim.engine.filters import lower_filters
@@ -38,7 +38,7 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
     def lower(self) -> Lowered:
         self._topology()
         self._programs()
-        add_pipes(self.state, self.model, self.entries)
+        add_go_channels(self.state, self.model, self.entries)
         self._sources()
         self._probes()
         counters = self._counters()

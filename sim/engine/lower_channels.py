@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from sim.engine.devices import check_room as _check
-from sim.engine.devices import store
+from sim.engine.devices import store_in_arena
 from sim.engine.filters import Template
 from sim.engine.lookups import reserve_table
 from sim.engine.lower_state import LoweringState, put
@@ -104,5 +104,5 @@ class ChannelLowering(LoweringState):
                     hearers.setdefault(service, []).extend((int(row["channels"]) + ordinal, who))
         for name, words in hearers.items():
             to = self.state.service[self.service_row[name]]
-            to.hearers, to.hearer_count = store(self.state, np.array(words, np.int64)), len(words) // 2
+            to.hearers, to.hearer_count = store_in_arena(self.state, np.array(words, np.int64)), len(words) // 2
         return said, vitals

@@ -7,7 +7,7 @@ from typing import Any
 
 from sim.core.distributions import Distribution, DistributionTable
 from sim.core.names import Backlog, CallerName, CallName, Endpoint
-from sim.engine.brokers import pipes_of
+from sim.engine.brokers import go_channels_of
 from sim.engine.devices import check_room as _check
 from sim.engine.filters import Template
 from sim.engine.lowered import Edge
@@ -95,7 +95,7 @@ class LoweringState:
         return [str(Backlog.read(name).queue) for name in self.queue_row].index(endpoint)
 
     def go_channel(self, service: str, channel: str) -> int:
-        return pipes_of(self.model.services[self.service_row[service]]).index(channel)
+        return go_channels_of(self.model.services[self.service_row[service]]).index(channel)
 
     def behaviour(self, handler: Any, entries: Sequence[int]) -> int:
         self.behaviours.append((handler, list(entries)))

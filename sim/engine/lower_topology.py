@@ -8,7 +8,7 @@ import numpy as np
 
 from sim.core.compiled.draws import draw, stream_key
 from sim.engine import devices
-from sim.engine.brokers import add_places
+from sim.engine.brokers import add_queue_gauges
 from sim.engine.devices import check_room as _check
 from sim.engine.groups import add_groups
 from sim.engine.lower_state import LoweringState, put
@@ -41,7 +41,7 @@ class TopologyLowering(LoweringState):
             self._instance(row, service, instance.node, instance.cores, stats)
             if instance.cgroup or instance.scheduler:
                 phase = draw(stream_key(model.run.seed, self.replication, f"period:{instance.name}"), 0)
-                devices.add_turns(S, row, instance, model.nodes[self.node_row[instance.node]], phase)
+                devices.add_cpu_scheduling(S, row, instance, model.nodes[self.node_row[instance.node]], phase)
             for endpoint in service.endpoints:
                 self.endpoint_rows.append((instance.name, f"{service.name}.{endpoint.name}"))
             stats += len(service.endpoints)
@@ -53,7 +53,7 @@ class TopologyLowering(LoweringState):
             S.service[row].group = NONE
         add_groups(S, model, self.replication)
         self.disk_row = devices.add_disks(S, model.nodes, self.laws)
-        self.queue_row = add_places(S, model)
+        self.queue_row = add_queue_gauges(S, model)
         self._latencies()
 
     def _instance(self, row: int, service: Service, node: str, cores: float, stats: int) -> None:
@@ -88,7 +88,7 @@ class TopologyLowering(LoweringState):
             drift=self.drifts.index(drift),
             stretch=1.0 / (1.0 + drift),
             down=self.instances[row][1].name in self.spare,
-            **devices.memory_of(service.memory, self.model.nodes[host]),
+            **devices.memory_fields(service.memory, self.model.nodes[host]),
         )
         self.state["node"][host]["first_instance"] = row
         self.state["position"][row] = NONE

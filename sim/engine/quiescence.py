@@ -39,11 +39,11 @@ class Calm:
             self.disturbed += 1
             self.disturbed_s = self.env.now
             resting, self.resting = self.resting, {}
-            self.env.live_through(resting.values())
+            self.env.replay_past(resting.values())
             for listener in self.listeners:
                 listener()
 
     def wake(self, exchange: Any) -> None:
         """End the rest of one exchange, if it rests."""
         if exchange in self.resting and not self.env.is_in_past:
-            self.env.live_through([self.resting.pop(exchange)])
+            self.env.replay_past([self.resting.pop(exchange)])

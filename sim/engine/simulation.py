@@ -16,8 +16,8 @@ from sim.engine import collect, loop
 from sim.engine.behaviours import Behaviours
 from sim.engine.clock import SLICE_EVENTS, Environment, Process
 from sim.engine.cluster import Cluster
-from sim.engine.connection_rows import most_open
-from sim.engine.deadlocks import deadlock
+from sim.engine.connection_rows import peak_open_connections
+from sim.engine.deadlocks import find_deadlock
 from sim.engine.episodes import episodes
 from sim.engine.limit_log import log_limits
 from sim.engine.lower import lower
@@ -96,7 +96,7 @@ class Simulation:
         started = time.perf_counter()
         plan, state = self.model.run, self.tables.state
         last_s = self.tracer.tracing.until_s if self.tracer else np.inf
-        with np.errstate(over="ignore"), self.env.looking():
+        with np.errstate(over="ignore"), self.env.periodic_interrupts():
             self.observer = observer = Observer(self.env)
             self.cluster.start_components()
             log_limits(self.cluster)
@@ -114,13 +114,13 @@ class Simulation:
                 state["draining"] = 1
                 status = self.env.run(until=end_s)
             self.env.control(loop.FLUSH, 0)
-        for call in deadlock(self.tables):
+        for call in find_deadlock(self.tables):
             self.cluster.record("calls", "deadlock", call)
         for call, count in never_answered(self.tables).items():
             self.cluster.record("calls", "unanswered", call, str(count))
         for instance in stuck_pools(self.tables):
             self.cluster.record("calls", "stuck", instance)
-        for instance, count in most_open(self.tables).items():
+        for instance, count in peak_open_connections(self.tables).items():
             self.cluster.record("connections", MOST_OPEN, instance, str(count))
         scopes = collect.scopes(self.tables, observer, is_brief=is_brief)
         missing = unasked(self.tables, min(plan.duration_s, self.env.now))

@@ -58,7 +58,7 @@ class Beat(Timer):
         self._begin_s, self._number, self._life = env.now, env.next_number(), host.incarnation
         self._next: float = 0
         self._event: int | None = None
-        """The planned event of the next turn, as `Environment.call_off` takes it."""
+        """The planned event of the next turn, as `Environment.cancel_call` takes it."""
         self.due = due if calm.ENABLED else None
         if not host.up:
             self.is_cancelled = True
@@ -135,7 +135,7 @@ class Beat(Timer):
 
     def _call_off(self) -> None:
         if self._event is not None:
-            self._env.call_off(self._event)
+            self._env.cancel_call(self._event)
             self._event = None
 
     def _turn_of(self, clock_s: float, first: int) -> float:

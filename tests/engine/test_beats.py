@@ -10,7 +10,7 @@ import pytest
 
 from sim.engine import quiescence
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import Answer
+from sim.engine.daemons import AskResult
 from tests.engine.small import FILE, Ears, run_with
 
 Faults = Callable[[Cluster], Any]
@@ -150,7 +150,7 @@ def test_what_was_called_off_does_not_happen() -> None:
     def begin(cluster: Cluster) -> list[str]:
         happened: list[str] = []
         events = [cluster.env.call_at(2.0, 0, happened.append, name) for name in "abc"]
-        cluster.env.call_off(events[1])
+        cluster.env.cancel_call(events[1])
         return happened
 
     assert run_with(begin)[0] == ["a", "c"]
@@ -169,7 +169,7 @@ def test_nothing_waits_for_the_timeout_of_a_question_that_was_answered() -> None
         Ears(cluster, "api-1")
         return Asker(cluster, "web-1")
 
-    assert [what for _, what in run_with(begin)[0].heard] == ["ok", Answer("ok", "yes")]
+    assert [what for _, what in run_with(begin)[0].heard] == ["ok", AskResult("ok", "yes")]
 
 
 def test_a_host_that_dies_ends_its_beats() -> None:

@@ -12,7 +12,7 @@ import pytest
 
 from sim.core.distributions import Constant
 from sim.engine import Simulation
-from sim.engine.commands import Command
+from sim.engine.commands import LogCommand
 from sim.engine.groups import Groups
 from sim.model import Once
 from sim.systems.failures.slow_disk import SlowDisk
@@ -152,11 +152,11 @@ def test_a_leader_that_hands_over_takes_no_writes() -> None:
 
 
 def test_commands_are_kept_once_and_not_for_ever() -> None:
-    from sim.engine.commands import Checkpoint, Commands
+    from sim.engine.commands import Checkpoint, CommandLog
 
-    commands = Commands(None)
+    commands = CommandLog(None)
     for index in range(1, 11):
-        commands.append(-1, Command(index, index, None))
+        commands.append(-1, LogCommand(index, index, None))
     commands.commit(-1, 8)
     assert [command.index for command in commands.between(5, 7)] == [6, 7]
     commands.compact(Checkpoint(8, 8, "state"), 2)

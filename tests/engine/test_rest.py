@@ -15,7 +15,7 @@ import pytest
 from sim.engine import quiescence
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
-from sim.engine.control_messages import Mail
+from sim.engine.control_messages import ControlNetwork
 from sim.engine.timers import Beat
 from tests.engine.small import Ears, run_with
 
@@ -58,7 +58,7 @@ class Speaker(Ears):
 
     def until(self, turn: int) -> float:
         ends = [self.cluster.hosts.find(name) for name in ("web-1", "api-1")]
-        odd = self.cluster.mail.next_odd(turn, self.calls.time_s, ends, 200.0, 0.9)
+        odd = self.cluster.mail.next_failed_tick(turn, self.calls.time_s, ends, 200.0, 0.9)
         return odd if self.answered_s == self.asked_before_s else turn
 
 
@@ -104,7 +104,7 @@ def time_from_now(patch: pytest.MonkeyPatch) -> None:
 
 def forget_late_messages(patch: pytest.MonkeyPatch) -> None:
     """A message that was lost in a partition is sent again long after it, to somebody who rests."""
-    next_odd = Mail.next_odd
+    next_odd = ControlNetwork.next_failed_tick
 
     def forgetful(self: Any, *arguments: Any) -> float:
         late, self.late = self.late, set()
@@ -113,12 +113,12 @@ def forget_late_messages(patch: pytest.MonkeyPatch) -> None:
         finally:
             self.late = late
 
-    patch.setattr(Mail, "next_odd", forgetful)
+    patch.setattr(ControlNetwork, "next_odd", forgetful)
 
 
 def ask_late_messages(patch: pytest.MonkeyPatch) -> None:
     """A question that changes something: a stream that is asked whether its message is wanted may give up."""
-    next_odd = Mail.next_odd
+    next_odd = ControlNetwork.next_failed_tick
 
     def curious(self: Any, *arguments: Any) -> float:
         for parcel in self.late:
@@ -126,7 +126,7 @@ def ask_late_messages(patch: pytest.MonkeyPatch) -> None:
                 parcel.is_wanted(parcel.since_s)
         return next_odd(self, *arguments)
 
-    patch.setattr(Mail, "next_odd", curious)
+    patch.setattr(ControlNetwork, "next_odd", curious)
 
 
 def forget_looks_in_a_pause(patch: pytest.MonkeyPatch) -> None:

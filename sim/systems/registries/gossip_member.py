@@ -12,7 +12,7 @@ from typing import Any
 import numpy as np
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import Answer, Daemon
+from sim.engine.daemons import AskResult, Daemon
 from sim.engine.hosts import Host
 from sim.engine.timers import Timer
 from sim.model.checks.events import MembershipState, ObserverRestarted
@@ -100,7 +100,7 @@ class Pool:
         asked = np.array(list(self._questions()))
         asked = asked[asked[:, 0].argsort()]
         ways = asked[:, [1, 2, 1]].astype(np.int64)
-        odd = self._cluster.mail.first_odd(asked[:, 0], self._hosts, ways, asked[:, 3:], 0.999 * limit_s)
+        odd = self._cluster.mail.first_failed_tick(asked[:, 0], self._hosts, ways, asked[:, 3:], 0.999 * limit_s)
         odd_s = float(asked[odd, 0]) if odd < len(asked) else inf
         until_s = min(odd_s, now_s + (TURNS_AHEAD - 2) * interval_s)
         self._short = min(self._short + 1, SHORT_MOST) if until_s < now_s + WORTH_S else 0
@@ -195,7 +195,7 @@ class GossipMember(Daemon):
             self.cluster.observe(state)
 
     def _exchange(self, to: str, packet: Packet, size_bytes: float) -> None:
-        def then(answer: Answer) -> None:
+        def then(answer: AskResult) -> None:
             if answer.outcome == "ok":
                 self.received(to, answer.message)
 

@@ -223,7 +223,9 @@ class RaftGroup:
         """How many heartbeats to a follower are answered in time before the first that is not."""
         beat, find = leader.raft.config.heartbeat_ticks, self.cluster.hosts.find
         stops, limit_s = (find(leader.host), find(follower)), self.timers.heartbeat_s
-        return self.cluster.mail.next_odd(0, lambda k: leader.time_s(first + k * beat), stops, MESSAGE_BYTES, limit_s)
+        return self.cluster.mail.next_failed_tick(
+            0, lambda k: leader.time_s(first + k * beat), stops, MESSAGE_BYTES, limit_s
+        )
 
     def _live_again(self, leader: RaftMember) -> None:
         """Send the last two heartbeats again, because answers to them may be under way. All earlier ones count as

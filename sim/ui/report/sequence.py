@@ -17,8 +17,8 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch, Rectangle
 
 from sim.core.errors import DsimError
-from sim.engine.control_messages import Letter
-from sim.engine.daemons import Answer
+from sim.engine.control_messages import MessageRecord
+from sim.engine.daemons import AskResult
 from sim.engine.observed.journal import TRUTH
 from sim.systems.protocols.raft.messages import FromLeader, VoteRequest
 from sim.ui.report import style
@@ -53,7 +53,7 @@ class _Scale:
 
 @style.styled
 def sequence(
-    trace: Sequence[Letter],
+    trace: Sequence[MessageRecord],
     *,
     control: pd.DataFrame | None = None,
     from_s: float = 0.0,
@@ -112,7 +112,7 @@ def host(address: str) -> str:
 
 def class_of(message: Any) -> type:
     """Return a message's class: for a batch that of its first message, for a response that of its payload."""
-    if isinstance(message, Answer) and message.message is not None:
+    if isinstance(message, AskResult) and message.message is not None:
         return class_of(message.message)
     if isinstance(message, tuple) and not hasattr(message, "_fields") and message:
         return class_of(message[0])
@@ -126,7 +126,7 @@ def kind_of(message: Any) -> str:
         return f"{kind_of(message[0])}{rest}" if message else "nothing"
     if isinstance(message, str):
         return message
-    if isinstance(message, Answer):
+    if isinstance(message, AskResult):
         return kind_of(message.message) if message.message is not None else message.outcome
     words = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", type(message).__name__).lower()
     words = f"pre-{words}" if getattr(message, "pre", False) else words
@@ -141,7 +141,9 @@ def label_of(message: Any) -> str:
     return f"{kind_of(message)} t{term}" if term else kind_of(message)
 
 
-def _roles(lane: str, trace: Sequence[Letter], control: pd.DataFrame | None, last_s: float) -> list[tuple[float, str]]:
+def _roles(
+    lane: str, trace: Sequence[MessageRecord], control: pd.DataFrame | None, last_s: float
+) -> list[tuple[float, str]]:
     """Return a member's role changes as (time, role), in time order."""
     events: list[tuple[float, int, str, int]] = []
     for record in trace:
@@ -181,7 +183,7 @@ def _next_role(role: str, own_term: int, implied: str, term: int) -> str:
 
 
 def _scale(
-    shown: Sequence[Letter], roles: Mapping[str, Sequence[tuple[float, str]]], first_s: float, last_s: float
+    shown: Sequence[MessageRecord], roles: Mapping[str, Sequence[tuple[float, str]]], first_s: float, last_s: float
 ) -> _Scale:
     moments = {record.sent_s for record in shown} | {
         record.arrived_s for record in shown if record.arrived_s is not None
@@ -207,7 +209,7 @@ def _draw_lane(
             axes.add_patch(bar)
 
 
-def _draw_message(axes: Axes, x: Mapping[str, float], record: Letter, scale: _Scale) -> None:
+def _draw_message(axes: Axes, x: Mapping[str, float], record: MessageRecord, scale: _Scale) -> None:
     start_x, end_x = x[host(record.sender)], x[host(record.receiver)]
     side = LANE_WIDTH if end_x >= start_x else -LANE_WIDTH
     start, lost = (start_x + side, scale(record.sent_s)), record.arrived_s is None

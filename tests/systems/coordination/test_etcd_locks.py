@@ -191,7 +191,7 @@ MUTANTS: dict[str, tuple[Callable[[pytest.MonkeyPatch], object], Callable[[], No
         test_its_token_gives_it_away,
     ),
     "tokens stay at home": (
-        lambda patch: patch.setattr("sim.engine.behaviours.Holdings.of", lambda self, task: None),
+        lambda patch: patch.setattr("sim.engine.behaviours.LockTokens.token_of", lambda self, task: None),
         test_the_token_goes_with_what_is_called,
     ),
 }

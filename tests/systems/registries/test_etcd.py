@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from sim.engine import Simulation
-from sim.engine.control_messages import Letter
+from sim.engine.control_messages import MessageRecord
 from sim.model import Model
 from sim.systems.registries.etcd.client import Client, Session
 from sim.systems.registries.etcd.renewals import Renewals
@@ -153,7 +153,7 @@ def test_a_client_at_a_member_that_is_cut_off_goes_on_with_an_old_view() -> None
     assert all(AT_S + 40.0 < at_s < AT_S + 40.0 + 40.0 for at_s in heard.values())
 
 
-def watch_letters(model: Model) -> list[Letter]:
+def watch_letters(model: Model) -> list[MessageRecord]:
     """All requests for watches, in order of time."""
     simulation = Simulation(model)
     simulation.cluster.mail.trace = trace = []

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from sim.engine.control_messages import Letter
+from sim.engine.control_messages import MessageRecord
 from sim.systems.registries.redis.sentinel import Sentinel
 from sim.systems.registries.redis.server import Delete, Put, Scan, Server, Value
 from tests.systems.registries.story import Story, model_of, stories
@@ -77,7 +77,7 @@ CUT = f"{{at: {AT_S}s, partition: [{{node: control-1}}, [{OTHERS}]], for: 30s}}"
 
 def traced(fault: str) -> tuple[Story, list[tuple[float, str]]]:
     """A run, and when each write reached which server."""
-    letters: list[Letter] = []
+    letters: list[MessageRecord] = []
     story = Story(model_of(registry(), fault, duration="105s"), letters)
     return story, [(x.arrived_s, x.receiver) for x in letters if isinstance(x.message, Put) and x.arrived_s is not None]
 

@@ -8,8 +8,8 @@ from matplotlib.colors import to_hex
 from matplotlib.patches import Rectangle
 
 from sim.core.errors import DsimError
-from sim.engine.control_messages import Letter
-from sim.engine.daemons import Answer
+from sim.engine.control_messages import MessageRecord
+from sim.engine.daemons import AskResult
 from sim.engine.observed.journal import Line
 from sim.systems.protocols.raft.messages import Heartbeat, VoteReply, VoteRequest
 from sim.ui.report.sequence import ROLES, kind_of, label_of, sequence
@@ -17,7 +17,7 @@ from sim.ui.report.sequence import ROLES, kind_of, label_of, sequence
 A, B, C = "etcd-1/raft", "etcd-2/raft", "etcd-10/raft"
 
 
-def election() -> list[Letter]:
+def election() -> list[MessageRecord]:
     """etcd-1 leads and dies at 0.5; etcd-2 asks whether it could win, then wins; its words to the dead are lost."""
     beats = [said(0.1 * k, A, to, Heartbeat(A, to, 4, 0)) for k in range(1, 5) for to in (B, C)]
     told = [
@@ -33,8 +33,8 @@ def election() -> list[Letter]:
     return [*beats, *told]
 
 
-def said(sent_s: float, sender: str, receiver: str, message: object, lost: bool = False) -> Letter:
-    return Letter(sent_s, sender, receiver, message, None if lost else sent_s + 0.002)
+def said(sent_s: float, sender: str, receiver: str, message: object, lost: bool = False) -> MessageRecord:
+    return MessageRecord(sent_s, sender, receiver, message, None if lost else sent_s + 0.002)
 
 
 CONTROL_LOG = pd.DataFrame([(0.5, "truth", "down", "etcd-1", "")], columns=list(Line._fields))
@@ -75,8 +75,8 @@ def test_each_message_says_its_kind_and_term() -> None:
 def test_words_of_messages() -> None:
     assert kind_of(VoteReply(C, B, 5, granted=False)) == "vote reply: no"
     assert kind_of((VoteReply(C, B, 5, granted=True), "gossip")) == "vote reply +1"
-    assert kind_of(Answer("ok", VoteReply(C, B, 5, granted=True))) == "vote reply"
-    assert kind_of(Answer("refused")) == "refused"
+    assert kind_of(AskResult("ok", VoteReply(C, B, 5, granted=True))) == "vote reply"
+    assert kind_of(AskResult("refused")) == "refused"
     assert kind_of("hello") == label_of("hello") == "hello"
 
 

@@ -21,7 +21,7 @@ import pandas as pd
 
 from sim.core.traffic import Trace
 from sim.engine import Simulation, clock
-from sim.engine.deadlocks import deadlock
+from sim.engine.deadlocks import find_deadlock
 from sim.kernel.state.codes import AT_CHANNEL, INTERRUPTED, NONE, OPEN, QUEUED, SILENT
 from sim.kernel.state.tables import annex
 from sim.model import Balance, Model, Service
@@ -241,7 +241,7 @@ def left_over(simulation: Simulation) -> Iterator[str]:
         yield "at rest: an attempt with a timeout waits for a dead host"
     yield from (f"at rest: {sentence}" for sentence in not_at_rest(t))
     left = t.number("tasks.used"), t.number("calls.used"), t.number("in_flight")
-    is_stuck = {QUEUED, INTERRUPTED, AT_CHANNEL} & {*t.task.state} or deadlock(simulation.tables)
+    is_stuck = {QUEUED, INTERRUPTED, AT_CHANNEL} & {*t.task.state} or find_deadlock(simulation.tables)
     if any(left) and not silent and not t.number("paused") and not is_stuck:
         yield "at rest: {} tasks, {} calls and {} requests are left".format(*left)
 

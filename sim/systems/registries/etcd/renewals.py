@@ -11,7 +11,7 @@ from functools import partial
 from math import ceil, inf
 from typing import TYPE_CHECKING
 
-from sim.engine.daemons import MESSAGE_BYTES, Answer
+from sim.engine.daemons import MESSAGE_BYTES, AskResult
 from sim.engine.timers import Exchange
 from sim.systems.registries.etcd.connections import Connection, MemberStream
 from sim.systems.registries.etcd.server import TCP_GIVES_UP_S, KeepAlive, KeptAlive, Server
@@ -127,7 +127,7 @@ class Renewal:
             self._client.ask(self._connection.address, KeepAlive(self._lease), then, TCP_GIVES_UP_S)
 
     def _answered(
-        self, connection: Connection, asked_s: float, turn: int, unanswered: set[int], answer: Answer
+        self, connection: Connection, asked_s: float, turn: int, unanswered: set[int], answer: AskResult
     ) -> None:
         unanswered.discard(turn)
         goes_on = answer.outcome == "ok" and isinstance(answer.message, KeptAlive)
@@ -166,7 +166,7 @@ class Renewal:
             return turn  # the last answer was slow; others will come a look earlier
         stops = [client.cluster.hosts.find(host) for host in dict.fromkeys((client.host, member.host, primary.host))]
         limit_s = period * LOOK_EVERY_S - self._third_s - TOO_CLOSE_S
-        odd = mail.next_odd(0, lambda k: looks.time_s(turn + k * period), stops, MESSAGE_BYTES, limit_s)
+        odd = mail.next_failed_tick(0, lambda k: looks.time_s(turn + k * period), stops, MESSAGE_BYTES, limit_s)
         if odd > 0:
             self._end_rest = primary.let_rest(self._lease)
             self._period, self._rested_s, self.deadline_s = period, self.deadline_s, inf

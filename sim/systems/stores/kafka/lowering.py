@@ -89,14 +89,14 @@ class Logs(BrokerRules):
         return [(counts[n] / everybody[n], how.tries) for n, (_, how) in enumerate(consumers)]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> Any:
-        from sim.engine.devices import store  # reading a scenario needs no engine
+        from sim.engine.devices import store_in_arena  # reading a scenario needs no engine
 
         K = np.frombuffer(mmap.mmap(-1, KAFKA.itemsize), KAFKA, 1)[0]  # pages are taken as they are touched
         K.row, K.first_queue, K.key, K.spare = row, min(queues.values()), key, NONE
         K.cpu, K.batch_cpu, K.session = self.cpu_s, self.batch_cpu_s, self.session_timeout_s
         K.replica_lag, K.flush, K.fence_check = self.replica_lag_s, self.flush_s, self.fence_check_s
         K.retention_check, K.has_eligible, K.sending = self.retention_check_s, self.has_eligible, NONE
-        S.broker[row].own = store(S, np.array([address_in_python(K)], np.int64))
+        S.broker[row].own = store_in_arena(S, np.array([address_in_python(K)], np.int64))
         S.broker[row].rules = RULES.address(rules)
         S.reserve = max(S.reserve, len(self.groups) * max(topic.batch_records for topic in self.queues.values()))
         _Lowering(S, K, self).fill()

@@ -76,13 +76,13 @@ class QuorumQueues(BrokerRules):
         return [(count / everybody, most if how.failed == "requeue" else 1) for count, how in consumers]
 
     def lower(self, S: Any, row: int, queues: Mapping[str, int], key: Any) -> None:
-        from sim.engine.devices import store  # reading a scenario needs no engine
+        from sim.engine.devices import store_in_arena  # reading a scenario needs no engine
 
         node = np.zeros(1, NODE)
         node["instance"], node["up"], node["key"] = S.broker[row].instance, 1, key
         node["writing"] = node["pending_head"] = node["pending_tail"] = NONE
         node["heartbeat"], node["reconnect"] = self.heartbeat_s, self.reconnect_s
-        S.broker[row].own, S.broker[row].rules = store(S, node.view(np.int64)), RULES.address(rules)
+        S.broker[row].own, S.broker[row].rules = store_in_arena(S, node.view(np.int64)), RULES.address(rules)
         for name, queue in self.queues.items():
             to = S.queue[queues[name]]
             to.limit = NONE if queue.delivery_limit is None else queue.delivery_limit

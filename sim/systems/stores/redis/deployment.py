@@ -8,7 +8,7 @@ from statistics import fmean
 from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import Answer, Daemon
+from sim.engine.daemons import AskResult, Daemon
 from sim.systems.registries.locks import users_of
 from sim.systems.registries.redis import Redis
 from sim.systems.registries.redis import sentinel as watching
@@ -78,7 +78,7 @@ class Running:
         """As the network is now; inf where no message arrives."""
         ends, total_s = [self.cluster.hosts.find(of.host) for of in (one, other)], 0.0
         for way in (self.cluster.mail.way(*ends), self.cluster.mail.way(*reversed(ends))):
-            times_s = [time_s for size in SAMPLED_BYTES if (time_s := way.takes_s(size)) >= 0.0]
+            times_s = [time_s for size in SAMPLED_BYTES if (time_s := way.latency_s(size)) >= 0.0]
             total_s += fmean(times_s) if times_s and way.receiver.node_up else inf
         return total_s
 
@@ -140,7 +140,7 @@ class Client(Daemon):
         return runs and all(self.running.round_trip_s(self, of) < inf for of in servers)
 
     def _ask(self) -> None:
-        def ended(answer: Answer) -> None:
+        def ended(answer: AskResult) -> None:
             self._turn += answer.outcome != "ok" or not self._learn(answer.message)
             if self._is_served():
                 self._is_asking = False
