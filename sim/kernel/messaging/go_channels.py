@@ -303,15 +303,15 @@ GO_CHANNELS = Unit("pipes")
 
 
 @GO_CHANNELS.entry(*HOOK)
-def handle_go_channels(address, row, key, value, unused, what):
+def handle_go_channels(address, row, key, value, unused, operation):
     """Handle a kernel operation on Go channels. `row` is a task, or an instance for CLEAR_CHANNELS."""
     S = state_at(address)
-    if what == codes.SEND:
+    if operation == codes.SEND:
         send(S, row)
-    elif what == codes.WITHDRAW:
+    elif operation == codes.WITHDRAW:
         withdraw_send(S, row, NONE)
-    elif what == codes.WORK_DONE:
+    elif operation == codes.WORK_DONE:
         finish_work(S, row, value)
-    elif what == codes.CLEAR_CHANNELS:
+    elif operation == codes.CLEAR_CHANNELS:
         clear_channels(S, row)
     return 0

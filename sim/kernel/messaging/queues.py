@@ -64,9 +64,9 @@ def set_alarm(S, time, broker, row, value):
 
 
 @kernel(void, STATE, i8, i8, i8, i8, inline=True)
-def call_broker(S, q, what, row, value):
+def call_broker(S, q, operation, row, value):
     """Call the rules of a queue's broker with an operation."""
-    call_unit(S, S.broker[S.queue[q].broker].rules, what, row, value)
+    call_unit(S, S.broker[S.queue[q].broker].rules, operation, row, value)
 
 
 @kernel(i8, STATE, i8, i8)
@@ -214,32 +214,32 @@ QUEUES = Unit("queues")
 
 
 @QUEUES.entry(*HOOK)
-def handle_queues(address, row, key, value, unused, what):
+def handle_queues(address, row, key, value, unused, operation):
     """Handle a kernel operation on message queues.
 
     Depending on the operation, `row` is a publishing task; a call (a delivery or a request, with its outcome in
     `value`); a broker with a finished I/O job or a timer; an instance that is stopping; or a consumer.
     """
     S = state_at(address)
-    if what == codes.PUBLISH:
+    if operation == codes.PUBLISH:
         publish(S, row)
-    elif what == codes.PUBLISH_ASYNC:
+    elif operation == codes.PUBLISH_ASYNC:
         publish_async(S, row)
-    elif what == codes.ACKNOWLEDGE:
+    elif operation == codes.ACKNOWLEDGE:
         acknowledge(S, row, value)
-    elif what == codes.REQUESTED:
+    elif operation == codes.REQUESTED:
         open_origin(S, row)
-    elif what == codes.ANSWERED:
+    elif operation == codes.ANSWERED:
         record_origin_outcome(S, row, value)
-    elif what == codes.WRITTEN or what == codes.ALARM:
-        call_unit(S, S.broker[row % BROKERS].rules, what, row, value)
-    elif what == codes.SIGN_OFF:
+    elif operation == codes.WRITTEN or operation == codes.ALARM:
+        call_unit(S, S.broker[row % BROKERS].rules, operation, row, value)
+    elif operation == codes.SIGN_OFF:
         notify_shutdown(S, row)
-    elif what == codes.CHECK_LIVENESS:
+    elif operation == codes.CHECK_LIVENESS:
         check_liveness(S)
-    elif what == codes.UPDATE_AGES:
+    elif operation == codes.UPDATE_AGES:
         for q in range(S.queue_count):
-            call_broker(S, q, what, q, 0)
+            call_broker(S, q, operation, q, 0)
     else:
-        call_broker(S, S.consumer[row].queue, what, row, value)
+        call_broker(S, S.consumer[row].queue, operation, row, value)
     return 0

@@ -379,7 +379,7 @@ LOG = Unit("log")
 
 
 @LOG.entry(*HOOK)
-def handle_raft_log(address, row, key, value, bytes_, what):
+def handle_raft_log(address, row, key, value, bytes_, operation):
     """Handle a kernel operation on a Raft group.
 
     - For an event, `row` is a peer message or a replica, and `value` is its generation.
@@ -388,39 +388,41 @@ def handle_raft_log(address, row, key, value, bytes_, what):
     - For a command or read by the control plane, `row` is the replica, `value` its number, and `bytes_` its size.
     """
     S = state_at(address)
-    if what == codes.PEER_MESSAGE:
+    if operation == codes.PEER_MESSAGE:
         n = messages.deliverable_messages(S, row)
         while n != NONE:
             following = S.peer_message[n].next
             deliver_peer_message(S, n)
             n = following
         return 0
-    if what in (codes.PROPOSE, codes.READ_INDEX):
-        submit_request(S, replicas.replica_of(S, row), row, NONE, S.step[S.task[row].pc].x, what == codes.READ_INDEX)
+    if operation in (codes.PROPOSE, codes.READ_INDEX):
+        submit_request(
+            S, replicas.replica_of(S, row), row, NONE, S.step[S.task[row].pc].x, operation == codes.READ_INDEX
+        )
         return 0
-    if what in (codes.COMMAND, codes.READ):
-        submit_request(S, row, NONE, value, bytes_, what == codes.READ)
+    if operation in (codes.COMMAND, codes.READ):
+        submit_request(S, row, NONE, value, bytes_, operation == codes.READ)
         return 0
     replicas.reset_if_crashed(S, row)
-    if what == codes.LEAD:
+    if operation == codes.LEAD:
         if is_up(S, S.replica[row].instance):
             replicas.become_leader(S, row, value)
-    elif what == codes.FOLLOW:
+    elif operation == codes.FOLLOW:
         if is_up(S, S.replica[row].instance):
             replicas.follow(S, row, np.int64(key) - 1, value)
-    elif what == codes.HAND_OVER:
+    elif operation == codes.HAND_OVER:
         S.replica[row].handing = value
     elif S.replica[row].generation != value or not is_up(S, S.replica[row].instance):
         return 0
-    elif what == codes.MEMBER_LOOP:
+    elif operation == codes.MEMBER_LOOP:
         run_member_loop(S, row)
-    elif what == codes.FLUSHED:
+    elif operation == codes.FLUSHED:
         S.replica[row].flushing = codes.DONE_FLUSH
         proposals.schedule_member_loop(S, row)
-    elif what == codes.TICK:
+    elif operation == codes.TICK:
         send_heartbeats(S, row)
-    elif what == codes.SWEEP:
+    elif operation == codes.SWEEP:
         proposals.sweep(S, row)
-    elif what == codes.HANG:
+    elif operation == codes.HANG:
         check_flush_stall(S, row)
     return 0

@@ -30,22 +30,22 @@ NO_SLO = float("inf")
 
 
 @kernel(i8, STATE, i8, i8, i8, i8, f8)
-def call_limit_hook(S, row, number, what, outcome, seconds):
+def call_limit_hook(S, row, number, hook_index, outcome, seconds):
     """Call one hook of one limit of a task's instance and return its result, or TAKE if the limit lacks that hook."""
     instance = S.instance[S.task[row].instance]
-    hook = S.limit[S.service[instance.service].limits + number].hook[what]
+    hook = S.limit[S.service[instance.service].limits + number].hook[hook_index]
     if not hook:
         return codes.TAKE
     return invoke(hook, address_of(S), row, np.uint64(0), instance.cells + instance.limit + number, seconds, outcome)
 
 
 @kernel(i8, STATE, i8, i8, i8, f8)
-def call_limit_hooks(S, row, what, outcome, seconds):
+def call_limit_hooks(S, row, hook_index, outcome, seconds):
     """Call a hook of each limit of a task's instance, and return the first result other than TAKE (0)."""
     instance = S.instance[S.task[row].instance]
     if instance.limit != NONE:
         for number in range(S.service[instance.service].limit_count):
-            answer = call_limit_hook(S, row, number, what, outcome, seconds)
+            answer = call_limit_hook(S, row, number, hook_index, outcome, seconds)
             if answer != codes.TAKE:
                 return answer
     return codes.TAKE

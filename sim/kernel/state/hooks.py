@@ -82,25 +82,25 @@ def records(S, word, count, kind):
 
 
 @kernel(void, STATE, u8, i8, i8, i8, inline=True)
-def call_unit(S, unit, what, row, value):
+def call_unit(S, unit, operation, row, value):
     """Call a separately compiled unit of the kernel with an operation, if this run uses that unit.
 
     `unit` is `S.transport_unit`, `S.queues`, `S.go_channels` or `S.tracer`. Each entry point documents `row` and
     `value`.
     """
     if unit:
-        addresses.invoke(unit, addresses.address_of(S), row, np.uint64(0), value, 0.0, what)
+        addresses.invoke(unit, addresses.address_of(S), row, np.uint64(0), value, 0.0, operation)
 
 
 @kernel(i8, STATE, i8, i8)
-def group_of(S, what, row):
+def group_of(S, operation, row):
     """Return the replica group that an event or a task's request belongs to."""
-    if what in (PROPOSE, READ_INDEX):
+    if operation in (PROPOSE, READ_INDEX):
         return S.service[S.instance[S.task[row].instance].service].group
-    return S.replica[S.peer_message[row].receiver if what == PEER_MESSAGE else row].group
+    return S.replica[S.peer_message[row].receiver if operation == PEER_MESSAGE else row].group
 
 
 @kernel(void, STATE, i8, i8, i8)
-def call_group(S, what, row, value):
+def call_group(S, operation, row, value):
     """Call a replica group's rules with an operation. `sim.kernel.replication.log` documents `row`."""
-    call_unit(S, S.group[group_of(S, what, row)].rules, what, row, value)
+    call_unit(S, S.group[group_of(S, operation, row)].rules, operation, row, value)

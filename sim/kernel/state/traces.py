@@ -111,48 +111,48 @@ def trace_attempt(S, row, call_row):
 
 
 @KERNEL.entry(*HOOK)
-def handle_trace_event(address, row, key, value, unused, what):
+def handle_trace_event(address, row, key, value, unused, kind):
     """Handle a trace event from the kernel.
 
     `row` is a task, call or message. `value` is its outcome, or, when it starts, the row that created it.
     """
     S = state_at(address)
     trace = trace_at(S.tracing)
-    if what == REQUESTED:
+    if kind == REQUESTED:
         sample_request(S, row)
-    elif what == CALLED:
+    elif kind == CALLED:
         if trace.task[value]:
             trace_call(S, row, trace.task[value])
-    elif what == DELIVERED:
+    elif kind == DELIVERED:
         if trace.message[value]:
             trace_call(S, row, trace.message[value])
-    elif what == PUBLISHED:
+    elif kind == PUBLISHED:
         trace.message[row] = trace.task[value]
-    elif what == COPIED:
+    elif kind == COPIED:
         trace.message[row] = trace.message[value]
-    elif what == PART:
+    elif kind == PART:
         trace.task[row] = trace.task[value] if value != NONE else 0
-    elif what == SENT:
+    elif kind == SENT:
         trace_attempt(S, row, value)
-    elif what == UNSENT:
+    elif kind == UNSENT:
         if trace.call[row]:
             append_event(S, UNSENT, trace.call[row], S.call[row].attempt, value)
-    elif what == OVER:
+    elif kind == OVER:
         if trace.call[row]:
             append_event(S, OVER, trace.call[row], value, S.call[row].attempt)
             trace.call[row] = 0
     elif trace.task[row]:
-        append_event(S, what, trace.task[row], value, 0)
+        append_event(S, kind, trace.task[row], value, 0)
     return 0
 
 
 @kernel(void, STATE, i8, i8, i8, inline=True)
-def trace_event(S, what, row, value):
+def trace_event(S, kind, row, value):
     """Record an event of an attempt or call if its request is traced. The inline check avoids a call for all others."""
     if S.tracer:
         trace = trace_at(S.tracing)
-        if trace.call[row] if what == OVER else trace.task[value if what == CALLED else row]:
-            call_unit(S, S.tracer, what, row, value)
+        if trace.call[row] if kind == OVER else trace.task[value if kind == CALLED else row]:
+            call_unit(S, S.tracer, kind, row, value)
 
 
 @kernel(b1, STATE)

@@ -152,7 +152,7 @@ CONNECTION = row(
 
 PACKET = row(
     ("generation", "i4"),
-    ("what", "i4"),  # codes.REQUEST …
+    ("kind", "i4"),  # codes.REQUEST …
     ("task", "i4"),  # whose message it is (part of)
     ("task_generation", "i4"),
     ("peer_message", "i4"),  # peer message that a PEER_PACKET carries

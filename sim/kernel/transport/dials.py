@@ -126,10 +126,10 @@ def dial(S, pool_row, row, server, key):
         schedule(S, S.now + limit, 1, codes.GIVE_UP, c, annex(S).connection[c].generation)
     resolver = S.resolver[pool.resolver]
     if resolver.count > 0:
-        packet.what = codes.LOOKUP
+        packet.kind = codes.LOOKUP
         schedule(S, S.now, DATA, codes.RESEND, p, packet.generation)
     elif S.service[S.instance[server].service].unresolved > 0:
-        packet.what = codes.LOOKUP
+        packet.kind = codes.LOOKUP
         schedule(S, S.now + LOOKUP_S, DATA, codes.RESEND, p, packet.generation)
     else:
         packets.send_packet(S, p)

@@ -66,7 +66,7 @@ def send_response(S, row):
         return
     p = streams.new_message(S, row, codes.RESPONSE)
     if pool != NONE:
-        S.packet[p].what = codes.RESETTING
+        S.packet[p].kind = codes.RESETTING
         if task.connection >= 0:
             packets.attach_to_connection(S, p, task.connection)
     packets.send_packet(S, p)
@@ -154,21 +154,21 @@ def receive_packet(S, p):
     """Dispatch a packet that has reached its receiver, possibly with some segments lost."""
     packet = S.packet[p]
     task, generation = packet.task, packet.task_generation
-    if packet.what == codes.PEER_PACKET:
+    if packet.kind == codes.PEER_PACKET:
         receive_peer_packet(S, p)
-    elif packet.what >= codes.SYN:
+    elif packet.kind >= codes.SYN:
         handshakes.receive_handshake(S, p)
-    elif packet.what >= codes.PROBE:
+    elif packet.kind >= codes.PROBE:
         lifetimes.receive_keep_alive_probe(S, p)
-    elif packet.what >= codes.GOAWAY:
+    elif packet.kind >= codes.GOAWAY:
         lifetimes.receive_control_frame(S, p)
-    elif packet.what == codes.RESETTING:
+    elif packet.kind == codes.RESETTING:
         if task != NONE and S.task[task].generation == generation:
             schedule(S, S.now, DATA, codes.REPLY, task, generation)
         elif packet.connection != NONE:
             connection_state.abort_connection(S, packet.connection)
         packets.free_packet(S, p)
-    elif packet.what == codes.CANCELLATION:
+    elif packet.kind == codes.CANCELLATION:
         if S.task[task].generation == generation:
             if S.task[task].state == codes.FLYING:
                 S.task[task].recalled = 1
@@ -188,14 +188,14 @@ def receive_packet(S, p):
 def resend(S, p):
     """Handle a packet's retransmission timer."""
     packet = S.packet[p]
-    if packet.what == codes.PEER_PACKET:
+    if packet.kind == codes.PEER_PACKET:
         resend_peer_packet(S, p)
-    elif packet.what >= codes.SYN:
+    elif packet.kind >= codes.SYN:
         handshakes.resend_handshake(S, p)
-    elif packet.what >= codes.GOAWAY:
+    elif packet.kind >= codes.GOAWAY:
         lifetimes.resend_control_frame(S, p)
     elif packet.connection != NONE:
-        connection_state.time_out_packet(S, p, streams.OUT if packet.what == codes.REQUEST else streams.BACK)
+        connection_state.time_out_packet(S, p, streams.OUT if packet.kind == codes.REQUEST else streams.BACK)
     elif S.task[packet.task].generation != packet.task_generation:
         packets.free_packet(S, p)
     elif S.task[packet.task].call == NONE or packets.has_sender_crashed(S, p):
@@ -218,48 +218,48 @@ TRANSPORT_UNIT = Unit("wire")
 
 
 @TRANSPORT_UNIT.entry(*HOOK)
-def handle_transport(address, row, key, value, unused, what):
+def handle_transport(address, row, key, value, unused, operation):
     """Handle a kernel operation or event of the transport model.
 
     For an event, `row` is a packet or connection and `value` its generation. For an operation, `row` is a task and
     `value` an outcome. For STOPPING and DIED, `row` is an instance.
     """
     S = state_at(address)
-    if what == codes.HOP:
+    if operation == codes.HOP:
         if S.packet[row].generation == value and packets.arrive_at_hop(S, row):
             receive_packet(S, row)
-    elif what == codes.SEND_REQUEST:
+    elif operation == codes.SEND_REQUEST:
         send_request(S, row)
-    elif what == codes.SEND_RESPONSE:
+    elif operation == codes.SEND_RESPONSE:
         send_response(S, row)
-    elif what == codes.RELEASE_CONNECTION:
+    elif operation == codes.RELEASE_CONNECTION:
         pool = pool_of(S, row)
         if pool != NONE:
             connections.release_connection(S, pool, row, value)
-    elif what == codes.TRANSMITTED:
+    elif operation == codes.TRANSMITTED:
         if S.packet[row].generation == value:
             packets.propagate(S, row)
-    elif what == codes.ACKED:
+    elif operation == codes.ACKED:
         if S.packet[row].generation == value:
             streams.receive_ack(S, row)
-    elif what == codes.RESEND:
+    elif operation == codes.RESEND:
         if S.packet[row].generation == value:
             resend(S, row)
-    elif what == codes.SEND_CANCEL:
+    elif operation == codes.SEND_CANCEL:
         send_cancel(S, row)
-    elif what == codes.SEND_PEER_MESSAGE:
+    elif operation == codes.SEND_PEER_MESSAGE:
         send_peer_packet(S, row)
-    elif what == codes.GIVE_UP:
+    elif operation == codes.GIVE_UP:
         if annex(S).connection[row].generation == value:
             fire_connection_timer(S, row)
-    elif what == codes.KEEP_ALIVE:
+    elif operation == codes.KEEP_ALIVE:
         lifetimes.keep_alive(S, row, value)
-    elif what == codes.CUT_OFF:
+    elif operation == codes.CUT_OFF:
         disconnect_attempt(S, row)
-    elif what == codes.FIND_CONNECTED:
+    elif operation == codes.FIND_CONNECTED:
         return connections.connected_server(S, row)
-    elif what == codes.STOPPING:
+    elif operation == codes.STOPPING:
         lifetimes.drain_connections(S, row)
-    elif what == codes.DIED:
+    elif operation == codes.DIED:
         listeners.handle_crash(S, row, value)
     return 0

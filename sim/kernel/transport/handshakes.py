@@ -60,7 +60,7 @@ def advance_dns_lookup(S, p):
     if packet.hops == resolver.names or (is_known and packet.hops + packet.tries == 0):
         if not is_known:
             resolver.known_until, resolver.known_deaths = S.now + resolver.keep, connection.client_deaths
-        packet.what, packet.tries, connection.cause = codes.SYN, 0, NONE
+        packet.kind, packet.tries, connection.cause = codes.SYN, 0, NONE
         connection.flow[OUT].busy = S.now
         packets.send_packet(S, p)
     elif packet.tries == resolver.tries:
@@ -109,7 +109,7 @@ def receive_handshake(S, p):
         packets.lose_packet(S, p)
     elif connection.state == codes.CLOSING:
         packets.free_packet(S, p)
-    elif packet.what == codes.SYN:
+    elif packet.kind == codes.SYN:
         listeners.accept_connection(S, p)
     elif packet.ends == 0:
         dial_failed(S, c, codes.REFUSED)
@@ -120,7 +120,7 @@ def receive_handshake(S, p):
             update_rtt(S, c, BACK, S.now - connection.flow[OUT].busy)
         connection.rounds += 1
         if connection.rounds < S.transport[connection.transport].rounds:
-            packet.what = codes.SYN
+            packet.kind = codes.SYN
             packet.key = derive(packet.key, DIAL_SALT)
             packets.send_reply(S, p)
         else:
@@ -138,15 +138,15 @@ def resend_handshake(S, p):
     connection = annex(S).connection[c]
     if connection.state == codes.CLOSING:
         packets.free_packet(S, p)
-    elif packet.what != codes.SYN_ACK and packets.is_host_down(S, packet.sender):
+    elif packet.kind != codes.SYN_ACK and packets.is_host_down(S, packet.sender):
         dial_failed(S, c, codes.CONNECT_TIMEOUT)
         packets.free_packet(S, p)
-    elif packet.what == codes.LOOKUP and S.resolver[S.pool[connection.pool].resolver].count > 0:
+    elif packet.kind == codes.LOOKUP and S.resolver[S.pool[connection.pool].resolver].count > 0:
         advance_dns_lookup(S, p)
-    elif packet.what == codes.LOOKUP:
+    elif packet.kind == codes.LOOKUP:
         packet.tries += 1
         if S.service[S.instance[connection.server].service].unresolved == 0:
-            packet.what = codes.SYN
+            packet.kind = codes.SYN
             packet.tries = 0
             packet.known = 1
             packets.send_packet(S, p)
@@ -161,8 +161,8 @@ def resend_handshake(S, p):
         packets.free_packet(S, p)
     else:
         packet.tries += 1
-        if packet.what == codes.SYN_ACK and is_server_gone(S, c):
-            packet.what = codes.SYN
+        if packet.kind == codes.SYN_ACK and is_server_gone(S, c):
+            packet.kind = codes.SYN
             packets.send_reply(S, p)
         else:
             packets.send_packet(S, p)

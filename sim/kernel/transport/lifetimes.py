@@ -38,14 +38,14 @@ PAUSED_CHECK_INTERVAL_S = 0.2
 
 
 @kernel(void, STATE, i8, i8)
-def send_control_frame(S, c, what):
+def send_control_frame(S, c, kind):
     """Send a client's ping, or a server's GOAWAY."""
     connection = annex(S).connection[c]
     sender, receiver = connection.client, S.instance[connection.server].node
-    if what == codes.GOAWAY:
+    if kind == codes.GOAWAY:
         sender, receiver = receiver, sender
-    key = derive(derive(connection.key, PROBE_SALT + np.uint64(what)), np.uint64(S.now * 1e6))
-    p = packets.new_packet(S, what, connection.transport, sender, receiver, key, 0)
+    key = derive(derive(connection.key, PROBE_SALT + np.uint64(kind)), np.uint64(S.now * 1e6))
+    p = packets.new_packet(S, kind, connection.transport, sender, receiver, key, 0)
     packets.attach_to_connection(S, p, c)
     packets.send_packet(S, p)
 
@@ -60,18 +60,18 @@ def receive_control_frame(S, p):
         packets.free_packet(S, p)
     elif packets.is_host_down(S, packet.receiver):
         packets.lose_packet(S, p)
-    elif packet.what != codes.PING:
+    elif packet.kind != codes.PING:
         connection.heard = connection.read = S.now
         if connection.cause == codes.CLOSED_IDLE:
             abort_connection(S, c)
-        elif packet.what == codes.GOAWAY:
+        elif packet.kind == codes.GOAWAY:
             retire_connection(S, c)
         packets.free_packet(S, p)
     elif is_paused(S, connection.server) and not is_server_gone(S, c):
         packet.tries = 0
         packets.schedule_retransmission(S, p)
     else:
-        packet.what = codes.RESETTING if is_server_gone(S, c) else codes.PONG
+        packet.kind = codes.RESETTING if is_server_gone(S, c) else codes.PONG
         packet.key = derive(packet.key, PROBE_SALT)
         packets.send_reply(S, p)
 
@@ -230,11 +230,11 @@ def receive_keep_alive_probe(S, p):
     connection = annex(S).connection[packet.connection]
     if packets.is_host_down(S, packet.receiver) or connection.state == codes.CLOSING:
         packets.free_packet(S, p)
-    elif packet.what == codes.PROBED:
+    elif packet.kind == codes.PROBED:
         connection.heard = S.now
         connection.probes = 0
         packets.free_packet(S, p)
     else:
-        packet.what = codes.RESETTING if is_server_gone(S, packet.connection) else codes.PROBED
+        packet.kind = codes.RESETTING if is_server_gone(S, packet.connection) else codes.PROBED
         packet.key = derive(packet.key, PROBE_SALT)
         packets.send_reply(S, p)

@@ -30,7 +30,7 @@ append_handshake, take_handshake = fifo_list("first", "last", "next")
 def send_syn_ack(S, p, is_taken):
     """Send the server's handshake reply, which accepts the connection if `is_taken` and otherwise refuses it."""
     packet = S.packet[p]
-    packet.what = codes.SYN_ACK
+    packet.kind = codes.SYN_ACK
     packet.ends = is_taken
     packet.key = derive(packet.key, DIAL_SALT)
     packet.known = 1 if packet.tries > 0 else packet.known

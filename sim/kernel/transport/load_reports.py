@@ -266,27 +266,27 @@ REPORTS = Unit("reports")
 
 
 @REPORTS.entry(*HOOK)
-def handle_load_reports(address, row, key, value, unused, what):
+def handle_load_reports(address, row, key, value, unused, operation):
     """Handle a kernel operation or event for load reports.
 
     `row` is a task or a message. `value` is the message's generation, or the outcome of a task that has left.
     """
     S = state_at(address)
-    if what == codes.LEFT:
+    if operation == codes.LEFT:
         handle_departure(S, row, value)
-    elif what == codes.ADMITTED:
+    elif operation == codes.ADMITTED:
         load_reports_of(S)[row].found = S.instance[S.task[row].instance].in_system - 1
         load_reports_of(S)[row].begun = S.now
-    elif what == codes.DEQUEUED:
+    elif operation == codes.DEQUEUED:
         load_reports_of(S)[row].begun = S.now
-    elif what == codes.SENT:
+    elif operation == codes.SENT:
         send_probes(S, row)
-    elif what == codes.DETECT_STARTS:
+    elif operation == codes.DETECT_STARTS:
         reset_started_instances(S)
     elif S.task[row].generation != value:
         return 0
-    elif what == codes.LOAD_PROBE:
+    elif operation == codes.LOAD_PROBE:
         receive_probe(S, row)
-    elif what == codes.LOAD_REPORT:
+    elif operation == codes.LOAD_REPORT:
         receive_report(S, row)
     return 0

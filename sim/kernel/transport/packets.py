@@ -33,11 +33,11 @@ _TRY_SHIFT = np.uint64(16)
 
 
 @kernel(i8, STATE, i8, i8, i8, i8, u8, i8)
-def new_packet(S, what, transport, sender, receiver, key, index):
+def new_packet(S, kind, transport, sender, receiver, key, index):
     """Allocate an empty packet of one segment."""
     p = allocate_row(S.packets, S.packet)
     packet = S.packet[p]
-    packet.what = what
+    packet.kind = kind
     packet.transport = transport
     packet.sender = sender
     packet.receiver = receiver
@@ -106,7 +106,7 @@ def has_sender_crashed(S, p):
     packet = S.packet[p]
     if is_host_down(S, packet.sender):
         return True
-    if packet.what != codes.RESPONSE:
+    if packet.kind != codes.RESPONSE:
         return False
     c = packet.connection
     server = S.task[packet.task].instance if c == NONE else annex(S).connection[c].server
@@ -215,12 +215,12 @@ def retransmission_timeout(S, p):
     """Return the seconds after which a lost packet is retransmitted (RFC 6298)."""
     packet = S.packet[p]
     rules, doubled = S.transport[packet.transport], 2.0 ** min(packet.tries, 30)
-    if packet.what == codes.SYN or packet.what == codes.SYN_ACK:
+    if packet.kind == codes.SYN or packet.kind == codes.SYN_ACK:
         return min(rules.resend_first * doubled, rules.resend_most)
-    if codes.GOAWAY <= packet.what <= codes.PONG:
+    if codes.GOAWAY <= packet.kind <= codes.PONG:
         return min(annex(S).connection[packet.connection].flow[0].resend * doubled, rules.resend_most)
     if rules.kind == codes.TCP:
-        return annex(S).connection[packet.connection].flow[0 if packet.what == codes.REQUEST else 1].resend
+        return annex(S).connection[packet.connection].flow[0 if packet.kind == codes.REQUEST else 1].resend
     return min(rules.resend_least * doubled, rules.resend_most)
 
 
@@ -230,7 +230,7 @@ def user_timeout_at(S, p):
     TCP_USER_TIMEOUT)."""
     packet = S.packet[p]
     limit = S.transport[packet.transport].user_timeout
-    return packet.since + limit if limit > 0.0 and packet.what == codes.REQUEST else np.inf
+    return packet.since + limit if limit > 0.0 and packet.kind == codes.REQUEST else np.inf
 
 
 @kernel(void, STATE, i8)
@@ -239,8 +239,8 @@ def drop_message(S, p):
     packet = S.packet[p]
     if packet.task == NONE or packet.delivered or S.task[packet.task].generation != packet.task_generation:
         return
-    awaited = codes.FLYING if packet.what == codes.REQUEST else codes.REPLYING
-    if S.task[packet.task].state == awaited and packet.what != codes.CANCELLATION:
+    awaited = codes.FLYING if packet.kind == codes.REQUEST else codes.REPLYING
+    if S.task[packet.task].state == awaited and packet.kind != codes.CANCELLATION:
         drop_response(S, packet.task)
 
 
@@ -266,7 +266,7 @@ def lose_packet(S, p):
     packet = S.packet[p]
     packet.lost = packet.segments
     kind = S.transport[packet.transport].kind
-    if kind == codes.UDP or packet.what in (codes.CANCELLATION, codes.RESETTING, codes.PROBE, codes.PROBED):
+    if kind == codes.UDP or packet.kind in (codes.CANCELLATION, codes.RESETTING, codes.PROBE, codes.PROBED):
         discard_packet(S, p)
     else:
         schedule_retransmission(S, p)

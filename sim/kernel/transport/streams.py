@@ -37,16 +37,16 @@ append_message, take_message = fifo_list("backlog_head", "backlog_tail", "next")
 
 
 @kernel(i8, STATE, i8, i8)
-def new_message(S, row, what):
+def new_message(S, row, kind):
     """Allocate a packet that holds a task's whole request or response."""
     task = S.task[row]
     edge, server, client = S.edge[task.edge], S.instance[task.instance].node, packets.client_location(S, row)
     transport = S.channel[S.call[task.call].channel].transport
-    if what == codes.REQUEST:
-        p = packets.new_packet(S, what, transport, client, server, derive(task.fresh, NETWORK_OUT), task.index)
+    if kind == codes.REQUEST:
+        p = packets.new_packet(S, kind, transport, client, server, derive(task.fresh, NETWORK_OUT), task.index)
         S.packet[p].bytes = np.ceil(edge.request_bytes)
     else:
-        p = packets.new_packet(S, what, transport, server, client, derive(task.fresh, NETWORK_BACK), task.index)
+        p = packets.new_packet(S, kind, transport, server, client, derive(task.fresh, NETWORK_BACK), task.index)
         S.packet[p].deaths = S.instance[task.instance].silent_deaths
         if task.result == OK or task.result == codes.ERROR:
             S.packet[p].bytes = np.ceil(edge.response_bytes)
@@ -70,7 +70,7 @@ def is_server_gone(S, c):
 def follows_abandoned_packet(S, p):
     """Return whether an earlier packet in the same direction of the connection was abandoned."""
     packet = S.packet[p]
-    return annex(S).connection[packet.connection].flow[OUT if packet.what == codes.REQUEST else BACK].torn > 0
+    return annex(S).connection[packet.connection].flow[OUT if packet.kind == codes.REQUEST else BACK].torn > 0
 
 
 @kernel(void, STATE, i8)
@@ -83,14 +83,14 @@ def deliver_message(S, p):
     if packet.task == NONE or S.task[packet.task].generation != packet.task_generation:
         return
     state = S.task[packet.task].state
-    if packet.what == codes.REQUEST and state == codes.FLYING:
+    if packet.kind == codes.REQUEST and state == codes.FLYING:
         if packet.connection != NONE and (follows_abandoned_packet(S, p) or is_server_gone(S, packet.connection)):
             drop_response(S, packet.task)
             return
         schedule(S, S.now, DATA, codes.DELIVER, packet.task, packet.task_generation)
         if S.task[packet.task].recalled:
             schedule(S, S.now, DATA, codes.CANCEL, packet.task, packet.task_generation)
-    elif packet.what == codes.RESPONSE and state == codes.REPLYING:
+    elif packet.kind == codes.RESPONSE and state == codes.REPLYING:
         if packet.connection != NONE and follows_abandoned_packet(S, p):
             drop_response(S, packet.task)
             return
@@ -104,7 +104,7 @@ def deliver_message(S, p):
 def split_packet(S, p, taken):
     """Split off the first `taken` bytes of a message and return them as a new packet."""
     whole = S.packet[p]
-    first = packets.new_packet(S, whole.what, whole.transport, whole.sender, whole.receiver, whole.key, whole.index)
+    first = packets.new_packet(S, whole.kind, whole.transport, whole.sender, whole.receiver, whole.key, whole.index)
     packet = S.packet[first]
     packet.task = whole.task
     packet.task_generation = whole.task_generation
@@ -165,11 +165,11 @@ def send_backlog(S, c, direction):
 
 
 @kernel(void, STATE, i8, i8, i8)
-def send_message(S, c, row, what):
+def send_message(S, c, row, kind):
     """Send a task's message through a connection."""
-    p = new_message(S, row, what)
+    p = new_message(S, row, kind)
     packets.attach_to_connection(S, p, c)
-    direction = OUT if what == codes.REQUEST else BACK
+    direction = OUT if kind == codes.REQUEST else BACK
     connection = annex(S).connection[c]
     flow = connection.flow[direction]
     if direction == BACK:
@@ -212,7 +212,7 @@ def count_later_segments(S, p):
 @kernel(void, STATE, i8, i8, f8)
 def trigger_fast_retransmit(S, c, p, back):
     """Trigger a fast retransmit of earlier lost packets, which the arrival of packet `p` reveals."""
-    direction = OUT if S.packet[p].what == codes.REQUEST else BACK
+    direction = OUT if S.packet[p].kind == codes.REQUEST else BACK
     q = annex(S).connection[c].flow[direction].first
     while q != NONE and q != p:
         earlier = S.packet[q]
@@ -227,7 +227,7 @@ def trigger_fast_retransmit(S, c, p, back):
 def abandon_packet(S, p):
     """Stop retransmitting a packet. If it never arrived, all later data in its direction is discarded too."""
     packet = S.packet[p]
-    c, direction = packet.connection, OUT if packet.what == codes.REQUEST else BACK
+    c, direction = packet.connection, OUT if packet.kind == codes.REQUEST else BACK
     packets.drop_message(S, p)
     packet.known = 1
     if packet.delivered:
@@ -259,11 +259,11 @@ def receive_data_packet(S, p):
         packets.lose_packet(S, p)
         return
     c = packet.connection
-    if packet.what == codes.REQUEST and is_server_gone(S, c):
+    if packet.kind == codes.REQUEST and is_server_gone(S, c):
         reset_unknown_connection(S, p)
         return
     back = packets.acknowledgement_latency(S, p)
-    if packet.what == codes.RESPONSE:
+    if packet.kind == codes.RESPONSE:
         annex(S).connection[c].heard = S.now
         annex(S).connection[c].read = S.now
     elif packet.here == 0:
@@ -275,7 +275,7 @@ def receive_data_packet(S, p):
         else:
             trigger_fast_retransmit(S, c, p, back)
             schedule(S, S.now + back, DATA, codes.ACKED, p, packet.generation)
-        deliver_in_order(S, c, OUT if packet.what == codes.REQUEST else BACK)
+        deliver_in_order(S, c, OUT if packet.kind == codes.REQUEST else BACK)
     elif back >= 0.0 and (packet.here or count_later_segments(S, p) >= DUPLICATE_ACKS):
         schedule(S, S.now + back, DATA, codes.ACKED, p, packet.generation)
     else:
@@ -299,7 +299,7 @@ def retransmit_lost_segments(S, p, direction):
 def receive_ack(S, p):
     """Handle a packet's acknowledgement at its sender: update the window, and retransmit any lost segments."""
     packet = S.packet[p]
-    c, direction = packet.connection, OUT if packet.what == codes.REQUEST else BACK
+    c, direction = packet.connection, OUT if packet.kind == codes.REQUEST else BACK
     flow = annex(S).connection[c].flow[direction]
     if direction == OUT:
         annex(S).connection[c].heard = S.now

@@ -48,7 +48,7 @@ def messages(t: Snapshot) -> Counter[int]:
         if task == NONE or not t.used[task] or t.task.generation[task] != t.packet.task_generation[p]:
             continue
         travels = {FLYING: (REQUEST,), REPLYING: ANSWERS}.get(t.task.state[task], ())
-        found[task] += t.packet.what[p] in travels and t.packet.ends[p] == 1 and not t.packet.delivered[p]
+        found[task] += t.packet.kind[p] in travels and t.packet.ends[p] == 1 and not t.packet.delivered[p]
     return found
 
 
@@ -134,7 +134,7 @@ def flows(t: Snapshot) -> Iterator[str]:
                 for p in used
                 if t.packet.connection[p] == c
                 and p not in waiting
-                and t.packet.what[p] == (REQUEST, RESPONSE)[way]
+                and t.packet.kind[p] == (REQUEST, RESPONSE)[way]
                 and not t.packet.known[p]
             ]
             if float(flow["flight"]) != sum(t.packet.bytes[p] for p in sent):
