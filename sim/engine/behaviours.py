@@ -268,7 +268,7 @@ class Behaviours:
             elif kind == codes.SIGNAL_NEWS:
                 record_broker_event(self.cluster, task, generation, operation, outcome)
             elif kind >= codes.SIGNAL_COMMAND:
-                self.cluster.groups.hear(kind, task, generation, operation, outcome)
+                self.cluster.groups.handle_signal(kind, task, generation, operation, outcome)
             else:
                 self.waiting.pop((task, generation), None)
                 process = self.processes.pop((task, generation), None)

@@ -11,7 +11,7 @@ import numpy as np
 from sim.core.errors import DsimError
 from sim.core.traffic import Trace
 from sim.engine.devices import check_room
-from sim.engine.filters import uses_of
+from sim.engine.filters import filters_of
 from sim.engine.lowered import Edge
 from sim.kernel.rpc.hooked import addresses
 from sim.kernel.state.codes import NONE
@@ -69,7 +69,7 @@ def _add_sessions(S: Any, edges: Sequence[Edge], model: Model, rows: Mapping[str
     known = set()
     for row, edge in enumerate(edges):
         for use in edge.policy.filters.get("stick", ()):
-            place = [kind.stage for kind, _ in uses_of(edge.policy)].index("stick")
+            place = [kind.stage for kind, _ in filters_of(edge.policy)].index("stick")
             cell = int(S.filter[S.edge[row].filters + place].cell)
             if (edge.client, cell) in known:
                 continue

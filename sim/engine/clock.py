@@ -73,7 +73,7 @@ class Environment(simpy.Environment):
     def plan(
         self, time_s: float, rank: int, number: int, function: Callable[..., object], arguments: tuple[Any, ...]
     ) -> int:
-        """Schedule a call at an absolute time, and return an id for `cancel`.
+        """Schedule a call at an absolute time, and return an id for `cancel_call`.
 
         At equal times SimPy's events come first, then these by rank (their host) and number. So their order does not
         depend on when they were scheduled.

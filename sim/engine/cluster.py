@@ -15,8 +15,8 @@ from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.control_messages import ControlNetwork
 from sim.engine.daemons import Daemon, operation_key
-from sim.engine.fault_injection import FaultInjector, InForce, _known  # noqa: F401 (re-exported)
-from sim.engine.groups import Groups
+from sim.engine.fault_injection import ActiveEffects, FaultInjector, _require_known  # noqa: F401 (re-exported)
+from sim.engine.groups import ReplicationGroups
 from sim.engine.hosts import Hosts
 from sim.engine.monitor import Load, Monitor
 from sim.engine.observed.journal import Line
@@ -48,11 +48,11 @@ class Cluster(FaultInjector):
 
     def __init__(self, env: Environment) -> None:
         super().__init__(env)
-        self.groups = Groups(env)
+        self.groups = ReplicationGroups(env)
         """Controls the members of replicated logs, e.g. `cluster.groups.leads("etcd-1", term=3)`."""
         self._routes: dict[tuple[str, str, str | None], ProbeRoute] = {}
         self._monitors: dict[str, Monitor] = {}
-        self.calm = Calm(env, lambda: self.mail.trace is not None)
+        self.quiescence = Calm(env, lambda: self.messages.trace is not None)
         """Tracks the quiescent exchanges between daemons, which are fast-forwarded."""
         self.components: dict[str, Any] = {}
         """The running objects of the model's components, by name."""
@@ -71,9 +71,19 @@ class Cluster(FaultInjector):
         return Hosts(self.env, self.clock, self.record)
 
     @cached_property
-    def mail(self) -> ControlNetwork:
+    def messages(self) -> ControlNetwork:
         """The network for the daemons' messages."""
         return ControlNetwork(self.env, self._network)
+
+    @property
+    def mail(self) -> ControlNetwork:
+        """The earlier name of `messages`."""
+        return self.messages
+
+    @property
+    def calm(self) -> Calm:
+        """The earlier name of `quiescence`."""
+        return self.quiescence
 
     @cached_property
     def stops(self) -> Stops:
@@ -94,7 +104,7 @@ class Cluster(FaultInjector):
         journal records every crash and restart."""
         self.spares = Spares(self)
         """Instances that may be started and stopped."""
-        self.env.on_life = self._follow
+        self.env.on_life = self._on_lifecycle_change
         for component in self._tables.model.components:
             component.start(self)
         for client, services in self._tables.clients.items() if self._tables.reserve else ():
@@ -104,17 +114,17 @@ class Cluster(FaultInjector):
             if daemon.is_up:
                 daemon.started()
 
-    def _follow(self, act: int, row: int) -> None:
-        self.calm.disturb()
+    def _on_lifecycle_change(self, act: int, row: int) -> None:
+        self.quiescence.disturb()
         self.hosts.follow(act, row)
         self.spares.look()
 
     def component(self, name: str) -> Any:
         """Return the running object of a component."""
-        return self.components[_known(self.components, name, "component")]
+        return self.components[_require_known(self.components, name, "component")]
 
     def daemon(self, address: str) -> Daemon:
-        return self.daemons[_known(self.daemons, address, "daemon")]
+        return self.daemons[_require_known(self.daemons, address, "daemon")]
 
     def record(self, component: str, event: str, subject: str, detail: str = "", at_s: float | None = None) -> None:
         """Add an entry to the journal. Give `at_s` to record an event that happened earlier."""
@@ -156,7 +166,7 @@ class Cluster(FaultInjector):
         listed = self.published(client, service)
         left_out = self._left_out.get((client, service), frozenset())
         members = [member for member in listed if member not in left_out]
-        if service_of(service) in self._tables.levelled.get(client, ()):
+        if service_of(service) in self._tables.with_locality.get(client, ()):
             self._views.show_all(client, service, listed)
         else:
             members = self.in_use(members)
@@ -232,7 +242,7 @@ class Cluster(FaultInjector):
 
     def terminate_instance(self, name: str) -> None:
         """Send SIGTERM to a process, so that its daemons deregister. The caller must stop the process later."""
-        self.calm.disturb()
+        self.quiescence.disturb()
         self.record("truth", "stopping", name)
         self.signal_instance(name, self.hosts.find(name).daemons)
         self.stops.note(name)
@@ -242,7 +252,7 @@ class Cluster(FaultInjector):
 
         Without `closes_consumers`, its consumers go on until it ends, and neither commit nor leave their groups.
         """
-        self.calm.disturb()
+        self.quiescence.disturb()
         self.env.control(loop.SIGN_OFF, self._instance(name), pc=int(not closes_consumers))
         host = self.hosts.find(name)
         for daemon in daemons:
@@ -274,7 +284,7 @@ class Cluster(FaultInjector):
             caller = tables.model.services[int(state["instance"][row]["service"])].name
         if (edge := tables.probe_row.get(to)) is None:
             calls = tables.calls_of(caller)
-            edge = calls[_known(calls, to, f"call of {caller} to")]
+            edge = calls[_require_known(calls, to, f"call of {caller} to")]
         first = int(state["service"][int(state["edge"][edge]["service"])]["first_instance"])
         ordinal = NONE if instance is None else self._instance(instance) - first
         key = stream_key(tables.model.run.seed, tables.replication, f"probe/{client}/{to}/{instance}")

@@ -28,14 +28,14 @@ Outcome = Literal["ok", "refused", "reset", "timeout"]
 
 
 @dataclass(frozen=True, slots=True)
-class AskResult:
+class Answer:
     """The result of `Daemon.ask`. `refused`: no process listens there; `reset`: the process died but its host is up."""
 
     outcome: Outcome
     message: Any = None
 
 
-TIMED_OUT = AskResult("timeout")
+TIMED_OUT = Answer("timeout")
 
 
 def operation_key(stream: np.uint64, number: int) -> int:
@@ -63,7 +63,7 @@ class Daemon:
         self.address = f"{host}/{name}"
         self.kept: dict[str, Any] = {}
         self._at = cluster.hosts.find(host)
-        self._asks: dict[int, tuple[Callable[[AskResult], None], int]] = {}
+        self._asks: dict[int, tuple[Callable[[Answer], None], int]] = {}
         """For each pending request: the callback for its result, and its timeout event."""
         self._serves: dict[tuple[str, int], Daemon] = {}
         self._streams: dict[str, Stream] = {}
@@ -159,13 +159,13 @@ class Daemon:
         due: Callable[[], float] | None = None,
     ) -> Exchange:
         """Like `every`, for a periodic request that changes nothing while the system is quiescent; see `Exchange`."""
-        return Exchange(self.cluster.calm, self._at, function, period_s, first_s, until, resume, due)
+        return Exchange(self.cluster.quiescence, self._at, function, period_s, first_s, until, resume, due)
 
     def send(self, to: str, message: Any, size_bytes: float = MESSAGE_BYTES) -> None:
         """Send a datagram, which arrives at most once."""
         if not self._at.up:
             return
-        receiver, network = self.cluster.daemon(to), self.cluster.mail
+        receiver, network = self.cluster.daemon(to), self.cluster.messages
         record = network.record(self.address, to, message)
 
         def arrive() -> None:
@@ -188,7 +188,7 @@ class Daemon:
         self,
         to: str,
         message: Any,
-        then: Callable[[AskResult], None],
+        then: Callable[[Answer], None],
         timeout_s: float,
         size_bytes: float = MESSAGE_BYTES,
         answer_bytes: float = MESSAGE_BYTES,
@@ -198,12 +198,12 @@ class Daemon:
             return
         number = self._asked
         self._asked += 1
-        receiver, network = self.cluster.daemon(to), self.cluster.mail
+        receiver, network = self.cluster.daemon(to), self.cluster.messages
         record = network.record(self.address, to, message)
 
         def arrive() -> None:
             if not receiver.is_up:
-                self._send_reply(number, receiver, AskResult("refused"), MESSAGE_BYTES)
+                self._send_reply(number, receiver, Answer("refused"), MESSAGE_BYTES)
                 return
             if record is not None:
                 record.arrived_s = self.now
@@ -212,7 +212,7 @@ class Daemon:
 
         def reply(answer: Any) -> None:
             if receiver._serves.pop((self.address, number), None) is not None:
-                self._send_reply(number, receiver, AskResult("ok", answer), answer_bytes)
+                self._send_reply(number, receiver, Answer("ok", answer), answer_bytes)
 
         network.carry(self._at, receiver._at, size_bytes, arrive, lambda _: number in self._asks)
         wait_s = self._at.clock.true_s(max(timeout_s, 0.0))
@@ -259,22 +259,22 @@ class Daemon:
             for stream in incoming:
                 stream.reset()
             for (_, number), asker in serves.items():
-                asker._send_reply(number, self, AskResult("reset"), MESSAGE_BYTES)
+                asker._send_reply(number, self, Answer("reset"), MESSAGE_BYTES)
         self.crashed()
 
-    def _send_reply(self, number: int, receiver: Daemon, answer: AskResult, size_bytes: float) -> None:
+    def _send_reply(self, number: int, receiver: Daemon, answer: Answer, size_bytes: float) -> None:
         """Send a reply back to the requester."""
         incarnation = self._at.incarnation
-        record = self.cluster.mail.record(receiver.address, self.address, answer)
+        record = self.cluster.messages.record(receiver.address, self.address, answer)
 
         def arrive() -> None:
             if record is not None:
                 record.arrived_s = self.now
             self._at.when_running(self._answered, incarnation, number, answer)
 
-        self.cluster.mail.carry(receiver._at, self._at, size_bytes, arrive, lambda _: number in self._asks)
+        self.cluster.messages.carry(receiver._at, self._at, size_bytes, arrive, lambda _: number in self._asks)
 
-    def _answered(self, number: int, answer: AskResult) -> None:
+    def _answered(self, number: int, answer: Answer) -> None:
         if number in self._asks:
             then, timeout = self._asks.pop(number)
             if answer is not TIMED_OUT:
@@ -310,7 +310,7 @@ class Stream:
 
     def put(self, message: Any, size_bytes: float) -> None:
         sender, receiver = self.sender, self.receiver
-        network, number = sender.cluster.mail, self._put
+        network, number = sender.cluster.messages, self._put
         self._put += 1
         record = network.record(sender.address, receiver.address, message)
         arrive = partial(self._arrive, number, message, record)
@@ -318,7 +318,7 @@ class Stream:
 
     def reset(self) -> None:
         """Send a TCP reset from the receiver's machine."""
-        self.sender.cluster.mail.carry(self.receiver._at, self.sender._at, RESET_BYTES, self._break)
+        self.sender.cluster.messages.carry(self.receiver._at, self.sender._at, RESET_BYTES, self._break)
 
     def _break(self) -> None:
         self.is_broken = True

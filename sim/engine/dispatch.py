@@ -18,7 +18,7 @@ from sim.model.steps import run_task
 
 
 @kernel(void, STATE, i8, inline=True)
-def receive(S, row):
+def receive_response(S, row):
     task = S.task[row]
     if task.call != NONE:
         call_completion.end_attempt(S, task.call, row, task.result)
@@ -27,7 +27,7 @@ def receive(S, row):
 
 @kernel(void, STATE, i8)
 def time_out(S, row):
-    """The caller of an attempt stops waiting; perhaps it tells the callee."""
+    """Time out an attempt at its caller, and send a cancellation to the callee if the policy asks for it."""
     call_completion.end_attempt(S, S.task[row].call, row, codes.TIMEOUT)
     if S.task[row].state == codes.SILENT:
         free_task(S, row)
@@ -36,8 +36,8 @@ def time_out(S, row):
 
 
 @kernel(void, STATE, i8)
-def run_out(S, row):
-    """The time of an attempt is up; a paused caller notices later."""
+def expire_attempt(S, row):
+    """Handle the expiry of an attempt's timeout. A paused caller notices it when it resumes."""
     if S.paused and is_paused(S, S.task[row].client_instance):
         S.task[row].timed = codes.EXPIRED_IN_PAUSE
         defer_event(S, codes.OVERDUE, row, 0)
@@ -46,15 +46,15 @@ def run_out(S, row):
 
 
 @kernel(void, STATE, i8, inline=True)
-def strike(S, row):
-    """An attempt's timeout fell due while its caller was paused; a response that waited too came before it."""
+def expire_after_pause(S, row):
+    """Time out an attempt that expired while its caller was paused, unless a deferred response has ended it."""
     if S.task[row].call != NONE and S.task[row].timed == codes.EXPIRED_IN_PAUSE:
         time_out(S, row)
 
 
 @kernel(void, STATE, i8, inline=True)
-def sever(S, row):
-    """An attempt has lost its connection."""
+def reset_attempt(S, row):
+    """End an attempt as `reset`, because its connection is gone."""
     if S.task[row].call != NONE and S.task[row].connection == codes.GONE:
         call_completion.end_attempt(S, S.task[row].call, row, codes.RESET)
         if S.task[row].state == codes.SILENT:
@@ -62,8 +62,8 @@ def sever(S, row):
 
 
 @kernel(void, STATE, i8, i8, i8, inline=True)
-def handle(S, kind, slot, generation):
-    """One event. Events of rows carry the row's generation; those of an earlier use are stale."""
+def dispatch_event(S, kind, slot, generation):
+    """Dispatch one event. An event carries its row's generation, and is ignored if the row has been reused."""
     if S.paused and defer_if_paused(S, kind, slot, generation):
         return
     if kind == codes.ARRIVE:
@@ -73,12 +73,12 @@ def handle(S, kind, slot, generation):
     elif kind == codes.EXPIRE:
         attempt = pop_expired_attempt(S, slot)
         if attempt != NONE:
-            run_out(S, attempt)
+            expire_attempt(S, attempt)
     elif kind == codes.RETRY:
         if S.call[slot].generation == generation:
             calls.start_attempt(S, slot)
     elif kind == codes.OVERDUE:
-        strike(S, slot)
+        expire_after_pause(S, slot)
     elif kind >= codes.SEVERED:
         if kind >= codes.LAPSED:
             call_unit(S, S.reports if kind >= codes.LOAD_PROBE else S.queues, kind, slot, generation)
@@ -87,7 +87,7 @@ def handle(S, kind, slot, generation):
         elif kind >= codes.HOP:
             call_unit(S, S.transport_unit, kind, slot, generation)
         else:
-            sever(S, slot)
+            reset_attempt(S, slot)
     elif S.task[slot].generation != generation:
         return
     elif kind == codes.STEP:
@@ -95,6 +95,6 @@ def handle(S, kind, slot, generation):
     elif kind == codes.DELIVER:
         deliver_request(S, slot)
     elif kind == codes.REPLY:
-        receive(S, slot)
+        receive_response(S, slot)
     elif kind == codes.CANCEL:
         handle_cancel(S, slot)

@@ -1,4 +1,4 @@
-"""When a fault strikes, and for how long."""
+"""The start and end times of a fault's episodes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ DRAWN_AT_ONCE = 64
 
 
 def episodes(fault: Fault, seed: int, replication: int) -> Iterator[tuple[float, float]]:
-    """(start, end) of each episode in s, without end where they are random; an end of inf: it lasts."""
+    """Yield (start, end) of each episode in seconds, endlessly for a random fault. An end of inf means permanent."""
     when = fault.when
     if isinstance(when, Once):
         yield when.at_s, float("inf") if when.for_s is None else when.at_s + when.for_s
@@ -27,16 +27,18 @@ def episodes(fault: Fault, seed: int, replication: int) -> Iterator[tuple[float,
 def random_episodes(
     fault: Fault, when: Renewal, seed: int, replication: int, at_once: int = DRAWN_AT_ONCE
 ) -> Iterator[np.ndarray]:
-    """The same as arrays of `at_once` rows.
+    """Yield the episodes of a random fault as arrays of `at_once` rows.
 
-    Episode n of a random fault draws from its streams (its entry's and its target's) at position n: another target or
-    another fault changes nothing of it.
+    Episode n draws position n of the streams of its entry and target, so other targets and faults do not affect it.
     """
-    well, struck = (stream_key(seed, replication, f"{fault.stream}:{which}") for which in ("mtbf", "mttr"))
+    mtbf_key, mttr_key = (stream_key(seed, replication, f"{fault.stream}:{which}") for which in ("mtbf", "mttr"))
     now_s = 0.0
     for first in count(step=at_once):
-        wells_s, strucks_s = draw_many(when.mtbf, well, at_once, first), draw_many(when.mttr, struck, at_once, first)
-        times_s = np.cumsum(np.append(now_s, wells_s + strucks_s))
-        starts_s = times_s[:-1] + wells_s
-        yield np.column_stack([starts_s, starts_s + strucks_s])
+        uptimes_s, downtimes_s = (
+            draw_many(when.mtbf, mtbf_key, at_once, first),
+            draw_many(when.mttr, mttr_key, at_once, first),
+        )
+        times_s = np.cumsum(np.append(now_s, uptimes_s + downtimes_s))
+        starts_s = times_s[:-1] + uptimes_s
+        yield np.column_stack([starts_s, starts_s + downtimes_s])
         now_s = times_s[-1]

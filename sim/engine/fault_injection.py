@@ -20,9 +20,9 @@ from sim.engine.starts import Starts
 from sim.model import TargetKind, Undo
 
 
-class InForce:
-    """Numbers that several faults set of one thing at a time. `apply` gets those in force whenever they change, so that
-    the thing is what it was to the last bit when they are gone."""
+class ActiveEffects:
+    """The values that overlapping faults apply to one target. `apply` receives all active values at each change, so the
+    target returns exactly to its original state when they end."""
 
     def __init__(self, apply: Callable[[list[float]], object]) -> None:
         self._apply = apply
@@ -42,34 +42,34 @@ class InForce:
 class FaultInjector:
     """Crashes, pauses, slowdowns and network faults. Each takes effect at once and lasts until it is undone."""
 
-    calm: Calm
+    quiescence: Calm
     """Set by `Cluster`. A network fault ends the fast-forwarding of daemons."""
 
     def __init__(self, env: Environment) -> None:
         self.env = env
         self._tables = env.tables
-        self._slowed: dict[int, InForce] = {}
-        self._paces: dict[str, InForce] = {}
-        """By row of the node table, the factors of its speed."""
-        self._neighbours: dict[str, InForce] = {}
-        """By node, how many cores others want. All of them together are one neighbour."""
+        self._slowed: dict[int, ActiveEffects] = {}
+        self._paces: dict[str, ActiveEffects] = {}
+        """The active speed factors of each instance."""
+        self._neighbours: dict[str, ActiveEffects] = {}
+        """The cores that noisy neighbours demand on each node. Together they act as one neighbour."""
         self.starts = Starts(env)
         self._clocks = {node.name: NodeClock(env, node.clock) for node in env.tables.model.nodes}
         self.episodes: list[tuple[str, float, float]] = []
-        """What happened to the system: (name, start in s, end in s)."""
+        """The fault episodes so far: (name, start in s, end in s)."""
         self._fillings = Fillings(env)
         self._restarts = OutOfMemory(env, partial(self.crash, "instance"), self.episodes)
         env.on_full_memory = self._restarts.kill
         self._pauses: list[tuple[TargetKind, str, object]] = []
-        """Those in force, each with what tells it from the others."""
+        """The active pauses, each with a unique token."""
         self._network = Interference(
             env.tables, lambda row, bytes_per_s: self.env.control(loop.SET_SPEED, row, amount=bytes_per_s)
         )
 
     def _service(self, name: str) -> Any:
-        """Its row of the service table."""
+        """Return the row of a service."""
         names = [service.name for service in self._tables.model.services]
-        return self._tables.state.service[names.index(_known(names, name, "service"))]
+        return self._tables.state.service[names.index(_require_known(names, name, "service"))]
 
     def _node(self, name: str) -> int:
         return _row(self._tables.node_row, name, "node")
@@ -99,7 +99,7 @@ class FaultInjector:
         return undo
 
     def end_pauses(self, name: str) -> None:
-        """A process that stood still has been replaced: the new one does not."""
+        """End the pauses of an instance whose process has been replaced."""
         for pause in [pause for pause in self._pauses if pause[:2] == ("instance", name)]:
             self._pauses.remove(pause)
             self.resume_instance(name)
@@ -112,9 +112,9 @@ class FaultInjector:
         loss: float = 0.0,
         latency: Distribution | None = None,
     ) -> Undo:
-        """Let messages from some places (nodes by name, sources as `source:NAME`) to others be lost with a probability
-        (1: nothing passes, nor what is on its way), or take that much longer."""
-        return self._disturbing(partial(self._network.impair, senders, receivers, loss, latency))
+        """Drop or delay messages from some locations (node names, or `source:NAME`) to others. With a `loss` of 1,
+        messages in flight are dropped too."""
+        return self._change_network(partial(self._network.impair, senders, receivers, loss, latency))
 
     def change_link(
         self,
@@ -126,26 +126,26 @@ class FaultInjector:
         bandwidth_factor: float = 1.0,
         loss: float = 0.0,
     ) -> Undo:
-        """Let one direction of a link between two sites be down (then ways lead around it, where there is a graph),
-        slower, narrower, or lose more."""
+        """Take one direction of a link down, or change its latency, bandwidth or loss. In a graph, routes avoid a link
+        that is down."""
         change = Change((sender, receiver), down, latency_factor, bandwidth_factor, loss)
-        return self._disturbing(partial(self._network.change_link, change))
+        return self._change_network(partial(self._network.change_link, change))
 
-    def _disturbing(self, change: Callable[[], Undo]) -> Undo:
-        """Change the network until the change is undone. Both end the rest of exchanges."""
-        self.calm.disturb()
+    def _change_network(self, change: Callable[[], Undo]) -> Undo:
+        """Change the network until the change is undone. Both wake the quiescent exchanges."""
+        self.quiescence.disturb()
         end = change()
         self.env.control(loop.CHANGE_NETWORK, 0)
 
         def undo() -> None:
-            self.calm.disturb()
+            self.quiescence.disturb()
             end()
             self.env.control(loop.CHANGE_NETWORK, 0)
 
         return undo
 
     def hide_address(self, service: str) -> Undo:
-        """Nobody who dials a service finds out where it is."""
+        """Make DNS lookups of a service fail."""
         self._service(service).unresolved += 1
 
         def undo() -> None:
@@ -154,11 +154,11 @@ class FaultInjector:
         return undo
 
     def is_hidden(self, service: str) -> bool:
-        """Do the name servers that know a service give no answer?"""
+        """Return whether DNS lookups of a service currently fail."""
         return bool(self._service(service).unresolved > 0)
 
     def crash_node(self, name: str) -> None:
-        """The host dies: everything on it ends, nobody is told. Crashes nest: it is up after as many restores."""
+        """Crash a node silently, with everything on it. Crashes nest: it is up again after as many restores."""
         self.env.control(loop.CRASH_NODE, self._node(name))
         self.starts.crashed_node(name)
 
@@ -167,7 +167,7 @@ class FaultInjector:
         self.env.control(loop.RESTORE_NODE, self._node(name))
 
     def crash_instance(self, name: str) -> None:
-        """The process dies: everything in it ends, callers are reset, later ones refused until it is restored."""
+        """Crash a process. Its pending calls are reset, and new ones are refused until it is restored."""
         self.env.control(loop.CRASH_INSTANCE, self._instance(name))
         self.starts.crashed(name)
 
@@ -176,33 +176,33 @@ class FaultInjector:
         self.env.control(loop.RESTORE_INSTANCE, self._instance(name))
 
     def pause_node(self, name: str) -> None:
-        """The host stalls: nothing on it goes on, all that comes waits. Pauses nest, as crashes do."""
+        """Pause a node: its processes stop, and incoming messages wait. Pauses nest, as crashes do."""
         self.env.control(loop.PAUSE_NODE, self._node(name))
 
     def resume_node(self, name: str) -> None:
         self.env.control(loop.RESUME_NODE, self._node(name))
 
     def pause_instance(self, name: str) -> None:
-        """The process stands still: it computes nothing, all that comes for it waits until it is resumed."""
+        """Pause a process: it computes nothing, and incoming messages wait until it resumes."""
         self.env.control(loop.PAUSE_INSTANCE, self._instance(name))
 
     def resume_instance(self, name: str) -> None:
         self.env.control(loop.RESUME_INSTANCE, self._instance(name))
 
     def slow_node(self, name: str, factor: float) -> Undo:
-        """Its cores run at `factor` times the speed; factors in force multiply."""
+        """Run a node's cores at `factor` times their speed. Overlapping factors multiply."""
         return self._slow(self._node(name), factor)
 
     def slow_instance(self, name: str, factor: float) -> Undo:
-        """The process does everything at `factor` times the speed, also what it waits for in `io`. Waits that have
-        begun end as planned. Factors in force multiply."""
+        """Run a process at `factor` times its speed, including its `io` steps. Waits in progress end as planned.
+        Overlapping factors multiply."""
         row, control = self._instance(name), self.env.control
         if name not in self._paces:
-            self._paces[name] = InForce(lambda factors: control(loop.SET_PACE, row, amount=prod(factors)))
+            self._paces[name] = ActiveEffects(lambda factors: control(loop.SET_PACE, row, amount=prod(factors)))
         return self._paces[name].add(factor)
 
     def slow_disk(self, name: str, factor: float) -> Undo:
-        """The node's disk works at `factor` times its speed; factors in force multiply."""
+        """Run a node's disk at `factor` times its speed. Overlapping factors multiply."""
         self._node(name)
         disk = _row(self._tables.disk_row, name, "disk of node")
         return self._slow(int(self._tables.state["instance"][disk]["node"]), factor)
@@ -210,21 +210,22 @@ class FaultInjector:
     def _slow(self, row: int, factor: float) -> Undo:
         if row not in self._slowed:
             speed, control = float(self._tables.state["node"][row]["speed"]), self.env.control
-            self._slowed[row] = InForce(lambda factors: control(loop.SET_SPEED, row, amount=speed * prod(factors)))
+            self._slowed[row] = ActiveEffects(
+                lambda factors: control(loop.SET_SPEED, row, amount=speed * prod(factors))
+            )
         return self._slowed[row].add(factor)
 
     def stress_node(self, name: str, cores: float) -> Undo:
-        """A neighbour wants so many of the node's cores, and competes for them as one more instance would."""
+        """Add a noisy neighbour that competes for `cores` of a node's cores, as another instance would."""
         node, state = self._node(name), self._tables.state
         if name not in self._neighbours:
             state["now"] = self.env.now
             row, control = devices.add_neighbour(state, node), self.env.control
-            self._neighbours[name] = InForce(lambda wishes: control(loop.SET_CORES, row, amount=sum(wishes)))
+            self._neighbours[name] = ActiveEffects(lambda demands: control(loop.SET_CORES, row, amount=sum(demands)))
         return self._neighbours[name].add(cores)
 
     def fill_memory(self, kind: Literal["node", "instance"], name: str, size_bytes: float) -> Undo:
-        """So many bytes more are held: on a node by no instance, in an instance by no request. An instance that dies
-        takes them with it."""
+        """Occupy extra memory on a node or in an instance. An instance releases it when it dies."""
         row = self._node(name) if kind == "node" else self._instance(name)
         return self._fillings.fill(kind, name, row, size_bytes)
 
@@ -235,10 +236,10 @@ class FaultInjector:
 
 
 def _row(rows: dict[str, int], name: str, kind: str) -> int:
-    return rows[_known(rows, name, kind)]
+    return rows[_require_known(rows, name, kind)]
 
 
-def _known(names: Collection[str], name: str, kind: str) -> str:
+def _require_known(names: Collection[str], name: str, kind: str) -> str:
     if name not in names:
         raise DsimError(f"{kind} {name!r} does not exist; there are: {', '.join(names)}")
     return name

@@ -1,5 +1,4 @@
-"""Filters of calls in the kernel's tables; and where the instances of a service are, as its clients see them: what
-`locality` goes by."""
+"""Write the filters of calls into the kernel's tables, with the locality of each server as its clients see it."""
 
 from __future__ import annotations
 
@@ -33,7 +32,7 @@ from sim.model.filters.filter import FILTERS, Filter
 from sim.model.filters.kubernetes import ZONES
 from sim.model.filters.retry import RetryFilter, retry_fields
 
-BITS = {
+HOOK_BITS = {
     "admit": ADMITS,
     "candidates": HIDES,
     "admit_to": PLACES,
@@ -42,14 +41,14 @@ BITS = {
     "on_send": FOLLOWS,
     "on_response": FOLLOWS,
 }
-AGAIN = {"any": 0, "another": ANOTHER, "untried": UNTRIED, "once": ONCE}
-"""Bits by `RetryFilter.server`."""
+RETRY_SERVER_BITS = {"any": 0, "another": ANOTHER, "untried": UNTRIED, "once": ONCE}
+"""The hook bits for each value of `RetryFilter.server`."""
 LOCATED = "level", "zone", "cluster_zone"
-"""Fields of a filter's records of servers that say where they are (`Localities.of`)."""
+"""The fields of a filter's server records that hold the server's locality (`Localities.of`)."""
 SHARES = "cpu", "callers"
-"""Fields of its record of the client, behind the number of the client's zone: shares of all zones."""
+"""The fields of a filter's client record that hold the share of each zone, after the client's own zone number."""
 OWN_ZONE, OWN_REGION, ELSEWHERE, RESERVE = range(4)
-Place = tuple[str | None, str | None]
+ZoneAndRegion = tuple[str | None, str | None]
 """A zone and a region."""
 
 
@@ -61,21 +60,21 @@ class Localities:
         self._zones = zones_of(model.nodes)
         self._cpu = self._shares(model.nodes, [node.cores for node in model.nodes])
         places = {node.name: (node.zone, node.region) for node in model.nodes}
-        seats = {site: places[node.name] for node in model.nodes for site in (node.zone, node.site)}
+        site_places = {site: places[node.name] for node in model.nodes for site in (node.zone, node.site)}
         instances = {service.name: service.all_instances for service in model.services}
         self._servers = {name: [nodes[i.node] for i in group] for name, group in instances.items()}
-        self._places: dict[str, Place] = {i.name: places[i.node] for group in instances.values() for i in group}
+        self._places: dict[str, ZoneAndRegion] = {i.name: places[i.node] for group in instances.values() for i in group}
         self._callers: dict[str, np.ndarray] = {}
         for service in model.services:
             shares = self._shares([nodes[i.node] for i in service.instances], [1] * len(service.instances))
             self._callers |= {i.name: shares for i in service.all_instances}
-        for crowd, _ in model.client_groups:
-            self._places[crowd.name] = (
-                (None, crowd.region) if crowd.region else seats.get(crowd.site or "", (None, None))
+        for group, _ in model.client_groups:
+            self._places[group.name] = (
+                (None, group.region) if group.region else site_places.get(group.site or "", (None, None))
             )
 
     def _shares(self, nodes: Sequence[Node], weights: Sequence[float]) -> np.ndarray:
-        """The share of each zone in some nodes by their weights; 0 for all if there are too many zones."""
+        """Return each zone's weighted share of some nodes; all 0 if there are too many zones."""
         found = np.zeros(ZONES)
         if len(self._zones) <= ZONES:
             for node, weight in zip(nodes, weights, strict=True):
@@ -83,16 +82,16 @@ class Localities:
         return found / max(sum(found), 1e-9)
 
     def cluster(self, client: str, field: str) -> np.ndarray:
-        """The number of a client's zone (-1: it has none), and the share of each zone in the CPU of all nodes (`cpu`),
-        or in the instances of the client's service (`callers`; 0 for all if the client is a source)."""
+        """Return a client's zone number (-1 for none), followed by each zone's share of the CPU of all nodes (`cpu`) or
+        of the instances of the client's service (`callers`; all 0 for a source)."""
         zone, _ = self._places[client]
         home = self._zones.index(zone) if zone in self._zones else NONE
         shares = self._callers.get(client, np.zeros(ZONES)) if field == "callers" else self._cpu
         return np.append(np.int64(home), shares.view(np.int64))
 
     def of(self, client: str, service: str, field: str) -> np.ndarray:
-        """The `level` of each instance of a service as a client (an instance, or some clients of a source) sees it, the
-        number of its `zone` in the order of the instances, or its `cluster_zone` in that of all nodes."""
+        """Return one field for each instance of a service: its locality `level` as the client sees it, its `zone`
+        number among the service's zones, or its `cluster_zone` number among all zones."""
         if field == "cluster_zone":
             return np.array([self._zones.index(node.zone) for node in self._servers[service]])
         if field == "zone":
@@ -109,7 +108,7 @@ class Localities:
         return np.array([level(node) for node in self._servers[service]])
 
 
-class Template(NamedTuple):
+class RecordTemplate(NamedTuple):
     """The initial records of a policy, a filter, a limit or a step: their first word in the arena, and their size."""
 
     start: int
@@ -125,15 +124,15 @@ class Template(NamedTuple):
     @classmethod
     def of(
         cls, S: Any, kind: type[Hooked], params: Mapping[str, Any], server_count: int, service: str = ""
-    ) -> Template:
+    ) -> RecordTemplate:
         image = kind.image(params, server_count)
         located = next((field for field in LOCATED if field in kind.server_state), "")
         shares = next((field for field in SHARES if located == "cluster_zone" and field in kind.client_state), "")
         words = kind.client_type().itemsize // 8
         return cls(store_in_arena(S, image), words, server_count, image.size, service, located, shares)
 
-    def seen_from(self, S: Any, client: str, localities: Localities) -> Template:
-        """The same for one client, where its servers' records depend on it."""
+    def seen_from(self, S: Any, client: str, localities: Localities) -> RecordTemplate:
+        """Return the template for one client, with the localities that this client sees."""
         if not self.located or not self.server_count:
             return self
         image = S.arena[self.start : self.start + self.words].copy()
@@ -145,42 +144,45 @@ class Template(NamedTuple):
         return self._replace(start=store_in_arena(S, image))
 
 
-Host = tuple[str, str, Any]
-"""Something that calls: its name, the client whose edges it has, and its row."""
+CallerRow = tuple[str, str, Any]
+"""A caller: its name, the client whose edges it uses, and its row."""
 
 
 def lower_filters(
     S: Any,
     edges: Sequence[Edge],
-    hosts: Iterable[Host],
+    hosts: Iterable[CallerRow],
     rows: Mapping[str, int],
-    needed: dict[str, list[Template]],
+    needed: dict[str, list[RecordTemplate]],
     model: Model,
 ) -> None:
-    """`rows`: those of services, by name; `needed`: cells by client, those of steps so far."""
+    """Write the filters of all edges and their state cells. `rows` has the service rows by name, and `needed` the cells
+    that each client's steps already use."""
     first, common = 0, dict[Any, int]()
     with_canaries = {service.name for service in model.services if service.canaries}
     for row, edge in enumerate(edges):
-        of = needed.setdefault(edge.client, [])
-        uses, to = uses_of(edge.policy, edge.service in with_canaries), S.edge[row]
+        templates = needed.setdefault(edge.client, [])
+        uses, to = filters_of(edge.policy, edge.service in with_canaries), S.edge[row]
         to["filters"], to["filter_count"], to["client_queue"] = first, len(uses), NONE
         check_room("edge", first + len(uses))
         balancer = POLICIES[edge.policy.balance.policy]
         to["hooks"] |= KEYED if balancer.goes_by_key() else 0
         if edge.policy.retry:
             where = edge.policy.retry.server
-            to["hooks"] |= AGAIN[balancer.retries_at if where == "usual" else where]
+            to["hooks"] |= RETRY_SERVER_BITS[balancer.retries_at if where == "usual" else where]
         for kind, params in uses:
             to["hooks"] |= (HEDGES if kind.hedges else 0) | (TIES if kind.ties else 0)
             to["hooks"] |= STICKS if kind.stage == "stick" else 0
             S.ties |= kind.ties
             for hook, address in addresses(kind).items():
                 S.filter[first][hook] = address
-                to["hooks"] |= BITS[hook] if address else 0
+                to["hooks"] |= HOOK_BITS[hook] if address else 0
             shared_by = (edge.client, edge.service, kind, repr(params)) if kind.is_shared else (row, first)
-            cell = common.setdefault(shared_by, len(of))
-            if cell == len(of):
-                of.append(Template.of(S, kind, params, int(S.service[rows[edge.service]].instance_count), edge.service))
+            cell = common.setdefault(shared_by, len(templates))
+            if cell == len(templates):
+                templates.append(
+                    RecordTemplate.of(S, kind, params, int(S.service[rows[edge.service]].instance_count), edge.service)
+                )
             S.filter[first]["cell"] = cell
             if kind.queues:
                 to["client_queue"] = cell
@@ -199,11 +201,11 @@ def lower_filters(
         S.service[row].cell_count = len(needed.get(service, ()))
 
 
-def uses_of(policy: CallPolicy, has_canaries: bool = False) -> list[tuple[type[Filter], Mapping[str, Any]]]:
-    """The filters that each attempt meets, with their parameters, in this order."""
+def filters_of(policy: CallPolicy, has_canaries: bool = False) -> list[tuple[type[Filter], Mapping[str, Any]]]:
+    """Return the filters that each attempt passes, in order, with their parameters."""
     found: dict[str, list[Any]] = {"retry": [(RetryFilter, retry_fields(policy.retry))]} if policy.retry else {}
     for stage, uses in policy.filters.items():
-        for use in uses if stage != "cache" else ():  # asked once a call: `sim.engine.caches`
+        for use in uses if stage != "cache" else ():  # caches are consulted once per call: `sim.engine.caches`
             kind = FILTERS[stage][use.name]
             found.setdefault(stage, []).append((kind, kind.adapted(use.params, policy, has_canaries)))
     return [use for stage in FILTERS for use in found.get(stage, ())]

@@ -1,4 +1,4 @@
-"""Replicated logs in the kernel's tables, and what the control plane tells their members."""
+"""Replicated logs in the kernel's tables, and the control plane's interface to their members."""
 
 from __future__ import annotations
 
@@ -72,8 +72,8 @@ def _add_group(S: Any, model: Model, replication: int, service: Service, rows: t
             S.peer[peer][position].epoch = NONE
 
 
-class Part(NamedTuple):
-    """What one leader appended to a log: entries `first` to `last`."""
+class LogSegment(NamedTuple):
+    """The entries `first` to `last` that one leader appended to a log."""
 
     epoch: int
     term: int
@@ -81,29 +81,29 @@ class Part(NamedTuple):
     last: int
 
 
-class Member(Protocol):
-    """A daemon that is told what happens to the log of its host."""
+class LogListener(Protocol):
+    """A daemon that is notified of the changes to its host's log."""
 
     def applied(self, index: int) -> None:
-        """The log is committed up to entry `index`. Called if there are commands, or a leader's first entry, among what
-        is new."""
+        """Called when the log is committed up to `index`, if the new entries include a command or a leader's first
+        entry."""
 
     def answered(self, number: int, outcome: str) -> None:
-        """A read has ended; or a command has, without being applied here."""
+        """Called when a read has ended, or when a command has ended without being applied here."""
 
     def heard_term(self, term: int, leader: str | None) -> None:
-        """A message about the log has come from a newer term."""
+        """Called when a replication message from a newer term arrives."""
 
     def hangs(self, does: bool) -> None:
-        """True: a flush has lasted for longer than a heartbeat. False: that flush is done."""
+        """Called with True when a flush has lasted longer than a heartbeat, and with False when it is done."""
 
     def caught_up(self, follower: str) -> None:
-        """This leader hands over, and a follower has its whole log now."""
+        """Called during a leadership transfer when a follower has the whole log."""
 
 
-class Groups:
-    """How the control plane uses the replicated logs in the kernel: it says who leads, writes commands, reads, and is
-    told what has been committed."""
+class ReplicationGroups:
+    """The control plane's interface to the kernel's replicated logs: set leaders, propose commands, read, and receive
+    commits."""
 
     def __init__(self, env: Environment) -> None:
         self.env = env
@@ -113,47 +113,46 @@ class Groups:
         self._rows = {name: row for row, name in enumerate(self._names)}
         self._group = [number for number, service in enumerate(groups) for _ in service.instances]
         self._commands = [CommandLog(env.tables) for _ in groups]
-        self._members: dict[int, Member] = {}
+        self._members: dict[int, LogListener] = {}
         self._proposed: dict[int, Any] = {}
-        """By number: commands that are in no log yet."""
+        """Proposed commands that are not in any log yet, by number."""
         self._numbers = 0
 
     def has(self, instance: str) -> bool:
         return instance in self._rows
 
-    # What members have learnt
+    # Role changes
 
     def leads(self, instance: str, term: int) -> None:
-        """A member has been elected, or promoted."""
+        """Make a member the leader of a term, after an election or a promotion."""
         if int(self._tables.state.epochs) >= CAPACITY["epoch"]:
             raise DsimError(f"more than {CAPACITY['epoch']:,} elections; let leaders change less often")
-        self._tell(LEAD, instance, term)
+        self._notify_member(LEAD, instance, term)
 
     def follows(self, instance: str, leader: str | None, term: int) -> None:
-        """A member is in a term, and follows a leader in it, or nobody."""
-        self._tell(FOLLOW, instance, term, 0 if leader is None else self._replica(leader) + 1)
+        """Move a member to a term, as a follower of `leader` or without a leader."""
+        self._notify_member(FOLLOW, instance, term, 0 if leader is None else self._replica(leader) + 1)
 
     def hands_over(self, instance: str, does: bool) -> None:
-        """True: a leader takes no more writes, so that a follower can get its whole log. False: it takes writes
-        again."""
-        self._tell(HAND_OVER, instance, int(does))
+        """Stop (True) or resume (False) a leader's writes, so that a follower can catch up for a leadership
+        transfer."""
+        self._notify_member(HAND_OVER, instance, int(does))
 
     def requires(self, instance: str, needed: int, standbys: Collection[str]) -> None:
-        """So many of some standbys must confirm each commit of a primary (`synchronous_standby_names`)."""
+        """Require `needed` of the standbys to confirm each commit of a primary (`synchronous_standby_names`)."""
         first = int(self._tables.state.group[self._group[self._replica(instance)]]["first"])
         names = sum(1 << (self._replica(standby) - first) for standby in standbys)
-        self._tell(REQUIRE, instance, needed, names)
+        self._notify_member(REQUIRE, instance, needed, names)
 
-    # What the control plane writes and reads
+    # Writes and reads
 
-    def join(self, instance: str, member: Member) -> CommandLog:
-        """Tell `member` from now on what happens to an instance's log. Returns what the group has committed."""
+    def join(self, instance: str, member: LogListener) -> CommandLog:
+        """Subscribe `member` to the changes of an instance's log, and return the group's committed commands."""
         self._members[self._replica(instance)] = member
         return self._commands[self._group[self._replica(instance)]]
 
     def found(self, leader: str, commands: Sequence[Any]) -> None:
-        """Let a group begin as if it had run for long: all members have these commands, and follow `leader` in term
-        1."""
+        """Initialize a group in its steady state: all members have these commands and follow `leader` in term 1."""
         S, replica = self._tables.state, self._replica(leader)
         epoch, row = int(S.epochs), self._group[replica]
         group, last = S.group[row], len(commands) + 1
@@ -172,21 +171,21 @@ class Groups:
         self._commands[row].commit(epoch, last)
 
     def number(self) -> int:
-        """A new number for a command or a read. The member is told of the end of its request by this number."""
+        """Return a new id for a command or a read; the member's callbacks report its end under this id."""
         self._numbers += 1
         return self._numbers
 
     def propose(self, instance: str, number: int, data: Any, size_bytes: float) -> None:
-        """Have a command committed, by way of a member."""
+        """Propose a command through a member."""
         self._proposed[number] = data
-        self._tell(COMMAND, instance, number, size_bytes=size_bytes)
+        self._notify_member(COMMAND, instance, number, size_bytes=size_bytes)
 
     def read(self, instance: str, number: int) -> None:
         """Wait until a member has applied all that is committed now."""
-        self._tell(READ, instance, number)
+        self._notify_member(READ, instance, number)
 
-    def hear(self, kind: int, replica: int, other: int, value: int, outcome: int) -> None:
-        """A signal of a member's log; see `sim.kernel.state.codes`."""
+    def handle_signal(self, kind: int, replica: int, other: int, value: int, outcome: int) -> None:
+        """Handle a kernel signal about a member's log; see `sim.kernel.state.codes`."""
         if kind == SIGNAL_COMMAND:
             data = self._proposed.pop(value)
             if other != NONE:
@@ -207,23 +206,23 @@ class Groups:
         elif kind == SIGNAL_CAUGHT_UP:
             member.caught_up(self._names[value])
 
-    # What logs say
+    # Queries
 
     def last_entry(self, instance: str) -> tuple[int, int]:
         """(term, index) of the last entry of a member's log, in memory."""
         return self._entry(instance, "last")
 
     def committed(self, instance: str) -> tuple[int, int]:
-        """The same of the last entry that a member knows to be committed."""
+        """Return (term, index) of the last entry that a member knows to be committed."""
         return self._entry(instance, "commit")
 
-    def parts(self, instance: str) -> list[Part]:
-        """A member's log, the newest part first."""
+    def parts(self, instance: str) -> list[LogSegment]:
+        """Return the segments of a member's log, newest first."""
         found = []
         epoch, last, _ = self._tables.replicas["last"].item(self._replica(instance))
         while epoch != NONE:
             term, (origin, before, _) = self._tables.epochs.item(epoch)
-            found.append(Part(epoch, term, before + 1, last))
+            found.append(LogSegment(epoch, term, before + 1, last))
             epoch, last = origin, before
         return found
 
@@ -235,11 +234,11 @@ class Groups:
         return int(S.peer[peer]["match"]["index"])
 
     def term(self, instance: str) -> int:
-        """The latest term that a member's log has heard of."""
+        """Return the latest term that a member has seen."""
         return int(self._tables.state.replica[self._replica(instance)]["term"])
 
     def position(self, instance: str) -> tuple[int, float]:
-        """How far the log of an instance goes, in memory: entries, bytes."""
+        """Return the length of an instance's log in memory, in entries and bytes."""
         _, index, offset = self._tables.replicas["last"].item(self._replica(instance))
         return index, offset
 
@@ -255,8 +254,8 @@ class Groups:
         return found
 
     def lost(self, service: str) -> int:
-        """Committed entries that a later leader did not have: 0 where elections look at these logs. Of a streamed log,
-        writes that were acknowledged and are gone."""
+        """Return the number of committed entries that a later leader lacked: 0 under Raft, and the lost acknowledged
+        writes under streaming replication."""
         rows = [known.name for known in self._tables.model.services].index(service)
         return int(self._tables.state.group[int(self._tables.state.service[rows].group)].lost)
 
@@ -264,8 +263,8 @@ class Groups:
         epoch, index, _ = self._tables.replicas[which].item(self._replica(instance))
         return (0 if epoch == NONE else self._tables.epochs["term"].item(epoch)), index
 
-    def _tell(self, what: int, instance: str, value: int, key: int = 0, size_bytes: float = 0.0) -> None:
-        self.env.control(loop.TELL_MEMBER, self._replica(instance), key, value, what, size_bytes)
+    def _notify_member(self, action: int, instance: str, value: int, key: int = 0, size_bytes: float = 0.0) -> None:
+        self.env.control(loop.TELL_MEMBER, self._replica(instance), key, value, action, size_bytes)
 
     def _replica(self, instance: str) -> int:
         row = self._rows.get(instance)
@@ -273,4 +272,4 @@ class Groups:
             return row
         if instance not in self._tables.instance_row:
             raise DsimError(f"instance {instance!r} does not exist")
-        raise DsimError(f"instance {instance} is no member of a group: its service has no log")
+        raise DsimError(f"instance {instance} is not a member of a group: its service has no log")

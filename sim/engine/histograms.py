@@ -1,4 +1,4 @@
-"""The memory of all latency histograms, and what stands in them after a run."""
+"""Allocate the latency histograms, and read them after a run."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from sim.core.compiled.histogram import BINS
 from sim.core.errors import DsimError
 
 LARGE = 3000
-"""Histograms from which on most of them stay nearly empty."""
+"""Number of histograms above which most stay nearly empty."""
 NO_BINS = np.empty(0, np.int32), np.empty(0, np.int64)
 
 
 def new_bins(histograms: int, instances: int) -> np.ndarray:
-    """Empty histograms, one behind the other. Raises: DsimError where the system has not so much memory.
+    """Return empty histograms in one array. Raises DsimError if there is not enough memory.
 
-    Linux gives memory when it is first written to, in pages of 2 MB where it can. Those hold 23 histograms, so that a
-    single request would take room for all of them. Many histograms get small pages.
+    Linux allocates memory on first write, in 2 MB pages where it can. Such a page holds 23 histograms, so a single
+    request would allocate all of them. Large numbers of histograms therefore use small pages.
     """
     size = histograms * BINS * np.dtype(np.uint32).itemsize
     try:
@@ -36,7 +36,7 @@ def new_bins(histograms: int, instances: int) -> np.ndarray:
 
 
 class Histograms:
-    """The occupied bins of histograms. Each is looked through once, when it is first asked for."""
+    """The occupied bins of the histograms. Each histogram is scanned once, on first use."""
 
     def __init__(self, bins: np.ndarray) -> None:
         self._bins = bins.reshape(-1, BINS)
@@ -47,12 +47,12 @@ class Histograms:
         parts = [self._occupied(row) for row in rows.tolist()]
         if len(parts) <= 1:
             return parts[0] if parts else NO_BINS
-        total = np.bincount(*(np.concatenate(of) for of in zip(*parts, strict=True)))
+        total = np.bincount(*(np.concatenate(column) for column in zip(*parts, strict=True)))
         at = np.flatnonzero(total != 0.0)
         return at.astype(np.int32), total[at].astype(np.int64)
 
     def _occupied(self, row: int) -> tuple[np.ndarray, np.ndarray]:
         if row not in self._found:
-            at = (self._bins[row] != 0).nonzero()[0]  # of truth values: five times as fast as of numbers
+            at = (self._bins[row] != 0).nonzero()[0]  # five times as fast on booleans as on numbers
             self._found[row] = at.astype(np.int32), self._bins[row][at].astype(np.int64)
         return self._found[row]

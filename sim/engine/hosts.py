@@ -1,7 +1,7 @@
-"""Hosts of the control plane: where its daemons run, whether they live, and what waits while they stand still.
+"""Hosts of the control plane: where daemons run, whether they are up, and what is deferred while they are paused.
 
-A host is an instance (a process of the model, so that every fault strikes it) or a traffic source, which as a client
-of a registry never dies. Each life of a process is an incarnation; what belongs to an earlier one is forgotten.
+A host is an instance, which faults affect like any process, or a traffic source, which never fails. Each restart begins
+a new incarnation; the timers and callbacks of earlier ones are dropped.
 """
 
 from __future__ import annotations
@@ -34,26 +34,26 @@ class Host:
 
     name: str
     place: str
-    """Its node, or `source:NAME`: what faults of the network strike."""
+    """The host's node, or `source:NAME`: the location that network faults target."""
     site: str | None
-    """None: at the door of whatever it talks to."""
+    """The host's site, or None if there is no network between it and its peers."""
     clock: NodeClock
     number: int
     region: str = ""
     up: bool = True
     is_wanted: bool = True
-    """False: a spare process that is off, or is about to be."""
+    """False for a spare process that is stopped or stopping."""
     node_up: bool = True
     paused: bool = False
     incarnation: int = 0
     daemons: list[Daemon] = field(default_factory=list)
     pauses: list[tuple[float, float]] = field(default_factory=list)
-    """When it stood still, from and to, on its node's monotonic clock."""
+    """The start and end of each pause, on the node's monotonic clock."""
     paused_at_s: float = 0.0
     looks: dict[SkippingTimer, None] = field(default_factory=dict)
-    """Beats that leave out turns at which nothing is due."""
+    """The periodic timers that skip ticks without work."""
     held: list[Callable[[], None]] = field(default_factory=list)
-    """What a paused process has still to do, in the order in which it fell due."""
+    """The callbacks deferred while the process is paused, in order."""
 
     def __post_init__(self) -> None:
         self.rank = self.number * HOSTS_MOST
@@ -63,17 +63,17 @@ class Host:
     def is_running(self) -> bool:
         return self.up and not self.paused
 
-    def stand_still(self, paused: bool) -> None:
+    def set_paused(self, paused: bool) -> None:
         self.paused = paused
         if paused:
-            for look in list(self.looks):
-                look.skip_nothing()
+            for timer in list(self.looks):
+                timer.skip_nothing()
             self.paused_at_s = self.clock.monotonic()
         else:
             self.pauses.append((self.paused_at_s, self.clock.monotonic()))
 
     def when_running(self, act: Callable[..., object], incarnation: int, *arguments: Any) -> None:
-        """Do something now, or once the process goes on; not at all if it has died since `incarnation`."""
+        """Call a function now, or when the process resumes. Skip it if the process has died since `incarnation`."""
         if incarnation != self.incarnation or not self.up:
             return
         if self.paused:
@@ -100,9 +100,9 @@ class Hosts:
                 place = node.name, node.site, clock(node.name), len(self.of) + 1, node.region or ""
                 self.of[instance.name] = Host(instance.name, *place, up=up, is_wanted=up)
                 self._on_node.setdefault(tables.node_row[node.name], []).append(instance.name)
-        for crowd, _ in model.client_groups:
-            self.of[crowd.name] = Host(
-                crowd.name, crowd.name, crowd.site, NodeClock(env, None), len(self.of) + 1, crowd.region
+        for group, _ in model.client_groups:
+            self.of[group.name] = Host(
+                group.name, group.name, group.site, NodeClock(env, None), len(self.of) + 1, group.region
             )
         self._names = list(tables.instance_row)
 
@@ -112,13 +112,13 @@ class Hosts:
         return self.of[name]
 
     def follow(self, act: int, row: int) -> None:
-        """Look at who an act of the control plane was done to, as `Environment.on_life` says."""
+        """Update the hosts that a crash, restart, pause or resume affected (see `Environment.on_life`)."""
         on_node = act in (loop.CRASH_NODE, loop.RESTORE_NODE, loop.PAUSE_NODE, loop.RESUME_NODE)
         for name in self._on_node.get(row, ()) if on_node else self._names[row : row + 1]:
-            self._compare(self.of[name])
+            self._synchronize(self.of[name])
 
-    def _compare(self, host: Host) -> None:
-        """Let a host be what the kernel says that it is."""
+    def _synchronize(self, host: Host) -> None:
+        """Synchronize a host with its state in the kernel."""
         state, row = self.env.tables.state, self.env.tables.instance_row[host.name]
         instance = state["instance"][row]
         node = state["node"][int(instance["node"])]
@@ -126,16 +126,16 @@ class Hosts:
         up = host.node_up and not instance["down"]
         paused = bool(instance["paused"] or node["paused"])
         if up != host.up:
-            self._die(host) if host.up else self._rise(host)
+            self._mark_down(host) if host.up else self._mark_up(host)
         if paused != host.paused:
-            host.stand_still(paused)
+            host.set_paused(paused)
             self._record("truth", "paused" if paused else "resumed", host.name, "")
             if not paused:
                 held, host.held = host.held, []
                 for act in held:
                     act()
 
-    def _die(self, host: Host) -> None:
+    def _mark_down(self, host: Host) -> None:
         host.up = False
         host.incarnation += 1
         host.held, host.looks = [], {}
@@ -144,7 +144,7 @@ class Hosts:
         for daemon in host.daemons:
             daemon.died()
 
-    def _rise(self, host: Host) -> None:
+    def _mark_up(self, host: Host) -> None:
         host.up = True
         self._record("truth", "up", host.name, "")
         for daemon in host.daemons:

@@ -1,6 +1,6 @@
-"""The log's lines about adaptive limits: how many requests an instance takes, a hundred times a run.
+"""Record adaptive concurrency limits in the journal, sampled a hundred times per run.
 
-They are only read here, so the simulation stays the same to the last bit.
+The limits are only read, so sampling does not affect the results.
 """
 
 from __future__ import annotations
@@ -13,12 +13,12 @@ import numpy as np
 from sim.engine.cluster import Cluster
 from sim.model.limits.limit import LIMITS
 
-LOOKS = 100
+SAMPLES = 100
 
 
 def log_limits(cluster: Cluster) -> None:
-    """Write down each limit that adapts, at the start and whenever a look finds it changed."""
-    found, env = list(_limits(cluster.env.tables)), cluster.env
+    """Record each adaptive limit at the start, and whenever a sample shows that it has changed."""
+    found, env = list(_adaptive_limits(cluster.env.tables)), cluster.env
     known: dict[str, int] = {}
 
     def look() -> None:
@@ -29,11 +29,11 @@ def log_limits(cluster: Cluster) -> None:
                 cluster.record("limits", "limit", name, str(limit))
 
     if found:
-        for number in range(LOOKS + 1):
-            env.call_later(number / LOOKS * env.tables.model.run.duration_s, look)
+        for number in range(SAMPLES + 1):
+            env.call_later(number / SAMPLES * env.tables.model.run.duration_s, look)
 
 
-def _limits(tables: Any) -> Iterator[tuple[str, np.ndarray]]:
+def _adaptive_limits(tables: Any) -> Iterator[tuple[str, np.ndarray]]:
     """An instance's name, and a view of its limit in the kernel's tables."""
     S = tables.state
     for service in tables.model.services:

@@ -1,4 +1,4 @@
-"""Room for the lookup tables of balancing policies that hash (`sim.kernel.rpc.hash_tables`)."""
+"""Allocate the lookup tables of hashing balancers (`sim.kernel.rpc.hash_tables`)."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from sim.kernel.state.hooks import set_array
 from sim.model.balancing.policy import Policy
 
 WORDS = 1 << 25
-"""Of all tables together, 256 MB. Only those that are used take memory."""
+"""Size of all tables together, in words (256 MB). Only those in use take memory."""
 
 
 def reserve_table(S: Any, kind: type[Policy], params: Mapping[str, Any], server_count: int) -> None:
@@ -21,7 +21,7 @@ def reserve_table(S: Any, kind: type[Policy], params: Mapping[str, Any], server_
         S.lookup_words = max(S.lookup_words, 1 + kind.table_words(params, server_count) + server_count)
 
 
-def make_room(S: Any) -> np.ndarray:
+def allocate_lookup_tables(S: Any) -> np.ndarray:
     """The array of all tables; the caller keeps it alive."""
     words = int(S.lookup_words)
     tables = np.zeros(words * max(WORDS // words, ASSOCIATIVITY) if words else 0, np.int64)

@@ -1,7 +1,7 @@
 """The kernel's main loop and its entry points.
 
-`advance` handles events up to a time and says why it stopped; `control` carries out one act of the control plane; both
-never raise and never allocate. The capacity for the widest event is checked before an event is taken.
+`advance` handles events up to a time and returns why it stopped. `control` applies one action of the control plane.
+Neither raises or allocates: the tables' capacity is checked before each event.
 """
 
 from __future__ import annotations
@@ -20,7 +20,14 @@ from sim.engine.arrivals import (  # noqa: F401 (re-exported)
     probe,
     schedule_arrival,
 )
-from sim.engine.dispatch import handle, receive, run_out, sever, strike, time_out  # noqa: F401 (re-exported)
+from sim.engine.dispatch import (  # noqa: F401 (re-exported)
+    dispatch_event,
+    expire_after_pause,
+    expire_attempt,
+    receive_response,
+    reset_attempt,
+    time_out,
+)
 from sim.kernel.metrics.measure import flush_pending_bins
 from sim.kernel.metrics.windows import close_window, next_window_end, time_series_at
 from sim.kernel.resources.io_jobs import disk_time, start_io_job
@@ -41,31 +48,31 @@ from sim.kernel.state.traces import needs_draining
 
 TASKS, CALLS, HEAP, READY = CAPACITY["task"], CAPACITY["call"], CAPACITY["heap"], CAPACITY["ready"]
 ARENA, HELD, PACKETS = CAPACITY["arena"], CAPACITY["held"], CAPACITY["packet"]
-NOTES, PROPOSALS = CAPACITY["peer_message"], CAPACITY["proposal"]
+PEER_MESSAGES, PROPOSALS = CAPACITY["peer_message"], CAPACITY["proposal"]
 MESSAGES, ORIGINS, CONNECTIONS = CAPACITY["message"], CAPACITY["origin"], CAPACITY["connection"]
 
 
 @kernel(i8, STATE)
-def room(S):
-    """How many events may pass before the tables must be measured again; none where the widest does not fit.
+def events_that_fit(S):
+    """Return how many events can be handled before the tables' capacity must be checked again.
 
-    An event takes at most `reserve` rows of a table; beside that, one message or wake-up for each row in use may be
-    pending (a crash or a cancellation sends them all at once), and all that paused processes have not seen yet.
+    An event takes at most `reserve` rows of a table. In addition, each row in use may have one pending message or
+    wake-up (a crash or cancellation sends all at once), and paused processes have deferred events.
     """
     rows = S.tasks.used + S.calls.used + S.held_length + S.packets.used + S.connections.used + S.peer_messages.used
     spare = min(
         min(TASKS - S.tasks.used, CALLS - S.calls.used), min(HEAP - S.heap_length, READY - S.ready_length) - rows
     )
     spare = min(spare, min(PACKETS - S.packets.used, CONNECTIONS - S.connections.used))
-    spare = min(spare, min(NOTES - S.peer_messages.used, PROPOSALS - S.proposals.used))
+    spare = min(spare, min(PEER_MESSAGES - S.peer_messages.used, PROPOSALS - S.proposals.used))
     spare = min(spare, min(MESSAGES - S.messages.used, ORIGINS - S.origins.used))
     images = (ARENA - S.arena_used) // max(S.channel_words, 1)
     return max(min(min(spare // (3 * S.reserve), images), HELD - S.held_length), 0)
 
 
 @kernel(b1, STATE, inline=True)
-def more_is_due(S):
-    """Is there any event at the present time?"""
+def has_event_now(S):
+    """Return whether any event is due at the current time."""
     if S.ready_length > 0:
         return True
     if S.heap_length > 0 and S.heap[0].time <= S.now:
@@ -74,14 +81,14 @@ def more_is_due(S):
 
 
 @kernel(i8, STATE)
-def look_around(S):
-    """Why the kernel must return before the next event; DUE where it need not, and then `unchecked` is set anew."""
+def stop_status(S):
+    """Return why the kernel must stop before the next event, or DUE if it need not; then `unchecked` is renewed."""
     if S.bad_policy > 0:
         return codes.BROKEN
-    told = S.outbox_length
-    # Members that are equally far from their leader apply at the same moment: the control plane hears of all at once.
-    may_wait = told > 0 and S.outbox[told - 1].kind == codes.SIGNAL_APPLIED and more_is_due(S)
-    if told > 0 and not may_wait:
+    signals = S.outbox_length
+    # Members at equal distance from their leader apply at the same time; their signals are delivered together.
+    may_wait = signals > 0 and S.outbox[signals - 1].kind == codes.SIGNAL_APPLIED and has_event_now(S)
+    if signals > 0 and not may_wait:
         return codes.OUTBOX
     if S.spool_length >= call_completion.SPOOL_LIMIT or needs_draining(S):
         return codes.SPOOL
@@ -89,7 +96,7 @@ def look_around(S):
         return codes.LIMIT
     if S.draining and S.cohort_open == 0:
         return codes.DONE
-    S.unchecked = min(room(S), 1) if may_wait else room(S)
+    S.unchecked = min(events_that_fit(S), 1) if may_wait else events_that_fit(S)
     return codes.DUE if S.unchecked > 0 else codes.FULL
 
 
@@ -106,7 +113,7 @@ def handle_events(S, until, budget):
     handled = 0
     while True:
         if S.unchecked <= 0:
-            status = look_around(S)
+            status = stop_status(S)
             if status != codes.DUE:
                 S.events += handled
                 return status
@@ -140,7 +147,7 @@ def handle_events(S, until, budget):
             attempt = S.armed[0].instance - ATTEMPTS
             if attempt >= 0:
                 stop_deadline_timer(S, attempt)
-                run_out(S, attempt)
+                expire_attempt(S, attempt)
                 continue
             host = S.armed[0].instance
             kind, slot = (
@@ -150,7 +157,7 @@ def handle_events(S, until, budget):
             if slot == codes.NONE:
                 continue
             generation = S.task[slot].generation
-            if more_is_due(S):
+            if has_event_now(S):
                 wake(S, slot)
                 continue
         elif queue == 3:
@@ -162,33 +169,32 @@ def handle_events(S, until, budget):
             head = S.heap[0]
             kind, slot, generation = order & KIND_MASK, head.slot, head.generation
             pop_heap(S)
-        handle(S, kind, slot, generation)
+        dispatch_event(S, kind, slot, generation)
 
 
 @KERNEL.entry(i8, u8, f8, i8)
 def advance(address, until, budget):
-    """`handle_events` on the state at an address. Counts each window of the time series that ends before `until`.
+    """Run `handle_events` on the state at an address, and close each time-series window that ends before `until`.
 
-    At equal times a control event comes before the end of a window, but after that of the first one. When Python has
-    called the kernel back (RECALLED), the next call goes on as if it had never returned: so no result depends on the
-    moment at which somebody looks.
+    At equal times a control event comes before the end of a window, except for the first window. After an interrupt
+    from Python (RECALLED) the next call continues exactly where it stopped, so no result depends on its timing.
     """
     S = state_at(address)
     if S.goes_on == 0:
         S.last_event = S.events + budget
     while S.time_series != 0:
-        book = time_series_at(S.time_series)
-        end_s = next_window_end(book)
-        if end_s > until or (end_s == until and book.window > 0):
+        series = time_series_at(S.time_series)
+        end_s = next_window_end(series)
+        if end_s > until or (end_s == until and series.window > 0):
             break
         status = handle_events(S, end_s, S.last_event - S.events)
         if status != codes.DUE:
             return status
-        close_window(S, book)
+        close_window(S, series)
     return handle_events(S, until, S.last_event - S.events)
 
 
-# Acts of the control plane ------------------------------------------------------------------------------------------
+# Control actions ----------------------------------------------------------------------------------------------------
 
 START, FLUSH, CRASH_INSTANCE, RESTORE_INSTANCE, CRASH_NODE, RESTORE_NODE = range(6)
 PAUSE_INSTANCE, RESUME_INSTANCE, PAUSE_NODE, RESUME_NODE = range(6, 10)
@@ -200,11 +206,15 @@ TELL_MEMBER, SIGN_OFF, CUT_SESSIONS, SET_PACE, CHANGE_NETWORK = range(20, 25)
 
 @KERNEL.entry(i8, u8, i8, i8, i8, i8, i8, f8)
 def control(address, act, row, generation, pc, operation, amount):
-    """One act. For behaviours (BURST, CALL, FINISH) `row` and `generation` name the task; returns 0 if it is gone, -1
-    where there is no room for another operation. PROBE: along the edge `row`, from the client `pc` (an instance, or
-    -1 - source), to the endpoint `amount`; WRITE: so many bytes (`amount`) to the disk of the node `row`; of both,
-    `operation` is the number that is told at the end, `generation` the key of their draws. CUT_SESSIONS: of the channel
-    `row` to the instance `pc`."""
+    """Apply one control action. Return 1, or 0 if its task is gone, or -1 if the tables are full.
+
+    - BURST, CALL, FINISH: `row` and `generation` identify the task of a behaviour.
+    - PROBE: along edge `row`, from client `pc` (an instance, or -1 - source), to endpoint `amount`.
+    - WRITE: `amount` bytes to the disk of node `row`.
+    - CUT_SESSIONS: reset the connections of channel `row` to instance `pc`.
+
+    For PROBE and WRITE, `operation` is the id reported at the end, and `generation` the key of the random draws.
+    """
     S = state_at(address)
     S.goes_on = 0
     if act == START:
@@ -258,7 +268,7 @@ def control(address, act, row, generation, pc, operation, amount):
         weigh(S, row)
     elif act == RENEW_VIEW:
         channels.notify_view_change(S, row)
-    elif act in (PROBE, WRITE) and room(S) == 0:
+    elif act in (PROBE, WRITE) and events_that_fit(S) == 0:
         return -1
     elif act == PROBE:
         probe(S, row, pc, operation, int(amount), np.uint64(generation))
@@ -268,7 +278,7 @@ def control(address, act, row, generation, pc, operation, amount):
     elif act == CUT_SESSIONS:
         call_completion.reset_connections_to(S, row, pc)
     elif act == CHANGE_NETWORK:
-        pass  # somebody has changed its tables; those below want to know
+        pass  # the caller has changed the network's tables; the units below are notified
     elif act == SIGN_OFF:
         if pc == 0:  # 1: the process will exit without closing its consumers
             call_unit(S, S.queues, codes.SIGN_OFF, row, 0)
@@ -280,7 +290,7 @@ def control(address, act, row, generation, pc, operation, amount):
         return 0
     elif act == FINISH:
         call_completion.resume_task(S, row, pc)
-    elif room(S) == 0:
+    elif events_that_fit(S) == 0:
         return -1
     else:
         branch = new_branch(S, row)

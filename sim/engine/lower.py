@@ -1,4 +1,4 @@
-"""From the machine model to the kernel's tables."""
+"""Lowering: write a resolved model into the kernel's tables."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from sim.engine.caches import lower_caches
 from sim.engine.devices import check_room as _check
 from sim.engine.filters import lower_filters
 from sim.engine.histograms import new_bins
-from sim.engine.lookups import make_room
+from sim.engine.lookups import allocate_lookup_tables
 from sim.engine.lower_channels import ChannelLowering
 from sim.engine.lower_sources import SourceLowering
-from sim.engine.lower_state import LoweringState, as_it_picks, put  # noqa: F401 (re-exported)
+from sim.engine.lower_state import LoweringState, effective_balancer, fill_row  # noqa: F401 (re-exported)
 from sim.engine.lower_topology import EMPTY, TopologyLowering  # noqa: F401 (re-exported)
 from sim.engine.lowered import Edge, Lowered
 from sim.engine.network import add_transport, needs_wire
@@ -36,31 +36,35 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
     # Tables
 
     def lower(self) -> Lowered:
-        self._topology()
-        self._programs()
+        self._lower_topology()
+        self._lower_programs()
         add_go_channels(self.state, self.model, self.entries)
-        self._sources()
-        self._probes()
-        counters = self._counters()
+        self._lower_sources()
+        self._lower_probes()
+        counters = self._add_counter_edges()
         for transport, row in self.transport_row.items():
             add_transport(self.state, row, transport)
-        self._channels()
-        self._edges()
+        self._lower_channels()
+        self._lower_edges()
         lower_filters(self.state, self.edges, self._hosts(), self.service_row, self.cells, self.model)
         queues = self.queue_row, self.deliveries, counters, len(self.edges)
         brokers = add_brokers(self.state, self.model, self.replication, *queues)
-        kept = *lower_caches(self.state, self.edges, self.model), *self._reports(), make_room(self.state)
+        kept = (
+            *lower_caches(self.state, self.edges, self.model),
+            *self._enable_load_reports(),
+            allocate_lookup_tables(self.state),
+        )
         self.state.lookup_key = stream_key(self.model.run.seed, self.replication, "servers")
-        self._plan()
+        self._lower_run_plan()
         roots = sum(edge.is_root for edge in self.edges)
         bins = new_bins(len(self.endpoint_rows) + len(self.edges) + roots + 1, len(self.instances))
-        data = self.laws.data()
+        data = self.distributions.data()
         set_arrays(self.state, data, bins)
-        check_references(self.state, self._used())
+        check_references(self.state, self._used_rows())
         lowered = Lowered(
             self.state,
             address_in_python(self.state),
-            self.laws,
+            self.distributions,
             data,
             bins,
             kept,
@@ -74,17 +78,17 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
             self.disk_row,
             self.behaviours,
             list(self.policy_row),
-            self._clients(),
+            self._channels_by_view(),
             self.probe_row,
             self.queue_row,
             brokers,
         )
         if needs_wire(self.model, self.transport_row):
-            lowered.lay_wires()
+            lowered.enable_links()
         return lowered
 
-    def _used(self) -> dict[str, int]:
-        """How many rows of the tables are in use that others refer to."""
+    def _used_rows(self) -> dict[str, int]:
+        """Return the number of used rows of each table that other tables refer to."""
         S = self.state
         return {
             "stat": len(self.endpoint_rows) + len(self.edges),
@@ -99,8 +103,8 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
             "consumer": int(S.consumers),
         }
 
-    def _clients(self) -> dict[str, dict[str, list[int]]]:
-        """By client (an instance, or `source:NAME`) and view, the channels that follow what it is told."""
+    def _channels_by_view(self) -> dict[str, dict[str, list[int]]]:
+        """Return the channels that follow each view, by client (an instance, or `source:NAME`) and view."""
         clients: dict[str, dict[str, list[int]]] = {}
         for host, client, row in self._hosts():
             for ordinal, view in enumerate(self.followed.get(client, ())):
@@ -108,7 +112,7 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
                     clients.setdefault(host, {}).setdefault(view, []).append(int(row["channels"]) + ordinal)
         return clients
 
-    def _programs(self) -> None:
+    def _lower_programs(self) -> None:
         for service in self.model.services:
             new = service.version.endpoints if service.version else ()
             rows = (service.endpoints, self.entries), (new, self.new_entries), (service.workers, self.entries)
@@ -117,17 +121,17 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
                     entries[service.name, part.name] = self.program.handler(f"{service.name}.{part.name}", part.steps)
         _check("step", len(self.program.rows))
         for row, fields in enumerate(self.program.rows):
-            put(self.state.step[row], **fields)
+            fill_row(self.state.step[row], **fields)
 
-    def _probes(self) -> None:
+    def _lower_probes(self) -> None:
         for probe in self.model.probes:
             caller = CallerName(client_of(probe.client), probe=probe.name)
             edge = Edge(caller, probe.service, probe.endpoint, probe.policy, "", NONE)
             self.probe_row[probe.name] = self._edge(edge, probe.client)
 
-    def _counters(self) -> int:
-        """Where there are queues, edges that count each source's requests once all is done, and each queue's messages;
-        returns the stat row of the first."""
+    def _add_counter_edges(self) -> int:
+        """If there are queues, add the edges that count end-to-end completion per source and messages per queue. Return
+        the stat row of the first."""
         first = len(self.endpoint_rows) + len(self.edges)
         counted = [("done", source.name, source.targets[0]) for source in self.model.sources] if self.queue_row else []
         for kind, name, target in counted:
@@ -137,7 +141,7 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
             self.edges.append(Edge(CallerName(broker, queue), broker, queue, UNUSED, name, 0, counts="queue"))
         return first
 
-    def _edges(self) -> None:
+    def _lower_edges(self) -> None:
         S = self.state
         _check("edge", len(self.edges))
         _check("stat", len(self.endpoint_rows) + len(self.edges))
@@ -162,10 +166,10 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
                 other += 1
             to.mirror = NONE
             if edge.policy.mirror is not None:
-                to.mirror, to.mirror_share = self._copies(edge, edge.policy.mirror), edge.policy.mirror.share
-            self._policy_of_edge(to, edge.policy)
+                to.mirror, to.mirror_share = self._mirror_edge(edge, edge.policy.mirror), edge.policy.mirror.share
+            self._lower_call_policy(to, edge.policy)
 
-    def _policy_of_edge(self, to: Any, policy: CallPolicy) -> None:
+    def _lower_call_policy(self, to: Any, policy: CallPolicy) -> None:
         to.timer = NONE
         to.deadline = inf if policy.deadline_s is None else policy.deadline_s
         self.state.deadlines |= policy.deadline_s is not None
@@ -178,9 +182,9 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
             for end in ("head", "tail"):
                 self.state.timer[end][to.timer : to.timer + each] = NONE
 
-    def _plan(self) -> None:
+    def _lower_run_plan(self) -> None:
         S, run = self.state, self.model.run
-        rows = self.laws.rows()
+        rows = self.distributions.rows()
         _check("distribution", len(rows))
         S.distribution[: len(rows)] = rows
         S.cohort_start, S.cohort_end = run.warmup_s, run.duration_s
@@ -194,12 +198,12 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
 
 
 def lower(model: Model, replication: int) -> Lowered:
-    """The tables of one replication of a model.
+    """Return the kernel's tables for one replication of a model.
 
-    Raises DsimError where the model does not fit the kernel's tables, PluginError where a policy does not compile.
+    Raises DsimError if the model does not fit the tables, and PluginError if a policy does not compile.
     """
     lowering = Lowering(model, replication)
     try:
         return lowering.lower()
     finally:
-        del lowering.program  # it refers back, and the tables would stay until the garbage collector comes
+        del lowering.program  # break the reference cycle, which would keep the tables until the next garbage collection

@@ -6,9 +6,9 @@ import numpy as np
 
 from sim.engine.devices import check_room as _check
 from sim.engine.devices import store_in_arena
-from sim.engine.filters import Template
+from sim.engine.filters import RecordTemplate
 from sim.engine.lookups import reserve_table
-from sim.engine.lower_state import LoweringState, put
+from sim.engine.lower_state import LoweringState, fill_row
 from sim.kernel.rpc.hooked import addresses
 from sim.kernel.state.codes import NONE, TCP
 from sim.kernel.state.hooks import set_array
@@ -22,7 +22,7 @@ from sim.model.balancing.policy import POLICIES
 class ChannelLowering(LoweringState):
     """Fills the rows of balancer channels, connection pools and load reports."""
 
-    def _channels(self) -> None:
+    def _lower_channels(self) -> None:
         S, next_row = self.state, 0
         for row, service in enumerate(self.model.services):
             known = S.listing[row]
@@ -36,7 +36,7 @@ class ChannelLowering(LoweringState):
             next_row = self._client_channels(f"source:{self.model.sources[number].name}", next_row)
 
     def _members(self, service: int) -> int:
-        """Write the view of a service's instances that run from the start; returns where it begins."""
+        """Write the initial view of a service's instances, and return its start index."""
         before = self.state.listing[service - 1]
         start = int(before.start + before.count) if service else 0
         count = len(self.model.services[service].instances)
@@ -50,13 +50,14 @@ class ChannelLowering(LoweringState):
             pools, policy = self._pools(service, transport, by_connection), self._policy(balance)
             template, client_words, _, words, *_ = self._template(service, balance)
             to, known = self.state["channel"][row], self.service_row[service]
-            put(to, transport=transport, pools=pools, policy=policy, service=known, listing=known, listed=known)
-            put(to, template=template, client_words=client_words, words=words)
+            fill_row(to, transport=transport, pools=pools, policy=policy, service=known, listing=known, listed=known)
+            fill_row(to, template=template, client_words=client_words, words=words)
             row += 1
         return row
 
-    def _pools(self, service: str, transport: int, are_one: bool) -> int:
-        """The first of a client's pools of connections, one a server; -1 where the transport has none."""
+    def _pools(self, service: str, transport: int, is_shared: bool) -> int:
+        """Add a client's connection pools, one per server. Return the first, or -1 if the transport has no
+        connections."""
         if self.state.transport[transport].kind != TCP:
             return NONE
         first, count = self.pools, len(self.model.services[self.service_row[service]].all_instances)
@@ -64,10 +65,10 @@ class ChannelLowering(LoweringState):
         _check("pool", self.pools)
         for end in ("first", "last", "waiting_head", "waiting_tail"):
             self.state.pool[end][first : self.pools] = NONE
-        self.state.pool["keeper"][first : self.pools] = first if are_one else np.arange(first, self.pools)
+        self.state.pool["keeper"][first : self.pools] = first if is_shared else np.arange(first, self.pools)
         rules = self.state.transport[transport]
-        self.state.pool["pinned"][first : self.pools] = are_one
-        self.state.pool["shared"][first] = are_one and (rules.most_open != NONE or rules.least_open > 0)
+        self.state.pool["pinned"][first : self.pools] = is_shared
+        self.state.pool["shared"][first] = is_shared and (rules.most_open != NONE or rules.least_open > 0)
         return first
 
     def _policy(self, balance: Balance) -> int:
@@ -77,32 +78,32 @@ class ChannelLowering(LoweringState):
                 self.state.policy[self.policy_row[balance.policy]][hook] = address
         return self.policy_row[balance.policy]
 
-    def _template(self, service: str, balance: Balance) -> Template:
+    def _template(self, service: str, balance: Balance) -> RecordTemplate:
         """A balancer's initial records."""
         key = (service, balance.policy, repr(sorted(balance.params.items())))
         if key not in self.templates:
             count = len(self.model.services[self.service_row[service]].all_instances)
-            self.templates[key] = Template.of(self.state, POLICIES[balance.policy], balance.params, count)
+            self.templates[key] = RecordTemplate.of(self.state, POLICIES[balance.policy], balance.params, count)
             reserve_table(self.state, POLICIES[balance.policy], balance.params, count)
             self.state.channel_words = max(self.state.channel_words, self.templates[key].words)
         return self.templates[key]
 
-    def _reports(self) -> tuple[np.ndarray, ...]:
-        """Let servers say how they are, where a policy asks for it. Returns what has to be kept."""
+    def _enable_load_reports(self) -> tuple[np.ndarray, ...]:
+        """Enable load reports if a policy needs them. Return the arrays that the caller must keep alive."""
         if not any(POLICIES[name].needs_reports() for name in self.policy_row):
             return ()
         self.state.reports = REPORTS.address(handle_load_reports)
-        said, vitals = np.zeros(CAPACITY["task"], REPORT), np.zeros(len(self.instances), LOAD_STATS)
+        reports, vitals = np.zeros(CAPACITY["task"], REPORT), np.zeros(len(self.instances), LOAD_STATS)
         vitals["deaths"] = NONE
-        set_array(self.state, "reported", said)
+        set_array(self.state, "reported", reports)
         set_array(self.state, "vitals", vitals)
-        hearers: dict[str, list[int]] = {}
+        subscribers: dict[str, list[int]] = {}
         for number, (_, client, row) in enumerate(self._hosts()):
-            who = number if number < len(self.instances) else len(self.instances) - 1 - number
+            client_row = number if number < len(self.instances) else len(self.instances) - 1 - number
             for ordinal, (service, balance, *_) in enumerate(self.balances.get(client, ())):
                 if POLICIES[balance.policy].on_idle is not None:
-                    hearers.setdefault(service, []).extend((int(row["channels"]) + ordinal, who))
-        for name, words in hearers.items():
+                    subscribers.setdefault(service, []).extend((int(row["channels"]) + ordinal, client_row))
+        for name, words in subscribers.items():
             to = self.state.service[self.service_row[name]]
             to.hearers, to.hearer_count = store_in_arena(self.state, np.array(words, np.int64)), len(words) // 2
-        return said, vitals
+        return reports, vitals

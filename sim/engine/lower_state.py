@@ -9,7 +9,7 @@ from sim.core.distributions import Distribution, DistributionTable
 from sim.core.names import Backlog, CallerName, CallName, Endpoint
 from sim.engine.brokers import go_channels_of
 from sim.engine.devices import check_room as _check
-from sim.engine.filters import Template
+from sim.engine.filters import RecordTemplate
 from sim.engine.lowered import Edge
 from sim.kernel.rpc.hooked import Hooked
 from sim.kernel.state.codes import NONE
@@ -26,12 +26,12 @@ class LoweringState:
         self.model = model
         self.replication = replication
         self.state = new_state()
-        self.laws = DistributionTable()
+        self.distributions = DistributionTable()
         self.program = Program(self)
         self.edges: list[Edge] = []
         self.edge_rows: dict[str, dict[str, int]] = {}
         self.behaviours: list[tuple[Any, list[int]]] = []
-        self.cells: dict[str, list[Template]] = {}
+        self.cells: dict[str, list[RecordTemplate]] = {}
         self.shared_cells: dict[tuple[str, str], int] = {}
         self.limits = 0
         self.limit_cells: dict[str, int] = {}
@@ -40,7 +40,7 @@ class LoweringState:
         self.zone = {name: row for row, name in enumerate(self._zones())}
         self.node_row = {node.name: row for row, node in enumerate(model.nodes)}
         self.service_row = {service.name: row for row, service in enumerate(model.services)}
-        self.instances = [seat for service in model.services for seat in service.versioned_instances]
+        self.instances = [pair for service in model.services for pair in service.versioned_instances]
         self.spare = {instance.name for service in model.services for instance in service.spare}
         self.instance_row = {instance.name: row for row, (_, instance) in enumerate(self.instances)}
         self.disk_row: dict[str, int] = {}
@@ -52,12 +52,12 @@ class LoweringState:
         self.balances: dict[str, list[tuple[str, Balance, int, bool]]] = {}
         self.views = {(s.name, e.name): f"{s.name}/{e.role}" for s in model.services for e in s.endpoints if e.role}
         self.brokers = {service.name for service in model.services if service.broker is not None}
-        """They look nobody up: consumers connect to them."""
+        """The brokers, which do no service discovery: consumers connect to them."""
         self.followed: dict[str, list[str]] = {}
-        """By client, the view that each of its channels follows; empty: none."""
+        """By client, the view that each of its channels follows, or an empty string."""
         self.probe_row: dict[str, int] = {}
         self.policy_row: dict[str, int] = {}
-        self.templates: dict[tuple[str, str, str], Template] = {}
+        self.templates: dict[tuple[str, str, str], RecordTemplate] = {}
         self.timers: dict[float, int] = {}
         self.drifts = list(dict.fromkeys([0.0, *(node.clock.drift for node in model.nodes if node.clock is not None)]))
         self.state.drifts = len(self.drifts) > 1
@@ -70,25 +70,25 @@ class LoweringState:
         named += [zone for pair in self.model.network.links for zone in pair]
         return sorted(set(named))
 
-    # What `Program` asks for
+    # The interface that `Program` uses
 
     def distribution(self, distribution: Distribution) -> int:
-        return self.laws.add(distribution)
+        return self.distributions.add(distribution)
 
     def edge(self, call: Any, caller: str, **cached: Any) -> int:
-        who = CallerName(*Endpoint.read(caller))
-        return self._edge(Edge(who, call.service, call.endpoint, call.policy, "", NONE, **cached), who.client)
+        name = CallerName(*Endpoint.read(caller))
+        return self._edge(Edge(name, call.service, call.endpoint, call.policy, "", NONE, **cached), name.client)
 
     def cell(self, kind: type[Hooked], params: Mapping[str, Any], service: str = "") -> int:
         service = service or Endpoint.read(self.program.endpoint).service
-        of = self.cells.setdefault(service, [])
+        templates = self.cells.setdefault(service, [])
         record = getattr(kind, "record", "")
         if record and (service, record) in self.shared_cells:
             return self.shared_cells[service, record]
-        of.append(Template.of(self.state, kind, params, 1))
+        templates.append(RecordTemplate.of(self.state, kind, params, 1))
         if record:
-            self.shared_cells[service, record] = len(of) - 1
-        return len(of) - 1
+            self.shared_cells[service, record] = len(templates) - 1
+        return len(templates) - 1
 
     def queue(self, endpoint: str, edges: Sequence[int]) -> int:
         self.deliveries[endpoint] = list(edges)
@@ -116,17 +116,17 @@ class LoweringState:
         self.edges.append(edge)
         row = len(self.edges) - 1
         if edge.policy.mirror is not None:
-            self._copies(edge, edge.policy.mirror)
+            self._mirror_edge(edge, edge.policy.mirror)
         return row
 
-    def _copies(self, edge: Edge, mirror: Mirror) -> int:
-        """The edge along which the copies of an edge's calls go."""
+    def _mirror_edge(self, edge: Edge, mirror: Mirror) -> int:
+        """Return the edge for the mirrored copies of an edge's calls."""
         return self._edge(Edge(edge.caller, mirror.service, mirror.endpoint, mirror.policy, "", NONE), edge.client)
 
     def _channel(self, client: str, service: str, policy: CallPolicy, probe: str, view: str) -> int:
         """The ordinal of a client's balancer and connections towards a service; probes have their own."""
         known = self.channel_of.setdefault(client, {})
-        balance, transport = as_it_picks(policy), self._transport(policy.transport)
+        balance, transport = effective_balancer(policy), self._transport(policy.transport)
         params, by_connection = repr(sorted(balance.params.items())), policy.by_connection
         key = (service, balance.policy, params, transport, by_connection, probe or view)
         if key not in known:
@@ -141,20 +141,20 @@ class LoweringState:
         return row
 
     def _hosts(self) -> Iterator[tuple[str, str, Any]]:
-        """Everything that calls: its name, whose edges it has (a service, or itself as `source:NAME`), and its row."""
+        """Yield each caller: its name, the client whose edges it uses (a service, or `source:NAME`), and its row."""
         for row, (service, instance) in enumerate(self.instances):
             yield instance.name, service.name, self.state["instance"][row]
-        for row, (crowd, number) in enumerate(self.model.client_groups):
-            yield crowd.name, f"source:{self.model.sources[number].name}", self.state["source"][row]
+        for row, (group, number) in enumerate(self.model.client_groups):
+            yield group.name, f"source:{self.model.sources[number].name}", self.state["source"][row]
 
 
-def as_it_picks(policy: CallPolicy) -> Balance:
-    """A balancer that picks for connections counts these, where it would count requests."""
+def effective_balancer(policy: CallPolicy) -> Balance:
+    """Return the effective balancer: one that picks per connection counts connections instead of requests."""
     other = POLICIES[policy.balance.policy].by_connection if policy.by_connection else ""
     return Balance(other, {"weights": policy.balance.params.get("weights", 1.0)}) if other else policy.balance
 
 
-def put(row: Any, **fields: Any) -> None:
+def fill_row(row: Any, **fields: Any) -> None:
     """Fill a row."""
     for name, value in fields.items():
         row[name] = value

@@ -11,20 +11,20 @@ from sim.engine import devices
 from sim.engine.brokers import add_queue_gauges
 from sim.engine.devices import check_room as _check
 from sim.engine.groups import add_groups
-from sim.engine.lower_state import LoweringState, put
+from sim.engine.lower_state import LoweringState, fill_row
 from sim.kernel.rpc.hooked import addresses
 from sim.kernel.state.codes import EVENT_LOOP, GOROUTINES, NONE, THREADS
 from sim.model import EventLoop, Service, Threads
 from sim.model.limits.limit import LIMITS
 
 EMPTY = "top", "queue_head", "queue_tail", "loop_head", "loop_tail", "first_resident", "last_resident"
-"""Lists of an instance."""
+"""The list heads and tails in an instance's row."""
 
 
 class TopologyLowering(LoweringState):
     """Fills the rows of nodes, services, instances and link latencies."""
 
-    def _topology(self) -> None:
+    def _lower_topology(self) -> None:
         S, model = self.state, self.model
         sizes = ("node", len(model.nodes)), ("instance", len(self.instances)), ("service", len(model.services))
         for table, count in sizes:
@@ -52,7 +52,7 @@ class TopologyLowering(LoweringState):
             S.service[row].canary_end = S.service[row].first_new + service.canaries
             S.service[row].group = NONE
         add_groups(S, model, self.replication)
-        self.disk_row = devices.add_disks(S, model.nodes, self.laws)
+        self.disk_row = devices.add_disks(S, model.nodes, self.distributions)
         self.queue_row = add_queue_gauges(S, model)
         self._latencies()
 
@@ -61,7 +61,7 @@ class TopologyLowering(LoweringState):
         clock = self.model.nodes[host].clock
         drift = 0.0 if clock is None else clock.drift
         own_cores = min(1.0, cores) if isinstance(model, EventLoop) else cores
-        put(
+        fill_row(
             self.state.instance[row],
             service=self.service_row[service.name],
             node=host,
@@ -94,18 +94,20 @@ class TopologyLowering(LoweringState):
         self.state["position"][row] = NONE
 
     def _slowdown(self, service: Service) -> int:
-        """Where in the data it stands how many times as long work takes, by the number of requests present."""
+        """Store a service's slowdown factor for each number of concurrent requests, and return its start."""
         if not service.slowdown:
             return 0
         requests, times = zip((0, 1.0), *service.slowdown, strict=True)
-        return self.laws.append(np.interp(np.arange(requests[-1] + 1), requests, times))
+        return self.distributions.append(np.interp(np.arange(requests[-1] + 1), requests, times))
 
     def _limits(self, service: Service) -> int:
         """The ordinal of the cell for the records of a service's first limit; those of the others follow."""
         if not service.limits:
             return NONE
         if service.name not in self.limit_cells:
-            put(self.state.service[self.service_row[service.name]], limits=self.limits, limit_count=len(service.limits))
+            fill_row(
+                self.state.service[self.service_row[service.name]], limits=self.limits, limit_count=len(service.limits)
+            )
             _check("limit", self.limits + len(service.limits))
             cells = []
             for limit in service.limits:
@@ -122,5 +124,5 @@ class TopologyLowering(LoweringState):
         S.zones = zones
         S.latency[: zones * zones] = NONE
         for (sender, receiver), link in self.model.network.links.items():
-            S.latency[self.zone[sender] * zones + self.zone[receiver]] = self.laws.add(link.latency)
-        S.same_node = self.laws.add(self.model.network.same_node)
+            S.latency[self.zone[sender] * zones + self.zone[receiver]] = self.distributions.add(link.latency)
+        S.same_node = self.distributions.add(self.model.network.same_node)

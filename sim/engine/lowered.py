@@ -1,4 +1,4 @@
-"""The kernel's tables for one replication, and what their rows are called."""
+"""The kernel's tables for one replication, with the names of their rows."""
 
 from __future__ import annotations
 
@@ -37,13 +37,13 @@ class Edge:
     client: str = ""
     """The service or `source:NAME` that calls along it."""
     counts: str = ""
-    """Nothing goes along it, it only counts: for a scope of this kind (`done`, `queue`) and of its name."""
+    """For an edge that only counts and carries no calls: the kind of its scope (`done` or `queue`)."""
     about: int = NONE
-    """Of a call to a shared cache: the edge whose answers are meant."""
+    """For a call to a shared cache: the edge whose responses are cached."""
     asks: bool = False
-    """Does it ask for one, rather than keep it?"""
+    """For a call to a shared cache: True for a read, False for a write."""
     ttl_s: float = float("inf")
-    """How long it is to be kept."""
+    """The time to live of a cached response."""
 
     @property
     def to(self) -> Endpoint:
@@ -51,23 +51,23 @@ class Edge:
 
     @property
     def probe(self) -> str:
-        """Of the control plane: the probe's name."""
+        """The name of the control-plane probe that uses this edge, if any."""
         return self.caller.probe
 
 
 @dataclass
 class Lowered:
-    """The kernel's tables for one replication, and what their rows are called."""
+    """The kernel's tables for one replication, with the names of their rows."""
 
     state: Any
     """The kernel's state as a record."""
     entry: Any
     """The state as the kernel's entry points take it."""
-    laws: DistributionTable
+    distributions: DistributionTable
     data: np.ndarray
     bins: np.ndarray
     kept: tuple[np.ndarray, ...]
-    """Arrays that the state refers to: entries and buckets of all caches, what servers report, and lookup tables."""
+    """Arrays that the state points to: cache entries and buckets, load reports, and lookup tables."""
     model: Model
     replication: int
     sites: dict[str, int]
@@ -82,18 +82,18 @@ class Lowered:
     """Generator functions, and the program rows of the calls that each may make."""
     policies: list[str]
     clients: dict[str, dict[str, list[int]]]
-    """By client (an instance, or `source:NAME`) and service, the channels whose view follows what it is told."""
+    """By client (an instance, or `source:NAME`) and service, the channels that follow its published view."""
     probe_row: dict[str, int]
     """Edges of probes, by name."""
     queue_row: dict[str, int]
     """Instance row that counts the messages of each queue, by `broker.queue`."""
-    of_brokers: dict[str, Any]
-    """The tables that a broker keeps by itself, by its name."""
+    broker_tables: dict[str, Any]
+    """Each broker's own tables, by broker name."""
     wires: Wires | None = None
-    """Where messages take more than their latencies."""
+    """The link tables, or None if messages only have a latency."""
 
     def __post_init__(self) -> None:
-        """Arrays of what the control plane reads all the time: a record's field takes thirty times as long."""
+        """Cache views of the fields that the control plane reads often: a record's field takes thirty times as long."""
         state = np.asarray(self.state)
         self.now: Any = state["now"]
         self.recalled: Any = state["recalled"]
@@ -106,13 +106,13 @@ class Lowered:
 
     @cached_property
     def client_groups(self) -> list[tuple[ClientGroup, int]]:
-        """Who the rows of the source table are, and the numbers of their sources in the model."""
+        """The client group of each row of the source table, with the index of its source in the model."""
         return self.model.client_groups
 
     @cached_property
     def place_row(self) -> dict[str, int]:
-        """What the kernel calls the places between which messages travel: nodes, and sources as `source:NAME`."""
-        return self.node_row | {crowd.name: NODES + row for row, (crowd, _) in enumerate(self.client_groups)}
+        """The kernel's index of each location that sends messages: nodes, and sources as `source:NAME`."""
+        return self.node_row | {group.name: NODES + row for row, (group, _) in enumerate(self.client_groups)}
 
     @cached_property
     def reserve(self) -> frozenset[str]:
@@ -121,65 +121,65 @@ class Lowered:
         return frozenset(i.name for service in self.model.services for i in service.all_instances if i.node in nodes)
 
     @cached_property
-    def levelled(self) -> dict[str, set[str]]:
-        """By client, services that it calls by levels of distance (`locality`)."""
+    def with_locality(self) -> dict[str, set[str]]:
+        """By client, the services that it calls with a `locality` policy."""
         return self._called_with("locality")
 
     @cached_property
     def judged(self) -> dict[str, set[str]]:
-        """By client, services whose listed servers its other filters look at."""
+        """By client, the services whose full server list its other filters need."""
         return self._called_with("eject", "subset", "filters")
 
     def _called_with(self, *stages: str) -> dict[str, set[str]]:
-        of: dict[str, set[str]] = {}
+        called: dict[str, set[str]] = {}
         for edge in self.edges:
             if any(map(edge.policy.filters.get, stages)):
-                of.setdefault(edge.client, set()).add(edge.service)
-        services = {service.name: service.all_instances for service in self.model.services if service.name in of}
-        found = {instance.name: of[name] for name, group in services.items() for instance in group}
-        names = {crowd.name: f"source:{self.model.sources[number].name}" for crowd, number in self.client_groups}
-        return found | {name: of[client] for name, client in names.items() if client in of}
+                called.setdefault(edge.client, set()).add(edge.service)
+        services = {service.name: service.all_instances for service in self.model.services if service.name in called}
+        found = {instance.name: called[name] for name, group in services.items() for instance in group}
+        names = {group.name: f"source:{self.model.sources[number].name}" for group, number in self.client_groups}
+        return found | {name: called[client] for name, client in names.items() if client in called}
 
     def calls_of(self, client: str) -> dict[str, int]:
-        """The edges of what a service, or `source:NAME`, calls by itself, by `service.endpoint`."""
+        """Return the edges of the calls that a service or `source:NAME` makes, by `service.endpoint`."""
         rows = reversed([row for row, edge in enumerate(self.edges) if edge.client == client and not edge.probe])
         return {str(self.edges[row].to): row for row in rows}
 
-    def add_law(self, law: Distribution) -> int:
-        """The row of a distribution that may not have been known before."""
-        row = self.laws.add(law)
-        self.renew_laws()
+    def add_distribution(self, distribution: Distribution) -> int:
+        """Return the row of a distribution, adding it if it is new."""
+        row = self.distributions.add(distribution)
+        self.update_distributions()
         return row
 
-    def renew_laws(self) -> None:
-        """Let the tables have all distributions there are now."""
-        rows = self.laws.rows()
+    def update_distributions(self) -> None:
+        """Copy all distributions into the kernel's tables."""
+        rows = self.distributions.rows()
         check_room("distribution", len(rows))
         self.state.distribution[: len(rows)] = rows
         release_addresses(self.data)
-        self.data = self.laws.data()
+        self.data = self.distributions.data()
         set_array(self.state, "data", self.data)
 
-    def lay_wires(self) -> Wires:
-        """From now on messages take the wire."""
-        wires = Wires(self.state, self.model, self.sites, self.laws)
-        self.renew_laws()
+    def enable_links(self) -> Wires:
+        """Route all later messages through the transport model."""
+        wires = Wires(self.state, self.model, self.sites, self.distributions)
+        self.update_distributions()
         self.state.instances += len(wires.stations)
         self.state.transport_unit = TRANSPORT_UNIT.address(handle_transport)
         self.wires = wires
         return wires
 
     def broker(self, name: str) -> tuple[BrokerRules, Any]:
-        """Its rules, and its own tables."""
+        """Return a broker's rules and its own tables."""
         rules = next(service.broker for service in self.model.services if service.name == name)
         assert rules is not None
-        return rules, self.of_brokers[name]
+        return rules, self.broker_tables[name]
 
     def release(self) -> None:
-        """Give the tables' memory back. A run's objects refer to each other and stay until the garbage collector comes;
-        the tables need not, as long as only this object and its wires refer to them."""
+        """Free the tables' memory now. A run's other objects form reference cycles, and stay until the next garbage
+        collection."""
         self.state = self.entry = self.wires = self.now = self.recalled = self.signals = self.signal_count = None
         self.tasks = self.steps = self.replicas = self.epochs = None
-        release_addresses(self.data, self.bins, *self.kept, *self.of_brokers.values())
+        release_addresses(self.data, self.bins, *self.kept, *self.broker_tables.values())
         self.data = self.bins = np.empty(0)
-        self.kept, self.of_brokers = (), {}
+        self.kept, self.broker_tables = (), {}

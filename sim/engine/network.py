@@ -99,7 +99,7 @@ class Wires:
     state: Any
     model: Model
     sites: dict[str, int]
-    laws: DistributionTable
+    distributions: DistributionTable
     rows: dict[tuple[str, str], int] = field(default_factory=dict)
     stations: dict[tuple[str, str], int] = field(default_factory=dict)
     """Instance rows of the transmitters of links with a bandwidth."""
@@ -113,7 +113,7 @@ class Wires:
             row = self.rows[sender, receiver] = len(self.rows)
             to = S.link[row]
             to.receiver, to.station = self.sites[receiver], NONE
-            to.latency, to.jitter = self.laws.add(link.latency), self.laws.add(link.jitter)
+            to.latency, to.jitter = self.distributions.add(link.latency), self.distributions.add(link.jitter)
             to.loss = to.kept_loss = link.loss
             to.slowness = 1.0
             if link.bandwidth_bps is not None:

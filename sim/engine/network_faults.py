@@ -54,7 +54,7 @@ class Interference:
             for place in places:
                 S.side[slot][self._tables.place_row[place]] |= bit
         to = S.impairment[slot]
-        to.latency = NONE if latency is None else self._tables.add_law(latency)
+        to.latency = NONE if latency is None else self._tables.add_distribution(latency)
         to.loss, to.used = loss, 1
         S.impairments = max(int(S.impairments), slot + 1)
         return lambda: self._mend(slot)
@@ -103,7 +103,7 @@ class Interference:
     def _begin(self) -> Wires:
         """Of a fault. From the first on messages take the wire."""
         self._count(1)
-        return self._tables.wires or self._tables.lay_wires()
+        return self._tables.wires or self._tables.enable_links()
 
     def _count(self, by: int) -> None:
         self._in_force += by

@@ -57,7 +57,7 @@ class Simulation:
     """A replication that can be stepped, watched and disturbed.
 
     `env` is the joined clock (a SimPy environment), `cluster` the control plane's handle; processes added to `env`
-    before `run` act on the system as it runs. With `trace_messages`, `cluster.mail.trace` lists all messages between
+    before `run` act on the system as it runs. With `trace_messages`, `cluster.messages.trace` lists all messages between
     daemons, in the order in which they were sent. `tracing` says which requests are traced (`Run.traced`).
     """
 
@@ -84,7 +84,7 @@ class Simulation:
         self.fault_episodes = self.cluster.episodes
         self.observer: Observer | None = None
         if trace_messages:
-            self.cluster.mail.trace = []
+            self.cluster.messages.trace = []
         self.tracer = Tracer(self.tables, tracing) if tracing else None
         self.env.on_spool = self._drain
         if progress:

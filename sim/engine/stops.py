@@ -66,7 +66,7 @@ class Stops:
 
     def _announce(self, name: str) -> None:
         self.note(name)
-        self._cluster.calm.disturb()
+        self._cluster.quiescence.disturb()
         self._cluster.record("truth", "stopping", name)
 
     def _life(self, name: str) -> tuple[int, float]:

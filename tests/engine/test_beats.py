@@ -10,7 +10,7 @@ import pytest
 
 from sim.engine import quiescence
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult
+from sim.engine.daemons import Answer
 from tests.engine.small import FILE, Ears, run_with
 
 Faults = Callable[[Cluster], Any]
@@ -169,7 +169,7 @@ def test_nothing_waits_for_the_timeout_of_a_question_that_was_answered() -> None
         Ears(cluster, "api-1")
         return Asker(cluster, "web-1")
 
-    assert [what for _, what in run_with(begin)[0].heard] == ["ok", AskResult("ok", "yes")]
+    assert [what for _, what in run_with(begin)[0].heard] == ["ok", Answer("ok", "yes")]
 
 
 def test_a_host_that_dies_ends_its_beats() -> None:

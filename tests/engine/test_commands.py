@@ -13,7 +13,7 @@ import pytest
 from sim.core.distributions import Constant
 from sim.engine import Simulation
 from sim.engine.commands import LogCommand
-from sim.engine.groups import Groups
+from sim.engine.groups import ReplicationGroups
 from sim.model import Once
 from sim.systems.failures.slow_disk import SlowDisk
 from tests.engine.groups import FIRST_LEADS, Act, group_of, name, requests, told
@@ -51,7 +51,9 @@ class Hearer:
         self.note("caught up", follower)
 
 
-def heard(acts: dict[float, Callable[[Groups], Any]], *faults: Any, leaders: Sequence[Act] = FIRST_LEADS) -> list[Any]:
+def heard(
+    acts: dict[float, Callable[[ReplicationGroups], Any]], *faults: Any, leaders: Sequence[Act] = FIRST_LEADS
+) -> list[Any]:
     """All that members hear once these have happened, but for the first leader's entry."""
     found: list[Any] = []
 
@@ -68,7 +70,7 @@ def heard(acts: dict[float, Callable[[Groups], Any]], *faults: Any, leaders: Seq
     return [line for line in found if line[0] > 50.0]
 
 
-def write(member: int, data: str) -> Callable[[Groups], None]:
+def write(member: int, data: str) -> Callable[[ReplicationGroups], None]:
     return lambda groups: groups.propose(name(member), groups.number(), data, 100.0)
 
 
@@ -141,7 +143,7 @@ def test_a_member_that_stands_still_hears_nothing() -> None:
 def test_a_leader_that_hands_over_takes_no_writes() -> None:
     """It drops what comes, and says so where it can; it hears who has all of its log."""
 
-    def hand_over(groups: Groups) -> None:
+    def hand_over(groups: ReplicationGroups) -> None:
         groups.hands_over(name(0), True)
         write(0, "y")(groups)
         write(1, "z")(groups)

@@ -10,7 +10,7 @@ import pytest
 
 from sim.engine import Simulation
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult
+from sim.engine.daemons import Answer
 from sim.model import Clock
 from tests.engine.small import FILE, Ears, Made, model_of, run_with
 
@@ -244,7 +244,7 @@ def test_the_truth_is_on_record() -> None:
 
 
 def test_answers_are_values() -> None:
-    assert AskResult("ok", 1) == AskResult("ok", 1)
+    assert Answer("ok", 1) == Answer("ok", 1)
 
 
 def test_messages_can_be_traced() -> None:
@@ -260,7 +260,7 @@ def test_messages_can_be_traced() -> None:
 
     simulation = Simulation(model_of(components=(Made(begin),)), trace_messages=True)
     simulation.run()
-    told = [(of.sent_s, of.arrived_s, of.sender, of.receiver, of.message) for of in simulation.cluster.mail.trace or []]
+    told = [(of.sent_s, of.arrived_s, of.sender, of.receiver, of.message) for of in simulation.cluster.messages.trace or []]
     ends = "web-1/ears", "api-1/ears"
     assert told == [(1.0, 1.005, *ends, 1), (3.0, None, *ends, 2)]
 

@@ -106,7 +106,7 @@ class Elections(Component):
         members = [RaftMember(cluster, host, group, Nothing()) for host in hosts]
 
         def stand(member: RaftMember) -> None:
-            cluster.calm.disturb()
+            cluster.quiescence.disturb()
             if not member.is_leader:
                 member.raft.tick(member.raft.due_tick)
                 member.work()

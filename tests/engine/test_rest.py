@@ -58,7 +58,7 @@ class Speaker(Ears):
 
     def until(self, turn: int) -> float:
         ends = [self.cluster.hosts.find(name) for name in ("web-1", "api-1")]
-        odd = self.cluster.mail.next_failed_tick(turn, self.calls.time_s, ends, 200.0, 0.9)
+        odd = self.cluster.messages.next_failed_tick(turn, self.calls.time_s, ends, 200.0, 0.9)
         return odd if self.answered_s == self.asked_before_s else turn
 
 

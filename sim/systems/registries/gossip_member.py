@@ -12,7 +12,7 @@ from typing import Any
 import numpy as np
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.engine.hosts import Host
 from sim.engine.timers import Timer
 from sim.model.checks.events import MembershipState, ObserverRestarted
@@ -70,7 +70,7 @@ class Pool:
     def calm_until_s(self, view: View) -> float:
         """When, in simulated time, a message is next lost or late; infinite if never. In the past if not all members
         are quiet with this view."""
-        calm, now_s = self._cluster.calm, self._cluster.env.now
+        calm, now_s = self._cluster.quiescence, self._cluster.env.now
         if not calm.may_rest:
             return -inf
         if self._looked_at != calm.disturbed:
@@ -86,7 +86,7 @@ class Pool:
         """Find out what a disturbance may have changed."""
         self._running = sum(host.is_running for host in self._hosts)
         self._calm_until_s = self._look_again_s = -inf
-        mail = self._cluster.mail
+        mail = self._cluster.messages
         if self._changes != mail.network.changes:
             self._changes = mail.network.changes
             both_ways_s = 2.001 * mail.longest_s(self._hosts)  # by clocks that drift
@@ -100,7 +100,7 @@ class Pool:
         asked = np.array(list(self._questions()))
         asked = asked[asked[:, 0].argsort()]
         ways = asked[:, [1, 2, 1]].astype(np.int64)
-        odd = self._cluster.mail.first_failed_tick(asked[:, 0], self._hosts, ways, asked[:, 3:], 0.999 * limit_s)
+        odd = self._cluster.messages.first_failed_tick(asked[:, 0], self._hosts, ways, asked[:, 3:], 0.999 * limit_s)
         odd_s = float(asked[odd, 0]) if odd < len(asked) else inf
         until_s = min(odd_s, now_s + (TURNS_AHEAD - 2) * interval_s)
         self._short = min(self._short + 1, SHORT_MOST) if until_s < now_s + WORTH_S else 0
@@ -172,7 +172,7 @@ class GossipMember(Daemon):
 
     def received(self, sender: str, message: Any) -> None:
         if self in self._pool.resting and not HARMLESS.issuperset(map(type, message)):
-            self.cluster.calm.disturb()
+            self.cluster.quiescence.disturb()
         self.member.receive(sender.partition("/")[0], message, self.clock_s)
         self._carry()
 
@@ -195,7 +195,7 @@ class GossipMember(Daemon):
             self.cluster.observe(state)
 
     def _exchange(self, to: str, packet: Packet, size_bytes: float) -> None:
-        def then(answer: AskResult) -> None:
+        def then(answer: Answer) -> None:
             if answer.outcome == "ok":
                 self.received(to, answer.message)
 
@@ -207,7 +207,7 @@ class GossipMember(Daemon):
         if not is_late and self._rest():
             return
         if self._quiet_view is None and self._pool.resting:  # it may have something to tell
-            self.cluster.calm.disturb()
+            self.cluster.quiescence.disturb()
         self.member.wake(self.clock_s)
         self._carry()
 
@@ -263,7 +263,7 @@ class GossipMember(Daemon):
             until_s = min(until_s, self._at.clock.time_s(self.member.odd_s))
         if until_s <= self.now:
             return False
-        calm = self.cluster.calm
+        calm = self.cluster.quiescence
         self._pool.resting.add(self)
         calm.resting[self] = self._go_on
         self._timer = self._set_timer(until_s, calm.wake, (self,)) if until_s < inf else None

@@ -104,7 +104,7 @@ class Prober(Daemon, ABC):
 
     def _connect(self, server: str, then: Callable[[str], None]) -> None:
         """Open a connection and close it."""
-        host, mail = self.cluster.hosts.find(server), self.cluster.mail
+        host, mail = self.cluster.hosts.find(server), self.cluster.messages
         incarnation, is_open = self._at.incarnation, True
 
         def end(outcome: str) -> None:

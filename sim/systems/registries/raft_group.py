@@ -16,7 +16,7 @@ from math import floor, inf
 from typing import TYPE_CHECKING, Any, Literal
 
 from sim.engine.cluster import Cluster
-from sim.engine.groups import Part
+from sim.engine.groups import LogSegment
 from sim.model.checks.events import LogEntry, MemberRestarted, MemberState
 from sim.systems.protocols.raft import Config, HashicorpRaft, Raft
 from sim.systems.protocols.raft.config import Rules
@@ -187,7 +187,7 @@ class RaftGroup:
 
     def begins_rest(self, leader: RaftMember) -> bool:
         """A heartbeat is due at the leader. True: the group rests from now on, and the heartbeat is left out."""
-        raft, calm = leader.raft, self.cluster.calm
+        raft, calm = leader.raft, self.cluster.quiescence
         if not calm.may_rest or not self._agrees(leader):
             return False
         beat = raft.config.heartbeat_ticks
@@ -205,7 +205,7 @@ class RaftGroup:
         return True
 
     def end_rest(self) -> None:
-        self.cluster.calm.wake(self)
+        self.cluster.quiescence.wake(self)
 
     def _agrees(self, leader: RaftMember) -> bool:
         """Do all members run and follow the leader, and has each answered its last heartbeat?"""
@@ -223,7 +223,7 @@ class RaftGroup:
         """How many heartbeats to a follower are answered in time before the first that is not."""
         beat, find = leader.raft.config.heartbeat_ticks, self.cluster.hosts.find
         stops, limit_s = (find(leader.host), find(follower)), self.timers.heartbeat_s
-        return self.cluster.mail.next_failed_tick(
+        return self.cluster.messages.next_failed_tick(
             0, lambda k: leader.time_s(first + k * beat), stops, MESSAGE_BYTES, limit_s
         )
 
@@ -295,7 +295,7 @@ class Record:
         event = MemberState(member.now, name, member.host, raft.role, raft.term, index, appended, applied)
         member.cluster.observe(event)
 
-    def _appended(self, parts: Sequence[Part], known: int) -> list[LogEntry]:
+    def _appended(self, parts: Sequence[LogSegment], known: int) -> list[LogEntry]:
         """All entries of the log behind those that were shown, and behind index `known`."""
         for part in parts:
             if part.epoch in self._ends:
@@ -305,7 +305,7 @@ class Record:
         return _entries(parts, known)
 
 
-def _entries(parts: Sequence[Part], known: int, last: float = inf) -> list[LogEntry]:
+def _entries(parts: Sequence[LogSegment], known: int, last: float = inf) -> list[LogEntry]:
     """The entries of a log behind index `known`. What they hold is told by the election in which their leader was made:
     no two leaders share one."""
     return [

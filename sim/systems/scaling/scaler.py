@@ -76,7 +76,7 @@ class Scaler(Hooked):
             if not any(cluster.hosts.find(name).is_running for name in cluster.instances_of(broker)):
                 return None
         service = next(of for of in tables.model.services if of.name == self.service)
-        return sum(self.messages_in(one) for one in service.consumes if one.broker in tables.of_brokers)
+        return sum(self.messages_in(one) for one in service.consumes if one.broker in tables.broker_tables)
 
     def messages_in(self, consumed: Consumption) -> int:
         """Of one queue, as its broker counts them."""

@@ -87,7 +87,7 @@ def test_what_is_foretold_happens() -> None:
         beat = player.every(0.1, lambda: player.send(wall.address, player.now), first_s=0.0)
         here, there = cluster.hosts.find("web-1"), cluster.hosts.find("api-1")
         turn = 0.0
-        while (turn := cluster.mail.next_failed_tick(int(turn), beat.time_s, (here, there), 200.0, 0.06)) < TURNS:
+        while (turn := cluster.messages.next_failed_tick(int(turn), beat.time_s, (here, there), 200.0, 0.06)) < TURNS:
             found.append(turn)
             turn += 1
         return player

@@ -63,7 +63,7 @@ def tries_s(keys: str = "", wait: str = "") -> list[float]:
     store = f"{{redlock: {{nodes: control{keys}}}}}"
     dead = "{at: 100ms, crash: [locks-1, locks-2, locks-3]}"
     simulation = Simulation(model_of(dead, store=store, handler=lock, duration="3s"))
-    letters = simulation.cluster.mail.trace = []
+    letters = simulation.cluster.messages.trace = []
     simulation.run()
     return [letter.sent_s for letter in letters if letter.receiver == "locks-5/locks" and is_request(letter.message)]
 

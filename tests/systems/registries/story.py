@@ -44,7 +44,7 @@ class Story:
     def __init__(self, model: Model, letters: list[Any] | None = None) -> None:
         """`letters` gets all messages of the control plane."""
         self.simulation = Simulation(model)
-        self.simulation.cluster.mail.trace = letters
+        self.simulation.cluster.messages.trace = letters
         self.run = self.simulation.run()
         self.log: pd.DataFrame = self.run.control
 

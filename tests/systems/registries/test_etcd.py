@@ -156,7 +156,7 @@ def test_a_client_at_a_member_that_is_cut_off_goes_on_with_an_old_view() -> None
 def watch_letters(model: Model) -> list[MessageRecord]:
     """All requests for watches, in order of time."""
     simulation = Simulation(model)
-    simulation.cluster.mail.trace = trace = []
+    simulation.cluster.messages.trace = trace = []
     simulation.run()
     return [letter for letter in trace if isinstance(letter.message, Watch)]
 

@@ -34,7 +34,7 @@ def first_times(registry: str, seed: int) -> dict[Kind, float]:
     )
     simulation.run()
     times: dict[Kind, float] = defaultdict(lambda: np.inf)
-    letters: Any = simulation.cluster.mail.trace
+    letters: Any = simulation.cluster.messages.trace
     for letter in letters:
         kind = letter.sender, letter.receiver.partition("/")[2], type(letter.message).__name__
         if letter.sent_s > 0.05:

@@ -26,7 +26,7 @@ failures:
 ''', "story.yaml")
 simulation = Simulation(scenario.resolve("baseline"), trace_messages=True)
 simulation.run()
-for letter in simulation.cluster.mail.trace:
+for letter in simulation.cluster.messages.trace:
     print(letter.sent_s, letter.sender, letter.receiver, letter.arrived_s)
 for line in simulation.cluster.journal:
     print(line)

@@ -32,7 +32,7 @@ def waits_s(seed: int) -> list[float]:
     at_s = np.random.default_rng(seed).uniform(8.0, 12.0, SAMPLES)
     faults = tuple(Crash(f"{n}", "kill", "instance", f"owner-{n + 1}", Once(at)) for n, at in enumerate(at_s))
     simulation = Simulation(replace(model, faults=faults, run=replace(model.run, seed=seed)))
-    simulation.cluster.mail.trace = letters = []
+    simulation.cluster.messages.trace = letters = []
     simulation.run()
     kept: dict[str, float] = {}
     found = []

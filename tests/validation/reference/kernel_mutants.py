@@ -62,7 +62,7 @@ MUTANTS = {
         "    if kind == 4:\n        return False\n    if kind == REPLY:",
     ),
     "timeouts that strike in a pause are lost": Mutant(
-        "sim.engine.dispatch", "strike", "== codes.EXPIRED_IN_PAUSE", "== 9"
+        "sim.engine.dispatch", "expire_after_pause", "== codes.EXPIRED_IN_PAUSE", "== 9"
     ),
     "a crash forgets who waits at the door": Mutant(
         "sim.kernel.resources.pauses", "targets_paused_process", "(instance.down > 0 and node.paused == 0)", "False"

@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from sim.engine.filters import uses_of
+from sim.engine.filters import filters_of
 from sim.kernel.state.codes import NONE
 from sim.model import RETRIED, CallPolicy, Use
 from sim.model.filters import FILTERS
@@ -68,7 +68,7 @@ def cells(t: Snapshot, stages: tuple[str, ...]) -> Iterator[tuple[int, Any, Any]
         )
     arena, found = t.state["arena"], dict[int, Any]()
     for row, edge in enumerate(t.tables.edges):
-        uses = uses_of(edge.policy) if edge.policy.filters.keys() & {*stages} else []
+        uses = filters_of(edge.policy) if edge.policy.filters.keys() & {*stages} else []
         for place, (kind, _) in enumerate(uses):
             if kind.stage in stages:
                 ordinal = int(t.state["filter"][t.edge.filters[row] + place]["cell"])

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from math import inf
 from typing import Any, NamedTuple
 
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 
 Then = Callable[[Any], None]
 RPC_HOLD_S = 7.0
@@ -32,7 +32,7 @@ class Failed(NamedTuple):
 class Waiting(NamedTuple):
     to: str
     life: int
-    then: Callable[[AskResult], None]
+    then: Callable[[Answer], None]
 
 
 class Connections:
@@ -45,7 +45,7 @@ class Connections:
         first_s = KEEPALIVE_INTERVAL_S * owner.uniform()
         self._looks = owner.every(KEEPALIVE_INTERVAL_S, self._look, first_s, lambda: 0.0 if self._open else inf)
 
-    def ask(self, to: str, message: Any, then: Callable[[AskResult], None], wait_s: float = 0.0) -> None:
+    def ask(self, to: str, message: Any, then: Callable[[Answer], None], wait_s: float = 0.0) -> None:
         """`then` gets the answer, or how the connection ended."""
         self._count += 1
         number = self._count
@@ -60,7 +60,7 @@ class Connections:
         opened, and else only once an answer has come (`_heard`): as much as TCP tells."""
         return self._owner.cluster.hosts.find(address.partition("/")[0]).incarnation
 
-    def _end(self, number: int, answer: AskResult) -> None:
+    def _end(self, number: int, answer: Answer) -> None:
         waiting = self._open.pop(number, None)
         if waiting is not None:
             waiting.then(answer)
@@ -70,11 +70,11 @@ class Connections:
             numbers = [number for number, waiting in self._open.items() if waiting.to == server]
             self._owner.ask(server, KeepAlive(), lambda answer, n=numbers: self._heard(n, answer), KEEPALIVE_TIMEOUT_S)  # type: ignore[misc]
 
-    def _heard(self, numbers: list[int], answer: AskResult) -> None:
+    def _heard(self, numbers: list[int], answer: Answer) -> None:
         for number in numbers:
             waiting = self._open.get(number)
             if waiting is not None and (answer.outcome != "ok" or self._life(waiting.to) != waiting.life):
-                self._end(number, AskResult("reset"))
+                self._end(number, Answer("reset"))
 
 
 class Servers:
@@ -90,7 +90,7 @@ class Servers:
         """`then` gets what a server answered, or Failed."""
         turn = self._turn
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome == "ok":
                 then(answer.message)
                 return

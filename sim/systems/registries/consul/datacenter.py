@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from sim.core.names import SOURCE
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.model.checks.events import InstanceRegistered
 from sim.systems.protocols.swim import SERF
 from sim.systems.registries.consul.agent import Agent
@@ -158,7 +158,7 @@ class Client(Daemon):
             self._servers.call(message, then, wait_s)
             return
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             then(answer.message if answer.outcome == "ok" else Failed(answer.outcome))
 
         self.ask(self._agent, message, ended, wait_s * (1 + 1 / JITTER_FRACTION) + AGENT_TIMEOUT_S)
@@ -166,7 +166,7 @@ class Client(Daemon):
     def _register(self) -> None:
         assert self._agent is not None and self._entry is not None
 
-        def then(answer: AskResult) -> None:
+        def then(answer: Answer) -> None:
             if answer.outcome != "ok":
                 self.after(REGISTER_RETRY_S, self._register)
 

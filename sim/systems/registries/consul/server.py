@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.engine.timers import Timer
 from sim.systems.protocols.swim import Record
 from sim.systems.registries.consul.calls import JITTER_FRACTION, RPC_HOLD_S, Connections, Failed, KeepAlive
@@ -171,7 +171,7 @@ class Server(Daemon, StateMachine):
             self._try_later(message, reply, until_s)
 
     def _forward(self, leader: str, message: Any, reply: Reply, until_s: float) -> None:
-        def then(answer: AskResult) -> None:
+        def then(answer: Answer) -> None:
             if answer.outcome == "ok":
                 reply(answer.message)
             else:

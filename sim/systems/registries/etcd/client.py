@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.systems.registries.etcd.connections import Connection, MemberStream
 from sim.systems.registries.etcd.renewals import Renewals
 from sim.systems.registries.etcd.server import Changed, Failed, Range, Stop, Watch, Write
@@ -104,7 +104,7 @@ class Client(Daemon):
                 return
             self.ask(connection.address, message, lambda answer: ended(connection, answer), until_s - self.clock_s)
 
-        def ended(connection: Connection, answer: AskResult) -> None:
+        def ended(connection: Connection, answer: Answer) -> None:
             connection.heard(answer)
             if answer.outcome == "ok" and not (is_repeatable and isinstance(answer.message, Failed)):
                 then(answer.message)
@@ -166,7 +166,7 @@ class Client(Daemon):
         self._watches += 1
         watched.number = self.life * 1_000_000 + self._watches
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             self._watching.heard(connection, answer, goes_on=False)
 
         self.ask(connection.address, Watch(watched.number, watched.prefix, watched.revision), ended, FOR_EVER_S)

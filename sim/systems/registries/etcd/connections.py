@@ -11,7 +11,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Literal
 
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.engine.timers import Exchange, Timer
 from sim.systems.registries.etcd.server import Hello
 
@@ -55,7 +55,7 @@ class Connection:
             self._timers.append(self._begin(every_s, self._ping, PING_BYTES, min(every_s, timeout_s), is_old))
         self._ready()
 
-    def heard(self, answer: AskResult) -> None:
+    def heard(self, answer: Answer) -> None:
         """A request on this connection has ended. If the member has restarted since it was dialled, the connection
         breaks now, and not before: only an answer tells a client of the restart, as a reset by TCP does."""
         is_other_life = answer.outcome == "ok" and self._peer.incarnation != self._life
@@ -73,7 +73,7 @@ class Connection:
         for told in streams:
             told()
 
-    def _dialled(self, answer: AskResult) -> None:
+    def _dialled(self, answer: Answer) -> None:
         if answer.outcome == "ok":
             self.open()
             return
@@ -93,7 +93,7 @@ class Connection:
             is_answered = there.is_running and there.incarnation == self._life and self._silent <= 1
             if not is_answered:
                 return turn
-            return owner.cluster.mail.next_failed_tick(turn - 1, exchange.time_s, (here, there), size_bytes, limit_s)
+            return owner.cluster.messages.next_failed_tick(turn - 1, exchange.time_s, (here, there), size_bytes, limit_s)
 
         def resume(first: int, turn: int) -> int:
             """The last answer may still be under way."""
@@ -106,7 +106,7 @@ class Connection:
         """A gRPC keep-alive, which the process answers."""
         generation = self._generation
 
-        def then(answer: AskResult) -> None:
+        def then(answer: Answer) -> None:
             if generation == self._generation and answer.outcome != "ok":
                 self.broke()
 
@@ -118,7 +118,7 @@ class Connection:
             self.broke()
             return
         self._silent += 1
-        mail, here, there = self._owner.cluster.mail, self._owner.cluster.hosts.find(self._owner.host), self._peer
+        mail, here, there = self._owner.cluster.messages, self._owner.cluster.hosts.find(self._owner.host), self._peer
         life, generation, lives = self._life, self._generation, here.incarnation
 
         def arrive() -> None:
@@ -155,7 +155,7 @@ class MemberStream:
             self._is_begun = True
             self._open()
 
-    def heard(self, connection: Connection, answer: AskResult, goes_on: bool) -> bool:
+    def heard(self, connection: Connection, answer: Answer, goes_on: bool) -> bool:
         """An answer has come on a stream over `connection`. `goes_on`: the member continues the stream. Returns this,
         or False if the stream had ended before."""
         if connection is not self.on:

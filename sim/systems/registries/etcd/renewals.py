@@ -11,7 +11,7 @@ from functools import partial
 from math import ceil, inf
 from typing import TYPE_CHECKING
 
-from sim.engine.daemons import MESSAGE_BYTES, AskResult
+from sim.engine.daemons import MESSAGE_BYTES, Answer
 from sim.engine.timers import Exchange
 from sim.systems.registries.etcd.connections import Connection, MemberStream
 from sim.systems.registries.etcd.server import TCP_GIVES_UP_S, KeepAlive, KeptAlive, Server
@@ -127,7 +127,7 @@ class Renewal:
             self._client.ask(self._connection.address, KeepAlive(self._lease), then, TCP_GIVES_UP_S)
 
     def _answered(
-        self, connection: Connection, asked_s: float, turn: int, unanswered: set[int], answer: AskResult
+        self, connection: Connection, asked_s: float, turn: int, unanswered: set[int], answer: Answer
     ) -> None:
         unanswered.discard(turn)
         goes_on = answer.outcome == "ok" and isinstance(answer.message, KeptAlive)
@@ -152,7 +152,7 @@ class Renewal:
         assert looks is not None
         if self._kept is not None and client.cluster.checks:
             return turn  # safety checkers are told of each renewal
-        if self._unanswered or self._kept_turn != self._asked_turn or self._kept_s <= client.cluster.calm.disturbed_s:
+        if self._unanswered or self._kept_turn != self._asked_turn or self._kept_s <= client.cluster.quiescence.disturbed_s:
             return turn
         if not TOO_CLOSE_S < looks.clock_s(turn) - self.next_s < LOOK_EVERY_S - TOO_CLOSE_S:
             return turn
@@ -161,7 +161,7 @@ class Renewal:
         primary = member.primary()
         if primary is None:
             return turn
-        period, mail = turn - self._kept_turn, client.cluster.mail
+        period, mail = turn - self._kept_turn, client.cluster.messages
         if (period - 1) * LOOK_EVERY_S > self._third_s + TOO_CLOSE_S and not mail.network.is_calm:
             return turn  # the last answer was slow; others will come a look earlier
         stops = [client.cluster.hosts.find(host) for host in dict.fromkeys((client.host, member.host, primary.host))]

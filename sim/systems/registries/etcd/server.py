@@ -15,7 +15,7 @@ from math import floor, inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.engine.timers import Beat
 from sim.systems.registries.etcd.state import (
     CHECK_EVERY_S,
@@ -167,7 +167,7 @@ class Server(Daemon, StateMachine):
             self._hurry(self.lessor.ends_s[data.lease])
         elif isinstance(data, Revoke):
             if data.lease in self.lessor.rested_s:  # revoked by another than its own client, which has to notice
-                self.cluster.calm.disturb()
+                self.cluster.quiescence.disturb()
             self.lessor.revoked(data.lease)
             for again in self._ending.pop(data.lease, ()):
                 again()
@@ -282,7 +282,7 @@ class Server(Daemon, StateMachine):
             self.after(wait_s, self._keep_alive, lease, reply, until_s)
             return
 
-        def then(answer: AskResult) -> None:
+        def then(answer: Answer) -> None:
             if answer.outcome == "ok" and isinstance(answer.message, KeptAlive):
                 reply(answer.message)
             else:
@@ -341,7 +341,7 @@ class Server(Daemon, StateMachine):
         watcher.is_waiting = True
         key = watcher.address, watcher.watch.number
 
-        def taken(answer: AskResult) -> None:
+        def taken(answer: Answer) -> None:
             watcher.is_waiting = False
             if self._watchers.get(key) is not watcher:
                 return

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.systems.registries.eureka.server import READ_TIMEOUT_S, Act, Fetch, Members, Status
 from sim.systems.registries.form import Party
 
@@ -47,7 +47,7 @@ class Transport:
             return
         server = self._current or left.pop(0)  # type: ignore[union-attr]
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome == "ok" and answer.message.code < 500:
                 self._current = server
                 then(answer.message)

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 
 if TYPE_CHECKING:
     from sim.systems.registries.eureka import Eureka
@@ -255,7 +255,7 @@ class Server(Daemon):
         if not sent:
             return
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome != "ok" or answer.message.code != 200:
                 self.after(PEER_RETRY_S, self._send, peer)
                 return
@@ -297,7 +297,7 @@ class Server(Daemon):
                 self._open()
             return
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome != "ok" or not answer.message.members:
                 self._sync(attempt, peers[1:])
                 return

@@ -15,7 +15,7 @@ from math import inf
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.engine.timers import Timer
 from sim.systems.registries.form import Party
 
@@ -175,7 +175,7 @@ class Client(Daemon):
         self._timers[service] = self.after(due_s if wait_s is None else wait_s, self._get, service)
 
     def _get(self, service: str) -> None:
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome != "ok" or answer.message is None:
                 self._plan(service, self.settings.retry_s)
                 return
@@ -200,7 +200,7 @@ class Client(Daemon):
     def _watch(self, attempt: int, jitter_s: float) -> None:
         """After a failure at once, then after 10 ms, 100 ms, 1 s, and from the beginning; each time a little more."""
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             wait_s = 10.0**attempt / 1000.0 if attempt else 0.0
             self.after(wait_s, self._watch, attempt + 1 if attempt < WATCH_TRIES else 0, WATCH_JITTER_S)
 

@@ -13,7 +13,7 @@ from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.engine.timers import Beat, Timer
 from sim.model.machines import UNPROBED, ReadinessProbe
 from sim.systems.registries.kubernetes.api import API, RELIST_FIRST_S, Watch
@@ -184,7 +184,7 @@ class Kubelet(Caller):
     def _call(self, message: Report | Renew | Delete) -> None:
         server = self.server
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome != "ok" or not answer.message:
                 self.leave_server(server)
 
@@ -229,7 +229,7 @@ class Proxy(Caller):
     def _watch(self, wait_s: float, idle_s: float = WATCH_IDLE_S) -> None:
         server = self.server
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome == "ok" and answer.message is not None:
                 self._heard(answer.message)
                 self._watch(RELIST_FIRST_S)

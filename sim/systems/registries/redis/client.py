@@ -12,7 +12,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.systems.registries.form import Party
 from sim.systems.registries.redis import sentinel, server
 from sim.systems.registries.redis.server import Command, Delete, Put, Scan, Value
@@ -67,7 +67,7 @@ class Client(Daemon):
         """Once more where a sentinel names another primary."""
         at = self._server(command)
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome == "ok" and not answer.message.read_only:
                 then(answer.message)
             elif isinstance(command, Scan) and self.settings.read_from == "replica":
@@ -96,7 +96,7 @@ class Client(Daemon):
         if number == len(self.settings.agents):
             return
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome != "ok":
                 self._ask_primary(again, failed, number + 1)
             elif answer.message != failed:

@@ -15,7 +15,7 @@ from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.systems.registries.redis.server import CONFIG_BYTES, Info
 
 if TYPE_CHECKING:
@@ -198,12 +198,12 @@ class Link:
     def _ask(self, message: Any, then: Callable[[Any], None], timeout_s: float) -> None:
         generation = self._generation
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             self.owner.loop(lambda: self._ended(generation, answer, then))
 
         self.owner.post(lambda: self.owner.ask(self.to, message, ended, timeout_s))
 
-    def _ended(self, generation: int, answer: AskResult, then: Callable[[Any], None]) -> None:
+    def _ended(self, generation: int, answer: Answer, then: Callable[[Any], None]) -> None:
         if generation != self._generation:
             return
         self.pending -= 1

@@ -12,7 +12,7 @@ from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 
 if TYPE_CHECKING:
     from sim.systems.registries.redis import Redis
@@ -287,7 +287,7 @@ class Server(Daemon):
             return
         asked = self.primary
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if self.primary != asked:
                 return
             if answer.outcome != "ok" or answer.message is None:

@@ -143,7 +143,7 @@ class Leaders:
 
     def leader(self) -> str | None:
         """Of the first partition of the first topic."""
-        K = self._cluster.env.tables.of_brokers.get(self._name)
+        K = self._cluster.env.tables.broker_tables.get(self._name)
         if K is None or not K.replica[K.partition[0].serving].leads:
             return None
         return self._cluster.instances_of(self._name)[int(K.replica[K.partition[0].serving].broker)]

@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.systems.registries.probing import Verdict
 
 if TYPE_CHECKING:
@@ -44,7 +44,7 @@ class Haproxy(Daemon):
     def _check(self, server: str) -> None:
         self.ask(f"{server}/patroni", "status", lambda answer: self._heard(server, answer), INTERVAL_S)
 
-    def _heard(self, server: str, answer: AskResult) -> None:
+    def _heard(self, server: str, answer: Answer) -> None:
         is_new = answer.outcome == "ok" and answer.message.is_primary and server != self.primary
         if is_new:
             self.primary = server

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.engine.timers import Timer
 from sim.systems.stores.postgres import dcs
 from sim.systems.stores.postgres.dcs import Acquire, Renew, State, Vote
@@ -82,12 +82,12 @@ class Patroni(Daemon):
         renewal = Renew(self.term, self.cluster.groups.position(self.host)[1])
         self._ask_dcs(renewal, self._heard)
 
-    def _ask_dcs(self, message: Any, then: Callable[[AskResult], None], since_s: float | None = None) -> None:
+    def _ask_dcs(self, message: Any, then: Callable[[Answer], None], since_s: float | None = None) -> None:
         """Until it answers, or for `retry_timeout`."""
         since_s = self.clock_s if since_s is None else since_s
         left_s = since_s + self.settings.retry_timeout_s - self.clock_s
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if answer.outcome in ("ok", "timeout") or left_s <= AGAIN_S:
                 then(answer)
             else:
@@ -100,7 +100,7 @@ class Patroni(Daemon):
         if message.leader != self.host and (not self.is_primary or message.term > self.term):
             self._decide(message)
 
-    def _heard(self, answer: AskResult) -> None:
+    def _heard(self, answer: Answer) -> None:
         """Without the DCS a primary steps down (_handle_dcs_error)."""
         if answer.outcome == "ok":
             self._decide(answer.message)
@@ -135,7 +135,7 @@ class Patroni(Daemon):
         open_ = len(self.others)
         is_beaten = False
 
-        def heard(other: str, answer: AskResult) -> None:
+        def heard(other: str, answer: Answer) -> None:
             nonlocal votes, open_, is_beaten
             open_ -= 1
             if answer.outcome == "ok":
@@ -159,7 +159,7 @@ class Patroni(Daemon):
             return
         self._is_acquiring = True
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             self._is_acquiring = False
             if answer.outcome == "ok" and answer.message.leader == self.host and not self.is_primary:
                 self._lead(answer.message.term, self.settings.needed if self.settings.strict else 0, frozenset())
@@ -189,7 +189,7 @@ class Patroni(Daemon):
 
     # Synchronous replicas
 
-    def _vote(self, vote: Vote, then: Callable[[AskResult], None]) -> None:
+    def _vote(self, vote: Vote, then: Callable[[Answer], None]) -> None:
         """Once, so that no old vote follows a new one; the next look mends what failed."""
         self.ask(self.dcs, vote, then, self.settings.retry_timeout_s)
 
@@ -213,7 +213,7 @@ class Patroni(Daemon):
         term, both = self.term, state.voters | connected
         last = self.cluster.groups.position(self.host)[0]
 
-        def confirmed(then: Callable[[], None]) -> Callable[[AskResult], None]:
+        def confirmed(then: Callable[[], None]) -> Callable[[Answer], None]:
             return lambda answer: then() if answer.outcome == "ok" and self.is_primary and term == self.term else None
 
         def change() -> None:

@@ -11,7 +11,7 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from sim.engine.daemons import AskResult
+from sim.engine.daemons import Answer
 from sim.systems.registries.redis.event_loop import FOREVER_S
 from sim.systems.registries.redis.server import NAME
 from sim.systems.stores.redis.server import Server
@@ -134,7 +134,7 @@ class Node(Server):
             self._ping_s.setdefault(peer, self.clock_s)
             self.ask(f"{peer}/{NAME}", self._gossip(), partial(self._pong, peer), self.timeout_s / 2.0)
 
-    def _pong(self, peer: str, answer: AskResult) -> None:
+    def _pong(self, peer: str, answer: Answer) -> None:
         self._asking.discard(peer)
         if answer.outcome != "ok":
             return
@@ -172,7 +172,7 @@ class Node(Server):
             self._tell_all(Failed(host), lambda _: None)
             self._update_state()
 
-    def _tell_all(self, message: Any, then: Callable[[AskResult], None]) -> None:
+    def _tell_all(self, message: Any, then: Callable[[Answer], None]) -> None:
         for peer in self.peers:
             self.ask(f"{peer}/{NAME}", message, then, self.timeout_s)
 
@@ -212,7 +212,7 @@ class Node(Server):
         self.kept["voted"], self._voted_s[wish.shard] = wish.epoch, self.clock_s
         return True
 
-    def _count(self, epoch: int, answer: AskResult) -> None:
+    def _count(self, epoch: int, answer: Answer) -> None:
         self._votes += answer.outcome == "ok" and answer.message
         if self._votes >= self.majority and not self.is_primary and epoch > self.kept["primaries"][self.shard][0]:
             primaries = list(self.kept["primaries"])

@@ -8,7 +8,7 @@ from statistics import fmean
 from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.systems.registries.locks import users_of
 from sim.systems.registries.redis import Redis
 from sim.systems.registries.redis import sentinel as watching
@@ -46,7 +46,7 @@ class Running:
         sentinels = [Sentinel(self, host) for host in settings.agents]
         if settings.failover_at_s is not None:
             cluster.env.call_later(settings.failover_at_s, self._fail_over, sentinels)
-        cluster.calm.listeners.append(self.look_soon)
+        cluster.quiescence.listeners.append(self.look_soon)
 
     def leader(self) -> str | None:
         """The primary of the first shard that lives; of two, the one with more replicas."""
@@ -77,7 +77,7 @@ class Running:
     def round_trip_s(self, one: Daemon, other: Daemon) -> float:
         """As the network is now; inf where no message arrives."""
         ends, total_s = [self.cluster.hosts.find(of.host) for of in (one, other)], 0.0
-        for way in (self.cluster.mail.way(*ends), self.cluster.mail.way(*reversed(ends))):
+        for way in (self.cluster.messages.way(*ends), self.cluster.messages.way(*reversed(ends))):
             times_s = [time_s for size in SAMPLED_BYTES if (time_s := way.latency_s(size)) >= 0.0]
             total_s += fmean(times_s) if times_s and way.receiver.node_up else inf
         return total_s
@@ -140,7 +140,7 @@ class Client(Daemon):
         return runs and all(self.running.round_trip_s(self, of) < inf for of in servers)
 
     def _ask(self) -> None:
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             self._turn += answer.outcome != "ok" or not self._learn(answer.message)
             if self._is_served():
                 self._is_asking = False

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from math import inf
 from typing import TYPE_CHECKING, Any
 
-from sim.engine.daemons import AskResult, Daemon
+from sim.engine.daemons import Answer, Daemon
 from sim.engine.measures.lost_writes import EVENT as LOST_WRITES
 from sim.systems.registries.redis.server import NAME, REPLICATION_CRON_S, REPLICATION_TIMEOUT_S, Info, SlaveOf
 from sim.systems.stores.redis.data import Copy, Data
@@ -167,7 +167,7 @@ class Server(Daemon):
         """Once a second, until it is linked."""
         wanted = self.kept["primary"]
 
-        def ended(answer: AskResult) -> None:
+        def ended(answer: Answer) -> None:
             if self.kept["primary"] != wanted or self.is_linked:
                 return
             if answer.outcome == "ok" and answer.message and self.primary.is_primary and self.primary.is_up:
