@@ -139,7 +139,7 @@ class Drawing:
         busy = box.bar.utilization
         colour = style.VERMILLION if box.is_full else style.BLUE
         resource = words.capacity(box.bar.kind, box.bar.name)
-        text = f"{resource} {words.percentage(busy)}" + (", saturates first" if box.is_full else "")
+        text = f"{resource} {words.percentage(busy)}" + (", bottleneck" if box.is_full else "")
         self.sheet.text(left, y, _truncate(text, width), color=colour)
         low = y - LINE_IN / 2.0 - BAR_IN / 2.0
         self.sheet.band(left, low, width, BAR_IN, style.PALE, LABELS)

@@ -24,7 +24,7 @@ def test_what_a_picture_says() -> None:
     written = texts(topology(model_from(SHOP)))
     for part in ("A shop with [brackets]", "users", "web", "2 × goroutines", "8 threads, queue 4", "100/s"):
         assert part in written, part
-    assert "workers 50 %, saturates first" in written
+    assert "workers 50 %, bottleneck" in written
     assert "✕ web-1 down at 10s" in written
     assert {"zone a", "zone b", "app-1", "app-2"} <= set(written)
     assert "Bottleneck: the 8 workers of store-1, 50 % utilization at the declared load." in " ".join(written)
