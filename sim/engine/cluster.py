@@ -18,10 +18,10 @@ from sim.engine.daemons import Daemon, operation_key
 from sim.engine.fault_injection import ActiveEffects, FaultInjector, _require_known  # noqa: F401 (re-exported)
 from sim.engine.groups import ReplicationGroups
 from sim.engine.hosts import Hosts
-from sim.engine.monitor import Load, Monitor
+from sim.engine.monitor import InstanceLoad, LoadMonitor
 from sim.engine.observed.journal import Line
 from sim.engine.pods import Pods
-from sim.engine.quiescence import Calm
+from sim.engine.quiescence import Quiescence
 from sim.engine.spares import Spares
 from sim.engine.stops import Stops
 from sim.engine.views import Views, service_of
@@ -51,8 +51,8 @@ class Cluster(FaultInjector):
         self.groups = ReplicationGroups(env)
         """Controls the members of replicated logs, e.g. `cluster.groups.leads("etcd-1", term=3)`."""
         self._routes: dict[tuple[str, str, str | None], ProbeRoute] = {}
-        self._monitors: dict[str, Monitor] = {}
-        self.quiescence = Calm(env, lambda: self.messages.trace is not None)
+        self._monitors: dict[str, LoadMonitor] = {}
+        self.quiescence = Quiescence(env, lambda: self.messages.trace is not None)
         """Tracks the quiescent exchanges between daemons, which are fast-forwarded."""
         self.components: dict[str, Any] = {}
         """The running objects of the model's components, by name."""
@@ -81,7 +81,7 @@ class Cluster(FaultInjector):
         return self.messages
 
     @property
-    def calm(self) -> Calm:
+    def calm(self) -> Quiescence:
         """The earlier name of `quiescence`."""
         return self.quiescence
 
@@ -115,9 +115,9 @@ class Cluster(FaultInjector):
                 daemon.started()
 
     def _on_lifecycle_change(self, act: int, row: int) -> None:
-        self.quiescence.disturb()
+        self.quiescence.wake_all()
         self.hosts.follow(act, row)
-        self.spares.look()
+        self.spares.on_lifecycle_change()
 
     def component(self, name: str) -> Any:
         """Return the running object of a component."""
@@ -170,7 +170,7 @@ class Cluster(FaultInjector):
             self._views.show_all(client, service, listed)
         else:
             members = self.in_use(members)
-            if service_of(service) in self._tables.judged.get(client, ()):
+            if service_of(service) in self._tables.with_server_filters.get(client, ()):
                 reserve = self._tables.reserve
                 alike = [name for name in listed if not members or (name in reserve) == (members[0] in reserve)]
                 self._views.show_all(client, service, alike)
@@ -233,26 +233,26 @@ class Cluster(FaultInjector):
         row.holds_for = for_s
         return row
 
-    def load(self, service: str) -> dict[str, Load]:
+    def load(self, service: str) -> dict[str, InstanceLoad]:
         """Return the last load that a monitor scraped from each instance of a service, with its age. The first call
         starts the monitor."""
         if service not in self._monitors:
-            self._monitors[service] = Monitor(self.env, self.hosts, service, self.instances_of(service))
+            self._monitors[service] = LoadMonitor(self.env, self.hosts, service, self.instances_of(service))
         return self._monitors[service].loads()
 
     def terminate_instance(self, name: str) -> None:
         """Send SIGTERM to a process, so that its daemons deregister. The caller must stop the process later."""
-        self.quiescence.disturb()
+        self.quiescence.wake_all()
         self.record("truth", "stopping", name)
         self.signal_instance(name, self.hosts.find(name).daemons)
-        self.stops.note(name)
+        self.stops.mark_stopping(name)
 
     def signal_instance(self, name: str, daemons: Sequence[Daemon], *, closes_consumers: bool = True) -> None:
         """Send SIGTERM to a process and to these of its daemons.
 
         Without `closes_consumers`, its consumers go on until it ends, and neither commit nor leave their groups.
         """
-        self.quiescence.disturb()
+        self.quiescence.wake_all()
         self.env.control(loop.SIGN_OFF, self._instance(name), pc=int(not closes_consumers))
         host = self.hosts.find(name)
         for daemon in daemons:

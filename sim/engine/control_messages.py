@@ -23,7 +23,7 @@ from sim.core.compiled.draws import derive, stream_key
 from sim.core.compiled.jit import KERNEL
 from sim.engine.clock import Environment
 from sim.engine.hosts import Host
-from sim.engine.network_faults import Interference
+from sim.engine.network_faults import NetworkFaults
 from sim.kernel.transport.control_messages import (
     TICKS_PER_SECOND,
     first_failed_exchange,
@@ -58,7 +58,7 @@ def host_key(env: Environment, host: Host) -> np.uint64:
 class MessageRoute:
     """The route of messages from one host to another."""
 
-    def __init__(self, env: Environment, network: Interference, sender: Host, receiver: Host) -> None:
+    def __init__(self, env: Environment, network: NetworkFaults, sender: Host, receiver: Host) -> None:
         self.sender, self.receiver, self._env, self._network = sender, receiver, env, network
         self.rank = receiver.rank + sender.number
         """Orders these messages among events of the same time."""
@@ -77,7 +77,7 @@ class MessageRoute:
 
     def latency_s(self, size_bytes: float) -> float:
         """Return the latency of a message sent now, in seconds; negative if it is lost."""
-        if self._network.is_calm:
+        if self._network.is_constant:
             if self._constant_latency_s is None:
                 self._constant_latency_s = self._call_kernel(time_of_message, 0.0, 0, 0)
             return self._constant_latency_s
@@ -151,7 +151,7 @@ class MessageInFlight:
 
 
 class ControlNetwork:
-    def __init__(self, env: Environment, network: Interference) -> None:
+    def __init__(self, env: Environment, network: NetworkFaults) -> None:
         self.env, self.network = env, network
         self.trace: list[MessageRecord] | None = None
         """Set this to a list to record all messages."""
@@ -189,7 +189,7 @@ class ControlNetwork:
 
     def longest_s(self, hosts: Collection[Host]) -> float:
         """Return the maximum latency between these hosts; inf if latency is random or messages can be lost."""
-        if not self.network.is_calm:
+        if not self.network.is_constant:
             return inf
         places = np.array([self.env.tables.place_row[host.place] for host in hosts], np.int64)
         with addresses_of(places) as (rows,):
@@ -233,7 +233,7 @@ class ControlNetwork:
         routes = [self.route(*ends) for ends in (*pairwise(stops), *pairwise(reversed(stops)))]
         if any(message.route.receiver in stops for message in self.late):
             return tick
-        if self.network.is_calm:
+        if self.network.is_constant:
             return inf if sum(route.latency_s(size_bytes) for route in routes) <= limit_s else tick
         round_trip = np.array([[*range(len(stops)), *reversed(range(len(stops) - 1))]])
         times_s = time_s(np.arange(tick, tick + AHEAD))

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import DsimError
 from sim.engine import loop
-from sim.engine.timers import Beat, Exchange, Timer
+from sim.engine.timers import Exchange, PeriodicTimer, Timer
 from sim.kernel.state.codes import NONE
 
 if TYPE_CHECKING:
@@ -141,13 +141,13 @@ class Daemon:
         function: Callable[[], object],
         first_s: float | None = None,
         due: Callable[[], float] | None = None,
-    ) -> Beat:
+    ) -> PeriodicTimer:
         """Call a function after `first_s` (default: `period_s`), and then every `period_s`. `due` lets the timer skip
         ticks that have no work; see `PeriodicTimer`."""
         if not period_s > 0.0:
             raise DsimError(f"{self.address}: every({period_s!r}, …): the period must be more than 0 seconds")
         offset_s = period_s if first_s is None else first_s
-        return Beat(self.cluster.env, self._at, function, period_s, offset_s, due)
+        return PeriodicTimer(self.cluster.env, self._at, function, period_s, offset_s, due)
 
     def exchange(
         self,

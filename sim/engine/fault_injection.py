@@ -11,11 +11,11 @@ from sim.core.distributions import Distribution
 from sim.core.errors import DsimError
 from sim.engine import devices, loop
 from sim.engine.clock import Environment
-from sim.engine.memory import Fillings, OutOfMemory
-from sim.engine.network import Change
-from sim.engine.network_faults import Interference
+from sim.engine.memory import MemoryPressureState, OomKiller
+from sim.engine.network import LinkChange
+from sim.engine.network_faults import NetworkFaults
 from sim.engine.node_clocks import NodeClock
-from sim.engine.quiescence import Calm
+from sim.engine.quiescence import Quiescence
 from sim.engine.starts import Starts
 from sim.model import TargetKind, Undo
 
@@ -42,7 +42,7 @@ class ActiveEffects:
 class FaultInjector:
     """Crashes, pauses, slowdowns and network faults. Each takes effect at once and lasts until it is undone."""
 
-    quiescence: Calm
+    quiescence: Quiescence
     """Set by `Cluster`. A network fault ends the fast-forwarding of daemons."""
 
     def __init__(self, env: Environment) -> None:
@@ -57,12 +57,12 @@ class FaultInjector:
         self._clocks = {node.name: NodeClock(env, node.clock) for node in env.tables.model.nodes}
         self.episodes: list[tuple[str, float, float]] = []
         """The fault episodes so far: (name, start in s, end in s)."""
-        self._fillings = Fillings(env)
-        self._restarts = OutOfMemory(env, partial(self.crash, "instance"), self.episodes)
+        self._fillings = MemoryPressureState(env)
+        self._restarts = OomKiller(env, partial(self.crash, "instance"), self.episodes)
         env.on_full_memory = self._restarts.kill
         self._pauses: list[tuple[TargetKind, str, object]] = []
         """The active pauses, each with a unique token."""
-        self._network = Interference(
+        self._network = NetworkFaults(
             env.tables, lambda row, bytes_per_s: self.env.control(loop.SET_SPEED, row, amount=bytes_per_s)
         )
 
@@ -128,17 +128,17 @@ class FaultInjector:
     ) -> Undo:
         """Take one direction of a link down, or change its latency, bandwidth or loss. In a graph, routes avoid a link
         that is down."""
-        change = Change((sender, receiver), down, latency_factor, bandwidth_factor, loss)
+        change = LinkChange((sender, receiver), down, latency_factor, bandwidth_factor, loss)
         return self._change_network(partial(self._network.change_link, change))
 
     def _change_network(self, change: Callable[[], Undo]) -> Undo:
         """Change the network until the change is undone. Both wake the quiescent exchanges."""
-        self.quiescence.disturb()
+        self.quiescence.wake_all()
         end = change()
         self.env.control(loop.CHANGE_NETWORK, 0)
 
         def undo() -> None:
-            self.quiescence.disturb()
+            self.quiescence.wake_all()
             end()
             self.env.control(loop.CHANGE_NETWORK, 0)
 

@@ -23,7 +23,7 @@ HOSTS_MOST = 1 << 24
 
 
 class SkippingTimer(Protocol):
-    """A periodic timer that skips the ticks at which nothing is due: `sim.engine.timers.Beat`."""
+    """A periodic timer that skips the ticks at which nothing is due: `sim.engine.timers.PeriodicTimer`."""
 
     def skip_nothing(self) -> None: ...
 
@@ -50,7 +50,7 @@ class Host:
     pauses: list[tuple[float, float]] = field(default_factory=list)
     """The start and end of each pause, on the node's monotonic clock."""
     paused_at_s: float = 0.0
-    looks: dict[SkippingTimer, None] = field(default_factory=dict)
+    skipping_timers: dict[SkippingTimer, None] = field(default_factory=dict)
     """The periodic timers that skip ticks without work."""
     held: list[Callable[[], None]] = field(default_factory=list)
     """The callbacks deferred while the process is paused, in order."""
@@ -66,7 +66,7 @@ class Host:
     def set_paused(self, paused: bool) -> None:
         self.paused = paused
         if paused:
-            for timer in list(self.looks):
+            for timer in list(self.skipping_timers):
                 timer.skip_nothing()
             self.paused_at_s = self.clock.monotonic()
         else:
@@ -138,7 +138,7 @@ class Hosts:
     def _mark_down(self, host: Host) -> None:
         host.up = False
         host.incarnation += 1
-        host.held, host.looks = [], {}
+        host.held, host.skipping_timers = [], {}
         ended = "down" if host.is_wanted else "off"
         self._record("truth", ended, host.name, "process" if host.node_up else "host")
         for daemon in host.daemons:

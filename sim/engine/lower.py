@@ -19,7 +19,7 @@ from sim.engine.lower_sources import SourceLowering
 from sim.engine.lower_state import LoweringState, effective_balancer, fill_row  # noqa: F401 (re-exported)
 from sim.engine.lower_topology import EMPTY, TopologyLowering  # noqa: F401 (re-exported)
 from sim.engine.lowered import Edge, Lowered
-from sim.engine.network import add_transport, needs_wire
+from sim.engine.network import add_transport, needs_transport_model
 from sim.engine.references import check_references
 from sim.kernel.rpc.filters import HIDES
 from sim.kernel.state.codes import NONE
@@ -83,7 +83,7 @@ class Lowering(TopologyLowering, SourceLowering, ChannelLowering):
             self.queue_row,
             brokers,
         )
-        if needs_wire(self.model, self.transport_row):
+        if needs_transport_model(self.model, self.transport_row):
             lowered.enable_links()
         return lowered
 

@@ -12,7 +12,7 @@ from sim.core.compiled.addresses import release_addresses
 from sim.core.distributions import Distribution, DistributionTable
 from sim.core.names import CallerName, Endpoint
 from sim.engine.devices import check_room
-from sim.engine.network import Wires
+from sim.engine.network import LinkTables
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.hooks import set_array
 from sim.kernel.state.metric_tables import SIGNAL
@@ -89,7 +89,7 @@ class Lowered:
     """Instance row that counts the messages of each queue, by `broker.queue`."""
     broker_tables: dict[str, Any]
     """Each broker's own tables, by broker name."""
-    wires: Wires | None = None
+    wires: LinkTables | None = None
     """The link tables, or None if messages only have a latency."""
 
     def __post_init__(self) -> None:
@@ -126,7 +126,7 @@ class Lowered:
         return self._called_with("locality")
 
     @cached_property
-    def judged(self) -> dict[str, set[str]]:
+    def with_server_filters(self) -> dict[str, set[str]]:
         """By client, the services whose full server list its other filters need."""
         return self._called_with("eject", "subset", "filters")
 
@@ -160,9 +160,9 @@ class Lowered:
         self.data = self.distributions.data()
         set_array(self.state, "data", self.data)
 
-    def enable_links(self) -> Wires:
+    def enable_links(self) -> LinkTables:
         """Route all later messages through the transport model."""
-        wires = Wires(self.state, self.model, self.sites, self.distributions)
+        wires = LinkTables(self.state, self.model, self.sites, self.distributions)
         self.update_distributions()
         self.state.instances += len(wires.stations)
         self.state.transport_unit = TRANSPORT_UNIT.address(handle_transport)

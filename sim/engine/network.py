@@ -1,4 +1,4 @@
-"""The network in the kernel's tables: links, ways, transports; and what faults do to them while it runs."""
+"""The network in the kernel's tables: links, routes and transports."""
 
 from __future__ import annotations
 
@@ -19,22 +19,24 @@ from sim.model.network.routes import next_hops
 UNBOUNDED = 2**31 - 1
 
 
-def is_plain(link: Link) -> bool:
-    """Does a link do nothing but take its latency?"""
+def has_only_latency(link: Link) -> bool:
+    """Return whether a link has only a latency: no jitter, loss or bandwidth limit."""
     return link.jitter is None and link.loss == 0.0 and link.bandwidth_bps is None
 
 
-def is_steady(network: Network) -> bool:
-    """Do only the two ends of a message decide how long it takes, while nothing is wrong?"""
-    laws = [network.same_node, *(link.latency for link in network.links.values())]
-    return all(map(is_plain, network.links.values())) and all(isinstance(law, Constant | None) for law in laws)
+def has_constant_latency(network: Network) -> bool:
+    """Return whether, without faults, a message's latency depends only on its two ends."""
+    latencies = [network.same_node, *(link.latency for link in network.links.values())]
+    return all(map(has_only_latency, network.links.values())) and all(
+        isinstance(latency, Constant | None) for latency in latencies
+    )
 
 
-def needs_wire(model: Model, transports: Iterable[Transport]) -> bool:
-    """Is there anything that latencies alone do not tell?"""
+def needs_transport_model(model: Model, transports: Iterable[Transport]) -> bool:
+    """Return whether the model needs the transport model, because latencies alone do not describe its network."""
     return (
         model.network.routed
-        or any(not is_plain(link) for link in model.network.links.values())
+        or any(not has_only_latency(link) for link in model.network.links.values())
         or any(transport != Ideal() for transport in transports)
         or any(fault.touches_network for fault in model.faults)
     )
@@ -70,8 +72,8 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
                 to.ping_after, to.ping_for = transport.ping_s or 0.0, transport.ping_timeout_s
 
 
-def add_doors(S: Any, model: Model) -> None:
-    """Fill in how instances take connections."""
+def add_listeners(S: Any, model: Model) -> None:
+    """Write each instance's limits and timeouts for incoming connections."""
     S.listener["first"][: S.instance_rows] = NONE
     for row, service in enumerate(model.services):
         first, rules = int(S.service[row].first_instance), service.accepting
@@ -82,7 +84,7 @@ def add_doors(S: Any, model: Model) -> None:
 
 
 @dataclass
-class Change:
+class LinkChange:
     """What one fault does to one direction of a link."""
 
     link: tuple[str, str]
@@ -93,8 +95,8 @@ class Change:
 
 
 @dataclass
-class Wires:
-    """The links of a model, in the tables, and what is wrong with them."""
+class LinkTables:
+    """The links of a model in the kernel's tables, with the changes that faults have made to them."""
 
     state: Any
     model: Model
@@ -103,7 +105,7 @@ class Wires:
     rows: dict[tuple[str, str], int] = field(default_factory=dict)
     stations: dict[tuple[str, str], int] = field(default_factory=dict)
     """Instance rows of the transmitters of links with a bandwidth."""
-    changes: list[Change] = field(default_factory=list)
+    changes: list[LinkChange] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         S = self.state
@@ -118,21 +120,22 @@ class Wires:
             to.slowness = 1.0
             if link.bandwidth_bps is not None:
                 to.station = self.stations[sender, receiver] = self._station(link.bandwidth_bps / 8.0, link.sharing)
-        add_doors(S, self.model)
+        add_listeners(S, self.model)
         S.sites = len(self.sites)
         self.cuts = np.zeros((S.sites + 1, S.sites + 1), np.int32)
-        """By site and site, the change of the network that last cut the way between them; the last: at the door."""
-        self.find_ways()
+        """For each pair of sites, the topology version at which their route was last cut. The last row and column stand
+        for hosts without a site."""
+        self.compute_routes()
 
     def _station(self, bytes_per_s: float, sharing: str) -> int:
         node = add_node(self.state, 1.0)
         self.state.node[node].speed = bytes_per_s
         return add_device(self.state, node, EVENT_LOOP if sharing == "first_come" else GOROUTINES, 1.0)
 
-    def find_ways(self) -> None:
-        """Fill in which link comes next, from where, to where."""
+    def compute_routes(self) -> None:
+        """Compute the routing table: the next link from each site to each other."""
         S, count = self.state, len(self.sites)
-        ways = np.full((count, count), NO_ROUTE if self.model.network.routed else AT_ONCE, np.int32)
+        routes = np.full((count, count), NO_ROUTE if self.model.network.routed else AT_ONCE, np.int32)
         if self.model.network.routed:
             up = {
                 pair: link.latency.mean() * float(S.link[self.rows[pair]].slowness)
@@ -143,21 +146,21 @@ class Wires:
             by_pair = np.full((count, count), NO_ROUTE, np.int32)
             for (sender, receiver), row in self.rows.items():
                 by_pair[self.sites[sender], self.sites[receiver]] = row
-            ways = np.where(hops >= 0, np.take_along_axis(by_pair, np.maximum(hops, 0), axis=1), NO_ROUTE)
-            np.fill_diagonal(ways, AT_ONCE)
+            routes = np.where(hops >= 0, np.take_along_axis(by_pair, np.maximum(hops, 0), axis=1), NO_ROUTE)
+            np.fill_diagonal(routes, AT_ONCE)
         else:
             for (sender, receiver), row in self.rows.items():
-                ways[self.sites[sender], self.sites[receiver]] = row
-        annex(S).route[: count * count] = ways.ravel()
+                routes[self.sites[sender], self.sites[receiver]] = row
+        annex(S).route[: count * count] = routes.ravel()
 
     def cut(self, link: int, change: int) -> None:
-        """A link goes down: note which ways have led over it up to now."""
+        """Record that all routes through a link were cut at topology version `change`."""
         count = len(self.sites)
-        ways, goals = annex(self.state).route[: count * count].reshape(count, count), np.arange(count)
-        at = np.repeat(goals[:, None], count, axis=1)
+        routes, destinations = annex(self.state).route[: count * count].reshape(count, count), np.arange(count)
+        at = np.repeat(destinations[:, None], count, axis=1)
         while True:
-            links = ways[at, goals]
+            links = routes[at, destinations]
             self.cuts[:-1, :-1][links == link] = change
-            at = np.where(links < 0, goals, self.state.link["receiver"][links])
-            if (at == goals).all():
+            at = np.where(links < 0, destinations, self.state.link["receiver"][links])
+            if (at == destinations).all():
                 return

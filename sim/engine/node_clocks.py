@@ -1,7 +1,7 @@
-"""The clocks of nodes: what a process there reads, which is not the simulated time.
+"""The clocks of nodes, whose readings differ from the simulated time.
 
-The monotonic clock (CLOCK_MONOTONIC, POSIX.1-2017, clock_getres) drifts and never jumps; the wall clock
-(CLOCK_REALTIME) drifts with it, begins with an offset and may be set. Quartz drifts by tens of parts per million.
+The monotonic clock (CLOCK_MONOTONIC, POSIX.1-2017, clock_getres) drifts and never jumps. The wall clock
+(CLOCK_REALTIME) drifts with it, starts with an offset and can be set. Quartz drifts by tens of parts per million.
 """
 
 from __future__ import annotations
@@ -24,18 +24,18 @@ class NodeClock:
         self.rate = 1.0 if clock is None else 1.0 + clock.drift
         self._ahead_s = 0.0 if clock is None else clock.offset_s
         self.on_jump: list[Callable[[], object]] = []
-        """Called when the wall clock is set. For daemons that leave out looks at it which would find nothing."""
+        """Callbacks for a jump of the wall clock, for daemons that skip idle checks of it."""
 
     def monotonic(self) -> float:
         """Seconds since the start of the run, as this node counts them."""
         return self.env.now * self.rate
 
     def wall(self) -> float:
-        """Seconds since the start of the run, as this node believes: with its offset, and all that it was set by."""
+        """Return the wall clock's seconds since the start of the run, including its offset and all jumps."""
         return self.monotonic() + self._ahead_s
 
     def time_s(self, monotonic_s: float) -> float:
-        """The simulated time at which the monotonic clock says at least this."""
+        """Return the earliest simulated time at which the monotonic clock reads at least `monotonic_s`."""
         time_s = monotonic_s / self.rate
         return time_s if time_s * self.rate >= monotonic_s else nextafter(time_s, inf)
 
@@ -49,7 +49,7 @@ class NodeClock:
         return wait_s / self.rate
 
     def jump(self, by_s: float) -> None:
-        """The wall clock is set forward, or back (below 0)."""
+        """Set the wall clock forward, or back if `by_s` is negative."""
         self._ahead_s += by_s
-        for told in self.on_jump:
-            told()
+        for callback in self.on_jump:
+            callback()

@@ -1,4 +1,4 @@
-"""Watching a run: counts of each window, and running totals at the ends of the measured interval."""
+"""Observe a run: counts per time window, and running totals at both ends of the measured interval."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ from sim.core.compiled.jit import KERNEL
 from sim.engine import loop
 from sim.engine.clock import Environment
 from sim.engine.observed.series import Block, Series
-from sim.engine.scopes import Grouping, place_groupings, stat_groupings
+from sim.engine.scopes import Grouping, gauge_groupings, stat_groupings
 from sim.engine.unanswered import unanswered
 from sim.kernel.metrics.windows import AREAS, COUNTS, QUANTILES, TIME_SERIES, end_last_window
 from sim.kernel.state.codes import ALL
 
 FLOW_KINDS = ("source", "request", "call", "service", "done")
 TOTALS = {"in_system": ("in_system",), "queue": ("queue_length", "held_back"), "busy": ("share",)}
-"""Of each area, what has been added to it each second since the instance was last settled."""
+"""For each time integral, the fields whose sum is its current rate of growth."""
 
 
 @dataclass
 class Totals:
-    """Running totals at one time: flow counters by stat row, areas by instance."""
+    """Running totals at one time: request counters by stat row, and time integrals by instance."""
 
     time_s: float
     flow: dict[str, np.ndarray]
@@ -42,31 +42,33 @@ class Observer:
         self.run = env.tables.model.run
         tables = env.tables
         self.stat_groupings = stat_groupings(tables)
-        self.place_groupings = place_groupings(tables)
+        self.place_groupings = gauge_groupings(tables)
         self._flows = [grouping for grouping in self.stat_groupings if grouping.kind in FLOW_KINDS]
         self.roots = self._root_rows()
-        self._book, self._arrays = self._open_book()
-        tables.state["time_series"] = address_in_python(self._book)
+        self._record, self._arrays = self._allocate_time_series()
+        tables.state["time_series"] = address_in_python(self._record)
         self.at_warmup = self.at_end = self.read()
 
-    def _open_book(self) -> tuple[Any, dict[str, np.ndarray]]:
-        """The kernel's record of the windows, and the arrays that it points to."""
-        book = np.zeros(1, TIME_SERIES)[0]
+    def _allocate_time_series(self) -> tuple[Any, dict[str, np.ndarray]]:
+        """Return the kernel's time-series record, and the arrays that it points to."""
+        record = np.zeros(1, TIME_SERIES)[0]
         places = [grouping for grouping, _ in self.place_groupings]
-        book["stats"], book["places"] = len(self._flows[0].group), len(places[0].group)
-        book["flows"], book["gauged"] = (sum(len(of.names) for of in kind) for kind in (self._flows, places))
-        book["roots"], book["sources"] = len(self.roots), len(self.stat_groupings[0].names)
-        windows, sources = int(np.ceil(self.run.duration_s / self.run.window_s - 1e-9)), int(book["sources"])
-        book["windows"], book["window_s"] = windows, self.run.window_s
+        record["stats"], record["places"] = len(self._flows[0].group), len(places[0].group)
+        record["flows"], record["gauged"] = (
+            sum(len(grouping.names) for grouping in kind) for kind in (self._flows, places)
+        )
+        record["roots"], record["sources"] = len(self.roots), len(self.stat_groupings[0].names)
+        windows, sources = int(np.ceil(self.run.duration_s / self.run.window_s - 1e-9)), int(record["sources"])
+        record["windows"], record["window_s"] = windows, self.run.window_s
         arrays = {
             "ends_s": np.zeros(windows + 1),
-            "flow_of": _side_by_side(self._flows),
-            "counts": np.zeros((windows, int(book["flows"]), len(COUNTS)), np.int64),
-            "latency_s": np.zeros((windows, int(book["flows"]))),
-            "latency_seen_s": np.zeros(int(book["stats"])),
-            "gauged_of": _side_by_side(places),
-            "areas": np.zeros((windows, int(book["gauged"]), len(AREAS))),
-            "areas_seen": np.zeros((int(book["places"]), len(AREAS))),
+            "flow_of": _scopes_of_rows(self._flows),
+            "counts": np.zeros((windows, int(record["flows"]), len(COUNTS)), np.int64),
+            "latency_s": np.zeros((windows, int(record["flows"]))),
+            "latency_seen_s": np.zeros(int(record["stats"])),
+            "gauged_of": _scopes_of_rows(places),
+            "areas": np.zeros((windows, int(record["gauged"]), len(AREAS))),
+            "areas_seen": np.zeros((int(record["places"]), len(AREAS))),
             "root": self.roots.copy(),
             "bins": np.zeros(BINS, np.uint32),
             "bins_seen": np.zeros((sources, BINS), np.uint32),
@@ -74,11 +76,11 @@ class Observer:
         }
         flat = {name: array.reshape(-1) for name, array in arrays.items()}
         for name, array in flat.items():
-            book[name] = address_in_python(array)
-        return book, arrays | {f"flat {name}": array for name, array in flat.items()}
+            record[name] = address_in_python(array)
+        return record, arrays | {f"flat {name}": array for name, array in flat.items()}
 
     def _root_rows(self) -> np.ndarray:
-        """Shape (root edges, 3): the source, and the two histograms of its latencies, of the cohort and of others."""
+        """Return, for each root edge, its source and its two latency histograms (cohort, others); shape (edges, 3)."""
         served, tables = len(self.env.tables.endpoint_rows), self.env.tables
         roots = np.array([row for row, edge in enumerate(tables.edges) if edge.is_root], np.int64)
         sources = self.stat_groupings[0].group[served + roots]
@@ -87,7 +89,7 @@ class Observer:
     def read(self) -> Totals:
         self.env.control(loop.FLUSH, 0)
         state = self.env.tables.state
-        stats = state["stat"][: int(self._book["stats"])]
+        stats = state["stat"][: int(self._record["stats"])]
         flow = {name: stats[name][..., ALL].copy() for name in ("good", "outcome")}
         instances = state["instance"][: int(state["instances"])]
         since_s = self.env.now - instances["settled"]
@@ -95,17 +97,19 @@ class Observer:
             area: instances[f"{area}_area"] + sum(instances[level] for level in levels) * since_s
             for area, levels in TOTALS.items()
         }
-        turns = state["scheduler"][: len(instances)]
-        areas["throttled"] = turns["throttled_area"] - turns["throttled"] * (turns["free_at"] - self.env.now)
+        schedulers = state["scheduler"][: len(instances)]
+        areas["throttled"] = schedulers["throttled_area"] - schedulers["throttled"] * (
+            schedulers["free_at"] - self.env.now
+        )
         return Totals(self.env.now, flow, areas)
 
     def end_warmup(self) -> None:
         self.at_warmup = self.read()
 
     def finish(self) -> None:
-        """End the last window, wherever the run stands (what happens at its very end belongs to it)."""
+        """Close the last window at the current time, including the events at that time."""
         tables = self.env.tables
-        if self.env.now > self._arrays["ends_s"][int(self._book["window"])]:
+        if self.env.now > self._arrays["ends_s"][int(self._record["window"])]:
             KERNEL.callable(end_last_window)(tables.entry)
         tables.state["time_series"] = 0
         self.at_end = self.read()
@@ -113,42 +117,42 @@ class Observer:
             self.at_warmup = self.at_end
 
     def series(self) -> Series:
-        """Everything, once the run has ended."""
-        windows, known = int(self._book["window"]), self._arrays
+        """Return all time series, after the run has ended."""
+        windows, known = int(self._record["window"]), self._arrays
         ends_s = known["ends_s"][: windows + 1]
         blocks = self._flow_blocks(self._flows)
         for block, counts in zip(blocks, self._unanswered(ends_s), strict=True):
             block.columns["unanswered"] = counts
         means = known["areas"][:windows] / np.diff(ends_s)[:, None, None]
         cores = np.concatenate(
-            [np.ones(len(cores)) if of.kind == "queue" else cores for of, cores in self.place_groupings]
+            [np.ones(len(cores)) if grouping.kind == "queue" else cores for grouping, cores in self.place_groupings]
         )
         gauges = {"in_system": means[..., 0], "queue": means[..., 1], "utilization": means[..., 2] / cores}
         blocks += _blocks([grouping for grouping, _ in self.place_groupings], gauges)
         for block in blocks:
             if block.kind == "queue":
                 block.columns["oldest_s"] = block.columns.pop("utilization")
-        release_addresses(self._book, *known.values())
+        release_addresses(self._record, *known.values())
         return Series(ends_s[:-1], [block for block in blocks if block.names and windows])
 
     def _unanswered(self, ends_s: np.ndarray) -> list[np.ndarray]:
-        """Of each kind, what began in each window and never ended, shape (windows, things)."""
+        """Return, per kind of scope, the calls that began in each window and never ended; shape (windows, scopes)."""
         counts = unanswered(self.env.tables, self._flows, ends_s)
-        return np.split(counts, np.cumsum([len(of.names) for of in self._flows])[:-1], axis=1)
+        return np.split(counts, np.cumsum([len(grouping.names) for grouping in self._flows])[:-1], axis=1)
 
     def series_of_sources(self) -> Series:
-        """What is known of the sources while the run goes on: the windows that have ended."""
-        windows = int(self._book["window"])
+        """Return the sources' time series so far, while the run is in progress."""
+        windows = int(self._record["window"])
         return Series(self._arrays["ends_s"][:windows].copy(), self._flow_blocks(self._flows[:1]) if windows else [])
 
     def _flow_blocks(self, groupings: Sequence[Grouping]) -> list[Block]:
-        """Of groupings that begin with the sources."""
-        windows, known = int(self._book["window"]), self._arrays
-        things = sum(len(grouping.names) for grouping in groupings)
-        counts = np.diff(known["counts"][:windows, :things], axis=0, prepend=0)
+        """Return the request-count time series of some groupings; the first must be the sources."""
+        windows, known = int(self._record["window"]), self._arrays
+        scopes = sum(len(grouping.names) for grouping in groupings)
+        counts = np.diff(known["counts"][:windows, :scopes], axis=0, prepend=0)
         columns = {name: counts[..., number] for number, name in enumerate(COUNTS)}
         with np.errstate(invalid="ignore", divide="ignore"):
-            mean_s = np.where(columns["ok"] > 0, known["latency_s"][:windows, :things] / columns["ok"], np.nan)
+            mean_s = np.where(columns["ok"] > 0, known["latency_s"][:windows, :scopes] / columns["ok"], np.nan)
         blocks = _blocks(groupings, columns | {"latency_mean_s": mean_s})
         latencies_s = np.concatenate([bin_middles(), [np.inf, np.nan]])
         for number, share in enumerate(QUANTILES):
@@ -156,22 +160,24 @@ class Observer:
         return blocks
 
 
-def _side_by_side(groupings: Sequence[Grouping]) -> np.ndarray:
-    """The things that each row belongs to, at most two: shape (rows, 2), -1 for none. Things are numbered through all
+def _scopes_of_rows(groupings: Sequence[Grouping]) -> np.ndarray:
+    """Return the scopes of each row, at most two: shape (rows, 2), -1 for none. Scopes are numbered across
     groupings."""
-    things = np.full((len(groupings[0].group), 2), -1, np.int64)
+    scopes = np.full((len(groupings[0].group), 2), -1, np.int64)
     first = 0
     for grouping in groupings:
         rows = np.flatnonzero(grouping.group >= 0)
-        things[rows, (things[rows, 0] >= 0).astype(int)] = first + grouping.group[rows]
+        scopes[rows, (scopes[rows, 0] >= 0).astype(int)] = first + grouping.group[rows]
         first += len(grouping.names)
-    return things
+    return scopes
 
 
 def _blocks(groupings: Sequence[Grouping], columns: dict[str, np.ndarray]) -> list[Block]:
-    """Cut columns of shape (windows, things of all groupings) into blocks."""
+    """Split columns of shape (windows, scopes of all groupings) into one block per grouping."""
     ends = np.cumsum([0, *(len(grouping.names) for grouping in groupings)])
     return [
-        Block(of.kind, of.names, {name: np.ascontiguousarray(c[:, start:end]) for name, c in columns.items()})
-        for of, (start, end) in zip(groupings, pairwise(ends), strict=True)
+        Block(
+            grouping.kind, grouping.names, {name: np.ascontiguousarray(c[:, start:end]) for name, c in columns.items()}
+        )
+        for grouping, (start, end) in zip(groupings, pairwise(ends), strict=True)
     ]

@@ -1,11 +1,10 @@
-"""Which node an instance starts on, where nodes are drained or added: Kubernetes' ReplicaSet controller and scheduler.
+"""Pod scheduling where nodes are drained or added, after Kubernetes 1.35's ReplicaSet controller and scheduler.
 
-Kubernetes 1.35. A pod that is told to stop no longer counts, so its replacement is made at once
-(`pkg/controller/replicaset`). It goes to a node that is open and has the cores that it requests (`NodeUnschedulable`,
-`NodeResourcesFit`), and is pending while there is none. A pod holds its cores until it has ended. Of the scheduler's
-scores only the spreading over nodes and zones is there.
+A terminating pod no longer counts, so its replacement is created at once (`pkg/controller/replicaset`). It goes to a
+schedulable node with enough free cores (`NodeUnschedulable`, `NodeResourcesFit`), and is pending while there is none. A
+pod holds its cores until it has ended. The only scores modelled are those for spreading over nodes and zones.
 
-An instance never moves. Such a service has instances on each node that are off, and a pod starts as one of these.
+Instances never move: such a service has stopped instances on every node, and a new pod starts as one of them.
 """
 
 from __future__ import annotations
@@ -29,13 +28,13 @@ class Pods:
         self._nodes = {node.name: node for node in model.nodes}
         self.services = {service.name: service for service in model.services if service.standby is not None}
         self.running = {name: list(service.instances) for name, service in self.services.items()}
-        """By service, those that were not told to stop, the oldest first."""
+        """The pods of each service that are not terminating, oldest first."""
         self.pending: list[Service] = []
         """An entry for each pod that has no node, the oldest first."""
-        self._told: Counter[str] = Counter()
-        """By service, how many of them the journal knows of."""
+        self._recorded_pending: Counter[str] = Counter()
+        """Number of pending pods of each service that the journal has recorded."""
         self._closed: Counter[str] = Counter()
-        """By node, for how many reasons it takes no pod."""
+        """Number of active cordons of each node."""
         self.absent: set[str] = set()
         """Nodes that an autoscaler would have to add."""
         self._on_node: dict[str, list[tuple[str, float]]] = {name: [] for name in self._nodes}
@@ -44,18 +43,20 @@ class Pods:
                 self._on_node[instance.node].append((instance.name, service.request_cores))
 
     def waiting(self, service: str) -> int:
-        """How many of its pods are pending."""
-        return sum(of.name == service for of in self.pending)
+        """Return the number of pending pods of a service."""
+        return sum(pending.name == service for pending in self.pending)
 
     def resize(self, service: str, count: int) -> None:
-        """Let a service have so many pods, within its bounds. Pending ones go first, then the newest."""
-        of, running = self.services[service], self.running[service]
-        more = min(max(count, len(of.instances) - of.stoppable), of.most) - len(running) - self.waiting(service)
-        self.pending += [of] * more
+        """Scale a service to `count` pods, within its bounds. Pending pods are removed first, then the newest."""
+        model, running = self.services[service], self.running[service]
+        more = (
+            min(max(count, len(model.instances) - model.stoppable), model.most) - len(running) - self.waiting(service)
+        )
+        self.pending += [model] * more
         for _ in range(-more):
-            if places := [place for place, other in enumerate(self.pending) if other is of]:
-                del self.pending[places[-1]]
-                self._tell(service, "")
+            if indexes := [index for index, other in enumerate(self.pending) if other is model]:
+                del self.pending[indexes[-1]]
+                self._record_scheduled(service, "")
             else:
                 self._cluster.stop_instance(running.pop().name)
         self.schedule()
@@ -68,7 +69,7 @@ class Pods:
         self.schedule()
 
     def close(self, node: str) -> None:
-        """No pod starts on a node, until it was opened as often."""
+        """Cordon a node: no pod starts on it until it has been opened as often as closed."""
         self._closed[node] += 1
 
     def open(self, node: str) -> None:
@@ -83,35 +84,36 @@ class Pods:
         """Start the pending pods for which there is room."""
         waiting, self.pending, stuck = self.pending, [], set()
         for service in waiting:
-            instance = None if service.name in stuck else self._best(service)
+            instance = None if service.name in stuck else self._best_slot(service)
             if instance is None:
                 stuck.add(service.name)
                 self.pending.append(service)
                 continue
             self.running[service.name].append(instance)
-            self._tell(service.name, instance.name)
+            self._record_scheduled(service.name, instance.name)
             self._cluster.start_instance(instance.name)
         for name in sorted(stuck):
-            while self._told[name] < self.waiting(name):
-                self._told[name] += 1
+            while self._recorded_pending[name] < self.waiting(name):
+                self._recorded_pending[name] += 1
                 self._cluster.record(SCHEDULER, PENDING, name)
 
-    def _tell(self, service: str, instance: str) -> None:
-        """A pod has a node, or is not wanted any more. Only those that had to wait are in the journal."""
-        if self._told[service]:
-            self._told[service] -= 1
+    def _record_scheduled(self, service: str, instance: str) -> None:
+        """Record that a pending pod was scheduled or removed. Pods that never waited are not recorded."""
+        if self._recorded_pending[service]:
+            self._recorded_pending[service] -= 1
             self._cluster.record(SCHEDULER, SCHEDULED, service, instance)
 
-    def _best(self, service: Service) -> Instance | None:
-        """On the node with the fewest of its service, then in such a zone, then with the fewest pods of all."""
+    def _best_slot(self, service: Service) -> Instance | None:
+        """Choose the node with the fewest pods of this service; then the zone with the fewest; then the emptiest
+        node."""
         nodes = Counter(instance.node for instance in self.running[service.name])
         zones = Counter(self._nodes[node].zone for node in nodes.elements())
         free = {i.node: i for i in reversed(service.all_instances) if self._cluster.spares.is_off(i.name)}
-        fitting = [node for node in self._nodes if node in free and self._takes(free[node], service.request_cores)]
+        fitting = [node for node in self._nodes if node in free and self._fits(free[node], service.request_cores)]
         best = min(fitting, key=lambda n: (nodes[n], zones[self._nodes[n].zone], len(self.held(n))), default=None)
         return None if best is None else free[best]
 
-    def _takes(self, instance: Instance, cores: float) -> bool:
+    def _fits(self, instance: Instance, cores: float) -> bool:
         node = instance.node
         if self._closed[node] or node in self.absent or not self._cluster.hosts.find(instance.name).node_up:
             return False

@@ -1,9 +1,9 @@
-"""Rest: exchanges that change nothing are left out until something disturbs the system.
+"""Fast-forward periodic exchanges while the system is quiescent.
 
-Heartbeats, renewals, probes and gossip of an undisturbed system change only the time of the last one. So they *rest*:
-they have no events. Before anything changes that could matter to them, `Calm.disturb` ends the rest. It puts their last
-rounds into the agenda, in the past, and the ordinary code lives through them up to now. Then all state and all messages
-under way are the same as without a rest.
+In a steady system, heartbeats, renewals, probes and gossip change only the time of the last one, so they are skipped
+without any events. Before a change that could affect them, `Quiescence.wake_all` schedules their last rounds in the
+past, and the ordinary code replays those up to now. The state and the messages in flight are then the same as if
+nothing had been skipped.
 """
 
 from __future__ import annotations
@@ -14,36 +14,36 @@ from typing import Any
 from sim.engine.clock import Environment
 
 ENABLED = True
-"""False: nothing rests. The results are the same, and take longer. For tests."""
+"""Set to False to skip nothing, for tests. The results are the same, but take longer."""
 
 
-class Calm:
-    """The exchanges that rest. `resting` holds for each the function that puts its last rounds into the agenda."""
+class Quiescence:
+    """Tracks the exchanges that are being skipped. `skipped` has, for each, the function that schedules its replay."""
 
     def __init__(self, env: Environment, is_traced: Callable[[], bool]) -> None:
         self.env, self._is_traced = env, is_traced
-        self.resting: dict[Any, Callable[[], object]] = {}
-        self.disturbed, self.disturbed_s = 0, -1.0
-        """How often the system has been disturbed, and when last."""
+        self.skipped: dict[Any, Callable[[], object]] = {}
+        self.wake_count, self.woken_s = 0, -1.0
+        """How often the system has been woken, and when last."""
         self.listeners: list[Callable[[], object]] = []
-        """Called at each disturbance, before the change."""
+        """Callbacks for each wake-up, run before the change."""
 
     @property
-    def may_rest(self) -> bool:
-        """Exchanges may not rest while messages are traced, because a trace has to contain all of them."""
+    def may_skip(self) -> bool:
+        """Whether exchanges may be skipped. Not while messages are traced, because a trace must contain all of them."""
         return ENABLED and not (self.env.is_in_past or self._is_traced())
 
-    def disturb(self) -> None:
-        """End all rest. Call this before you change anything that a resting exchange may depend on."""
+    def wake_all(self) -> None:
+        """Wake all skipped exchanges. Call this before changing anything that they may depend on."""
         if not self.env.is_in_past:
-            self.disturbed += 1
-            self.disturbed_s = self.env.now
-            resting, self.resting = self.resting, {}
+            self.wake_count += 1
+            self.woken_s = self.env.now
+            resting, self.skipped = self.skipped, {}
             self.env.replay_past(resting.values())
             for listener in self.listeners:
                 listener()
 
     def wake(self, exchange: Any) -> None:
-        """End the rest of one exchange, if it rests."""
-        if exchange in self.resting and not self.env.is_in_past:
-            self.env.replay_past([self.resting.pop(exchange)])
+        """Wake one exchange, if it is being skipped."""
+        if exchange in self.skipped and not self.env.is_in_past:
+            self.env.replay_past([self.skipped.pop(exchange)])

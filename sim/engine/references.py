@@ -1,7 +1,7 @@
-"""Rows that name each other: what one table refers to must exist in the other.
+"""Check that the rows that the kernel's tables refer to exist.
 
-Compiled code follows these numbers without looking. One that leads beyond the rows in use would count for something
-else, and one that leads beyond an array would overwrite memory. So they are looked at once, before the run.
+Compiled code follows row indexes without bounds checks, so a wrong one would corrupt counts or memory. They are
+therefore checked once, before the run.
 """
 
 from __future__ import annotations
@@ -20,11 +20,11 @@ REFERENCES = {
     "queue": (("consumer", "queue"), ("queue", "dead_letters")),
     "broker": (("queue", "broker"),),
 }
-"""By what they refer to, tables and their fields."""
+"""For each table, the (table, field) pairs that refer to its rows."""
 
 
 def check_references(S: Any, used: dict[str, int]) -> None:
-    """`used`: how many rows of each table are in use. Fails where a row names one that is not there."""
+    """Assert that all references are within the used rows; `used` has their number for each table."""
     rows = used | {"histogram": int(S["bins_length"]) // BINS}
     for to, fields in REFERENCES.items():
         for table, field in fields:

@@ -1,4 +1,4 @@
-"""What is measured, and which rows of the kernel's tables add up to it."""
+"""Scopes: the things that are measured, and the rows of the kernel's tables that add up to each."""
 
 from __future__ import annotations
 
@@ -17,35 +17,35 @@ from sim.model import prefetch_of
 
 @dataclass
 class Grouping:
-    """Things of one kind. `group[row]` is the number of the thing that a table's row belongs to, -1 for none."""
+    """The scopes of one kind. `group[row]` is the index of the scope that a table row belongs to, or -1."""
 
     kind: ScopeKind
     names: list[str]
     group: np.ndarray
 
     def add_up(self, values: np.ndarray) -> np.ndarray:
-        """Sums by thing. values: shape (rows, …) → shape (things, …)."""
+        """Sum values by scope: shape (rows, …) → shape (scopes, …)."""
         chosen = self.group >= 0
         total = np.zeros((len(self.names), *values.shape[1:]), values.dtype)
         np.add.at(total, self.group[chosen], values[chosen])
         return total
 
     def largest(self, values: np.ndarray) -> np.ndarray:
-        """The largest value of each thing, -inf without any. values: shape (rows,) → shape (things,)."""
+        """Return the largest value of each scope, or -inf: shape (rows,) → shape (scopes,)."""
         chosen = self.group >= 0
         found = np.full(len(self.names), -np.inf)
         np.maximum.at(found, self.group[chosen], values[chosen])
         return found
 
     def rows(self) -> list[np.ndarray]:
-        """The rows of each thing, ascending."""
-        by_thing = np.argsort(self.group, kind="stable")
-        ends = np.searchsorted(self.group[by_thing], np.arange(len(self.names) + 1))
-        return [by_thing[start:end] for start, end in pairwise(ends)]
+        """Return the rows of each scope, in ascending order."""
+        order = np.argsort(self.group, kind="stable")
+        ends = np.searchsorted(self.group[order], np.arange(len(self.names) + 1))
+        return [order[start:end] for start, end in pairwise(ends)]
 
 
 def _grouping(kind: ScopeKind, labels: Iterable[str | None], known: Iterable[str] = ()) -> Grouping:
-    """Group rows by label; `known` names things that may have no rows."""
+    """Group rows by label; `known` names scopes that may have no rows."""
     numbers = {name: number for number, name in enumerate(known)}
     group = [-1 if label is None else numbers.setdefault(label, len(numbers)) for label in labels]
     return Grouping(kind, list(numbers), np.array(group, np.int64))
@@ -70,27 +70,29 @@ def stat_groupings(tables: Lowered) -> list[Grouping]:
     ]
 
 
-def places(tables: Lowered) -> dict[ScopeKind, list[str]]:
-    """Names of all things that have a row in the table of instances, in the order of their rows."""
+def gauged_names(tables: Lowered) -> dict[ScopeKind, list[str]]:
+    """Return the names of everything that has a row in the instance table, by kind and in row order."""
     services = tables.model.services
     return {
         "instance": [instance.name for service in services for instance in service.all_instances],
         "disk": list(tables.disk_row),
         "queue": list(tables.queue_row),
-        "workers": [f"{i.name} {of.name}" for s in services for i in s.all_instances for of in s.workers],
+        "workers": [f"{i.name} {pool.name}" for s in services for i in s.all_instances for pool in s.workers],
         "link": [] if tables.wires is None else [f"{sender} → {to}" for sender, to in tables.wires.stations],
     }
 
 
-def place_groupings(tables: Lowered) -> list[tuple[Grouping, np.ndarray]]:
-    """Groupings of the rows of instances, disks, queues, workers and links, with the capacity of each thing: cores,
-    messages that all consumers may have at once, workers; a disk and a link have one."""
-    model, found = tables.model, places(tables)
+def gauge_groupings(tables: Lowered) -> list[tuple[Grouping, np.ndarray]]:
+    """Return the groupings of instances, nodes, disks, queues, workers and links, each with its capacities.
+
+    A capacity is in cores, in messages that all consumers may hold at once, or in workers; 1 for a disk or a link.
+    """
+    model, found = tables.model, gauged_names(tables)
     instances = [instance for service in model.services for instance in service.all_instances]
     others = [None] * sum(len(names) for kind, names in found.items() if kind != "instance")
     cores = {node.name: node.cores for node in model.nodes}
     usable = [min(float(row["own_cores"]), cores[i.node]) for row, i in zip(_rows(tables), instances, strict=False)]
-    workers = [of.count for service in model.services for _ in service.all_instances for of in service.workers]
+    workers = [pool.count for service in model.services for _ in service.all_instances for pool in service.workers]
     prefetch = prefetch_of(model.services, with_spare=True)
 
     def group(kind: ScopeKind) -> Grouping:

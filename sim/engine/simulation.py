@@ -26,11 +26,11 @@ from sim.engine.observed.blame import blame_of
 from sim.engine.observed.journal import MOST_OPEN
 from sim.engine.observed.run import Run
 from sim.engine.observed.traces import Tracing
-from sim.engine.scopes import places
+from sim.engine.scopes import gauged_names
 from sim.engine.spans import Spans
 from sim.engine.spool import Spool
 from sim.engine.tracer import Tracer
-from sim.engine.unanswered import never_answered, stuck_pools, unasked
+from sim.engine.unanswered import never_answered, omitted_requests, stuck_pools
 from sim.kernel.state.codes import BROKEN, FREE, FULL, LIMIT, NONE
 from sim.model import Fault, Model
 
@@ -44,7 +44,7 @@ PLACES = {
     "workers": "the workers {}",
     "link": "the link from {}",
 }
-"""How a run that stops says where most is, by kind."""
+"""How the message of a stopped run names the fullest resource, by kind."""
 
 
 @cache
@@ -54,11 +54,11 @@ def prepare() -> None:
 
 
 class Simulation:
-    """A replication that can be stepped, watched and disturbed.
+    """A replication that can be stepped, observed and changed while it runs.
 
-    `env` is the joined clock (a SimPy environment), `cluster` the control plane's handle; processes added to `env`
-    before `run` act on the system as it runs. With `trace_messages`, `cluster.messages.trace` lists all messages between
-    daemons, in the order in which they were sent. `tracing` says which requests are traced (`Run.traced`).
+    `env` is its SimPy environment and `cluster` the control plane's API; processes added to `env` before `run` act on
+    the running system. With `trace_messages`, `cluster.messages.trace` lists all messages between daemons in the order
+    sent. `tracing` selects the requests that are traced (`Run.traced`).
     """
 
     def __init__(
@@ -91,8 +91,8 @@ class Simulation:
             self.env.on_look = lambda: progress(self.env.now, int(self.tables.state["events"]))
 
     def run(self, *, is_brief: bool = False) -> Run:
-        """Simulate: the measured interval, then the drain. A brief run keeps what the page shows: no histograms of
-        what is inside the system, and a `sample` in place of `traced`."""
+        """Simulate the measured interval and then the drain. A brief run keeps only what the page shows: no histograms
+        of internal scopes, and a `sample` instead of `traced`."""
         started = time.perf_counter()
         plan, state = self.model.run, self.tables.state
         last_s = self.tracer.tracing.until_s if self.tracer else np.inf
@@ -103,7 +103,7 @@ class Simulation:
             self.env.call_later(plan.warmup_s, observer.end_warmup)
             spans = Spans(self.env, observer)
             for fault in self.model.faults:
-                self.env.process(self._strike(fault))
+                self.env.process(self._inject_fault(fault))
             for source in range(len(self.model.sources)):
                 self.env.control(loop.START, source)
             status = self.env.run(until=min(float(np.nextafter(plan.duration_s, np.inf)), last_s))
@@ -123,11 +123,11 @@ class Simulation:
         for instance, count in peak_open_connections(self.tables).items():
             self.cluster.record("connections", MOST_OPEN, instance, str(count))
         scopes = collect.scopes(self.tables, observer, is_brief=is_brief)
-        missing = unasked(self.tables, min(plan.duration_s, self.env.now))
+        missing = omitted_requests(self.tables, min(plan.duration_s, self.env.now))
         for scope in scopes:
             if scope.kind == "source":
                 scope.unasked = missing.get(scope.name, 0.0)
-        stopped = self._stopped(status)
+        stopped = self._stop_reason(status)
         traced = self.tracer.finish(self.env.now, self.fault_episodes) if self.tracer else None
         return Run(
             self.model.scenario,
@@ -153,12 +153,12 @@ class Simulation:
         )
 
     def _drain(self) -> None:
-        """The kernel's buffers are full."""
+        """Empty the kernel's buffers of recorded and traced requests."""
         for buffer in (self.spool, self.tracer):
             if buffer:
                 buffer.drain()
 
-    def _strike(self, fault: Fault) -> Process:
+    def _inject_fault(self, fault: Fault) -> Process:
         """The SimPy process of one fault."""
         for start_s, end_s in episodes(fault, self.model.run.seed, self.replication):
             yield self.env.at(start_s)
@@ -171,15 +171,15 @@ class Simulation:
                 yield self.env.at(end_s)
                 undo()
 
-    def _stopped(self, status: int | None) -> str | None:
-        """The sentence for a status that ended the run early."""
+    def _stop_reason(self, status: int | None) -> str | None:
+        """Return the message for a status that ended the run early, or None."""
         now, state = self.env.now, self.tables.state
         if status == LIMIT:
             most = f"more than {self.model.run.max_in_flight:,} requests in flight (run.max_in_flight)"
-            why = f"{most}, most of them {self._fullest('queue')}; more load is offered than can be served"
+            why = f"{most}, most of them {self._fullest_resource('queue')}; more load is offered than can be served"
             return str(EarlyStop(f"at {now:.6g} s", why))
         if status == FULL:
-            return str(EarlyStop(f"at {now:.6g} s", self._piled_up()))
+            return str(EarlyStop(f"at {now:.6g} s", self._overflow_reason()))
         if status == BROKEN:
             policy = self.tables.policies[int(state["bad_policy"]) - 1]
             raise PluginError(
@@ -188,28 +188,28 @@ class Simulation:
             )
         return self.env.standstill
 
-    def _piled_up(self) -> str:
-        """Why there is no room for more, and what helps."""
+    def _overflow_reason(self) -> str:
+        """Explain why the kernel's tables are full, and what helps."""
         tasks = self.tables.state["task"][: int(self.tables.state["tasks"]["length"])]
         there = tasks[tasks["state"] != FREE]
         given_up = int(((there["call"] == NONE) & (there["parent"] == NONE)).sum())
-        text = f"{len(there):,} requests or parts of them are under way, most {self._fullest()}"
+        text = f"{len(there):,} requests or parts of them are under way, most {self._fullest_resource()}"
         if given_up < len(there) // 2:
-            return f"{text}; more is asked for than can be done. Lower the load, or give servers a limit or a queue"
+            return f"{text}; demand exceeds capacity. Lower the load, or give servers a limit or a queue"
         return (
             f"{text}. Their callers have given up, and no server knows. Bound the queue (threads: {{queue: 100}}), "
             "let callers cancel (on_timeout: cancel), or wait longer between tries (backoff)"
         )
 
-    def _fullest(self, but: str = "") -> str:
-        """Where most tasks or messages are; of one kind of places nothing is said."""
+    def _fullest_resource(self, but: str = "") -> str:
+        """Describe where most tasks or messages are, ignoring resources of the kind `but`."""
         if self.tables.state["tasks"]["used"] < self.tables.state["in_flight"] // 2:
             return "waiting to be sent again"
-        known = [(kind, name) for kind, names in places(self.tables).items() for name in names]
+        known = [(kind, name) for kind, names in gauged_names(self.tables).items() for name in names]
         present = self.tables.state["instance"][: len(known)]["in_system"] * [kind != but for kind, _ in known]
         kind, name = known[np.argmax(present)]
-        what = "messages" if kind == "queue" else "requests"
-        return f"at {PLACES[kind].format(name.replace('→', 'to'))} ({int(present.max()):,} {what})"
+        unit = "messages" if kind == "queue" else "requests"
+        return f"at {PLACES[kind].format(name.replace('→', 'to'))} ({int(present.max()):,} {unit})"
 
 
 def simulate(

@@ -1,8 +1,8 @@
-"""Instances that somebody may start and stop. The spare ones are off until then.
+"""Instances that autoscalers and rollouts can start and stop. Spare instances are off until started.
 
-As the replicas that an autoscaler adds and removes. Starting one takes what its service's `start` says; one that is
-stopped is told first (SIGTERM), serves on for its service's `drain`, and then ends. Its registry hears of both, as of
-any other start and stop. Without a registry, clients know of an instance from when it is up until it is told to stop.
+Starting takes the service's `start` time. A stopped instance receives SIGTERM, keeps serving for the service's `drain`,
+and then ends. Its registry sees both like any other start and stop. Without a registry, clients know an instance from
+when it is up until it receives SIGTERM.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 
-class Update(Protocol):
+class ActiveRollout(Protocol):
     """A roll-out that is under way."""
 
     pods: int
@@ -39,18 +39,18 @@ class Spares:
             if name in self._off:
                 cluster.record("truth", "off", name)
         self._joining: list[str] = []
-        """Those of which clients have to be told once they are up, in the order in which they were started."""
-        self.updates: dict[str, Update] = {}
+        """Started instances that clients must learn about once they are up, in start order."""
+        self.updates: dict[str, ActiveRollout] = {}
         """By service, the roll-out that starts and stops its instances now."""
         self._other = {instance.name for service in model.services for instance in service.new_instances}
-        """Instances of a version that does not serve yet, or no more: no autoscaler touches them."""
+        """Instances of a version that is not yet or no longer serving; autoscalers ignore them."""
         self.canaries = {i.name for service in model.services for i in service.new_instances[: service.canaries]}
         self._are_scheduled = any(service.standby is not None for service in model.services)
-        self.hearers: list[Callable[[str, str, bool], None]] = []
-        """Are told of each service's instances that are up, or about to end."""
+        self.listeners: list[Callable[[str, str, bool], None]] = []
+        """Callbacks for an instance that has come up or is about to end."""
 
     def start(self, name: str) -> None:
-        """One that is on already, or still on its way to its end, stays as it is."""
+        """Start a spare instance, unless it is running or still terminating."""
         self._check(name)
         if name in self._off:
             self._off.remove(name)
@@ -63,50 +63,50 @@ class Spares:
         return name in self._off
 
     def stop(self, name: str) -> None:
-        """One that is off already, or about to be, stays as it is."""
+        """Stop an instance, unless it is already off or terminating."""
         self._check(name)
         host = self._cluster.hosts.find(name)
         if host.is_wanted:
             host.is_wanted = False
             if name in self._joining:
                 self._joining.remove(name)
-            self._tell(name, is_there=False)
+            self._announce(name, is_there=False)
             if self._cluster.stops.has_rules(name):
                 self._cluster.stops.delete(name, lambda: self._end(name))
                 return
             self._cluster.terminate_instance(name)
             self._cluster.env.call_later(self._service[name].drain_s if host.up else 0.0, self._end, name)
 
-    def look(self) -> None:
-        """Somebody has died, or is back."""
+    def on_lifecycle_change(self) -> None:
+        """Announce the started instances that are now up, after any crash or restart."""
         for name in [name for name in self._joining if self._cluster.hosts.find(name).up]:
             self._joining.remove(name)
-            self._tell(name, is_there=True)
-        self._offer_room()
+            self._announce(name, is_there=True)
+        self._schedule_pending()
 
-    def _offer_room(self) -> None:
-        """A node may have room for a pending pod, once the act that is under way is over."""
+    def _schedule_pending(self) -> None:
+        """Try to schedule pending pods after the current action, since a node may now have room."""
         if self._are_scheduled and self._cluster.pods.pending:
             self._cluster.env.call_later(0.0, self._cluster.pods.schedule)
 
     def of(self, service: str, *, on: bool) -> list[str]:
-        """Those of a service that an autoscaler may stop, since they are on, or start, since they are off."""
-        names = [name for name, of in self._service.items() if of.name == service and name not in self._other]
+        """Return the instances of a service that an autoscaler may stop (`on`) or start (not `on`)."""
+        names = [name for name, owner in self._service.items() if owner.name == service and name not in self._other]
         return [name for name in names if (self._cluster.hosts.find(name).is_wanted if on else name in self._off)]
 
-    def begin_update(self, service: str, update: Update) -> None:
-        """From now on a roll-out starts and stops the instances, and an autoscaler tells it how many to aim at."""
+    def begin_update(self, service: str, update: ActiveRollout) -> None:
+        """Hand a service's instances over to a rollout; the autoscaler then only sets the rollout's target size."""
         self.updates[service] = update
 
     def end_update(self, service: str) -> None:
         """The new version has replaced the old one, and is scaled from now on. Canaries never are."""
         del self.updates[service]
-        model = next(of for of in self._service.values() if of.name == service)
+        model = next(owner for owner in self._service.values() if owner.name == service)
         scaled = {instance.name for instance in model.new_instances[model.canaries :]}
         self._other = (self._other | {instance.name for instance in model.all_instances}) - scaled
 
     def is_ready(self, name: str) -> bool:
-        """Is it up? Under Kubernetes its readiness probe has passed too: then clients hear of it at once."""
+        """Return whether an instance is up and, under Kubernetes, has passed its readiness probe."""
         service = self._service_of[name]
         clients = self._cluster.clients_of(service) if service in self._probed else []
         is_known = not clients or any(name in self._cluster.published(client, service) for client in clients)
@@ -117,12 +117,12 @@ class Spares:
         if not self._cluster.hosts.find(name).up:  # it was booting, or dead
             self._cluster.record("truth", "off", name)
         self._cluster.crash_instance(name)
-        self._offer_room()
+        self._schedule_pending()
 
-    def _tell(self, name: str, *, is_there: bool) -> None:
+    def _announce(self, name: str, *, is_there: bool) -> None:
         service = self._service[name].name
-        for hear in self.hearers:
-            hear(service, name, is_there)
+        for listener in self.listeners:
+            listener(service, name, is_there)
         for client in self._cluster.clients_of(service) if service not in self._listed else ():
             known = [other for other in self._cluster.published(client, service) if other != name]
             self._cluster.publish(client, service, [*known, name] if is_there else known)
@@ -130,4 +130,4 @@ class Spares:
     def _check(self, name: str) -> None:
         if name not in self._service:
             there = ", ".join(self._service) or "none; write e.g. spare: 2 in its service"
-            raise DsimError(f"{name!r} is no spare instance; there are: {there}")
+            raise DsimError(f"{name!r} is not a spare instance; there are: {there}")

@@ -20,42 +20,42 @@ from sim.model import Start
 
 
 class Starts:
-    """What becomes of the instances whose service says how it starts, from their crash to the end of their warm-up."""
+    """Runs the boot and warm-up of the instances whose service has a `start` section or probes."""
 
     def __init__(self, env: Environment) -> None:
         self.env = env
         self._tables = env.tables
         model = env.tables.model
-        self._laws: dict[str, Start] = {}
+        self._rules: dict[str, Start] = {}
         self._on_node: dict[str, list[str]] = {}
         self._boot_work = BootWork(env)
         for service in model.services:
             for runs, instance in service.versioned_instances:
                 if runs.start is not None or runs.probes:
-                    self._laws[instance.name] = runs.start or Start()
+                    self._rules[instance.name] = runs.start or Start()
                     self._on_node.setdefault(instance.node, []).append(instance.name)
         self._begun: dict[str, int] = {}
-        """Starts of each instance so far: a crash in the middle of one makes the next another."""
+        """Number of starts of each instance so far, including those that a crash interrupted."""
         self._current: dict[str, int] = {}
         self._booting: set[str] = set()
         self.boot_s: dict[str, float] = {}
-        """How long each instance booted last."""
+        """The duration of each instance's last boot."""
         self._began_s: dict[str, float] = {}
 
     def is_booting(self, name: str) -> bool:
         return name in self._booting
 
     def began_s(self, name: str) -> float:
-        """When the last process of an instance was started, before its boot; -inf for one of time 0."""
+        """Return when an instance's latest process began to boot, or -inf if it ran from time 0."""
         return self._began_s.get(name, -inf)
 
     def crashed_node(self, name: str) -> None:
-        """A host has died: nothing on it starts any more."""
+        """Abort the starts on a node that has crashed."""
         for instance in self._on_node.get(name, ()):
             self.crashed(instance)
 
     def crashed(self, name: str) -> None:
-        """An instance has died, perhaps while it started."""
+        """Abort the start of an instance that has crashed."""
         self._current.pop(name, None)
         if name in self._booting:
             self._booting.remove(name)
@@ -63,29 +63,29 @@ class Starts:
             self.env.control(loop.RESTORE_INSTANCE, self._tables.instance_row[name])
 
     def restoring_node(self, name: str) -> None:
-        """A crash of a host is about to end."""
+        """Start the instances of a node whose last crash is about to end."""
         if self._tables.state["node"][self._tables.node_row[name]]["down"] == 1:
             for instance in self._on_node.get(name, ()):
                 if self._tables.state["instance"][self._tables.instance_row[instance]]["down"] == 0:
                     self._begin(instance)
 
     def restoring(self, name: str) -> None:
-        """A crash of an instance is about to end."""
+        """Start an instance whose last crash is about to end."""
         instance = self._tables.state["instance"][self._tables.instance_row[name]]
-        if name in self._laws and instance["down"] == 1 and self._tables.state["node"][instance["node"]]["down"] == 0:
+        if name in self._rules and instance["down"] == 1 and self._tables.state["node"][instance["node"]]["down"] == 0:
             self._begin(name)
 
     def _begin(self, name: str) -> None:
         number = self._begun.get(name, 0)
         self._begun[name] = number + 1
         self._current[name], self._began_s[name] = number, self.env.now
-        if self._laws[name].boot is not None or self._laws[name].boot_cpu is not None:
+        if self._rules[name].boot is not None or self._rules[name].boot_cpu is not None:
             self._booting.add(name)
             self.env.control(loop.CRASH_INSTANCE, self._tables.instance_row[name])
         self.env.process(self._start(name, number))
 
     def _start(self, name: str, number: int) -> Process:
-        start, row = self._laws[name], self._tables.instance_row[name]
+        start, row = self._rules[name], self._tables.instance_row[name]
 
         def is_current() -> bool:
             return self._current.get(name) == number
@@ -113,8 +113,8 @@ class Starts:
             if is_current():
                 self.env.control(loop.SET_OWN_SPEED, row, amount=1.0)
 
-    def _draw(self, law: Distribution, name: str, what: str, number: int) -> float:
-        """Number `number` of the stream of this instance and this part of its start."""
+    def _draw(self, distribution: Distribution, name: str, phase: str, number: int) -> float:
+        """Draw the duration of one phase of an instance's start number `number`."""
         plan, replication = self._tables.model.run, self._tables.replication
-        key = stream_key(plan.seed, replication, f"start:{name}:{what}")
-        return float(draw_many(law, key, 1, number)[0])
+        key = stream_key(plan.seed, replication, f"start:{name}:{phase}")
+        return float(draw_many(distribution, key, 1, number)[0])

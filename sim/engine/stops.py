@@ -1,8 +1,8 @@
-"""The end of a pod: `preStop`, SIGTERM, the grace period and SIGKILL.
+"""Graceful termination of a pod: `preStop`, SIGTERM, the grace period and SIGKILL.
 
-Kubernetes 1.35: `killContainer` in `pkg/kubelet/kuberuntime`. The pod is taken out of the endpoints while this goes on,
-and neither waits for the other. A process that finishes its requests does so as `Server.Shutdown` of Go 1.24's
-`net/http`: it stops listening, and looks more and more rarely whether it is idle.
+Follows `killContainer` in `pkg/kubelet/kuberuntime` of Kubernetes 1.35. The pod leaves the endpoints concurrently. A
+process that finishes its requests behaves like `Server.Shutdown` of Go 1.24's `net/http`: it stops listening, and polls
+at growing intervals until it is idle.
 """
 
 from __future__ import annotations
@@ -18,15 +18,15 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
 LEAST_GRACE_S = 2.0
-"""From SIGTERM to SIGKILL, however long the hook took (`minimumGracePeriodInSeconds`)."""
-FIRST_LOOK_S, LONGEST_LOOK_S = 0.001, 0.5
-"""`shutdownPollIntervalMax`; the wait doubles until then."""
-PLAIN = Stop(on_sigterm="exit")
-"""Of a service that says nothing about it, when a probe restarts it."""
+"""Minimum time from SIGTERM to SIGKILL, however long the hook took (`minimumGracePeriodInSeconds`)."""
+FIRST_POLL_S, LONGEST_POLL_S = 0.001, 0.5
+"""The first and the longest poll interval (`shutdownPollIntervalMax`); it doubles in between."""
+DEFAULT_STOP = Stop(on_sigterm="exit")
+"""The termination rules of a service without a `stop` section, when a probe restarts it."""
 
 
 class Stops:
-    """Ends the instances of services that say how (`stop`), and those that fail a probe."""
+    """Terminates the instances of services with a `stop` section, and those that fail a probe."""
 
     def __init__(self, cluster: Cluster, restart: Callable[[str], None]) -> None:
         """`restart` kills an instance, and starts it again after its back-off."""
@@ -34,18 +34,18 @@ class Stops:
         self._runs = {
             i.name: runs for service in cluster.env.tables.model.services for runs, i in service.versioned_instances
         }
-        self._told: dict[str, tuple[int, float]] = {}
-        """By instance, the last of its processes that was told to stop."""
+        self._stopping: dict[str, tuple[int, float]] = {}
+        """For each instance, the last of its processes that was asked to stop."""
 
     def has_rules(self, name: str) -> bool:
         return self._runs[name].stop is not None
 
-    def note(self, name: str) -> None:
-        """Somebody has told the present process of an instance to stop."""
-        self._told[name] = self._life(name)
+    def mark_stopping(self, name: str) -> None:
+        """Mark the current process of an instance as terminating."""
+        self._stopping[name] = self._process_id(name)
 
     def is_stopping(self, name: str) -> bool:
-        return self._told.get(name) == self._life(name)
+        return self._stopping.get(name) == self._process_id(name)
 
     def delete(self, name: str, end: Callable[[], None]) -> None:
         """Take an instance out of the endpoints, and stop it. `end` has to kill the process, if it has not died."""
@@ -65,29 +65,29 @@ class Stops:
         self._cluster.end_pauses(name)
 
     def _announce(self, name: str) -> None:
-        self.note(name)
-        self._cluster.quiescence.disturb()
+        self.mark_stopping(name)
+        self._cluster.quiescence.wake_all()
         self._cluster.record("truth", "stopping", name)
 
-    def _life(self, name: str) -> tuple[int, float]:
-        """What tells one process of an instance from the next."""
+    def _process_id(self, name: str) -> tuple[int, float]:
+        """Return an id of the current process of an instance."""
         return self._cluster.hosts.find(name).incarnation, self._cluster.starts.began_s(name)
 
     def _stop(self, name: str, then: Callable[[bool], None]) -> Process:
-        """`then` is told whether the process is still there."""
-        life, host, env = self._life(name), self._cluster.hosts.find(name), self._env
-        rules, row = self._runs[name].stop or PLAIN, env.tables.state["instance"][env.tables.instance_row[name]]
+        """Run the termination sequence, then call `then` with whether the process is still alive."""
+        life, host, env = self._process_id(name), self._cluster.hosts.find(name), self._env
+        rules, row = self._runs[name].stop or DEFAULT_STOP, env.tables.state["instance"][env.tables.instance_row[name]]
         hook_s = min(rules.pre_stop_s, rules.grace_s)
         kill_s = env.now + max(rules.grace_s, hook_s + LEAST_GRACE_S)
 
         def lives() -> bool:
-            return self._life(name) == life and (host.up or self._cluster.starts.is_booting(name))
+            return self._process_id(name) == life and (host.up or self._cluster.starts.is_booting(name))
 
         def wait(is_over: Callable[[], bool], for_s: float = float("inf")) -> Process:
-            look_s, until_s = FIRST_LOOK_S, min(env.now + for_s, kill_s)
+            poll_s, until_s = FIRST_POLL_S, min(env.now + for_s, kill_s)
             while lives() and not is_over() and until_s - env.now > 1e-9:
-                yield env.timeout(min(look_s, until_s - env.now))
-                look_s = min(2.0 * look_s, LONGEST_LOOK_S)
+                yield env.timeout(min(poll_s, until_s - env.now))
+                poll_s = min(2.0 * poll_s, LONGEST_POLL_S)
 
         yield from wait(lambda: False, hook_s)
         yield from wait(lambda: rules.on_sigterm != "ignore" and not host.paused)

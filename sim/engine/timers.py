@@ -1,7 +1,6 @@
-"""Timers of daemons: those that ring once, those that ring again and again, and exchanges that may rest.
+"""Timers of daemons: one-shot timers, periodic timers, and exchanges that can be fast-forwarded.
 
-Turn k of a timer rings at a time that is computed from k alone. So it is the same, to the last bit, whether the turns
-before it happened or were left out.
+The time of tick k is computed from k alone, so it is exactly the same whether earlier ticks fired or were skipped.
 """
 
 from __future__ import annotations
@@ -10,7 +9,7 @@ from collections.abc import Callable
 from math import ceil, inf
 from typing import TYPE_CHECKING
 
-from sim.engine import quiescence as calm
+from sim.engine import quiescence
 from sim.engine.clock import Environment
 
 if TYPE_CHECKING:
@@ -18,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Timer:
-    """Something that is due later, unless it is cancelled."""
+    """A one-shot timer that can be cancelled."""
 
     __slots__ = ("act", "is_cancelled")
 
@@ -34,12 +33,12 @@ class Timer:
             self.act()
 
 
-class Beat(Timer):
-    """Rings again and again, at turns 0, 1, 2 … Of the turns that fall into a pause of its host, all but one are
-    dropped, as a Go `Ticker` drops them.
+class PeriodicTimer(Timer):
+    """A timer that fires at ticks 0, 1, 2 … Of the ticks during a pause of its host, only one fires, as with Go's
+    `Ticker`.
 
-    `due` is for a function that only looks whether something is due. `due()` returns the time of the node's monotonic
-    clock before which a look would find nothing (inf: until `hurry` is called). Turns before that time are left out.
+    `due()` returns the time, on the node's monotonic clock, before which the callback has no work (inf: until
+    `reschedule` is called). Ticks before that time are skipped.
     """
 
     __slots__ = ("_begin_s", "_env", "_event", "_host", "_life", "_next", "_number", "_offset_s", "_period_s", "due")
@@ -58,113 +57,112 @@ class Beat(Timer):
         self._begin_s, self._number, self._life = env.now, env.next_number(), host.incarnation
         self._next: float = 0
         self._event: int | None = None
-        """The planned event of the next turn, as `Environment.cancel_call` takes it."""
-        self.due = due if calm.ENABLED else None
+        """The id of the next tick's scheduled event."""
+        self.due = due if quiescence.ENABLED else None
         if not host.up:
             self.is_cancelled = True
             return
         if self.due is not None:
-            host.looks[self] = None
+            host.skipping_timers[self] = None
         self._plan(0)
 
-    def time_s(self, turn: float) -> float:
-        """When a turn rings, in simulated time."""
-        return self._begin_s + self._host.clock.true_s(self._offset_s + turn * self._period_s)
+    def time_s(self, tick: float) -> float:
+        """Return the simulated time of a tick."""
+        return self._begin_s + self._host.clock.true_s(self._offset_s + tick * self._period_s)
 
-    def clock_s(self, turn: float) -> float:
-        """The same by the node's monotonic clock."""
-        return self.time_s(turn) * self._host.clock.rate
+    def clock_s(self, tick: float) -> float:
+        """Return the time of a tick on the node's monotonic clock."""
+        return self.time_s(tick) * self._host.clock.rate
 
     @property
-    def turn(self) -> int:
-        """The turn that rings now."""
+    def tick(self) -> int:
+        """The tick that is firing now."""
         return int(self._next)
 
     def cancel(self) -> None:
         self.is_cancelled = True
-        self._host.looks.pop(self, None)
-        self._call_off()
+        self._host.skipping_timers.pop(self, None)
+        self._cancel_event()
 
-    def hurry(self, due_s: float = -inf) -> None:
-        """Ask `due` again, because something may be due earlier than it said: at `due_s` of the node's clock, if this
-        is known. While the host stands still, the next turn is planned anyway."""
+    def reschedule(self, due_s: float = -inf) -> None:
+        """Re-evaluate `due`, because work may be due earlier: at `due_s` on the node's clock, if known. While the host
+        is paused the next tick is scheduled anyway."""
         if self.due is None or self.is_cancelled or self._host.paused:
             return
         if self.clock_s(self._next) > due_s:
-            self._plan(self.coming())
+            self._plan(self.next_tick())
 
     def skip_nothing(self) -> None:
-        """The host is about to stand still. If a turn falls into the pause, it rings when the host goes on."""
-        self._put(self.coming())
+        """Schedule the next tick before the host pauses, so that it fires when the host resumes."""
+        self._put(self.next_tick())
 
-    def coming(self) -> int:
-        """The first turn whose time has not passed."""
+    def next_tick(self) -> int:
+        """Return the first tick whose time has not passed."""
         env, host = self._env, self._host
         elapsed_s = (env.now - self.time_s(0)) * host.clock.rate
-        turn = max(int(elapsed_s / self._period_s) - 1, 0)
-        while env.has_passed(self.time_s(turn), host.rank, self._number):
-            turn += 1
-        return turn
+        tick = max(int(elapsed_s / self._period_s) - 1, 0)
+        while env.has_passed(self.time_s(tick), host.rank, self._number):
+            tick += 1
+        return tick
 
-    def _ring(self, turn: int) -> None:
-        if self.is_cancelled or turn != self._next:
+    def _fire(self, tick: int) -> None:
+        if self.is_cancelled or tick != self._next:
             return
         self._event = None
         self.act()
-        turn += 1
-        while self.time_s(turn) <= self._env.now:
-            turn += 1
-        self._plan(turn)
+        tick += 1
+        while self.time_s(tick) <= self._env.now:
+            tick += 1
+        self._plan(tick)
 
-    def _plan(self, turn: int) -> None:
+    def _plan(self, tick: int) -> None:
         if not self.is_cancelled:
-            self._go_on(turn if self.due is None or self._host.paused else self._turn_of(self.due(), turn))
+            self._continue_at(tick if self.due is None or self._host.paused else self._tick_at(self.due(), tick))
 
-    def _go_on(self, turn: float) -> None:
-        self._put(turn)
+    def _continue_at(self, tick: float) -> None:
+        self._put(tick)
 
-    def _put(self, turn: float) -> None:
-        if self._event is not None and turn == self._next:
+    def _put(self, tick: float) -> None:
+        if self._event is not None and tick == self._next:
             return
-        self._call_off()
-        self._next = turn
-        if turn < inf:
+        self._cancel_event()
+        self._next = tick
+        if tick < inf:
             host = self._host
-            ring = self._ring, self._life, int(turn)
-            self._event = self._env.plan(self.time_s(turn), host.rank, self._number, host.when_running, ring)
+            call = self._fire, self._life, int(tick)
+            self._event = self._env.plan(self.time_s(tick), host.rank, self._number, host.when_running, call)
 
-    def _call_off(self) -> None:
+    def _cancel_event(self) -> None:
         if self._event is not None:
             self._env.cancel_call(self._event)
             self._event = None
 
-    def _turn_of(self, clock_s: float, first: int) -> float:
-        """The first turn, from `first` on, at which the node's clock says at least `clock_s`."""
+    def _tick_at(self, clock_s: float, first: int) -> float:
+        """Return the first tick, from `first` on, at which the node's clock reads at least `clock_s`."""
         if clock_s == inf:
             return inf
-        turn = max(first, ceil((clock_s - self.clock_s(0)) / self._period_s) - 1)
-        while self.clock_s(turn) < clock_s:
-            turn += 1
-        return turn
+        tick = max(first, ceil((clock_s - self.clock_s(0)) / self._period_s) - 1)
+        while self.clock_s(tick) < clock_s:
+            tick += 1
+        return tick
 
 
-class Exchange(Beat):
-    """A beat that asks something, and may rest from its second turn on: while nothing disturbs the system, its messages
-    and their answers change nothing.
+class Exchange(PeriodicTimer):
+    """A periodic request that can be skipped from its second tick on, because it changes nothing while the system is
+    quiescent.
 
-    `until(turn)` returns the next turn, from this one on, that must not be left out. `turn` itself: the exchange does
-    not rest now. inf: it rests until the system is disturbed.
+    `until(tick)` returns the next tick, from this one on, that must not be skipped: `tick` itself to skip nothing, or
+    inf to skip until the system is woken.
 
-    `resume(first, turn)` is called when the rest ends. The turns from `first` up to `turn`, which is still to come,
-    were left out. It returns one of these two or a turn between them, and sets the state as it was before that turn.
-    From there on the ordinary code lives through all turns.
+    `resume(first, tick)` is called on waking; the ticks from `first` up to the upcoming `tick` were skipped. It returns
+    a tick in that range and restores the state as it was before that tick. The ordinary code replays from there.
     """
 
-    __slots__ = ("_calm", "_first", "_is_new", "_resume", "_until")
+    __slots__ = ("_first", "_is_new", "_resume", "_tracker", "_until")
 
     def __init__(
         self,
-        calm: calm.Calm,
+        tracker: quiescence.Quiescence,
         host: Host,
         act: Callable[[], object],
         period_s: float,
@@ -173,26 +171,26 @@ class Exchange(Beat):
         resume: Callable[[int, int], int],
         due: Callable[[], float] | None = None,
     ) -> None:
-        self._calm, self._until, self._resume = calm, until, resume
+        self._tracker, self._until, self._resume = tracker, until, resume
         self._first = -1
         self._is_new = True
-        super().__init__(calm.env, host, act, period_s, offset_s, due)
+        super().__init__(tracker.env, host, act, period_s, offset_s, due)
         self._is_new = False
 
     def cancel(self) -> None:
-        self._calm.wake(self)
+        self._tracker.wake(self)
         super().cancel()
 
-    def _go_on(self, turn: float) -> None:
-        until = self._until(int(turn)) if turn < inf and self._calm.may_rest and not self._is_new else turn
-        if until <= turn:
-            self._put(turn)
+    def _continue_at(self, tick: float) -> None:
+        until = self._until(int(tick)) if tick < inf and self._tracker.may_skip and not self._is_new else tick
+        if until <= tick:
+            self._put(tick)
             return
-        self._call_off()
-        self._next, self._first = inf, int(turn)
-        self._calm.resting[self] = self._live_again
-        if until < inf:  # just before its time: the turn itself is still to come
-            self._env.plan(self.time_s(until), self._host.rank, self._number - 1, self._calm.wake, (self,))
+        self._cancel_event()
+        self._next, self._first = inf, int(tick)
+        self._tracker.skipped[self] = self._schedule_replay
+        if until < inf:  # wake just before that tick, so that the tick itself still fires
+            self._env.plan(self.time_s(until), self._host.rank, self._number - 1, self._tracker.wake, (self,))
 
-    def _live_again(self) -> None:
-        self._put(self._resume(self._first, self.coming()))
+    def _schedule_replay(self) -> None:
+        self._put(self._resume(self._first, self.next_tick()))

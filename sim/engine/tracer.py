@@ -1,4 +1,4 @@
-"""Has the kernel note all that a few requests cause."""
+"""Collect the kernel's trace records for a sample of requests."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from sim.kernel.state import traces
 
 
 class Tracer:
-    """Tells the kernel what to note, and collects the notes."""
+    """Configures which requests the kernel traces, and collects their records."""
 
     def __init__(self, tables: Lowered, tracing: Tracing) -> None:
         self.tables, self.tracing = tables, tracing
-        self._notes: list[np.ndarray] = []
+        self._records: list[np.ndarray] = []
         self._halved_s: list[float] = []
         self._trace = np.zeros(1, traces.TRACE)[0]
         self._trace["from_s"], self._trace["to_s"] = tracing.from_s, tracing.to_s
@@ -29,7 +29,7 @@ class Tracer:
         if self.tracing.thins and self._trace["length"] >= traces.DRAIN_THRESHOLD:
             self._trace["most"] //= np.uint64(2)
             self._halved_s.append(float(self.tables.state["now"]))
-        self._notes.append(self._trace["moment"][: int(self._trace["length"])].copy())
+        self._records.append(self._trace["moment"][: int(self._trace["length"])].copy())
         self._trace["length"] = 0
 
     def finish(self, end_s: float, faults: list[tuple[str, float, float]]) -> Traced:
@@ -39,7 +39,7 @@ class Tracer:
         return Traced(
             self.tracing,
             end_s,
-            np.concatenate(self._notes),
+            np.concatenate(self._records),
             list(tables.instance_row),
             [tables.model.sources[number].name for _, number in tables.client_groups],
             [str(edge.to) for edge in tables.edges],

@@ -1,8 +1,7 @@
-"""Calls that were still open when the run ended, and those among them that nobody will ever answer.
+"""Find the calls that were still open when the run ended, and those that can never be answered.
 
-A dead host says nothing, so a call to it without a timeout waits for ever (`SILENT`). And where requests hold a worker
-while they wait for another worker of the same pool, all of them may do so at once: then none goes on
-(github.com/r2dbc/r2dbc-pool, issue 213, shows it for connections).
+A call to a dead host without a timeout waits forever (`SILENT`). A worker pool deadlocks if all its workers wait for
+another worker of the same pool (github.com/r2dbc/r2dbc-pool, issue 213, shows this for connections).
 """
 
 from __future__ import annotations
@@ -29,24 +28,23 @@ def open_calls(tables: Lowered) -> np.ndarray:
 
 
 def unanswered(tables: Lowered, groupings: Sequence[Grouping], ends_s: np.ndarray) -> np.ndarray:
-    """Calls that have not ended, by the window in which they began and by thing, shape (windows, things of all
-    groupings). `ends_s` begins with the start of the first window."""
+    """Count the open calls by start window and scope; shape (windows, scopes of all groupings). `ends_s` begins with
+    the start of the first window."""
     calls, rows = tables.state["call"], open_calls(tables)
-    found = np.zeros((len(ends_s) - 1, sum(len(of.names) for of in groupings)), np.int64)
+    found = np.zeros((len(ends_s) - 1, sum(len(grouping.names) for grouping in groupings)), np.int64)
     stats = tables.state["edge"]["stat"][calls["edge"][rows]]
     windows = np.searchsorted(ends_s, calls["started"][rows], side="right") - 1
     first = 0
-    for of in groupings:
-        inside = (of.group[stats] >= 0) & (windows < len(found))
-        np.add.at(found, (windows[inside], first + of.group[stats[inside]]), 1)
-        first += len(of.names)
+    for grouping in groupings:
+        inside = (grouping.group[stats] >= 0) & (windows < len(found))
+        np.add.at(found, (windows[inside], first + grouping.group[stats[inside]]), 1)
+        first += len(grouping.names)
     return found
 
 
-def unasked(tables: Lowered, end_s: float) -> dict[str, float]:
-    """By closed source, the requests of the cohort that its users did not send because they waited for ever: one for
-    each time in which a user who is served sends one. Counting only what was sent would hide an outage from its users
-    (Tene's "coordinated omission")."""
+def omitted_requests(tables: Lowered, end_s: float) -> dict[str, float]:
+    """Estimate, per closed-loop source, the requests that blocked users did not send, at the rate of the users who were
+    served. Counting only sent requests would hide the outage (Tene's "coordinated omission")."""
     S, start_s = tables.state, tables.model.run.warmup_s
     rows, found = open_calls(tables), {}
     calls = S["call"][rows]
@@ -64,12 +62,12 @@ def unasked(tables: Lowered, end_s: float) -> dict[str, float]:
 
 
 def _roots(tables: Lowered, source: str) -> Iterator[int]:
-    """Edges along which its requests go."""
+    """Return the edges that carry a source's requests."""
     return (row for row, edge in enumerate(tables.edges) if edge.is_root and edge.client == f"source:{source}")
 
 
 def never_answered(tables: Lowered) -> dict[str, int]:
-    """How many calls wait for a dead host without any limit of time, by `caller → service.endpoint`."""
+    """Count the calls that wait for a dead host without a timeout or deadline, by `caller → service.endpoint`."""
     S = tables.state
     tasks = S["task"][: int(S["tasks"]["length"])]
     calls = np.unique(tasks["call"][(tasks["state"] == SILENT) & (tasks["call"] != NONE)])
@@ -80,8 +78,8 @@ def never_answered(tables: Lowered) -> dict[str, int]:
 
 
 def stuck_pools(tables: Lowered) -> list[str]:
-    """Instances all of whose workers wait, without a limit of time, for a free worker of the same instance, perhaps by
-    way of others."""
+    """Return the deadlocked instances: all their workers wait, without a timeout and perhaps indirectly, for a free
+    worker of the same instance."""
     S = tables.state
     instances = S["instance"][: len(tables.instance_row)]
     full = (instances["model"] == THREADS) & (instances["busy_workers"] >= instances["workers"])
@@ -90,16 +88,18 @@ def stuck_pools(tables: Lowered) -> list[str]:
         return []
     tasks = S["task"][: int(S["tasks"]["length"])]
     holders = np.flatnonzero((tasks["holds_worker"] == 1) & (tasks["state"] != FREE) & (tasks["parent"] == NONE))
-    waits = [(at, _awaited(S, task)) for at, task in zip(tasks["instance"][holders], holders.tolist(), strict=True)]
+    waits = [
+        (at, _awaited_instance(S, task)) for at, task in zip(tasks["instance"][holders], holders.tolist(), strict=True)
+    ]
     before = None
     while stuck and stuck != before:
         before = stuck
         stuck = stuck - {at for at, awaited in waits if awaited not in before}
     next_to = {at: {awaited for where, awaited in waits if where == at} for at in stuck}
-    return [name for name, row in tables.instance_row.items() if row in stuck and _comes_back(row, next_to)]
+    return [name for name, row in tables.instance_row.items() if row in stuck and _is_on_cycle(row, next_to)]
 
 
-def _comes_back(start: int, next_to: dict[int, set[int]]) -> bool:
+def _is_on_cycle(start: int, next_to: dict[int, set[int]]) -> bool:
     reached, left = set[int](), set(next_to[start])
     while left:
         reached |= left
@@ -107,13 +107,13 @@ def _comes_back(start: int, next_to: dict[int, set[int]]) -> bool:
     return start in reached
 
 
-def _awaited(S: Any, task: int) -> int:
-    """The instance for whose worker a task waits without a limit of time; -1: for none."""
+def _awaited_instance(S: Any, task: int) -> int:
+    """Return the instance for whose worker a task waits without a timeout, or -1."""
     state = S["task"]["state"][task]
     if state == IN_JOIN:
         branch = int(S["task"]["first_branch"][task])
         while branch != NONE:
-            if (found := _awaited(S, branch)) != NONE:
+            if (found := _awaited_instance(S, branch)) != NONE:
                 return found
             branch = int(S["task"]["sibling_next"][branch])
     if state != IN_CALL:
@@ -123,4 +123,6 @@ def _awaited(S: Any, task: int) -> int:
     has_limit = S["edge"]["timer"][S["call"]["edge"][call]] != NONE or not np.isinf(S["call"]["due"][call])
     if attempt == NONE or has_limit:
         return NONE
-    return int(S["task"]["instance"][attempt]) if S["task"]["state"][attempt] == QUEUED else _awaited(S, attempt)
+    return (
+        int(S["task"]["instance"][attempt]) if S["task"]["state"][attempt] == QUEUED else _awaited_instance(S, attempt)
+    )

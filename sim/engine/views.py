@@ -1,7 +1,7 @@
-"""Views: which instances of a service each client knows, and so balances over.
+"""Views: the instances of a service that each client knows, and balances over.
 
-A view is an interned, immutable list in the kernel's tables; a client's channels refer to one. Lists that nobody refers
-to any more make room when the tables are full.
+A view is an interned, immutable list in the kernel's tables, which a client's channels refer to. Unreferenced lists are
+collected when the tables are full.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ def service_of(view: str) -> str:
 
 
 class Views:
-    """What every client knows: of each service, and of those of its instances that have a role (`SERVICE/ROLE`)."""
+    """Each client's view of each service, and of the instances that have a role (`SERVICE/ROLE`)."""
 
     def __init__(self, env: Environment) -> None:
         self.env = env
@@ -51,7 +51,7 @@ class Views:
         return self._known.get((client, service), self._names[service_of(service)])
 
     def publish(self, client: str, service: str, members: Sequence[str]) -> bool:
-        """From now on a client knows exactly these. False: it did already."""
+        """Set a client's view of a service. Return False if it is unchanged."""
         channels, view = self._channels(client, service), tuple(members)
         if view == self.known(client, service):
             return False
@@ -63,12 +63,12 @@ class Views:
         return True
 
     def cut_sessions(self, client: str, service: str, member: str) -> None:
-        """A client's connections to an instance are closed."""
+        """Close a client's connections to an instance."""
         for channel in self._channels(client, service):
             self.env.control(loop.CUT_SESSIONS, channel, pc=self._tables.instance_row[member])
 
     def show_all(self, client: str, service: str, members: Sequence[str]) -> None:
-        """A client knows of these, healthy or not."""
+        """Set the full list of instances that a client knows, including unhealthy ones."""
         row = self._row(service, tuple(members))
         for channel in self._channels(client, service):
             self._tables.state["channel"][channel]["listed"] = row
@@ -86,13 +86,13 @@ class Views:
             raise DsimError(f"service {service} has no instance {unknown[0]!r}; there are: {', '.join(ordinals)}")
         key = self._service_row[service], tuple(ordinals[name] for name in view)
         if key not in self._rows:
-            self._rows[key] = self._written(key[1])
+            self._rows[key] = self._write_list(key[1])
         return self._rows[key]
 
-    def _written(self, members: tuple[int, ...]) -> int:
+    def _write_list(self, members: tuple[int, ...]) -> int:
         state = self._tables.state
         if self._rows_used == SCRATCH or self._members_used + len(members) > PEERS_START:
-            self._make_room()
+            self._compact()
         row, start = self._rows_used, self._members_used
         if row == SCRATCH or start + len(members) > PEERS_START:
             raise DsimError(f"clients have more than {row:,} different views at once; the kernel has no room for more")
@@ -101,8 +101,8 @@ class Views:
         self._rows_used, self._members_used = row + 1, start + len(members)
         return row
 
-    def _make_room(self) -> None:
-        """Keep only the lists that channels refer to, one after the other."""
+    def _compact(self) -> None:
+        """Compact the tables, keeping only the lists that channels refer to."""
         state = self._tables.state
         channels = [row for services in self._tables.clients.values() for rows in services.values() for row in rows]
         used = {row for field in REFERRING for row in np.unique(state["channel"][field][channels]).tolist()}

@@ -56,7 +56,7 @@ class Alarm(Ears):
 
     def add(self, deadline_s: float, says_when: bool = False) -> None:
         self.deadlines.append(deadline_s)
-        self.beat.hurry(*[deadline_s] * says_when)
+        self.beat.reschedule(*[deadline_s] * says_when)
 
     def look(self) -> None:
         self.looks += 1

@@ -106,7 +106,7 @@ class Elections(Component):
         members = [RaftMember(cluster, host, group, Nothing()) for host in hosts]
 
         def stand(member: RaftMember) -> None:
-            cluster.quiescence.disturb()
+            cluster.quiescence.wake_all()
             if not member.is_leader:
                 member.raft.tick(member.raft.due_tick)
                 member.work()

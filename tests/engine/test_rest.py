@@ -16,7 +16,7 @@ from sim.engine import quiescence
 from sim.engine.clock import Environment
 from sim.engine.cluster import Cluster
 from sim.engine.control_messages import ControlNetwork
-from sim.engine.timers import Beat
+from sim.engine.timers import PeriodicTimer
 from tests.engine.small import Ears, run_with
 
 ODD_TIMES = 1 / 3
@@ -131,7 +131,7 @@ def ask_late_messages(patch: pytest.MonkeyPatch) -> None:
 
 def forget_looks_in_a_pause(patch: pytest.MonkeyPatch) -> None:
     """A look that was left out would have rung when the host went on."""
-    patch.setattr(Beat, "skip_nothing", lambda self: None)
+    patch.setattr(PeriodicTimer, "skip_nothing", lambda self: None)
 
 
 def test_one_that_rests_hears_the_same() -> None:

@@ -112,7 +112,7 @@ def test_a_pause_holds_up_what_it_has_and_not_its_end() -> None:
 
 
 def test_only_spare_instances_start_and_stop() -> None:
-    with pytest.raises(DsimError, match="'x-0' is no spare instance; there are: x-1"):
+    with pytest.raises(DsimError, match="'x-0' is not a spare instance; there are: x-1"):
         with_acts(pair(), (1.0, "stop_instance", ("x-0",)))
 
 

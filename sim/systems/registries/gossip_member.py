@@ -71,10 +71,10 @@ class Pool:
         """When, in simulated time, a message is next lost or late; infinite if never. In the past if not all members
         are quiet with this view."""
         calm, now_s = self._cluster.quiescence, self._cluster.env.now
-        if not calm.may_rest:
+        if not calm.may_skip:
             return -inf
-        if self._looked_at != calm.disturbed:
-            self._looked_at = calm.disturbed
+        if self._looked_at != calm.wake_count:
+            self._looked_at = calm.wake_count
             self._look()
         if not self.quiet[view] == view.alive == self._running:
             return -inf
@@ -172,7 +172,7 @@ class GossipMember(Daemon):
 
     def received(self, sender: str, message: Any) -> None:
         if self in self._pool.resting and not HARMLESS.issuperset(map(type, message)):
-            self.cluster.quiescence.disturb()
+            self.cluster.quiescence.wake_all()
         self.member.receive(sender.partition("/")[0], message, self.clock_s)
         self._carry()
 
@@ -207,7 +207,7 @@ class GossipMember(Daemon):
         if not is_late and self._rest():
             return
         if self._quiet_view is None and self._pool.resting:  # it may have something to tell
-            self.cluster.quiescence.disturb()
+            self.cluster.quiescence.wake_all()
         self.member.wake(self.clock_s)
         self._carry()
 

@@ -188,7 +188,7 @@ class RaftGroup:
     def begins_rest(self, leader: RaftMember) -> bool:
         """A heartbeat is due at the leader. True: the group rests from now on, and the heartbeat is left out."""
         raft, calm = leader.raft, self.cluster.quiescence
-        if not calm.may_rest or not self._agrees(leader):
+        if not calm.may_skip or not self._agrees(leader):
             return False
         beat = raft.config.heartbeat_ticks
         next_beat = raft.last_beat(raft.now) + beat

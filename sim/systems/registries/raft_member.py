@@ -326,7 +326,7 @@ class RaftMember(Daemon):
                 self.group.served(self)
 
     def _role_changed(self, raft: Raft) -> None:
-        self.cluster.quiescence.disturb()
+        self.cluster.quiescence.wake_all()
         led, was_term, followed = self._role == "leader", self._term, self._follows
         self._role, self._term, self._follows = raft.role, raft.term, raft.leader
         if led and (not raft.is_leader or was_term != raft.term):
@@ -350,7 +350,7 @@ class RaftMember(Daemon):
             self._record.changed()
         leads_unready = not self.is_ready and self.raft.is_leader
         if leads_unready and self.cluster.groups.committed(self.host)[0] == self.raft.term:
-            self.cluster.quiescence.disturb()
+            self.cluster.quiescence.wake_all()
             self.is_ready = True
             self.group.record("ready", self.host, self.raft.term)
             self.group.served(self)

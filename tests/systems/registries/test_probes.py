@@ -108,7 +108,7 @@ PROBES, STOP = "sim.systems.registries.kubernetes.probes", "sim.engine.stops"
 MUTANTS = [
     (check_a_process_that_hangs, Mutant(PROBES, "Container._judge", "failures >=", "failures >")),
     (check_failures_in_a_row, Mutant(PROBES, "Container._judge", "0 if passed", "before if passed")),
-    (check_the_back_off, Mutant("sim.engine.memory", "OutOfMemory.restart", "self._backoff_s(name)", "0.0")),
+    (check_the_back_off, Mutant("sim.engine.memory", "OomKiller.restart", "self._backoff_s(name)", "0.0")),
     (check_a_slow_boot, Mutant(PROBES, "Container._is_probed", "self.has_started == (kind == LIVENESS)", "True")),
     (check_readiness_waits, Mutant(PROBES, "Container._judge", "self.on_started()", "pass")),
     (check_sigterm, Mutant(STOP, "Stops._stop", 'row["closed"] = 1', "pass")),

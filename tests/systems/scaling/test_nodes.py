@@ -181,7 +181,7 @@ def test_mistakes_are_named(text: str, changes: dict[str, str], message: str) ->
         ("failures.drain", "Draining._objection", "ready > needed", "ready >= needed", test_a_budget_makes_it_wait),
         ("failures.drain", "Draining._objection", "ready == needed > 0", "False", test_a_budget_makes_it_wait),
         ("failures.drain", "Draining._evict", "min(RETRY_S", "min(LOOK_S", test_a_budget_makes_it_wait),
-        ("engine.pods", "Pods._takes", "not cores or", "True or", test_a_replacement_waits_for_cores),
+        ("engine.pods", "Pods._fits", "not cores or", "True or", test_a_replacement_waits_for_cores),
         ("scaling.nodes", "nodes_for", "reverse=True", "reverse=False", test_pods_are_packed_largest_first),
         (
             "scaling.nodes",

@@ -51,7 +51,7 @@ class Connections:
         number = self._count
         self._open[number] = Waiting(to, self._life(to), then)
         if len(self._open) == 1:
-            self._looks.hurry()
+            self._looks.reschedule()
         timeout_s = wait_s * (1 + 1 / JITTER_FRACTION) + RPC_TIMEOUT_S
         self._owner.ask(to, message, lambda answer: self._end(number, answer), timeout_s)
 

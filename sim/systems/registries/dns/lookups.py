@@ -289,7 +289,7 @@ class Operator:
 
     def __init__(self, cluster: Cluster, server: Server, regions: Regions, monitors: Mapping[str, Monitor]) -> None:
         self._cluster, self._server, self._regions, self._monitors = cluster, server, regions, monitors
-        cluster.spares.hearers.append(self.hear)
+        cluster.spares.listeners.append(self.hear)
 
     def hear(self, service: str, instance: str, is_there: bool) -> None:
         """An instance is up, or was told to stop."""

@@ -54,7 +54,7 @@ class Renewals:
         confirmed_s = client.clock_s - confirmed_ago_s
         renewal.next_s = confirmed_s + ttl_s / 3.0 if confirmed_ago_s else confirmed_s
         renewal.deadline_s = confirmed_s + ttl_s
-        self.deadlines.hurry(renewal.deadline_s)
+        self.deadlines.reschedule(renewal.deadline_s)
         if self.stream.on is not None:
             renewal.begin(self.stream.on, (self._first_look_s - client.clock_s) % LOOK_EVERY_S)
         else:
@@ -121,7 +121,7 @@ class Renewal:
     def _look(self) -> None:
         if self.next_s <= self._client.clock_s:
             assert self._looks is not None
-            self._asked_turn = self._looks.turn
+            self._asked_turn = self._looks.tick
             self._unanswered.add(self._asked_turn)
             then = partial(self._answered, self._connection, self._client.now, self._asked_turn, self._unanswered)
             self._client.ask(self._connection.address, KeepAlive(self._lease), then, TCP_GIVES_UP_S)
@@ -152,7 +152,7 @@ class Renewal:
         assert looks is not None
         if self._kept is not None and client.cluster.checks:
             return turn  # safety checkers are told of each renewal
-        if self._unanswered or self._kept_turn != self._asked_turn or self._kept_s <= client.cluster.quiescence.disturbed_s:
+        if self._unanswered or self._kept_turn != self._asked_turn or self._kept_s <= client.cluster.quiescence.woken_s:
             return turn
         if not TOO_CLOSE_S < looks.clock_s(turn) - self.next_s < LOOK_EVERY_S - TOO_CLOSE_S:
             return turn
@@ -162,7 +162,7 @@ class Renewal:
         if primary is None:
             return turn
         period, mail = turn - self._kept_turn, client.cluster.messages
-        if (period - 1) * LOOK_EVERY_S > self._third_s + TOO_CLOSE_S and not mail.network.is_calm:
+        if (period - 1) * LOOK_EVERY_S > self._third_s + TOO_CLOSE_S and not mail.network.is_constant:
             return turn  # the last answer was slow; others will come a look earlier
         stops = [client.cluster.hosts.find(host) for host in dict.fromkeys((client.host, member.host, primary.host))]
         limit_s = period * LOOK_EVERY_S - self._third_s - TOO_CLOSE_S
@@ -179,6 +179,6 @@ class Renewal:
         later_s = skipped * LOOK_EVERY_S
         self.next_s += later_s
         self.deadline_s = self._rested_s + later_s
-        self._owner.deadlines.hurry()
+        self._owner.deadlines.reschedule()
         self._end_rest(later_s)
         return first + skipped

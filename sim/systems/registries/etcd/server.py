@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.engine.timers import Beat
+from sim.engine.timers import PeriodicTimer
 from sim.systems.registries.etcd.state import (
     CHECK_EVERY_S,
     Command,
@@ -145,7 +145,7 @@ class Server(Daemon, StateMachine):
     def _forget(self) -> None:
         self._ending: dict[str, list[Callable[[], None]]] = {}
         self._watchers: dict[tuple[str, int], Watcher] = {}
-        self._ends: Beat | None = None
+        self._ends: PeriodicTimer | None = None
 
     def started(self) -> None:
         self._forget()
@@ -167,7 +167,7 @@ class Server(Daemon, StateMachine):
             self._hurry(self.lessor.ends_s[data.lease])
         elif isinstance(data, Revoke):
             if data.lease in self.lessor.rested_s:  # revoked by another than its own client, which has to notice
-                self.cluster.quiescence.disturb()
+                self.cluster.quiescence.wake_all()
             self.lessor.revoked(data.lease)
             for again in self._ending.pop(data.lease, ()):
                 again()
@@ -294,7 +294,7 @@ class Server(Daemon, StateMachine):
     def _hurry(self, end_s: float = -inf) -> None:
         """Some lease may end before the next look that is planned: at `end_s`, if that is known."""
         if self._ends is not None and self.lessor.is_primary:
-            self._ends.hurry(end_s)
+            self._ends.reschedule(end_s)
 
     def _end_leases(self) -> None:
         for lease in self.lessor.expired(self.clock_s):

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
 from sim.engine.daemons import Answer, Daemon
-from sim.engine.timers import Beat, Timer
+from sim.engine.timers import PeriodicTimer, Timer
 from sim.model.machines import UNPROBED, ReadinessProbe
 from sim.systems.registries.kubernetes.api import API, RELIST_FIRST_S, Watch
 from sim.systems.registries.kubernetes.names import KUBELETS
@@ -103,7 +103,7 @@ class Kubelet(Caller):
         self.every(settings.status_sync_s, self._sync, settings.status_sync_s * self.uniform())
         self._exited: set[str] = set()
         """Pods whose process has died since the kubelet listed its containers last."""
-        self._relists: Beat | None = None
+        self._relists: PeriodicTimer | None = None
         if settings.relist_s is not None:
             first_s = settings.relist_s * self.uniform()
             self._relists = self.every(settings.relist_s, self._relist, first_s, self._relist_due_s)
@@ -158,7 +158,7 @@ class Kubelet(Caller):
         """The container runtime has seen that a process died. The kubelet learns of it when it next asks."""
         if self._relists is not None and self.is_up:
             self._exited.add(pod)
-            self._relists.hurry()
+            self._relists.reschedule()
 
     def _relist_due_s(self) -> float:
         return 0.0 if self._exited else inf
